@@ -6,4 +6,6 @@ ph_library(ph_core
 target_include_directories(ph_core PUBLIC "${CMAKE_CURRENT_SOURCE_DIR}/include")
 target_compile_definitions(ph_core PUBLIC MSGPACK_NO_BOOST)
 target_compile_definitions(ph_core PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
+# A message looks at two dozen thread-local variables. They are in the static block anyway: runtime/views/read_section.hpp.
+target_compile_options(ph_core PRIVATE -ftls-model=initial-exec -fno-semantic-interposition -fno-plt)
 ph_compile_for_size(ph_core "^(config|runtime/(admin|operate)|protocol/quorum)/")
