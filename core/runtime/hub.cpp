@@ -113,6 +113,12 @@ Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes
                             std::chrono::milliseconds timeout, bool named) {
   return impl_->call_raw(id, message, std::move(body), in_range(timeout), named);
 }
+Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes body,
+                            const CallOptions& options) {
+  const auto answered = std::make_shared<runtime::RawCall>();
+  call_then(id, message, std::move(body), options, answered);
+  return Future<Bytes>(answered);
+}
 void Hub::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                     std::shared_ptr<detail::CallSink> answered) {
   const auto call = [&] {

@@ -108,7 +108,7 @@ class Checker:
         if not quoted:
             return target if (self.root / target).is_file() else None
         beside = Path(name).parent / target
-        if name.startswith('examples/') and (self.root / beside).is_file():
+        if name.startswith(('examples/', 'tests/package/')) and (self.root / beside).is_file():
             return beside.as_posix()
         return target
 

@@ -45,6 +45,7 @@ step "find_package(processhub $version)"
 "$cmake" --build "$work/cmake"
 check "$work/cmake/consumer" "$runs"
 check "$work/cmake/worker_test" "$tests"
+check "$work/cmake/calling" "a light file calls through a hub and a client"
 
 step "pkg-config"
 export PKG_CONFIG_PATH=$prefix/$libdir/pkgconfig

@@ -3,6 +3,7 @@
 
 namespace processhub {
 
+class Caller;
 class Client;
 class Hub;
 class NodeId;

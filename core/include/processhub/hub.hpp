@@ -196,6 +196,8 @@ class PROCESSHUB_API Hub {
   /// `named`: the answer carries field names (a msgpack map).
   Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
                          std::chrono::milliseconds timeout, bool named);
+  Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
+                         const CallOptions& options);
   Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body);
   Result<void> broadcast_raw(std::string_view tag, std::string_view message, Bytes body);
 

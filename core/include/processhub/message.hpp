@@ -24,6 +24,12 @@
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 
+/// In one file of a program, outside of namespaces: PROCESSHUB_ENCODING(bank::Deposit). Other files can then
+/// send and read that type without this header.
+#define PROCESSHUB_ENCODING(...)                                                  \
+  template processhub::Bytes processhub::encode<__VA_ARGS__>(const __VA_ARGS__&); \
+  template processhub::Result<__VA_ARGS__> processhub::decode<__VA_ARGS__>(std::string_view);
+
 namespace processhub {
 
 template <class T>

@@ -1,10 +1,9 @@
 // What everybody needs to know of messages without being able to encode one: PROCESSHUB_FIELDS, wire names
 // and encoded values. encode, encode_named and decode are only declared here; their bodies (and with them
 // msgpack, most of the compile time of a typical file) come with <processhub/message.hpp>. A file that sends
-// or handles typed messages and does not include it does not link.
+// or handles typed messages and does not include it needs PROCESSHUB_ENCODING in another one.
 #pragma once
 
-#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -111,7 +110,7 @@ struct SnakeName {
 template <std::size_t kSize>
 struct Letters {
   // NOLINTNEXTLINE(google-explicit-constructor,cppcoreguidelines-avoid-c-arrays): the argument is a literal
-  constexpr Letters(const char (&text)[kSize]) { std::copy_n(text, kSize, letters.data()); }
+  constexpr Letters(const char (&text)[kSize]) : letters(std::to_array(text)) {}
   std::array<char, kSize> letters{};
 };
 template <Letters kName>

@@ -2,6 +2,7 @@
 #pragma once
 
 #include "processhub/asked.hpp"
+#include "processhub/caller.hpp"
 #include "processhub/child.hpp"
 #include "processhub/client.hpp"
 #include "processhub/config.hpp"
