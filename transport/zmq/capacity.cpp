@@ -49,6 +49,17 @@ void reserve_descriptor_table(std::uint64_t open_files) {
   const UniqueFd placeholder(::fcntl(any.get(), F_DUPFD_CLOEXEC, highest));
 }
 
+constexpr int kVeryLast = 4;
+
+template <std::size_t kNeeded>
+bool can_open() {
+  std::array<UniqueFd, kNeeded> taken;
+  return std::all_of(taken.begin(), taken.end(), [](UniqueFd& fd) {
+    fd.reset(::eventfd(0, EFD_CLOEXEC));
+    return static_cast<bool>(fd);
+  });
+}
+
 std::uint64_t prepare_descriptors() {
   const std::uint64_t open_files = raised_file_limit();
   reserve_descriptor_table(open_files);
@@ -69,21 +80,32 @@ Capacity claim_capacity() {
   return capacity;
 }
 
-bool is_among_the_last(int descriptor) {
-  constexpr int kFew = 16;
+bool is_among_the_last(int descriptor, int few) {
   rlimit limit{};
-  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 && static_cast<rlim_t>(descriptor) + kFew >= limit.rlim_cur;
+  return ::getrlimit(RLIMIT_NOFILE, &limit) == 0 &&
+         static_cast<rlim_t>(descriptor) + static_cast<rlim_t>(few) >= limit.rlim_cur;
 }
+
+bool SpareDescriptor::take_back() {
+  if (!spare_ && can_open<kVeryLast>()) spare_.reset(::eventfd(0, EFD_CLOEXEC));
+  return static_cast<bool>(spare_);
+}
+
+bool SpareDescriptor::is_needed() {
+  const auto now = std::chrono::steady_clock::now();
+  if (now < due_) return false;
+  due_ = now + std::chrono::seconds(1);
+  if (take_back() && can_open<1>()) return false;
+  spare_.reset();
+  return true;
+}
+
+bool SpareDescriptor::refuses(int accepted) { return !take_back() || is_among_the_last(accepted, kVeryLast); }
 
 bool has_descriptors_for_a_context() {
   // The reaper, the I/O thread and the context itself take six; the bound sockets, their monitors and ZAP the
   // rest.
-  constexpr std::size_t kNeeded = 24;
-  std::array<UniqueFd, kNeeded> taken;
-  return std::all_of(taken.begin(), taken.end(), [](UniqueFd& fd) {
-    fd.reset(::eventfd(0, EFD_CLOEXEC));
-    return static_cast<bool>(fd);
-  });
+  return can_open<24>();
 }
 
 }  // namespace zmq_detail

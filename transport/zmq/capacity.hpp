@@ -1,7 +1,10 @@
 // How many peers the limits of this process allow.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
+
+#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_detail {
 
@@ -15,7 +18,22 @@ struct Capacity {
 Capacity claim_capacity();
 
 /// Hardly any is left behind this one, which the kernel gave as the lowest that was free.
-bool is_among_the_last(int descriptor);
+bool is_among_the_last(int descriptor, int few = 16);
+
+/// Without a free descriptor libzmq tries to accept a connection again and again, on a whole core. So one is
+/// kept for that case, and whoever gets it, or one of the very last, is sent away.
+class SpareDescriptor {
+ public:
+  SpareDescriptor() { take_back(); }
+  /// Looks once a second. True: there is no other one, and the spare one is free.
+  bool is_needed();
+  bool refuses(int accepted);
+
+ private:
+  bool take_back();
+  UniqueFd spare_{};
+  std::chrono::steady_clock::time_point due_{};
+};
 
 /// libzmq aborts the program if it cannot open the descriptors its threads need: to be asked before a context
 /// starts.

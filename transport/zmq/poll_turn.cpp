@@ -24,6 +24,10 @@ constexpr std::chrono::milliseconds kRefusalInterval{200};
 // others.
 constexpr int kReopeningsPerTurn = 10;
 
+constexpr const char* kFewFiles =
+    "nearly all open files are in use: without any, who connects is sent away, and this node reaches no new "
+    "one; raise the limit of open files (LimitNOFILE, ulimit -n)";
+
 }  // namespace
 
 bool ZmqTransport::poll(microseconds timeout, TransportEvents& events, int budget) {
@@ -37,6 +41,7 @@ bool ZmqTransport::poll(microseconds timeout, TransportEvents& events, int budge
   serve_readers(turn);
   if (!timers_.empty()) fire_timers(turn);
   if (zap_ && zap_->has_news()) take_key_news();
+  if (router_.socket && spare_.is_needed()) notes_.add("open files", kFewFiles);
   if (!notes_.empty()) tell_notes(events);
   connections_.free_retired();
   return !readers_.empty();
@@ -98,11 +103,8 @@ void ZmqTransport::read_server_monitor(Server& server) {
   while (const auto event = server.monitor.next()) {
     if (event->what == ZMQ_EVENT_ACCEPTED) {
       server.accepted.insert(event->value);
-      if (is_among_the_last(event->value))
-        notes_.add("open files",
-                   "nearly all open files are in use (" + std::to_string(event->value) +
-                       "): who connects next has to wait, and so does this node; raise the limit of "
-                       "open files (LimitNOFILE, ulimit -n)");
+      if (is_among_the_last(event->value)) notes_.add("open files", kFewFiles);
+      if (spare_.refuses(event->value)) end_connections(server, {event->value});
     }
     if (event->what == ZMQ_EVENT_DISCONNECTED) {
       server.accepted.erase(event->value);

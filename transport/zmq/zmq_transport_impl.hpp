@@ -13,6 +13,7 @@
 
 #include "processhub/transport.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
+#include "transport/zmq/capacity.hpp"
 #include "transport/zmq/connection_table.hpp"
 #include "transport/zmq/peer_connection.hpp"
 #include "transport/zmq/repeats.hpp"
@@ -140,6 +141,7 @@ class ZmqTransport final : public Transport {
 
   EventPoll poll_{};
   WakeUp wake_up_{};
+  SpareDescriptor spare_{};
   zmq::context_t context_;
   std::unique_ptr<ZapHandler> zap_{};  ///< only with CURVE
   HostNames names_{};

@@ -2,6 +2,7 @@
 #include <arpa/inet.h>
 #include <doctest/doctest.h>
 #include <netinet/in.h>
+#include <poll.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
 #include <unistd.h>
@@ -143,6 +144,12 @@ TEST_CASE("garbage bytes on the ROUTER and the PUB port disturb nobody") {
   two.undisturbed();
 }
 
+/// Sooner than libzmq gives up a handshake.
+bool is_sent_away(const live::Fd& connection) {
+  pollfd closed{connection.get(), POLLRDHUP, 0};
+  return ::poll(&closed, 1, 4'500) == 1;
+}
+
 TEST_CASE("a node whose open files are nearly used up by strangers says so, and goes on") {
   ProcessCluster cluster;
   cluster.start("a");
@@ -156,6 +163,27 @@ TEST_CASE("a node whose open files are nearly used up by strangers says so, and 
   CHECK(live::eventually(
       [&] { return cluster.log("a").find("nearly all open files are in use") != std::string::npos; }));
   CHECK(cluster.ask("a", {"start", "c", "--type", "counter"}).exit == live::done);
+  for (int more = 0; more < 40; ++more) strangers.push_back(connected_to(port_of(cluster.endpoint("a"))));
+  CHECK(is_sent_away(strangers.back()));
+  strangers.clear();
+  CHECK(cluster.ask("a", {"lookup", "c"}).exit == live::done);
+}
+
+TEST_CASE("a node that has used up its open files itself says so, and sends away who connects") {
+  ProcessCluster cluster;
+  cluster.start("a");
+  const auto pid = cluster.process("a").pid();
+  rlimit before{};
+  REQUIRE(::prlimit(pid, RLIMIT_NOFILE, nullptr, &before) == 0);
+  rlimit none{0, before.rlim_max};
+  REQUIRE(cluster.ask("a", {"status"}).exit == live::done);
+  while (std::filesystem::is_symlink("/proc/" + std::to_string(pid) + "/fd/" + std::to_string(none.rlim_cur)))
+    ++none.rlim_cur;
+  REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &none, nullptr) == 0);
+  CHECK(is_sent_away(connected_to(port_of(cluster.endpoint("a")))));
+  CHECK(live::eventually([&] { return cluster.log("a").find("LimitNOFILE") != std::string::npos; }));
+  REQUIRE(::prlimit(pid, RLIMIT_NOFILE, &before, nullptr) == 0);
+  CHECK(cluster.ask("a", {"status"}).exit == live::done);
 }
 
 TEST_CASE("garbage frames from a peer that speaks ZeroMQ are counted and logged once in a while, not each") {
