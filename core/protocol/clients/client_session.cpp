@@ -110,7 +110,7 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
       return;
     }
     if (part.kind != message_kind<AdminReply>() && part.kind != message_kind<CallReply>()) return;
-    auto message = decode_message(part.kind, part.body);
+    auto message = decode_message(part.kind, part.body, part.owner);
     if (!message) return;
     if (auto* answer = std::get_if<CallReply>(&*message)) {
       call_replies_.push_back(std::move(*answer));

@@ -15,44 +15,55 @@ std::uint64_t bit(LaneQueue::Flow flow) { return std::uint64_t{1} << flow; }
 
 bool LaneQueue::is_fragment(const Bytes& frame) { return (frame[kSessionFlagsAt] & kFlagFragment) != 0; }
 
-void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
+/// Something is put into it.
+LaneQueue::Frames& LaneQueue::open(Flow flow) {
   if (flow != kLast && flows_.empty()) flows_.resize(kFlows);
-  auto& queue = frames(flow);
   waiting_ |= bit(flow);
-  if (is_long(body)) return push_long(queue, kind, body);
+  return frames(flow);
+}
+
+void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
+  if (is_long(body)) return push_long(flow, kind, {}, Bytes(body));
+  auto& queue = open(flow);
   const auto size = kPartHeaderSize + body.size();
-  if (queue.empty() || is_fragment(queue.back()) || queue.back().size() + size > kLongestFrame) {
+  if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > kLongestFrame) {
     Bytes frame;
     frame.reserve(kFirstRoom);
     frame.resize(kSessionHeaderSize, '\0');
-    queue.push_back(std::move(frame));
+    queue.push_back({std::move(frame), nullptr});
   }
-  put_part_header(queue.back(), kind, static_cast<std::uint32_t>(body.size()));
-  queue.back().append(body);
+  put_part_header(queue.back().bytes, kind, static_cast<std::uint32_t>(body.size()));
+  queue.back().bytes.append(body);
 }
 
-void LaneQueue::push_long(Frames& frames, std::uint16_t kind, std::string_view body) {
+void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail) {
   Bytes start;
-  put_part_header(start, kind, static_cast<std::uint32_t>(body.size()));
-  while (!body.empty()) {
-    const bool fits = start.size() + body.size() <= kLongestPiece;
-    const auto piece = fits ? body : body.substr(0, kFrameTarget - start.size());
-    body.remove_prefix(piece.size());
-    Bytes frame;
-    frame.reserve(kSessionHeaderSize + start.size() + piece.size());
-    frame.resize(kSessionHeaderSize, '\0');
-    frame[kSessionFlagsAt] = static_cast<char>(kFlagFragment | (body.empty() ? kFlagLastFragment : 0));
-    frame.append(start).append(piece);
-    start.clear();
-    frames.push_back(std::move(frame));
-  }
+  put_part_header(start, kind, static_cast<std::uint32_t>(head.size() + tail.size()));
+  start.append(head);
+  open(flow).push_back({std::move(start), std::make_unique<Uncut>(Uncut{std::move(tail), 0})});
+}
+
+/// The next frame of a long part. After the last one nothing is uncut.
+Bytes LaneQueue::cut(Frame& frame) {
+  const auto start = std::exchange(frame.bytes, {});
+  const auto rest = std::string_view(frame.uncut->tail).substr(frame.uncut->at);
+  const bool last = start.size() + rest.size() <= kLongestPiece;
+  const auto piece = last ? rest : rest.substr(0, kFrameTarget - start.size());
+  Bytes out;
+  out.reserve(kSessionHeaderSize + start.size() + piece.size());
+  out.resize(kSessionHeaderSize, '\0');
+  out[kSessionFlagsAt] = static_cast<char>(kFlagFragment | (last ? kFlagLastFragment : 0));
+  out.append(start).append(piece);
+  frame.uncut->at += piece.size();
+  if (last) frame.uncut.reset();
+  return out;
 }
 
 /// The receiver puts one long message together at a time.
 bool LaneQueue::may_go(Flow flow) {
   if (long_ == flow) return true;
   if (flow == kLast && waiting_ != bit(kLast)) return false;
-  return long_ == kNone || !is_fragment(frames(flow).front());
+  return long_ == kNone || !frames(flow).front().uncut;
 }
 
 LaneQueue::Flow LaneQueue::next() {
@@ -65,8 +76,9 @@ LaneQueue::Flow LaneQueue::next() {
 
 Bytes LaneQueue::take_from(Flow flow) {
   auto& queue = frames(flow);
-  auto frame = std::move(queue.front());
-  queue.pop_front();
+  auto& first = queue.front();
+  auto frame = first.uncut ? cut(first) : std::move(first.bytes);
+  if (!first.uncut) queue.pop_front();
   if (queue.empty()) waiting_ &= ~bit(flow);
   return frame;
 }
@@ -88,8 +100,8 @@ void LaneQueue::fill_up(Bytes& frame) {
   const auto first = turn_;
   for (Flow i = 0; i < kFlows && (waiting_ & ~bit(kLast)) != 0; ++i) {
     const auto flow = static_cast<Flow>((first + i) % kFlows);
-    if ((waiting_ & bit(flow)) == 0 || is_fragment(frames(flow).front())) continue;
-    if (frame.size() + frames(flow).front().size() - kSessionHeaderSize > kLongestFrame) continue;
+    if ((waiting_ & bit(flow)) == 0 || frames(flow).front().uncut) continue;
+    if (frame.size() + frames(flow).front().bytes.size() - kSessionHeaderSize > kLongestFrame) continue;
     const auto more = take_from(flow);
     frame.append(more, kSessionHeaderSize);
     turn_ = static_cast<Flow>((flow + 1) % kFlows);

@@ -5,6 +5,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <memory>
 #include <string_view>
 #include <vector>
 
@@ -19,10 +20,15 @@ class LaneQueue {
   static constexpr Flow kFlows = 63;
   /// In order with everything: goes when no flow has anything left.
   static constexpr Flow kLast = kFlows;
-  static Flow flow_of(std::uint64_t hash) { return static_cast<Flow>(hash % kFlows); }
+  /// Short answers need no order, and wait behind no flood and no long message.
+  static constexpr Flow kShortAnswers = kFlows - 1;
+  static Flow flow_of(std::uint64_t hash) { return static_cast<Flow>(hash % kShortAnswers); }
 
   /// `body` may be of any length.
   void push(Flow flow, std::uint16_t kind, std::string_view body);
+  /// A long part of these two; `head` is shorter than half a frame. `tail` is kept as it is, and cut as its
+  /// frames are taken.
+  void push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail);
   bool empty() const { return waiting_ == 0; }
   /// The next frame: room for a session header whose flags are set, then parts or a piece of one. Not if
   /// empty.
@@ -33,11 +39,21 @@ class LaneQueue {
   static bool is_long(std::string_view body) { return body.size() + kPartHeaderSize > kFrameTarget; }
 
  private:
-  using Frames = Fifo<Bytes>;
+  /// What is left of a long part.
+  struct Uncut {
+    Bytes tail{};
+    std::size_t at = 0;
+  };
+  struct Frame {
+    Bytes bytes{};
+    std::unique_ptr<Uncut> uncut{};  ///< if there is one, `bytes` is only what goes before its next piece
+  };
+  using Frames = Fifo<Frame>;
   static constexpr Flow kNone = 0xFF;
 
   Frames& frames(Flow flow) { return flow == kLast ? last_ : flows_[flow]; }
-  static void push_long(Frames& frames, std::uint16_t kind, std::string_view body);
+  Frames& open(Flow flow);
+  static Bytes cut(Frame& frame);
   bool may_go(Flow flow);
   Flow next();
   Bytes take_from(Flow flow);

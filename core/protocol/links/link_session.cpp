@@ -49,6 +49,16 @@ bool LinkSession::send_raw(Lane lane, std::uint16_t kind, std::string_view body,
   return true;
 }
 
+/// Takes `tail` if it is sent.
+bool LinkSession::send_long(Lane lane, std::uint16_t kind, std::string_view head, Bytes& tail, Sending how) {
+  const auto size = head.size() + tail.size();
+  if (size > limits_.max_message || !takes(lane, tail, how)) return false;
+  auto& out = lanes_[static_cast<int>(lane)];
+  out.long_bytes += size + kPartHeaderSize;
+  out.queue.push_long(how.flow, kind, head, std::exchange(tail, {}));
+  return true;
+}
+
 SessionHeader LinkSession::header_for(Lane lane, std::uint64_t seq, std::uint8_t flags) const {
   SessionHeader h{id_, lane, flags, seq, {in_[0].received, in_[1].received}};
   if (in_[0].gap || in_[1].gap) h.flags |= kFlagGap;
@@ -269,6 +279,7 @@ bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, c
     std::string_view rest = whole;
     auto part = take_part(rest);
     if (!part || !rest.empty()) return false;
+    part->owner = &whole;
     deliver(*part);
     return true;
   }

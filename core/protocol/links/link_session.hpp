@@ -51,6 +51,11 @@ struct Sending {
   static Sending in_flow(std::uint64_t hash, std::uint64_t spare = 0) {
     return {LaneQueue::flow_of(hash), spare};
   }
+  static Sending as_answer(const CallReply& reply, std::uint64_t spare = 0) {
+    constexpr std::size_t kShort = 1024;
+    return reply.body.size() <= kShort ? Sending{LaneQueue::kShortAnswers, spare}
+                                       : in_flow(reply.token, spare);
+  }
 };
 
 /// Equal on both sides.
@@ -76,9 +81,21 @@ class LinkSession {
     scratch_.clear();
     Writer w(scratch_);
     put(w, message);
-    const bool sent = send_raw(lane, message_kind<M>(), scratch_, how);
-    if (scratch_.capacity() > Sending::kSpare) Bytes().swap(scratch_);
-    return sent;
+    if (!LaneQueue::is_long(scratch_)) return send_raw(lane, message_kind<M>(), scratch_, how);
+    auto whole = std::exchange(scratch_, {});
+    return send_long(lane, message_kind<M>(), {}, whole, how);
+  }
+  /// The same for a call or reply that gives a long body away if it is sent.
+  template <class M>
+  bool give(Lane lane, M& message, Sending how) {
+    if (!LaneQueue::is_long(message.body)) return send(lane, message, how);
+    auto body = std::exchange(message.body, {});  // on the wire it is last, and has no length
+    Bytes head;
+    Writer w(head);
+    put(w, message);
+    message.body = std::move(body);
+    if (head.size() >= kFrameTarget / 2) return send(lane, message, how);
+    return send_long(lane, message_kind<M>(), head, message.body, how);
   }
   bool send_raw(Lane lane, std::uint16_t kind, std::string_view body, Sending how = {});
   /// There is room for it.
@@ -151,6 +168,7 @@ class LinkSession {
   Duration patience() const;
   void flush_lane(Time now, Lane lane, const Emit& emit, bool& sent);
   void emit_numbered(std::uint8_t flag, std::uint64_t number, const Emit& emit) const;
+  bool send_long(Lane lane, std::uint16_t kind, std::string_view head, Bytes& tail, Sending how);
   void emit_frame(Lane lane, Sent& sent, const Emit& emit);
   SessionHeader header_for(Lane lane, std::uint64_t seq, std::uint8_t flags) const;
   bool take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver);

@@ -97,18 +97,24 @@ class Links {
 
   template <class M>
   bool send(NodeId peer, Lane lane, const M& message, Sending how = {}) {
-    auto* session = session_of(peer);
-    if (session == nullptr) return false;
-    touched_.insert(peer);
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, peer, message));
-    return session->send(lane, message, how);
+    auto* session = sending_to(peer, message);
+    return session != nullptr && session->send(lane, message, how);
   }
   template <class M>
   bool send_client(std::uint64_t client, const M& message, Lane lane = Lane::control, Sending how = {}) {
-    auto it = clients_.find(client);
-    if (it == clients_.end()) return false;
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
-    return it->second.session.send(lane, message, how);
+    auto* session = sending_to(client, message);
+    return session != nullptr && session->send(lane, message, how);
+  }
+
+  /// Calls and replies, on the data lane: a long body is moved out of the message if it is sent.
+  template <class M>
+  bool give(NodeId peer, M& message, Sending how) {
+    auto* session = sending_to(peer, message);
+    return session != nullptr && session->give(Lane::data, message, how);
+  }
+  bool give_client(std::uint64_t client, CallReply& reply, Sending how) {
+    auto* session = sending_to(client, reply);
+    return session != nullptr && session->give(Lane::data, reply, how);
   }
 
   bool has_client(std::uint64_t client) const { return clients_.contains(client); }
@@ -173,6 +179,21 @@ class Links {
   };
 
   LinkSession* session_of(NodeId peer);
+  template <class M>
+  LinkSession* sending_to(NodeId peer, const M& message) {
+    auto* session = session_of(peer);
+    if (session == nullptr) return nullptr;
+    touched_.insert(peer);
+    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, peer, message));
+    return session;
+  }
+  template <class M>
+  LinkSession* sending_to(std::uint64_t client, const M& message) {
+    const auto it = clients_.find(client);
+    if (it == clients_.end()) return nullptr;
+    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
+    return &it->second.session;
+  }
   SessionLimits limits() const;
   void say_hello(NodeId id, Peer& peer);
   void say_hello_to_seed(Seed& seed);

@@ -61,7 +61,7 @@ void Links::on_client_frame(Client& client, std::uint64_t key, const SessionHead
     ++ctx_.stats.messages_in;
     if (p.kind != message_kind<AdminRequest>() && p.kind != message_kind<CallRequest>())
       return bad_frame("client message that is no request");
-    auto message = decode_message(p.kind, p.body);
+    auto message = decode_message(p.kind, p.body, p.owner);
     if (!message) return bad_frame("client request that does not parse");
     if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
     if (auto* call = std::get_if<CallRequest>(&*message)) {

@@ -115,7 +115,7 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   request.timeout = std::max(Duration::zero(), until - ctx_.now);
   const NodeId origin = request.origin;
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends
-  const bool sent = links_.send(to, Lane::data, request, Sending::in_flow(hash64(request.id)));
+  const bool sent = links_.give(to, request, Sending::in_flow(hash64(request.id)));
   request.origin = origin;
   if (!sent) {
     if (request.body.size() > ctx_.config.max_message_size)

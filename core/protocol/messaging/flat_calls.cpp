@@ -150,7 +150,7 @@ void Codec<CallRequest>::get(Reader& r, CallRequest& v) {
   }
   v.id.assign(r.raw(id_size));
   v.message.assign(r.raw(message_size));
-  v.body.assign(r.rest());
+  r.take_rest(v.body);
 }
 
 void Codec<CallReply>::put(Writer& w, const CallReply& v) {
@@ -174,7 +174,7 @@ void Codec<CallReply>::get(Reader& r, CallReply& v) {
   v.token = load_le<std::uint64_t>(header.data() + 2);
   if (header.size() > kReplyHeader + 8)
     v.at = NodeId::of(header.substr(kReplyHeader + 8), load_le<std::uint64_t>(header.data() + kReplyHeader));
-  v.body.assign(r.rest());
+  r.take_rest(v.body);
 }
 
 }  // namespace processhub::protocol::detail

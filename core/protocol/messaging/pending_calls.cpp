@@ -73,9 +73,9 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   const bool answered = result.ok();
   auto reply = reply_of(call.client_token, std::move(result));
   if (answered) reply.at = call.at ? call.at : ctx_.self();
-  if (links_.send_client(call.client, reply, Lane::data, Sending::in_flow(reply.token))) return;
+  if (links_.give_client(call.client, reply, Sending::as_answer(reply))) return;
   give_up_answer(reply, "the answer does not fit: the client reads too slowly");
-  links_.send_client(call.client, reply, Lane::data, Sending::in_flow(reply.token, Sending::kSpare));
+  links_.give_client(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
 }
 
 /// By deadline: the order of the table differs between runs.

@@ -70,6 +70,7 @@ std::optional<PublishHeader> take_publish_header(std::string_view& in);
 struct Part {
   std::uint16_t kind = 0;
   std::string_view body{};
+  Bytes* owner = nullptr;  ///< of a long one: ends with `body`, and may be taken by who decodes it
 };
 std::optional<Part> take_part(std::string_view& in);
 /// How long the part at the begin of `in` is with its header, of which more may be to come; 0 if not even

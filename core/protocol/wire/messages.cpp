@@ -9,11 +9,11 @@ namespace processhub::protocol {
 
 namespace {
 
-using DecodeFn = std::optional<Message> (*)(std::string_view);
+using DecodeFn = std::optional<Message> (*)(std::string_view, Bytes*);
 
 template <class M>
-std::optional<Message> decode_one(std::string_view body) {
-  auto m = decode_body<M>(body);
+std::optional<Message> decode_one(std::string_view body, Bytes* owner) {
+  auto m = decode_body<M>(body, owner);
   if (!m) return std::nullopt;
   return Message(std::move(*m));
 }
@@ -35,10 +35,10 @@ struct Refused {
 
 }  // namespace
 
-std::optional<Message> decode_message(std::uint16_t kind, std::string_view body) {
+std::optional<Message> decode_message(std::uint16_t kind, std::string_view body, Bytes* owner) {
   static constexpr auto table = decoders(std::make_index_sequence<kMessageKinds>());
   if (kind >= table.size()) return std::nullopt;
-  return table[kind](body);
+  return table[kind](body, owner);
 }
 
 std::string_view message_kind_name(std::uint16_t kind) {

@@ -448,8 +448,8 @@ std::string_view message_kind_name(std::uint16_t kind);
 
 /// Nothing if the body does not parse.
 template <class M>
-std::optional<M> decode_body(std::string_view body) {
-  Reader r(body);
+std::optional<M> decode_body(std::string_view body, Bytes* owner = nullptr) {
+  Reader r(body, owner);
   std::optional<M> m(std::in_place);
   get(r, *m);
   if (r.bad() || !r.at_end()) m.reset();
@@ -457,7 +457,7 @@ std::optional<M> decode_body(std::string_view body) {
 }
 
 /// Nothing if the kind is unknown or the body does not parse.
-std::optional<Message> decode_message(std::uint16_t kind, std::string_view body);
+std::optional<Message> decode_message(std::uint16_t kind, std::string_view body, Bytes* owner = nullptr);
 
 namespace detail {
 template <class T, std::size_t N>

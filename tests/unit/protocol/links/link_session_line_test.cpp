@@ -49,6 +49,31 @@ TEST_CASE("on a narrow line a large message holds up the other lane only briefly
   }
 }
 
+TEST_CASE("a long body that is given away travels as one that is copied, and a refused one stays") {
+  for (const std::size_t size : {kFrameTarget - 20, kFrameTarget, kFrameTarget + 500, 5 * kFrameTarget + 1}) {
+    CAPTURE(size);
+    CallRequest call{{}, 7, "child", "message", Bytes(size, 'x')};
+    call.body.front() = 'a', call.body.back() = 'z';
+    const auto body = call.body;
+    SessionLimits tight;
+    tight.max_message = size;
+    CHECK_FALSE(LinkSession(7, tight).give(Lane::data, call, {}));
+    SessionPair ends;
+    REQUIRE(ends.a.send(Lane::data, call));
+    REQUIRE(ends.a.give(Lane::data, call, {}));
+    CHECK(call.body.empty() == LaneQueue::is_long(body));
+    ends.settle();
+    REQUIRE(ends.got.size() == 2);
+    CHECK((ends.got[0] == ends.got[1]));
+    const void* memory = ends.got[1].data();
+    const auto read = decode_body<CallRequest>(ends.got[1], &ends.got[1]);
+    REQUIRE(read);
+    CHECK(read->message == "message");
+    CHECK((read->body == body));
+    CHECK(static_cast<const void*>(read->body.data()) == memory);
+  }
+}
+
 TEST_CASE("a quick line gets a window as large as it may be") {
   NarrowLine line(200'000);
   REQUIRE(line.ends.a.send_raw(Lane::data, 3, std::string(64U << 20, 'x')));
