@@ -3,7 +3,8 @@
 
 The cluster is rolled from OLD to NEW and back, node by node, while its children are called: no call fails,
 and no sum is wrong. On the way both versions of hubctl ask nodes of both: no field of the old one's JSON is
-missing.
+missing. The ledger program of each version writes all the time, and finds each entry once and in order.
+If OLD has a store, NEW goes on from what it has stored.
 """
 import collections
 import json
@@ -24,7 +25,7 @@ import processhub  # noqa: E402
 NAMES = ('a', 'b', 'c')
 CHILDREN = 30
 QUESTIONS = (['nodes'], ['list'], ['lookup', 'c-1'], ['tag', 'red'], ['status'], ['digest'], ['moves'],
-             ['metadata', 'c-1'])
+             ['metadata', 'c-1'], ['dump'])
 
 
 def check(what, good):
@@ -44,9 +45,10 @@ class Cluster:
         self.endpoints = {name: f'tcp://127.0.0.1:{free_port()}' for name in NAMES}
         self.nodes = {}
 
-    def start(self, name, programs):
+    def start(self, name, programs, *more):
         words = [programs / 'hubd', '--name', name, '--listen', self.endpoints[name],
-                 '--migration', 'hot_swap', '--plugin', programs / 'libcounter.so']
+                 '--migration', 'hot_swap', '--plugin', programs / 'libcounter.so',
+                 '--plugin', programs / 'libledger.so', *more]
         for seed in self.endpoints.values():
             words += ['--seed', seed]
         with open(self.folder / f'{name}.log', 'a', encoding='utf-8') as log:
@@ -113,6 +115,36 @@ class Load(threading.Thread):
                         self.sums[child] = total
 
 
+def start_ledger(programs, name, endpoints):
+    ledger = subprocess.Popen([programs / 'example_ledger', name, str(CHILDREN), '8', *endpoints],
+                              stdout=subprocess.PIPE, text=True)
+    check(f'the {name} ledger program starts', ledger.stdout.readline() == 'writing\n')
+    return ledger
+
+
+def audit(ledger):
+    ledger.terminate()
+    said = ledger.communicate(timeout=60)[0]
+    print(said, end='')
+    report = json.loads(said.splitlines()[0])
+    check('no call of the ledger failed', report['calls'] > 0 and not report['failed'])
+    check('the books are exact', ledger.returncode == 0)
+
+
+def go_on_from_store(cluster, old, new):
+    if '--durable' not in run(old, cluster.endpoints['a'], 'start', '--help').stdout:
+        print('the old version stores nothing')
+        return
+    node = cluster.endpoints['a']
+    for total, programs in enumerate((old, new), 1):
+        cluster.start('a', programs, '--store', f'sqlite:{cluster.folder}/store.db')
+        if total == 1:
+            check('a durable child', ask(old, node, ['start', 'd', '--type', 'counter', '--durable']))
+        check('what was stored', ask(programs, node, ['call', 'd', 'add', '{"by": 1}']) == {'total': total})
+        cluster.stop('a')
+    print('the new version goes on from what the old one has stored')
+
+
 def shape(value, at=''):
     """The names of all fields, with the kinds of their values."""
     if isinstance(value, dict):
@@ -137,7 +169,9 @@ def main():
     rounds = int(sys.argv[3]) if len(sys.argv) > 3 else 1
     cluster = Cluster(tempfile.mkdtemp(prefix='processhub-compat-'))
     load = Load(list(cluster.endpoints.values()))
+    ledgers = []
     try:
+        go_on_from_store(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
         first = cluster.endpoints['a']
@@ -145,6 +179,8 @@ def main():
         check(f'children start: {started.stderr}', started.returncode == 0)
         of_old = {words[0]: shape(ask(old, first, words)) for words in QUESTIONS}
         load.start()
+        for name, programs in (('old', old), ('new', new)):
+            ledgers.append(start_ledger(programs, name, cluster.endpoints.values()))
         for number in range(rounds):
             for programs in (new, old):
                 for name in NAMES:
@@ -156,11 +192,17 @@ def main():
         load.ending = True
         load.join()
         check(f'calls and sums: {load.failed[:5]}', not load.failed)
+        for ledger in ledgers:
+            audit(ledger)
+        stopped = ask(new, first, ['stop', '--prefix', 'c-', '--yes'])
+        check('the new hubctl stops on old nodes', stopped and len(stopped['children']) == CHILDREN)
         shutil.rmtree(cluster.folder)
     finally:
         load.ending = True
         if load.is_alive():
             load.join()
+        for ledger in ledgers:
+            ledger.kill()
         cluster.end()
 
 

@@ -1,5 +1,6 @@
 #!/usr/bin/env bash
-# fresh_root.sh PACKAGES ROOT: installs what `tools/dev package` wrote into a fresh Debian and runs a cluster there.
+# fresh_root.sh PACKAGES ROOT: installs what `tools/dev package` wrote into a fresh Debian and runs a cluster there,
+# by the command lines of the unit file, and the demo.
 # As root, with debootstrap. Takes Debian from where this machine's apt does. ROOT is made if it does not exist.
 set -euo pipefail
 packages=$(realpath "$1") root=$(realpath -m "$2")
@@ -24,7 +25,7 @@ unshare --mount --pid --fork --kill-child --mount-proc="$root/proc" chroot "$roo
 export DEBIAN_FRONTEND=noninteractive LC_ALL=C
 step() { printf '\n-- %s\n' "$*"; }
 fail() { printf 'FAILED: %s\n' "$*" >&2; exit 1; }
-a=tcp://127.0.0.1:7001 b=tcp://127.0.0.1:7101
+a=tcp://127.0.0.1:7001 b=tcp://127.0.0.1:7101 c=tcp://127.0.0.1:7201
 
 step "install"
 apt-get -q update >/dev/null
@@ -32,25 +33,43 @@ apt-get -y -q -o Dpkg::Use-Pty=0 install --no-install-recommends /packages/*.deb
   { tail -30 /packages/apt.log; fail "apt-get install"; }
 hubd --version
 
-step "a plugin, built with libprocesshub-dev"
-cd "$(mktemp -d)"
-g++ -std=c++20 -shared -fPIC /usr/share/doc/processhub/examples/counter/plugin.cpp $(pkg-config --cflags --libs processhub) \
-  -o libcounter.so
+step "plugins and a program, built with libprocesshub-dev"
+ln -sfn /proc/self/fd /dev/fd
+examples=/usr/share/doc/processhub/examples
+mkdir -p /opt/shop /etc/processhub && cd /opt/shop
+compile() { g++ -std=c++20 "$@" $(pkg-config --cflags --libs processhub); }
+compile -shared -fPIC "$examples/counter/plugin.cpp" -o libcounter.so
+compile -shared -fPIC $(ls "$examples"/wordcount/*.cpp | grep -v main.cpp) -o libwordcount.so
+compile $(ls "$examples"/wordcount/*.cpp | grep -v plugin.cpp) -o example_wordcount
 
-step "two nodes"
-hubd --name a --hub.id shop --listen "$a" --plugin ./libcounter.so &
-first=$!
-hubd --name b --hub.id shop --listen "$b" --seed "$a" --plugin ./libcounter.so &
-second=$!
-timeout 60 bash -c "until hubctl --connect $b nodes --json | grep -q '\"a\"'; do :; done" || fail "the nodes do not meet"
+step "three nodes, as the unit file runs them"
+unit() { sed -n "s/%i/${2:-}/; s/^$1=//p" "$(dpkg -L processhub | grep 'processhub@.service$')"; }
+user=$(unit User)
+id "$user" 2>/dev/null || useradd --system "$user"
+as_service="setpriv --reuid $user --regid $user --clear-groups --no-new-privs env -C $(unit WorkingDirectory)"
+declare -A pid
+for name in a b c; do
+  printf 'name = %s\nlisten = %s\nseed = %s\nplugin = /opt/shop/libcounter.so\n[hub]\nid = shop\n' \
+    "$name" "${!name}" "$a" >"/etc/processhub/$name.ini"
+  $as_service $(unit ExecStart "$name") &
+  pid[$name]=$!
+done
+timeout 60 bash -c "until [[ \$(hubctl --connect $c nodes | grep -cw up) == 3 ]]; do :; done" || fail "the nodes do not meet"
+$as_service MAINPID="${pid[b]}" sh -ec "$(unit ExecReload b)" || fail "reload"
 hubctl --connect "$a" wait --stable
 hubctl --connect "$a" nodes
 hubctl --connect "$a" start c --count 10 --type counter
 [[ $(hubctl --connect "$b" call c-0 add '{"by": 2}') == *2* ]] || fail "the call has no answer"
-kill "$first"
-wait "$first" || fail "node a ended with $?"
+kill "${pid[a]}"
+wait "${pid[a]}" || fail "node a ended with $?"
 [[ $(hubctl --connect "$b" list --json | grep -o '"c-[0-9]"' | sort -u | wc -l) == 10 ]] || fail "children are missing on b"
-kill "$second"
-wait "$second" || fail "node b ended with $?"
+for name in b c; do
+  kill "${pid[$name]}"
+  wait "${pid[$name]}" || fail "node $name ended with $?"
+done
+
+step "the demo"
+ln -sf /usr/bin/hubd /usr/bin/hubctl .
+bash "$examples/wordcount/demo.sh" . </dev/null
 printf '\nthe installed packages run a cluster\n'
 END
