@@ -1,5 +1,5 @@
 // The one place that names the hash map and the small vector of the core (Abseil's), and the containers that
-// keep a hundred thousand children small. A HashMap or NumberIndex is never iterated: its order differs
+// keep a hundred thousand children small. A HashMap is never iterated: its order differs
 // between runs. (Where order does not matter, runtime/ may.)
 #pragma once
 
@@ -38,9 +38,6 @@ struct TextHash {
   std::size_t operator()(std::string_view v) const { return static_cast<std::size_t>(hash64(v)); }
 };
 
-using TextSet =
-    absl::flat_hash_set<std::string_view, TextHash>;  ///< refers to texts that somebody else keeps
-
 template <class T, std::size_t N>
 using SmallVector = absl::InlinedVector<T, N>;
 
@@ -50,8 +47,8 @@ using CompactSet = absl::btree_set<T>;
 template <class K, class T>
 using CompactMap = absl::btree_map<K, T>;
 
-template <class T, class H>
-using HashSet = absl::flat_hash_set<T, H>;
+template <class T, class H, class Equal = std::equal_to<T>>
+using HashSet = absl::flat_hash_set<T, H, Equal>;
 
 /// First in, first out. Takes no memory while it is empty, where a deque takes half a kilobyte: most queues
 /// of a large cluster are. What was taken out is given back when the queue is empty or half of it is that.
@@ -81,7 +78,7 @@ class Fifo {
     if (items_.capacity() <= kKeep)
       items_.clear();
     else
-      items_ = {};
+      items_ = std::vector<T>();  // `= {}` would keep its memory
   }
 
  private:
@@ -123,95 +120,6 @@ class Slab {
   std::vector<std::unique_ptr<Block>> blocks_{};
   std::vector<std::uint32_t> free_{};
   std::uint32_t end_ = 0;
-};
-
-namespace detail {
-
-constexpr double square_root(double of) {
-  double value = of;
-  for (int i = 0; i < 50; ++i) value = (value + of / value) / 2;
-  return value;
-}
-
-/// Cuts `size` hashes into `parts`, each a little larger than the one before: the last is twice the first.
-template <std::size_t size>
-constexpr std::array<std::uint8_t, size> cut_unevenly(std::size_t parts) {
-  double step = 2;
-  for (; parts > 1; parts /= 2) step = square_root(step);
-  std::array<std::uint8_t, size> out{};
-  double end = step;  // of the part: the first begins at 1, the last ends at 2
-  std::uint8_t part = 0;
-  for (std::size_t i = 0; i < size; ++i) {
-    const double at = 1 + (static_cast<double>(i) + 0.5) / static_cast<double>(size);
-    for (; at > end; end *= step) ++part;
-    out[i] = part;
-  }
-  return out;
-}
-
-}  // namespace detail
-
-/// Spreads keys over tables by their hash, so that they grow one after the other. Equal tables would all
-/// double in the same turn.
-template <std::size_t kParts>
-class UnevenParts {
- public:
-  static std::size_t of(std::uint64_t hash) { return kPartOf[hash >> (64 - kBits)]; }
-
- private:
-  static_assert(kParts <= 256 && (kParts & (kParts - 1)) == 0);
-  static constexpr unsigned kBits = 10;
-  static constexpr auto kPartOf = detail::cut_unevenly<std::size_t{1} << kBits>(kParts);
-};
-
-/// Finds numbers by a key that is stored with what they number: some seven bytes each, where a map would keep
-/// a second copy of every key. `Of` knows the key of a number and the hash of either. In parts that grow one
-/// by one: a table of 100,000 that grows at once would hold up the loop.
-template <class Key, class Of>
-class NumberIndex {
- public:
-  static constexpr std::uint32_t kNone = ~std::uint32_t{0};
-
-  explicit NumberIndex(Of of) : of_(of), parts_(kParts, Part(0, Hash{of}, Equal{of})) {}
-
-  std::uint32_t find(const Key& key) const {
-    const auto hash = of_.hash(key);
-    const auto& part = parts_[part_of(hash)];
-    const auto it = part.find(key, hash);
-    return it == part.end() ? kNone : *it;
-  }
-  /// It is looked for soon.
-  void prefetch(const Key& key) const { parts_[part_of(of_.hash(key))].prefetch(key); }
-  bool contains(const Key& key) const { return find(key) != kNone; }
-  /// The key of `number` must not be here yet, and must not change while it is.
-  void insert(std::uint32_t number) {
-    parts_[part_of(of_.hash_at(number))].insert(number);
-    ++size_;
-  }
-  void erase(std::uint32_t number) { size_ -= parts_[part_of(of_.hash_at(number))].erase(number); }
-  std::size_t size() const { return size_; }
-
- private:
-  struct Hash {
-    using is_transparent = void;
-    Of of;
-    std::size_t operator()(std::uint32_t number) const { return of.hash_at(number); }
-    std::size_t operator()(const Key& key) const { return of.hash(key); }
-  };
-  struct Equal {
-    using is_transparent = void;
-    Of of;
-    bool operator()(std::uint32_t a, std::uint32_t b) const { return a == b; }
-    bool operator()(std::uint32_t a, const Key& b) const { return of.key_at(a) == b; }
-    bool operator()(const Key& a, std::uint32_t b) const { return a == of.key_at(b); }
-  };
-  using Part = absl::flat_hash_set<std::uint32_t, Hash, Equal>;
-  static constexpr std::size_t kParts = 32;
-  static std::size_t part_of(std::uint64_t hash) { return UnevenParts<kParts>::of(hash); }
-
-  Of of_;
-  std::vector<Part> parts_;
-  std::size_t size_ = 0;
 };
 
 /// A value that most owners never set: one word until then, read as T{}.

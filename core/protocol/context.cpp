@@ -3,8 +3,8 @@
 namespace processhub::protocol {
 
 template <class E>
-void Context::emit(E effect) {
-  fx->emplace_back(std::move(effect));
+void Context::emit(E&& effect) {
+  fx->emplace_back(std::forward<E>(effect));
 }
 
 template <class H>
@@ -25,37 +25,38 @@ std::string seconds_text(Duration time) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10) + " s";
 }
 
-template void Context::emit(effect::Connect);
-template void Context::emit(effect::Disconnect);
-template void Context::emit(effect::Subscribe);
-template void Context::emit(effect::Unsubscribe);
-template void Context::emit(effect::SendLink);
-template void Context::emit(effect::SendRoute);
-template void Context::emit(effect::Publish);
-template void Context::emit(effect::StartWorker);
-template void Context::emit(effect::StopWorker);
-template void Context::emit(effect::SetRole);
-template void Context::emit(effect::FreezeWorker);
-template void Context::emit(effect::CancelFreeze);
-template void Context::emit(effect::MergeState);
-template void Context::emit(effect::ResumeWorker);
-template void Context::emit(effect::Post);
-template void Context::emit(effect::DirectWay);
-template void Context::emit(effect::CloseGates);
-template void Context::emit(effect::OpenGates);
-template void Context::emit(effect::MeasureLoad);
-template void Context::emit(effect::AskStore);
-template void Context::emit(effect::CompleteStart);
-template void Context::emit(effect::CompleteStop);
-template void Context::emit(effect::CompleteCall);
-template void Context::emit(effect::CompleteVoid);
-template void Context::emit(effect::CompleteLock);
-template void Context::emit(effect::ChildrenArrived);
-template void Context::emit(effect::UserEvent);
-template void Context::emit(effect::TopicDelivery);
-template void Context::emit(effect::Log);
-template void Context::emit(effect::AdminQuery);
-template void Context::emit(effect::Terminate);
+template void Context::emit(effect::Connect&&);
+template void Context::emit(effect::Disconnect&&);
+template void Context::emit(effect::Subscribe&&);
+template void Context::emit(effect::Unsubscribe&&);
+template void Context::emit(effect::SendLink&&);
+template void Context::emit(effect::SendRoute&&);
+template void Context::emit(effect::Publish&&);
+template void Context::emit(effect::StartWorker&&);
+template void Context::emit(effect::StopWorker&&);
+template void Context::emit(effect::SetRole&&);
+template void Context::emit(effect::FreezeWorker&&);
+template void Context::emit(effect::CancelFreeze&&);
+template void Context::emit(effect::MergeState&&);
+template void Context::emit(effect::ResumeWorker&&);
+template void Context::emit(effect::Post&&);
+template void Context::emit(effect::DirectWay&&);
+template void Context::emit(effect::CloseGates&&);
+template void Context::emit(effect::OpenGates&&);
+template void Context::emit(effect::MeasureLoad&&);
+template void Context::emit(effect::AskStore&&);
+template void Context::emit(effect::CompleteStart&&);
+template void Context::emit(effect::CompleteStop&&);
+template void Context::emit(effect::CompleteCall&&);
+template void Context::emit(effect::CompleteVoid&&);
+template void Context::emit(effect::CompleteLock&&);
+template void Context::emit(effect::ChildrenArrived&&);
+template void Context::emit(effect::UserEvent&&);
+template void Context::emit(effect::TopicDelivery&&);
+template void Context::emit(effect::Log&&);
+template void Context::emit(effect::AdminQuery&&);
+template void Context::emit(effect::Terminate&&);
+template void Context::emit(effect::Discard&&);
 
 template void Context::hook(hook::PreClusterJoin);
 template void Context::hook(hook::PostClusterJoin);

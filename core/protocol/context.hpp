@@ -62,7 +62,7 @@ struct Context {
   // Instantiated in context.cpp for every effect and hook: the machinery of the two big variants then costs
   // one file's compile time, not everybody's.
   template <class E>
-  void emit(E effect);
+  void emit(E&& effect);
   template <class H>
   void hook(H event);
   void log(LogPart part, LogLevel level, std::string text);

@@ -113,6 +113,11 @@ struct OpenGates {};
 
 /// How busy is this machine? Answered by event::LoadMeasured.
 struct MeasureLoad {};
+/// What a large request asked for. It takes long to free: not on the loop.
+struct Discard {
+  std::vector<ChildSpec> specs{};
+  std::vector<std::string> ids{};
+};
 
 /// Answered by event::StoreAnswered when the store has answered, which may be never.
 struct AskStore {
@@ -194,7 +199,7 @@ using Effect =
                  effect::CloseGates, effect::OpenGates, effect::MeasureLoad, effect::AskStore,
                  effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
                  effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
-                 effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate>;
+                 effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

@@ -109,6 +109,7 @@ struct StartChildren {
   StartOptions options{};
   /// By id; these begin here, wherever they belong. Null: none.
   std::shared_ptr<std::map<std::string, Brought>> brought{};
+  std::vector<ChildStarted> answers{};  ///< empty ones to be filled; none: the core makes them
 };
 using Select = StopBy;
 struct StopChildren {
@@ -282,6 +283,7 @@ struct AdminAnswered {
   std::uint8_t code = 0;
   Bytes body{};
   Bytes too_long{};  ///< said instead if the session cannot take the body
+  std::uint8_t too_long_code = 0;
 };
 /// A client changes these children; `what` names both.
 struct ClientChange {

@@ -19,6 +19,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/containers.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/protocol/membership/type_offers.hpp"
@@ -59,7 +60,7 @@ struct ChildRecord {
   std::shared_ptr<const SharedSpec> spec{};
   Uid uid{};
   std::shared_ptr<const ChildChanges> changes{};  ///< null: none
-  std::vector<Instance> instances{};              ///< the highest generation first
+  SmallVector<Instance, 1> instances{};           ///< the highest generation first
   RunReason reason = RunReason::start;            ///< why the active one runs where it does
 };
 

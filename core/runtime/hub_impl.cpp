@@ -3,7 +3,6 @@
 #include <unistd.h>
 
 #include <array>
-#include <set>
 #include <utility>
 
 #include "core/runtime/identity.hpp"
@@ -87,10 +86,11 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
          log_.debug(LogPart::clients, "a client asks: " + query.verb);
          runtime::handle_admin(
              *this, query,
-             [&node, client = query.client, request = query.request](runtime::AdminResult reply) {
+             [&node, client = query.client, request = query.request,
+              too_long = runtime::too_long_answer(query.verb)](runtime::AdminResult reply) {
                // Refused only when the node has ended, and its clients with it.
                [[maybe_unused]] const auto told = node.tell(event::AdminAnswered{
-                   client, request, reply.code, std::move(reply.body), runtime::too_long_answer().body});
+                   client, request, reply.code, std::move(reply.body), too_long.body, too_long.code});
              });
        },
        [this] { stopped_.ring(); }, *this});
@@ -173,17 +173,21 @@ Future<StartResult> Hub::Impl::start_children(std::vector<ChildSpec> specs, Star
 /// Nothing starts if one of the specs is wrong.
 void Hub::Impl::start_checked(std::vector<ChildSpec> specs, StartOptions options,
                               const Promise<StartResult>& promise) {
-  std::set<std::string_view> ids;
+  protocol::TextSet ids;
   for (const auto& spec : specs) {
     if (auto valid = validate(spec); !valid)
       return runtime::OpenAnswers::end(callbacks_, promise, valid.error());
-    if (!ids.insert(spec.id).second) {
+    if (!ids.insert(spec.id)) {
       return runtime::OpenAnswers::end(
           callbacks_, promise, {ErrorCode::invalid, "child '" + spec.id + "' is named twice in one call"});
     }
   }
+  // From the heap of this thread. When the caller frees a million pieces of the loop's heap, glibc merges
+  // them all in the loop's next allocation.
+  std::vector<ChildStarted> answers(specs.size());
+  for (auto& answer : answers) answer.instances.reserve(1);
   request(promise, [&](Token token) {
-    return event::StartChildren{token, std::move(specs), std::move(options)};
+    return event::StartChildren{token, std::move(specs), std::move(options), {}, std::move(answers)};
   });
 }
 

@@ -25,7 +25,8 @@ struct Load {
 /// Three nodes: one call starts all children, one node dies, one call stops them.
 class Phases {
  public:
-  explicit Phases(std::size_t children) : children_(children) {
+  explicit Phases(std::size_t children, ClusterOptions options = {})
+      : children_(children), cluster_(std::move(options)) {
     for (const auto* name : {"a", "b", "c"}) cluster_.add_node(name, {"a", "b"});
     REQUIRE(quiet_.settle(20s));
   }
@@ -40,6 +41,13 @@ class Phases {
   }
   Load stop() {
     return measure([&] { cluster_.stop("a", protocol::event::Select::ids, ids()); });
+  }
+  SimCluster& cluster() { return cluster_; }
+  /// With all invariants, and so many children in every registry.
+  void comes_to_rest(std::size_t children) {
+    REQUIRE(quiet_.settle(120s));
+    for (const auto* node : cluster_.running_nodes()) CHECK(node->registry().size() == children);
+    for (const auto& violation : cluster_.violations()) FAIL_CHECK(violation.what);
   }
 
  private:
@@ -61,7 +69,7 @@ class Phases {
   }
 
   const std::size_t children_;
-  SimCluster cluster_{{}};
+  SimCluster cluster_;
   SafetyChecks safety_{cluster_};
   QuietChecks quiet_{cluster_, safety_};
 };
@@ -82,6 +90,44 @@ TEST_CASE("growth: a child costs no more frames and bytes among 8,000 than among
   compare("start", few.start(), many.start());
   compare("crash", few.crash(), many.crash());
   compare("stop", few.stop(), many.stop());
+}
+
+TEST_CASE("growth: children that wait for their turn to move are judged a bounded number of times a second") {
+  ClusterOptions options;
+  options.config.max_concurrent_moves = 10;
+  Phases many(8'000, options);
+  many.start();
+  auto& cluster = many.cluster();
+  cluster.faults().delay_min = cluster.faults().delay_max = 5ms;
+  auto& newcomer = cluster.add_node("d", {"a"}, {}, [](HubConfig& config) { config.weight = 50; });
+  REQUIRE(cluster.run_until([&] { return newcomer.meters().moved_here > 0; }, 20s));
+  const auto before = newcomer.meters();
+  cluster.run_for(1s);
+  CHECK(newcomer.meters().moved_here > before.moved_here + 100);
+  CHECK(newcomer.meters().now.children_waiting > 6'000);
+  CHECK(newcomer.meters().judged - before.judged < 30'000);  // all of them ten times would be 70,000
+  cluster.crash("b");                                        // with children that wait
+  many.comes_to_rest(8'000);
+}
+
+TEST_CASE("growth: a node that missed the stop of thousands catches up in slices, on a network that loses") {
+  ClusterOptions options;
+  SUBCASE("pubsub") {}
+  SUBCASE("gossip") { options.config.synchronization.name = "gossip"; }
+  Phases many(8'000, options);
+  many.start();
+  auto& cluster = many.cluster();
+  cluster.split({"a", "b"}, {"c"});
+  cluster.run_for(15s);
+  const auto& stop = cluster.stop("a", protocol::event::Select::prefix, {"x"});
+  REQUIRE(cluster.run_until([&] { return stop.done(); }, 20s));
+  cluster.run_for(15s);
+  cluster.faults().loss = cluster.faults().pub_loss = 0.05;
+  cluster.heal_all();
+  const auto& registry = cluster.node("c").registry();
+  REQUIRE(cluster.run_until([&] { return registry.size() < 8'000; }, 60s));
+  CHECK_FALSE(registry.empty());
+  many.comes_to_rest(0);
 }
 
 }  // namespace growth_test

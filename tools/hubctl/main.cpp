@@ -2,6 +2,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <atomic>
 #include <cstdio>
 #include <iostream>
 #include <sstream>
@@ -10,6 +11,7 @@
 #include "tools/hubctl/ask/child_pages.hpp"
 #include "tools/hubctl/ask/in_parts.hpp"
 #include "tools/hubctl/ask/interruptible.hpp"
+#include "tools/hubctl/forms/change_printer.hpp"
 #include "tools/hubctl/forms/list_printer.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 #include "tools/hubctl/line/completion.hpp"
@@ -151,7 +153,7 @@ int show_list(Client& client, const Question& list, const Command& command, cons
     auto page = pages.next();
     if (!page) return fail(page.error(), kNobody, command.json && !printer.any());
     if (page->code != ErrorCode{}) return show(page->body, true, command, verb);
-    printer.add(verb.narrow(std::move(page->body), command));
+    printer.add(verb.narrow != nullptr ? verb.narrow(std::move(page->body), command) : std::move(page->body));
     if (!std::cout) return fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
   }
   if (!printer.any())
@@ -161,10 +163,30 @@ int show_list(Client& client, const Question& list, const Command& command, cons
   return std::cout ? kDone : fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
 }
 
+/// In pages, too. As JSON it is one string.
+int show_dump(Client& client, const Question& dump, const Command& command, const Verb& verb) {
+  ChildPages pages([&](const Question& page) { return ask_once(client, page, command.timeout); }, dump);
+  for (bool first = true; !pages.done() && std::cout; first = false) {
+    const auto page = pages.next();
+    if (!page) return fail(page.error(), kNobody, command.json && first);
+    if (!page->body.is_array()) return show(page->body, page->code != ErrorCode{}, command, verb);
+    std::string text;
+    for (const auto& child : page->body) text += text_field(child, "text");
+    text = command.json ? to_line(text) : shown_lines(text);
+    if (command.json) text.pop_back();  // its quotes, but for the first
+    std::cout << std::string_view(text).substr(command.json && !first ? 1 : 0) << std::flush;
+  }
+  std::cout << (command.json ? "\"" : "") << std::endl;
+  return std::cout ? kDone : fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
+}
+
+std::atomic<bool> progress_shown{false};
+
 /// A line that is written over while a person watches; nothing otherwise.
 void show_progress(double done, const std::string& text) {
   constexpr int kWidth = 24;
   if (::isatty(STDERR_FILENO) == 0) return;
+  progress_shown = true;
   const int full = static_cast<int>(done * kWidth);
   std::cerr << "\r\033[K[" << std::string(static_cast<std::size_t>(full), '#')
             << std::string(static_cast<std::size_t>(kWidth - full), '.') << "] " << shown_text(text)
@@ -172,25 +194,47 @@ void show_progress(double done, const std::string& text) {
 }
 
 void end_progress() {
-  if (::isatty(STDERR_FILENO) != 0) std::cerr << "\r\033[K" << std::flush;
+  if (progress_shown.exchange(false)) std::cerr << "\r\033[K" << std::flush;
 }
 
 /// What Ctrl-C has left behind, by another connection.
-int tell_interrupted(const Question& request, const Command& command, const SecurityConfig& security) {
+int tell_interrupted(const Question& request, const Command& command, const SecurityConfig& security,
+                     ChangePrinter& printer) {
   auto client = connect_to(command.endpoints, command.timeout, security);
   const auto far = client ? how_far(*client, request, command.timeout) : Result<HowFar>(client.error());
   if (!far) {
+    if (printer.begun()) printer.end({{"interrupted", true}});
     complain("", "interrupted: nobody says how far it is (" + far.error().message + ")");
     return kInterrupted;
   }
-  if (command.json)
-    std::cout << to_line({{"interrupted", true},
-                          {"asked", far->asked},
-                          {"known", far->known},
-                          {"running", far->run}})
-              << std::endl;
+  printer.end({{"interrupted", true}, {"asked", far->asked}, {"known", far->known}, {"running", far->run}});
   complain("", interrupted_text(request, *far));
   return kInterrupted;
+}
+
+/// A start or stop.
+int show_change(Client& client, const Question& request, const Command& command, const Verb& verb,
+                const SecurityConfig& security) {
+  ChangePrinter printer(std::cout, command.json, request.specs.count);
+  const auto take = [&](PartsAnswer part) {
+    if (command.json) end_progress();
+    printer.add(std::move(part.body));
+  };
+  const auto asked = ask_interruptibly(client, request, command, take, show_progress);
+  end_progress();
+  if (!asked) return tell_interrupted(request, command, security, printer);
+  if (!*asked) {
+    const auto& error = asked->error();
+    if (!printer.begun())
+      return fail(error, error.code == ErrorCode::invalid ? kUsage : kNobody, command.json);
+    printer.add({{"code", to_string(error.code)}, {"error", error.message}});
+  }
+  const auto answer = printer.end();
+  if (!command.json && printer.begun()) verb.print(std::cout, answer, command);
+  if (!std::cout.flush()) return fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
+  if (!answer.contains("code")) return kDone;
+  complain_of(answer, command.json);
+  return *asked ? kSaidNo : kNobody;
 }
 
 int run_in_cluster(const Command& command, const Verb& verb) {
@@ -202,15 +246,13 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   auto client = connect_to(command.endpoints, command.timeout, *security, request->of_node);
   if (!client) return fail(client.error(), kNobody, command.json);
   if (request->verb == "call") return show_call(*client, *request, command, verb);
-  if (request->verb == "list" && !command.has("tree"))
+  if (request->verb == "tag" || (request->verb == "list" && !command.has("tree")))
     return show_list(*client, *request, command, verb, *security);
+  if (request->verb == "dump") return show_dump(*client, *request, command, verb);
+  if (request->verb == "start" || request->verb == "stop")
+    return show_change(*client, *request, command, verb, *security);
 
-  const bool may_take_long = request->verb == "start" || request->verb == "stop";
-  auto answered = may_take_long ? ask_interruptibly(*client, *request, command, show_progress)
-                                : std::optional(ask_in_parts(*client, *request, command.timeout));
-  if (may_take_long) end_progress();
-  if (!answered) return tell_interrupted(*request, command, *security);
-  auto& reply = *answered;
+  auto reply = ask_whole(*client, *request, command.timeout);
   if (!reply && reply.error().code == ErrorCode::invalid) return fail(reply.error(), kUsage, command.json);
   if (!reply) return fail(reply.error(), kNobody, command.json);
   auto& answer = reply->body;

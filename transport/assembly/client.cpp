@@ -12,6 +12,7 @@
 #include "processhub/message.hpp"
 #include "transport/assembly/client_engine.hpp"
 #include "transport/assembly/client_json.hpp"
+#include "transport/assembly/long_calls.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 
 namespace processhub {
@@ -29,11 +30,6 @@ constexpr std::chrono::milliseconds kLongestWait = std::chrono::hours(24);
 
 Time deadline_in(std::chrono::milliseconds time) {
   return runtime::boot_now() + std::clamp(time, std::chrono::milliseconds(0), kLongestWait);
-}
-
-template <class T>
-Future<T> failed(Error error) {
-  return Future<T>(Result<T>(std::move(error)));
 }
 
 }  // namespace
@@ -90,14 +86,15 @@ class Client::Impl {
                 Result<T> (*read)(std::string_view)) {
     return ask(verb, runtime::bytes_of(arguments), timeout, read);
   }
-  Future<std::vector<ChildInfo>> list(Json what, std::chrono::milliseconds timeout) {
-    const auto ask_page = [this, deadline = deadline_in(timeout)](
-                              const Json& arguments, std::shared_ptr<detail::CallSink> answered) {
-      request("list", runtime::bytes_of(arguments), deadline, std::move(answered));
+  /// `grace`: how much longer than the node it waits.
+  assembly::AskPart parts_of(const char* verb, std::chrono::milliseconds grace) {
+    return [this, verb, grace](Bytes arguments, std::chrono::milliseconds timeout,
+                               std::shared_ptr<detail::CallSink> answered) {
+      request(verb, std::move(arguments), deadline_in(timeout) + grace, std::move(answered));
     };
-    const auto answered = std::make_shared<assembly::ListCall>(ask_page, std::move(what));
-    answered->ask_next();
-    return Future<std::vector<ChildInfo>>(answered);
+  }
+  Future<std::vector<ChildInfo>> list(const char* verb, Json what, std::chrono::milliseconds timeout) {
+    return assembly::list_in_pages(parts_of(verb, {}), std::move(what), timeout, on_own_thread());
   }
   Future<void> subscribe(std::chrono::milliseconds timeout) {
     const auto answered = std::make_shared<AdminCall<void>>(assembly::read_nothing);
@@ -105,8 +102,8 @@ class Client::Impl {
     return Future<void>(answered);
   }
   Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {
-    return ask<StopResult>("stop", Json{{what, std::move(value)}, {"timeout_ms", options.timeout.count()}},
-                           options.timeout + kAnswerOnItsWay, assembly::read_stop);
+    return assembly::stop_in_parts(parts_of("stop", kAnswerOnItsWay),
+                                   Json{{what, std::move(value)}, {"timeout_ms", options.timeout.count()}});
   }
 
  private:
@@ -217,18 +214,13 @@ void Client::unsubscribe(SubscriptionId subscription) {
 }
 
 Future<StartResult> Client::start_children(std::vector<ChildSpec> specs, StartOptions options) {
-  for (auto& spec : specs) {
-    apply(options, spec);
-    if (auto valid = validate(spec); !valid) return failed<StartResult>(valid.error());
-  }
-  auto json = assembly::json_of_specs(specs);
-  if (!json) return failed<StartResult>(json.error());
-  Json arguments{{"specs", std::move(*json)},
-                 {"timeout_ms", options.timeout.count()},
+  for (auto& spec : specs) apply(options, spec);
+  Json arguments{{"timeout_ms", options.timeout.count()},
                  {"check_existing", options.check_existing},
                  {"rollback", options.on_failure == OnFailure::rollback}};
   if (options.ensure) arguments["ensure"] = true;  // which older nodes do not know
-  return impl_->ask<StartResult>("start", arguments, options.timeout + kAnswerOnItsWay, assembly::read_start);
+  return assembly::start_in_parts(impl_->parts_of("start", kAnswerOnItsWay), std::move(arguments),
+                                  std::move(specs));
 }
 Future<StartResult> Client::start_child(ChildSpec spec, StartOptions options) {
   std::vector<ChildSpec> specs;
@@ -276,13 +268,14 @@ Future<void> Client::update_metadata(std::string id, const Metadata& metadata, m
 Future<ChildInfo> Client::lookup(std::string_view id, ms timeout) {
   return impl_->ask<ChildInfo>("lookup", Json{{"id", std::string(id)}}, timeout, assembly::read_child);
 }
-Future<std::vector<ChildInfo>> Client::list(ms timeout) { return impl_->list(Json::object(), timeout); }
+Future<std::vector<ChildInfo>> Client::list(ms timeout) {
+  return impl_->list("list", Json::object(), timeout);
+}
 Future<std::vector<ChildInfo>> Client::by_tag(std::string_view tag, ms timeout) {
-  return impl_->ask<std::vector<ChildInfo>>("tag", Json{{"tag", std::string(tag)}}, timeout,
-                                            assembly::read_children);
+  return impl_->list("tag", Json{{"tag", std::string(tag)}}, timeout);
 }
 Future<std::vector<ChildInfo>> Client::children_of(std::string_view parent, ms timeout) {
-  return impl_->list(Json{{"parent", std::string(parent)}}, timeout);
+  return impl_->list("list", Json{{"parent", std::string(parent)}}, timeout);
 }
 Future<std::vector<NodeInfo>> Client::nodes(bool include_down, ms timeout) {
   return impl_->ask<std::vector<NodeInfo>>("nodes", Json{{"all", include_down}}, timeout,

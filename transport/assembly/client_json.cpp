@@ -4,6 +4,8 @@
 #include <charconv>
 #include <string>
 
+#include "core/call_status.hpp"
+
 namespace processhub::assembly {
 
 namespace {
@@ -22,8 +24,6 @@ constexpr std::array kStates{InstanceState::starting, InstanceState::running,   
 constexpr std::array kRoles{Role::none, Role::active, Role::passive};
 constexpr std::array kNodeStates{NodeState::joining, NodeState::up,   NodeState::suspect, NodeState::indirect,
                                  NodeState::leaving, NodeState::down, NodeState::left};
-constexpr std::array kStatuses{std::pair{CallStatus::ok, "ok"}, std::pair{CallStatus::partial, "partial"},
-                               std::pair{CallStatus::failed, "failed"}};
 
 /// Takes what stands behind the last `separator` off `text`.
 std::uint64_t take_number(std::string_view& text, char separator) {
@@ -56,7 +56,8 @@ Generation generation_of(std::string_view text, NodeId node) {
 
 std::vector<Instance> instances_of(const Json& object) {
   std::vector<Instance> out;
-  for (const auto& from : object.value("instances", Json::array())) {
+  if (!object.contains("instances")) return out;
+  for (const auto& from : object["instances"]) {
     Instance instance;
     instance.ref = ref_of(from.at("ref").get<std::string>());
     instance.role = enum_named(from, "role", instance.role, kRoles);
@@ -94,8 +95,8 @@ ChildInfo child_of(const Json& from) {
 
 CallStatus status_of(const Json& object) {
   const auto text = object.value("status", std::string());
-  for (const auto& [status, name] : kStatuses)
-    if (name == text) return status;
+  for (const auto status : {CallStatus::ok, CallStatus::partial})
+    if (status_name(status) == text) return status;
   return CallStatus::failed;
 }
 
@@ -118,17 +119,13 @@ Result<T> read_answer(std::string_view answer, const char* also, Read read) {
 
 }  // namespace
 
-Result<Json> json_of_specs(const std::vector<ChildSpec>& specs) {
-  Json out = Json::array();
-  for (const auto& spec : specs) {
-    auto one = runtime::spec_json(spec);
-    one["metadata"] = spec.metadata;
-    try {
-      if (!spec.args.empty()) one["args"] = runtime::json_of(spec.args.bytes());
-    } catch (const std::exception& e) {
-      return {ErrorCode::invalid, "child '" + spec.id + "': the arguments are " + e.what()};
-    }
-    out.push_back(std::move(one));
+Result<Json> json_of_spec(const ChildSpec& spec) {
+  auto out = runtime::spec_json(spec);
+  if (!spec.metadata.empty()) out["metadata"] = spec.metadata;
+  try {
+    if (!spec.args.empty()) out["args"] = runtime::json_of(spec.args.bytes());
+  } catch (const std::exception& e) {
+    return {ErrorCode::invalid, "child '" + spec.id + "': the arguments are " + e.what()};
   }
   return out;
 }
@@ -144,8 +141,9 @@ Result<StartResult> read_start(std::string_view answer) {
   });
 }
 
-Result<StopResult> read_stop(std::string_view answer) {
-  return read_answer<StopResult>(answer, "children", [](const Json& json) {
+Result<StopResult> read_stop(std::string_view answer, std::string* after) {
+  return read_answer<StopResult>(answer, "children", [after](const Json& json) {
+    if (after != nullptr) *after = json.value("after", "");
     StopResult result;
     result.status = status_of(json);
     for (const auto& child : json.at("children"))
@@ -170,26 +168,6 @@ Result<std::vector<ChildInfo>> read_children(std::string_view answer) {
     for (const auto& child : json) out.push_back(child_of(child));
     return Result<std::vector<ChildInfo>>(std::move(out));
   });
-}
-
-/// On the callback pool: a long page would hold up the answers of others.
-bool ListCall::finish(Result<Bytes>& answer, bool may_run_callbacks) {
-  if (!may_run_callbacks) return false;
-  auto page = answer ? read_children(*answer) : Result<std::vector<ChildInfo>>(answer.error());
-  bool more = false;
-  if (page) {
-    more = !page->empty() && order_.go_on(page->size(), page->back().spec.id);
-    for (auto& child : *page)
-      if (!order_.had(child.spec.id)) children_.push_back(std::move(child));
-    *page = more ? std::vector<ChildInfo>() : std::move(children_);
-  } else {
-    more = answer && order_.ask_otherwise(page.error().code);
-  }
-  if (more)
-    ask_next();
-  else
-    complete(std::move(page));
-  return true;
 }
 
 Result<std::vector<NodeInfo>> read_nodes(std::string_view answer) {

@@ -12,18 +12,18 @@
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hub.hpp"
-#include "transport/assembly/page_order.hpp"
 
 namespace processhub::assembly {
 
 using runtime::Json;
 
-/// Error: a child's arguments are no msgpack.
-Result<Json> json_of_specs(const std::vector<ChildSpec>& specs);
+/// Error: its arguments are no msgpack.
+Result<Json> json_of_spec(const ChildSpec& spec);
 
 // Each reads an answer that carries its code as first byte.
 Result<StartResult> read_start(std::string_view answer);
-Result<StopResult> read_stop(std::string_view answer);
+/// `after` is told where the next part begins.
+Result<StopResult> read_stop(std::string_view answer, std::string* after = nullptr);
 Result<void> read_nothing(std::string_view answer);
 Result<ChildInfo> read_child(std::string_view answer);
 Result<std::vector<ChildInfo>> read_children(std::string_view answer);
@@ -43,24 +43,6 @@ class AdminCall final : public detail::FutureState<T>, public detail::CallSink {
 
  private:
   Result<T> (*read_)(std::string_view);
-};
-
-/// A list of children, which comes in pages: who asks gets it as one.
-class ListCall final : public detail::FutureState<std::vector<ChildInfo>>,
-                       public detail::CallSink,
-                       public std::enable_shared_from_this<ListCall> {
- public:
-  /// Sends a request whose answer comes here.
-  using Ask = std::function<void(const Json& arguments, std::shared_ptr<detail::CallSink> answered)>;
-
-  ListCall(Ask ask, Json list) : ask_(std::move(ask)), order_(std::move(list)) {}
-  void ask_next() { ask_(order_.next(), shared_from_this()); }
-  bool finish(Result<Bytes>& answer, bool may_run_callbacks) override;
-
- private:
-  Ask ask_;
-  PageOrder order_;
-  std::vector<ChildInfo> children_{};
 };
 
 }  // namespace processhub::assembly

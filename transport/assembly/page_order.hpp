@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 #include <string>
 #include <utility>
 
@@ -13,7 +14,7 @@ namespace processhub::assembly {
 
 class PageOrder {
  public:
-  /// `list`: the arguments of the verb `list`.
+  /// `list`: the arguments of the verb `list`, `tag` or `dump`.
   explicit PageOrder(runtime::Json list) : list_(std::move(list)) {}
 
   const runtime::Json& next() {
@@ -27,8 +28,8 @@ class PageOrder {
       largest_ = size_ = std::max<std::size_t>(size_ / 8, 1);
       return true;
     }
-    if (refused != ErrorCode::invalid || whole() || !list_.contains("after")) return false;
-    after_ = list_.at("after");
+    if (refused != ErrorCode::invalid || whole()) return false;
+    after_ = list_.value("after", "");
     list_.erase("after");
     list_.erase("limit");
     return true;
@@ -41,10 +42,10 @@ class PageOrder {
     return true;
   }
   /// It was in an earlier page, and came again because all come at once.
-  bool had(const std::string& id) const { return id <= after_; }
+  bool had(const std::string& id) const { return whole() && id <= *after_; }
 
  private:
-  bool whole() const { return !after_.empty(); }
+  bool whole() const { return after_.has_value(); }
 
   static constexpr std::size_t kFirst = 1'000;  // comes at once
   static constexpr std::size_t kMost = 10'000;  // no answer holds up a node's loop
@@ -52,7 +53,8 @@ class PageOrder {
   runtime::Json list_;
   std::size_t size_ = kFirst;
   std::size_t largest_ = kMost;
-  std::string after_{};  ///< what had come before all were asked for at once; empty: they come in pages
+  /// What had come before all were asked for at once; none: they come in pages.
+  std::optional<std::string> after_{};
 };
 
 }  // namespace processhub::assembly

@@ -46,9 +46,8 @@ void Requests::on(event::StartChildren start) {
   op.start.specs = std::move(start.specs);
   if (start.brought) op.start.brought = std::move(*start.brought);
   op.items.reserve(op.start.specs.size());
-  op.start.result.children.reserve(op.start.specs.size());
-  op.index.reserve(op.start.specs.size());
-  op.seen.reserve(op.start.specs.size());
+  op.start.result.children = std::move(start.answers);
+  op.start.result.children.resize(op.start.specs.size());
   op.start.options = std::move(start.options);
   if (op.start.specs.empty()) ctx_.log(LogPart::children, LogLevel::warn, "a start names no children");
   touched_.push_back(id);
@@ -66,11 +65,12 @@ bool Requests::check_specs(std::uint32_t id, Op& op, std::size_t& budget) {
                                            " bytes, more than half of max_message_size or link_ring_bytes"};
     }
     if (good && owners_.has_eligible()) good = owners_.check(spec);
-    if (good && !op.seen.insert(spec.id).second) {
+    if (good && !op.seen.insert(spec.id)) {
       good = Error{ErrorCode::invalid, "id '" + spec.id + "' is given twice"};
     }
     if (!good) {
       ctx_.emit(effect::CompleteStart{op.token, good.error()});
+      let_go(op);
       ops_.erase(id);
       return false;
     }
@@ -98,7 +98,7 @@ std::string Requests::why_nobody(const ChildSpec& spec) const {
 }
 
 Requests::Item& Requests::add_item(Op& op, std::string id) {
-  auto& told = op.kind == Kind::start ? op.start.result.children.emplace_back().id
+  auto& told = op.kind == Kind::start ? op.start.result.children[op.items.size()].id
                                       : op.stop.result.children.emplace_back().id;
   told = std::move(id);
   ++op.open;
@@ -148,14 +148,14 @@ void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec s
   }
   op.items[at].uid = child->uid;
   op.items[at].followed = false;
-  op.index[child->uid] = static_cast<std::uint32_t>(at);
+  op.index.set(child->uid, static_cast<std::uint32_t>(at));
 }
 
 /// The item is done when this child runs, whoever started it. One that had failed is tried again.
 void Requests::follow(std::uint32_t id, Op& op, std::size_t at, Child& child) {
   op.items[at].uid = child.uid;
   op.items[at].followed = true;
-  op.index[child.uid] = static_cast<std::uint32_t>(at);
+  op.index.set(child.uid, static_cast<std::uint32_t>(at));
   followers_[child.uid].push_back(id);
   if (child.value->failed) {
     registry_sync_.set_value(child.uid, tried_again(*child.value, ctx_.self()));
@@ -231,10 +231,9 @@ void Requests::on_start_failed(const Uid& uid, const std::string& why) {
   if (child == nullptr || child->op == 0) return;
   auto it = ops_.find(child->op);
   if (it == ops_.end() || it->second.kind != Kind::start) return;
-  auto index = it->second.index.find(uid);
-  if (index == it->second.index.end()) return;
+  const auto item = it->second.index.find(uid);
+  if (item == kNoNumber) return;
   auto id = it->first;
-  auto item = index->second;
   // Its rows came first, and say that it runs by now: a copy was tried again.
   if (it->second.items[item].done) return;
   detach(id, it->second.items[item]);
@@ -254,8 +253,6 @@ void Requests::on(event::StopChildren stop) {
   if (op.stop.select != event::Select::ids) op.stop.ids.resize(1);  // the prefix or the tag
   op.items.reserve(op.stop.ids.size());
   op.stop.result.children.reserve(op.stop.ids.size());
-  op.index.reserve(op.stop.ids.size());
-  op.seen.reserve(op.stop.ids.size());
   touched_.push_back(id);
 }
 
@@ -267,13 +264,13 @@ bool Requests::stopped_everywhere(const Child& child) const {
 /// The item of a child that is to end.
 std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
   const auto uid = child.uid;
-  if (const auto known = op.index.find(uid); known != op.index.end()) return known->second;
+  if (const auto known = op.index.find(uid); known != kNoNumber) return known;
   add_item(op, std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   for (const auto& e : child.entries())
     if (e.listed() && membership_.is_up(e.node))
       op.stop.result.children.back().nodes.emplace_back(e.node.name());
-  op.index[uid] = static_cast<std::uint32_t>(at);
+  op.index.set(uid, static_cast<std::uint32_t>(at));
   if (const auto other = ops_.find(child.op); child.op != 0 && other != ops_.end()) {
     if (other->second.kind == Kind::stop) {  // that one waits for what belongs to it, and so does this one
       op.items[at].followed = true;
@@ -282,8 +279,8 @@ std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
     }
     // A start of it is still open: this stop ends it.
     const auto item = other->second.index.find(uid);
-    if (item != other->second.index.end() && !other->second.items[item->second].done) {
-      item_done(other->second, item->second, Error{ErrorCode::stopped, "stopped before it ran"});
+    if (item != kNoNumber && !other->second.items[item].done) {
+      item_done(other->second, item, Error{ErrorCode::stopped, "stopped before it ran"});
       touched_.push_back(other->first);
     }
   }
@@ -399,7 +396,11 @@ void Requests::begin_stops(std::uint32_t id, Op& op, std::size_t& budget) {
   if (!op.stop.family.todo.empty()) return;
   if (op.stop.select != event::Select::ids) return begin_stops_of(id, op, budget);
   for (; budget > 0 && op.pass.next < op.stop.ids.size(); --budget, ++op.pass.next) {
-    if (op.seen.insert(op.stop.ids[op.pass.next]).second) begin_stop(id, op, op.stop.ids[op.pass.next]);
+    if (const auto soon = op.pass.next + kPrefetchAhead; soon < op.stop.ids.size()) {
+      op.seen.prefetch(op.stop.ids[soon]);
+      registry_.expect(op.stop.ids[soon]);
+    }
+    if (op.seen.insert(op.stop.ids[op.pass.next])) begin_stop(id, op, op.stop.ids[op.pass.next]);
   }
   op.begun = op.pass.next == op.stop.ids.size() && op.stop.family.todo.empty();
 }
@@ -445,7 +446,7 @@ void Requests::on(event::MigrateChild migrate) {
   op.begun = true;
   op.pass.rechecked = 0;
   add_item(op, std::move(migrate.id)).uid = child->uid;
-  op.index[child->uid] = 0;
+  op.index.set(child->uid, 0);
   child->op = id;
   auto value = child->value->next(ctx_.self());
   value.placement = *target;

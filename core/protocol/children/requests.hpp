@@ -112,12 +112,12 @@ class Requests {
     NodeId target{};  ///< of a move
     TextSet seen{};   ///< ids that were met
     std::vector<Item> items{};
-    HashMap<Uid, std::uint32_t, UidHash> index{};  ///< the item of a child
-    bool begun = false;                            ///< all items exist
-    bool late = false;                             ///< the deadline has passed
-    std::size_t open = 0;                          ///< items that are not done
-    std::size_t failed = 0;                        ///< items with an error
-    std::uint64_t publication = 0;                 ///< what must be confirmed; 0: not flushed yet
+    UidIndex index{};               ///< the item of a child
+    bool begun = false;             ///< all items exist
+    bool late = false;              ///< the deadline has passed
+    std::size_t open = 0;           ///< items that are not done
+    std::size_t failed = 0;         ///< items with an error
+    std::uint64_t publication = 0;  ///< what must be confirmed; 0: not flushed yet
     Passes pass{};
   };
 
@@ -151,7 +151,7 @@ class Requests {
   std::uint64_t confirmed() const;
   bool copies_confirmed(const Op& op) const;
   static std::uint64_t publication_of(const Op& op, std::size_t item);
-  static bool let_go(Op& op);
+  void let_go(Op& op);
   void recheck(Op& op, std::size_t& budget);
   bool time_out(Op& op, std::size_t& budget);
   bool roll_back(Op& op, std::size_t& budget);

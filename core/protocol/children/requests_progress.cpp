@@ -1,6 +1,8 @@
 // How open requests end: children that run or are gone, confirmations, deadlines, roll-back.
 #include <algorithm>
+#include <utility>
 
+#include "core/call_status.hpp"
 #include "core/protocol/children/requests.hpp"
 #include "core/protocol/mutation.hpp"
 
@@ -43,10 +45,8 @@ void Requests::look_at(std::uint32_t id, Child& child) {
   auto it = ops_.find(id);
   if (it == ops_.end()) return;
   auto& op = it->second;
-  auto index = op.index.find(child.uid);
-  if (index == op.index.end()) return;
-  auto item = index->second;
-  if (op.items[item].done) return;
+  const auto item = op.index.find(child.uid);
+  if (item == kNoNumber || op.items[item].done) return;
   if (op.kind == Kind::move) on_moving_changed(op, item, child);
   if (op.kind == Kind::stop) on_stopping_changed(op, item, child);
   if (op.kind == Kind::start) on_starting_changed(op, item, child);
@@ -205,10 +205,7 @@ bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
 }
 
 void Requests::finish(std::uint32_t id, Op& op) {
-  const auto status = op.failed == 0                 ? CallStatus::ok
-                      : op.failed == op.items.size() ? CallStatus::failed
-                                                     : CallStatus::partial;
-  op.start.result.status = op.stop.result.status = status;
+  op.start.result.status = op.stop.result.status = status_by(op.failed, op.items.size());
   if (op.kind == Kind::start) ctx_.emit(effect::CompleteStart{op.token, std::move(op.start.result)});
   if (op.kind == Kind::stop && op.token != 0)
     ctx_.emit(effect::CompleteStop{op.token, std::move(op.stop.result)});
@@ -227,22 +224,15 @@ void Requests::finish(std::uint32_t id, Op& op) {
   ops_.erase(id);
 }
 
-/// What has begun is not needed any more, and a million specs at once would hold up the loop. False: some are
-/// left.
-bool Requests::let_go(Op& op) {
-  const auto drop_some = [](auto& list) {
-    constexpr std::ptrdiff_t kAtOnce = 20'000;
-    list.erase(list.end() - std::min(kAtOnce, std::ssize(list)), list.end());
-    if (list.empty()) list = {};
-    return list.empty();
-  };
+/// What was asked for is not needed any more. To free a million specs would hold up the loop.
+void Requests::let_go(Op& op) {
   op.seen = {};  // it refers to them
-  return drop_some(op.start.specs) && drop_some(op.stop.ids);
+  effect::Discard asked{std::exchange(op.start.specs, {}), std::exchange(op.stop.ids, {})};
+  if (asked.specs.size() + asked.ids.size() > HubCore::kSlice) ctx_.emit(std::move(asked));
 }
 
 /// A slice of one request; false if more is to do at once.
 bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
-  if (op.begun && !let_go(op)) return false;
   if (!op.start.again.empty()) ensure_again(id, op);
   if (!op.stop.family.ready.empty()) stop_ready(op);
   if (op.late) {
@@ -258,6 +248,7 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
     if (!op.stop.family.ready.empty()) stop_ready(op);
     if (!op.begun) return false;
   }
+  let_go(op);
   recheck(op, budget);
   if (op.publication == 0) op.publication = registry_sync_.flush_specs();
   if (!op.late && (op.open > 0 || !copies_confirmed(op))) return op.pass.rechecked >= op.items.size();

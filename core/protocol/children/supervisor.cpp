@@ -11,17 +11,17 @@ namespace processhub::protocol {
 
 LocalChild* Supervisor::find(const Uid& uid) {
   const auto number = by_uid_.find(uid);
-  return number == by_uid_.kNone ? nullptr : &children_[number];
+  return number == kNoNumber ? nullptr : &children_[number];
 }
 
 const LocalChild* Supervisor::find_serial(std::uint64_t serial) const {
-  const auto number = by_serial_.find(serial);
-  return number == by_serial_.kNone ? nullptr : &children_[number];
+  const auto number = by_serial_.find(key_of(serial));
+  return number == kNoNumber ? nullptr : &children_[number];
 }
 
 LocalChild* Supervisor::running_as(std::uint64_t serial) {
-  const auto number = by_serial_.find(serial);
-  return number == by_serial_.kNone ? nullptr : &children_[number];
+  const auto number = by_serial_.find(key_of(serial));
+  return number == kNoNumber ? nullptr : &children_[number];
 }
 
 std::vector<Uid> Supervisor::all() const {
@@ -63,12 +63,12 @@ RunReason run_reason(StartReason reason) {
 
 void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state,
                         bool keep_state) {
-  if (child.serial != 0) by_serial_.erase(child.number);
+  if (child.serial != 0) by_serial_.erase(key_of(child.serial));
   child.serial = ++last_serial_;
   child.reason = run_reason(reason);
   child.state = child.only_prepared ? LocalState::prepared : LocalState::starting;
   if (child.crashes) child.crashes->restart_at = kNever;
-  by_serial_.insert(child.number);
+  by_serial_.set(key_of(child.serial), child.number);
   effect::StartWorker start;
   start.serial = child.serial;
   start.uid = child.uid;
@@ -92,7 +92,7 @@ LocalChild& Supervisor::add(const Child& child, std::uint64_t epoch, Role role) 
   local.spec = child.spec;
   local.epoch = epoch;
   local.role = role;
-  by_uid_.insert(number);
+  by_uid_.set(local.uid, number);
   return local;
 }
 
@@ -171,13 +171,13 @@ void Supervisor::stop_all(StopReason reason) {
   for (const auto& uid : all()) stop(uid, reason);
 }
 
-void Supervisor::post(const LocalChild& child, PostedMessage message) {
+void Supervisor::post(const LocalChild& child, PostedMessage&& message) {
   ctx_.emit(effect::Post{child.serial, std::move(message), child.uid});
 }
 
 void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers) {
-  by_uid_.erase(child.number);
-  by_serial_.erase(child.number);
+  by_uid_.erase(child.uid);
+  by_serial_.erase(key_of(child.serial));
   end_succession(child.uid);
   const auto ended = std::move(child);
   children_.give_back(ended.number);
@@ -209,7 +209,7 @@ void Supervisor::tell_role(const LocalChild& child, Role role) {
   told.role = role;
   told.tell = signals_ == RoleSignal::all || (signals_ == RoleSignal::active && role == Role::active) ||
               (signals_ == RoleSignal::passive && role == Role::passive);
-  ctx_.emit(told);
+  ctx_.emit(effect::SetRole{told});
 }
 
 void Supervisor::promote(LocalChild& child, std::uint64_t epoch) {

@@ -104,7 +104,7 @@ class Supervisor {
   /// restart.
   bool restart(const Uid& uid);
   void stop_all(StopReason reason);
-  void post(const LocalChild& child, PostedMessage message);
+  void post(const LocalChild& child, PostedMessage&& message);
   /// It has ended for good, and stays listed until it is removed.
   void await_removal(LocalChild& child);
   /// Of a passive child that runs: it is active from now on, under a higher epoch.
@@ -145,18 +145,8 @@ class Supervisor {
   Time next_deadline() const;
 
  private:
-  struct ByUid {
-    const Slab<LocalChild>* children;
-    const Uid& key_at(std::uint32_t number) const { return (*children)[number].uid; }
-    std::size_t hash_at(std::uint32_t number) const { return key_at(number).hash(); }
-    std::size_t hash(const Uid& uid) const { return uid.hash(); }
-  };
-  struct BySerial {
-    const Slab<LocalChild>* children;
-    std::uint64_t key_at(std::uint32_t number) const { return (*children)[number].serial; }
-    std::size_t hash_at(std::uint32_t number) const { return hash(key_at(number)); }
-    std::size_t hash(std::uint64_t serial) const { return serial * 0x9E3779B97F4A7C15ULL; }
-  };
+  /// Serials count up as uids do, and share their index.
+  static Uid key_of(std::uint64_t serial) { return {{}, serial}; }
 
   void tell_role(const LocalChild& child, Role role);
   static void end_demotion(LocalChild& child);
@@ -180,8 +170,8 @@ class Supervisor {
   SupervisorEvents& events_;
   RoleSignal signals_ = RoleSignal::all;
   Slab<LocalChild> children_{};
-  NumberIndex<Uid, ByUid> by_uid_{ByUid{&children_}};
-  NumberIndex<std::uint64_t, BySerial> by_serial_{BySerial{&children_}};
+  UidIndex by_uid_{};
+  UidIndex by_serial_{};
   std::map<std::pair<Time, Uid>, LocalChild*> backoff_{};
   std::map<std::uint64_t, std::vector<PostedMessage>> came_back_{};  ///< by serial, until its WorkerDown
   std::uint64_t last_serial_ = 0;

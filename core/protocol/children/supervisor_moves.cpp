@@ -54,7 +54,7 @@ bool Supervisor::is_prepared(const Uid& uid) const {
   if (successors_.contains(uid)) return true;
   if (prepared_ == 0) return false;
   const auto number = by_uid_.find(uid);
-  return number != by_uid_.kNone && children_[number].only_prepared;
+  return number != kNoNumber && children_[number].only_prepared;
 }
 
 void Supervisor::succeed(LocalChild& child, std::shared_ptr<const Bytes> state, bool keep_state) {

@@ -90,7 +90,8 @@ bool HubCore::Parts::run(std::size_t slice) {
   if (ctx.now >= next_deadline()) tick();
   placement.look();
   while (auto next = own.commands.next()) std::visit([&](auto& e) { on(e); }, *next);
-  bool more = requests.work(slice);
+  bool more = registry.retell();
+  more = requests.work(slice) || more;
   more = placement.work(slice) || more;
   more = registry_sync.work(slice) || more;
   more = calls.work() || more;
@@ -107,7 +108,7 @@ bool HubCore::Parts::run(std::size_t slice) {
   own.stall_guard.check();
   more = check_settled(slice) || more;
   own.departure.check();
-  return more || own.commands.has_ready() || registry.retells();
+  return more || own.commands.has_ready();
 }
 
 void HubCore::Parts::tick() {

@@ -65,8 +65,7 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
 void HubCore::Parts::on(event::AdminAnswered& e) {
   if (links.send_client(e.client, AdminReply{e.request, e.code, std::move(e.body)}) || e.too_long.empty())
     return;
-  links.send_client(e.client, AdminReply{e.request, static_cast<std::uint8_t>(ErrorCode::overloaded),
-                                         std::move(e.too_long)});
+  links.send_client(e.client, AdminReply{e.request, e.too_long_code, std::move(e.too_long)});
 }
 
 }  // namespace processhub::protocol

@@ -1,13 +1,18 @@
 #include "core/protocol/hub/purge.hpp"
 
+#include <algorithm>
 #include <vector>
 
 namespace processhub::protocol {
 
-/// A child of it has run nowhere since.
+/// Of its first rows: one is of a child that has run nowhere since.
 bool Purge::is_needed(NodeId gone) const {
-  return registry_.has_row(
-      gone, [](const Child& child, const Entry& entry) { return child.spec && child.ran_last(entry); });
+  Slot from = 0;
+  const auto rows = registry_.rows_of(gone, from, HubCore::kSlice);
+  return std::any_of(rows.begin(), rows.end(), [&](const Uid& uid) {
+    const auto& child = *registry_.find(uid);
+    return child.spec && child.ran_last(*child.entry_of(gone));
+  });
 }
 
 void Purge::tick() {
@@ -16,8 +21,11 @@ void Purge::tick() {
   std::vector<NodeId> gone;
   for (const auto& [node, table] : registry_.tables())
     if (membership_.has_left(node) && !membership_.is_up(node)) gone.push_back(node);
-  for (auto node : gone)
-    if (!is_needed(node)) registry_.drop_table(node);
+  for (auto node : gone) {
+    if (is_needed(node) || registry_.drop_table(node, HubCore::kSlice)) continue;
+    due_ = ctx_.now + std::chrono::milliseconds(10);  // a large table goes in slices
+    return;
+  }
   const auto has_table = [&](NodeId node) { return registry_.tables().contains(node); };
   for (auto node : membership_.forget_superseded(has_table)) {
     registry_sync_.forget(node);

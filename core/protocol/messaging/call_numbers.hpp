@@ -4,8 +4,8 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
-#include <set>
 
+#include "core/protocol/containers.hpp"
 #include "core/protocol/messaging/call_number.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
@@ -17,14 +17,14 @@ class CallNumbers {
   /// `age`: for how long the caller has been there.
   CallNumber next(NodeId caller, Duration age) {
     last_ = std::max(last_ + 1, caller.incarnation() + static_cast<std::uint64_t>(age.count()));
-    open_.insert(last_);
+    open_.insert(open_.end(), last_);
     return {caller.hash(), last_, *open_.begin()};
   }
   /// Nobody asks for its answer any more.
   void settle(const CallNumber& call) { open_.erase(call.number); }
 
  private:
-  std::set<std::uint64_t> open_{};
+  CompactSet<std::uint64_t> open_{};
   std::uint64_t last_ = 0;
 };
 

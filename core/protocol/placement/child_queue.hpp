@@ -2,10 +2,9 @@
 // again soon.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <deque>
-#include <utility>
-#include <vector>
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
@@ -14,8 +13,8 @@ namespace processhub::protocol {
 
 class ChildQueue {
  public:
-  bool empty() const { return ready_.empty() && due_.empty(); }
-  std::size_t waiting() const { return waiting_.size() + due_.size(); }
+  bool empty() const { return ready_.empty() && due_ == 0; }
+  std::size_t waiting() const { return waiting_.size(); }
 
   void push(Child& child) {
     if (child.queued) return;
@@ -37,15 +36,14 @@ class ChildQueue {
     child.waiting = true;
     if (retry_due_ == kNever) wake(now);
   }
-  /// All that wait now are to be judged again, which next_due() gives.
-  void end_wait() {
-    for (const auto& uid : std::exchange(waiting_, {})) due_.push_back(uid);
-  }
-  bool has_due() const { return !due_.empty(); }
+  /// Those that wait longest, at most so many, are to be judged again: next_due() gives them.
+  void end_wait(std::size_t most) { due_ = std::max(due_, std::min(most, waiting_.size())); }
+  bool has_due() const { return due_ > 0; }
   /// Null: that one is gone.
   Child* next_due(Registry& registry) {
-    auto* child = registry.find(due_.front());
-    due_.pop_front();
+    auto* child = registry.find(waiting_.front());
+    waiting_.pop_front();
+    --due_;
     if (child != nullptr) child->waiting = false;
     return child;
   }
@@ -57,8 +55,8 @@ class ChildQueue {
 
  private:
   std::deque<Slot> ready_{};
-  std::vector<Uid> waiting_{};
-  Fifo<Uid> due_{};  ///< have waited
+  std::deque<Uid> waiting_{};
+  std::size_t due_ = 0;  ///< the first so many have waited
   Time retry_due_{kNever};
 };
 

@@ -38,19 +38,19 @@ class MoveTracker {
   std::size_t size() const { return moves_.size(); }
   const std::map<Uid, Move>& all() const { return moves_; }
 
-  /// The next one that waits for its turn; none: no uid.
+  /// The next one that waits for its turn, or did so; none: no uid.
   Uid next();
   /// Counted, not looked for: tools ask while thousands wait.
   void hold_up(Child& child, bool held_up);
+  std::size_t held_up() const { return held_up_; }
   MoveTotals totals() const;
 
   void on_session_end(NodeId peer);
-  /// Ends moves that take too long, or whose source `is_up` no more. Who waits is judged again anyway.
+  /// Ends moves that take too long, or whose source `is_up` no more.
   template <class IsUp>
   void expire(IsUp is_up) {
     std::erase_if(
         moves_, [&](const auto& move) { return ctx_.now >= move.second.until || !is_up(move.second.from); });
-    throttled_.clear();
   }
   void flush();
 

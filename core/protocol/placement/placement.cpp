@@ -94,7 +94,7 @@ void Placement::enqueue(Child& child) {
 }
 
 void Placement::recheck() {
-  queue_.end_wait();
+  queue_.end_wait(queue_.waiting());
   judge_due(HubCore::kSlice);
 }
 
@@ -139,8 +139,11 @@ void Placement::tick() {
   if (ctx_.now < queue_.retry_due()) return;
   queue_.rest();
   moves_.expire([&](NodeId node) { return membership_.is_up(node); });
-  recheck();
-  if (moves_.size() > 0 || queue_.waiting() > 0) queue_.wake(ctx_.now);
+  // Only some, in turn: to judge a million ten times a second would leave no time for what they wait for.
+  queue_.end_wait(5 * HubCore::kSlice);
+  judge_due(HubCore::kSlice);
+  ask_for_next(HubCore::kSlice);
+  if (moves_.size() > 0 || waiting() > 0) queue_.wake(ctx_.now);
 }
 
 Time Placement::next_deadline() const {

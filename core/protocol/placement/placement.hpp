@@ -116,7 +116,7 @@ class Placement final : private ReservationEvents {
     return search_.has_work() || reservations_.has_work() || (active_ && !queue_.empty());
   }
   bool replicated() const { return roles_.replicated(); }  ///< a child may have several instances
-  std::size_t waiting() const { return queue_.waiting(); }
+  std::size_t waiting() const { return queue_.waiting() + moves_.held_up(); }
   std::size_t moves() const { return moves_.size(); }  ///< asked for by this node
   bool settled() const;  ///< agreed, every table is current, and nobody out of reach may still run something
   /// Children that this node has asked for, and whose handover has not begun.
@@ -154,7 +154,7 @@ class Placement final : private ReservationEvents {
 
   // -- moves
   void end_move(const Uid& uid);
-  void ask_for_next();
+  void ask_for_next(std::size_t most = 1);
   void answer_early();
   bool is_wanted_by(const Child& child, NodeId node) const;
   bool still_here(const Child& child, NodeId to) const;

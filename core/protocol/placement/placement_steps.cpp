@@ -11,6 +11,7 @@ namespace processhub::protocol {
 // -- one child
 
 void Placement::evaluate(Child& child) {
+  ++ctx_.meters.judged;
   moves_.hold_up(child, false);
   auto* local = supervisor_.find(child.uid);
   if (!child.spec) {
@@ -169,18 +170,23 @@ void Placement::ask_for(Child& child, NodeId from) {
   if (roles_.replicated(child)) handover_.decline_others(child.uid, from);
   const auto* source = child.entry_of(from);
   const bool begun = source != nullptr && source->state == InstanceState::moving && !hands_over(child);
-  moves_.ask(child, from, begun);
-  wait(child);
+  if (moves_.ask(child, from, begun)) wait(child);
 }
 
 void Placement::end_move(const Uid& uid) {
   if (moves_.forget(uid)) ask_for_next();
 }
 
-/// There is room for another one, long before those that wait are judged again.
-void Placement::ask_for_next() {
-  while (const auto uid = moves_.next())
-    if (auto* child = registry_.find(uid)) return enqueue(*child);
+/// Those whose turn it is to move are judged again.
+void Placement::ask_for_next(std::size_t most) {
+  while (most > 0) {
+    const auto uid = moves_.next();
+    if (!uid) return;
+    auto* child = registry_.find(uid);
+    if (child == nullptr || !child->held_up || child->queued) continue;
+    enqueue(*child);
+    --most;
+  }
 }
 
 void Placement::list_moves(std::vector<MoveInfo>& out) const {

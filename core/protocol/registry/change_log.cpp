@@ -1,6 +1,7 @@
 #include "core/protocol/registry/change_log.hpp"
 
 #include <algorithm>
+#include <span>
 
 namespace processhub::protocol {
 
@@ -26,19 +27,20 @@ void ChangeLog::restart(std::uint64_t version) {
   complete_after_ = version;
 }
 
-bool ChangeLog::since(std::uint64_t version, std::vector<Uid>& out) const {
-  if (version < complete_after_) return false;
-  const auto is_later = [](std::uint64_t than, const auto& change) { return than < change.first; };
-  for (auto block = blocks_.begin(); block != blocks_.end(); ++block) {
-    const auto skipped = block == blocks_.begin() ? static_cast<std::ptrdiff_t>(forgotten_) : 0;
+std::vector<ChangeLog::Change> ChangeLog::since(std::uint64_t version, std::size_t skip,
+                                                std::size_t most) const {
+  const auto is_later = [](std::uint64_t than, const Change& change) { return than < change.first; };
+  std::vector<Change> out;
+  for (auto block = blocks_.begin(); block != blocks_.end() && out.size() < most; ++block) {
     if (block->back().first <= version) continue;
-    for (auto change = std::upper_bound(block->begin() + skipped, block->end(), version, is_later);
-         change != block->end(); ++change)
-      out.push_back(change->second);
+    const auto known = std::span(*block).subspan(block == blocks_.begin() ? forgotten_ : 0);
+    const std::span later(std::upper_bound(known.begin(), known.end(), version, is_later), known.end());
+    const auto skipped = std::min(skip, later.size());
+    skip -= skipped;
+    const auto taken = later.subspan(skipped, std::min(later.size() - skipped, most - out.size()));
+    out.insert(out.end(), taken.begin(), taken.end());
   }
-  std::sort(out.begin(), out.end());
-  out.erase(std::unique(out.begin(), out.end()), out.end());
-  return true;
+  return out;
 }
 
 }  // namespace processhub::protocol

@@ -13,17 +13,21 @@ namespace processhub::protocol {
 
 class ChangeLog {
  public:
+  using Change = std::pair<std::uint64_t, Uid>;  ///< version and row
+
   std::size_t size() const { return size_; }
   void add(std::uint64_t version, const Uid& row);
   /// Forgets the oldest changes, until no more than so many are left.
   void keep(std::size_t most);
   /// What was before this version is not known.
   void restart(std::uint64_t version);
-  /// The rows that changed after `version`, each once; false if it does not reach back that far.
-  bool since(std::uint64_t version, std::vector<Uid>& out) const;
+  /// All changes after this version are known.
+  bool reaches(std::uint64_t version) const { return version >= complete_after_; }
+  /// Changes after a version that it reaches, in order: at most so many, without the first `skip`.
+  std::vector<Change> since(std::uint64_t version, std::size_t skip, std::size_t most) const;
 
  private:
-  using Block = std::vector<std::pair<std::uint64_t, Uid>>;
+  using Block = std::vector<Change>;
   /// A log of a million that is copied to grow would hold up the loop.
   static constexpr std::size_t kBlock = 4096;
 

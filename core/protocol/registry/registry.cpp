@@ -17,6 +17,11 @@ std::uint64_t row_hash(const Child& child, const Entry& e) {
   return (x ^ (x >> 27)) * 0xD6E8FEB86659FD93ULL;
 }
 
+void uncount(Table& table, const Child& child, const Entry& e) {
+  table.digest -= row_hash(child, e);
+  table.listed -= e.listed() ? 1 : 0;
+}
+
 /// The share of a child with a spec in the spec digest.
 std::uint64_t spec_hash(const Child& child) {
   auto x = child.uid.hash() * 0x94D049BB133111EBULL;
@@ -81,8 +86,12 @@ Child* Registry::find(const Uid& uid) {
 }
 
 Child* Registry::winner(std::string_view id) {
-  const auto slot = by_id_.find(id);
-  return slot == kNoSlot ? nullptr : &slots_[slot];
+  if (recent_winner_ != kNoSlot) {
+    auto& recent = slots_[recent_winner_];
+    if (recent.spec && !recent.loses && recent.spec->spec.id == id) return &recent;
+  }
+  recent_winner_ = by_id_.find(id);
+  return recent_winner_ == kNoSlot ? nullptr : &slots_[recent_winner_];
 }
 
 SmallVector<Slot, 2> Registry::all_of(std::string_view id) const {
@@ -97,7 +106,7 @@ Child& Registry::slot_for(const Uid& uid) {
   auto& child = slots_[slot];
   child.slot = slot;
   child.uid = uid;
-  by_uid_.insert(slot);
+  by_uid_.set(uid, slot);
   return child;
 }
 
@@ -121,7 +130,7 @@ void Registry::note_epoch(Child& child, std::uint64_t epoch) {
 
 void Registry::release_if_empty(Child& child) {
   if (child.spec || !child.entries().empty() || child.op != 0) return;
-  by_uid_.erase(child.slot);
+  by_uid_.erase(child.uid);
   slots_.give_back(child.slot);
 }
 
@@ -176,10 +185,7 @@ std::vector<Slot> Registry::children_of(std::string_view parent, Slot from, std:
 }
 
 void Registry::expect(const std::vector<std::shared_ptr<const SpecRecord>>& specs) const {
-  for (const auto& spec : specs) {
-    by_uid_.prefetch(spec->uid);
-    by_id_.prefetch(spec->spec.id);
-  }
+  for (const auto& spec : specs) by_id_.prefetch(spec->spec.id);
 }
 
 bool Registry::add_spec(std::shared_ptr<const SpecRecord> spec) {
@@ -277,17 +283,15 @@ void Registry::put_row(NodeId node, const TableRow& row, std::uint64_t version) 
   table.log.keep(log_length(table, node == self_));
   if (child == nullptr) return;
   if (!table.unconfirmed.empty()) table.unconfirmed.erase(child->slot);
-  if (const auto* before = child->entry_of(node)) {
-    if (node != self_ && is_row_of(*child, *before, row)) return;
-    table.digest -= row_hash(*child, *before);
-    table.listed -= before->listed() ? 1 : 0;
-  } else if (!erase) {
-    table.rows.insert(child->slot);
-  }
+  const auto* before = child->entry_of(node);
+  if (before != nullptr && node != self_ && is_row_of(*child, *before, row)) return;
   if (erase) {
-    drop_row(*child, node);
-    table.rows.erase(child->slot);
+    if (before != nullptr) drop_row(*child, node);
   } else {
+    if (before != nullptr)
+      uncount(table, *child, *before);
+    else
+      table.rows.insert(child->slot);
     change(*child, [&](Standing& standing) {
       auto* entry = entry_in(standing, node);
       if (entry == nullptr) entry = &standing.entries.emplace_back();
@@ -303,18 +307,7 @@ void Registry::put_row(NodeId node, const TableRow& row, std::uint64_t version) 
 }
 
 void Registry::put_rows(NodeId node, const std::vector<TableRow>& rows, std::uint64_t version) {
-  constexpr std::size_t kAtOnce = 32;
-  for (std::size_t n = 0; n < rows.size(); ++n) {
-    if (n % kAtOnce == 0) prefetch(std::span(rows).subspan(n, std::min(kAtOnce, rows.size() - n)));
-    put_row(node, rows[n], version);
-  }
-}
-
-/// Each step waits for memory that only the one before it names: so all take the first one, then the next.
-void Registry::prefetch(std::span<const TableRow> rows) const {
-  for (const auto& row : rows) by_uid_.prefetch(row.uid);
-  for (const auto& row : rows)
-    if (const auto slot = by_uid_.find(row.uid); slot != kNoSlot) slots_[slot].standing.prefetch();
+  for (const auto& row : rows) put_row(node, row, version);
 }
 
 void Registry::begin_copy(NodeId node, std::uint64_t version) {
@@ -324,16 +317,21 @@ void Registry::begin_copy(NodeId node, std::uint64_t version) {
   table.unconfirmed = table.rows;
 }
 
-void Registry::end_copy(NodeId node, std::uint64_t version) {
-  for (const auto slot : std::exchange(table(node).unconfirmed, {})) {
+bool Registry::end_copy(NodeId node, std::uint64_t version, std::size_t most) {
+  for (; most > 0 && !table(node).unconfirmed.empty(); --most) {
     TableRow gone;
-    gone.uid = slots_[slot].uid;
+    gone.uid = slots_[*table(node).unconfirmed.begin()].uid;
     gone.state = InstanceState::released;
     put_row(node, gone, version);
   }
+  return table(node).unconfirmed.empty();
 }
 
 void Registry::drop_row(Child& child, NodeId node) {
+  auto& table = this->table(node);
+  uncount(table, child, *child.entry_of(node));
+  table.rows.erase(child.slot);
+  table.unconfirmed.erase(child.slot);
   change(child, [&](Standing& standing) { erase_from(standing, node); });
 }
 
@@ -361,54 +359,43 @@ std::vector<Uid> Registry::rows_of(NodeId node, Slot& from, std::size_t most) co
 }
 
 void Registry::touch_rows(NodeId node) {
-  const auto it = tables_.find(node);
-  if (it == tables_.end()) return;
+  if (!tables_.contains(node)) return;
   retold_[node] = 0;
-  retell_some();
-  for (auto slot : it->second.rows) listener_->on_child_changed(slots_[slot]);
+  retell();
 }
 
 /// Hundreds of thousands at once would hold up the loop.
-void Registry::retell_some() {
-  constexpr std::size_t kAtOnce = 2'000;
-  for (auto budget = kAtOnce; budget > 0 && !retold_.empty();) {
-    const auto [node, from] = *retold_.begin();
-    const auto& rows = tables_[node].rows;
-    auto next = rows.lower_bound(from);
-    for (; budget > 0 && next != rows.end(); ++next, --budget) {
-      auto& child = slots_[*next];
-      if (!child.spec || child.changed) continue;
-      child.changed = true;
-      changed_.push_back(child.slot);
-    }
-    if (next == rows.end())
-      retold_.erase(retold_.begin());
-    else
-      retold_.begin()->second = *next;
+bool Registry::retell() {
+  for (auto budget = HubCore::kSlice; budget > 0 && !retold_.empty();) {
+    auto& [node, from] = *retold_.begin();
+    const auto rows = rows_of(node, from, budget);
+    if (rows.size() < budget) retold_.erase(retold_.begin());
+    budget -= rows.size();
+    for (const auto& uid : rows)
+      if (auto* child = find(uid)) touch(*child);
   }
+  return !retold_.empty();
 }
 
-void Registry::drop_table(NodeId node) {
+bool Registry::drop_table(NodeId node, std::size_t most) {
   const auto it = tables_.find(node);
-  if (it == tables_.end()) return;
-  const auto rows = std::move(it->second.rows);
-  tables_.erase(it);
-  retold_.erase(node);
-  recent_table_ = {};
-  for (auto slot : rows) {
-    auto& child = slots_[slot];
-    drop_row(child, node);
-    listener_->on_child_changed(child);  // readers did not see it any more
-    release_if_empty(child);
-  }
-}
-
-bool Registry::rows_since(NodeId node, std::uint64_t since, std::vector<Uid>& out) const {
-  auto it = tables_.find(node);
   if (it == tables_.end()) return true;
-  const auto& t = it->second;
-  if (since >= t.version) return true;
-  return t.log.since(since, out);
+  Slot from = 0;
+  const auto rows = rows_of(node, from, most);
+  for (const auto& uid : rows) drop_row(*find(uid), node);
+  const bool gone = it->second.rows.empty();
+  if (gone) {
+    tables_.erase(it);
+    recent_table_ = {};
+  }
+  const bool shown = retold_.contains(node);  // else readers did not see these rows any more
+  for (const auto& uid : rows) {
+    auto* child = find(uid);
+    if (child == nullptr) continue;
+    shown ? touch(*child) : listener_->on_child_changed(*child);
+    release_if_empty(*child);
+  }
+  return gone;
 }
 
 void Registry::touch(Child& child) {
@@ -463,7 +450,6 @@ std::vector<RegistryChange> Registry::take_changes(const std::function<bool(Node
       out.push_back({std::move(id), std::nullopt});
     }
   }
-  retell_some();  // with the next turn
   return out;
 }
 

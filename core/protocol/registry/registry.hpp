@@ -16,6 +16,7 @@
 
 #include "core/protocol/containers.hpp"
 #include "core/protocol/hub_core.hpp"
+#include "core/protocol/indexes.hpp"
 #include "core/protocol/membership/node_map.hpp"
 #include "core/protocol/registry/change_log.hpp"
 #include "core/protocol/registry/number_ranges.hpp"
@@ -26,7 +27,7 @@
 namespace processhub::protocol {
 
 using Slot = std::uint32_t;
-inline constexpr Slot kNoSlot = ~Slot{0};
+inline constexpr Slot kNoSlot = kNoNumber;
 
 /// Every node keeps one for each child of the cluster, so its size counts.
 struct Child {
@@ -108,6 +109,8 @@ class Registry {
   Slot slot_end() const { return slots_.end(); }
   /// The live uid that wins under this id; null if none.
   Child* winner(std::string_view id);
+  /// It is looked for soon.
+  void expect(std::string_view id) const { by_id_.prefetch(id); }
   /// All live children under an id, winner first.
   SmallVector<Slot, 2> all_of(std::string_view id) const;
   std::size_t live_count() const { return live_; }
@@ -137,33 +140,24 @@ class Registry {
   /// Writes one row of `node`'s table as part of `version`; the caller moves the table's own version when the
   /// change is complete. A released row with epoch 0 erases.
   void put_row(NodeId node, const TableRow& row, std::uint64_t version);
-  /// The same for many: what they are about is fetched from memory for several at once.
   void put_rows(NodeId node, const std::vector<TableRow>& rows, std::uint64_t version);
   /// A copy of the whole table comes in parts, by put_rows(). Until its end the version is 0.
   void begin_copy(NodeId node, std::uint64_t version);
-  /// What was not in it goes. The caller moves the table's version.
-  void end_copy(NodeId node, std::uint64_t version);
+  /// What was not in it goes, at most so many rows. True: that was all, and the caller moves the table's
+  /// version.
+  bool end_copy(NodeId node, std::uint64_t version, std::size_t most = kNoSlot);
   /// The current row, or an erased one.
   TableRow row(NodeId node, const Uid& uid);
   /// The children that it has a row of, in order of slot: at most so many, from a slot on, which moves behind
   /// them.
   std::vector<Uid> rows_of(NodeId node, Slot& from, std::size_t most) const;
-  /// Readers are told of them again, a slice with each take_changes().
+  /// The listener and readers are told of them again: a slice now, the others by retell().
   void touch_rows(NodeId node);
-  /// Some have yet to be told.
-  bool retells() const { return !retold_.empty(); }
-  /// Forgets the table of a node that is not up.
-  void drop_table(NodeId node);
-  /// Some row of the node fits(child, entry).
-  template <class Fits>
-  bool has_row(NodeId node, Fits fits) const {
-    const auto it = tables_.find(node);
-    return it != tables_.end() && std::any_of(it->second.rows.begin(), it->second.rows.end(), [&](Slot slot) {
-             return fits(slots_[slot], *slots_[slot].entry_of(node));
-           });
-  }
-  /// Rows of `node` that changed after `since`; false if the log does not reach back that far.
-  bool rows_since(NodeId node, std::uint64_t since, std::vector<Uid>& out) const;
+  /// The next slice. True: some have yet to be told.
+  bool retell();
+  /// Forgets the first `most` rows of a node that is not up, and its table with the last one. True: it is
+  /// gone.
+  bool drop_table(NodeId node, std::size_t most = kNoSlot);
 
   void set_owners(Child& child, const std::vector<NodeId>& owners);
   /// An epoch that was heard of or reserved.
@@ -182,12 +176,6 @@ class Registry {
   std::vector<RegistryChange> take_changes(const std::function<bool(NodeId)>& is_up);
 
  private:
-  struct ByUid {
-    const Slab<Child>* slots;
-    const Uid& key_at(Slot slot) const { return (*slots)[slot].uid; }
-    std::size_t hash_at(Slot slot) const { return key_at(slot).hash(); }
-    std::size_t hash(const Uid& uid) const { return uid.hash(); }
-  };
   struct ById {
     const Slab<Child>* slots;
     std::string_view key_at(Slot slot) const { return (*slots)[slot].spec->spec.id; }
@@ -199,30 +187,29 @@ class Registry {
   template <class Edit>
   void change(Child& child, const Edit& edit);
   void drop_row(Child& child, NodeId node);
-  void prefetch(std::span<const TableRow> rows) const;
   static std::size_t log_length(const Table& table, bool own);
   void index_id(Child& child);
   void unindex_id(Child& child);
   void unindex_parent(const Child& child);
   ChildRecord record_of(const Child& child, const std::function<bool(NodeId)>& is_up) const;
-  void retell_some();
 
   Listener* listener_;
   NodeId self_;
   std::shared_ptr<StandingPool> standings_;  ///< outlives the children
   Slab<Child> slots_{};
-  NumberIndex<Uid, ByUid> by_uid_{ByUid{&slots_}};
+  UidIndex by_uid_{};
   NumberIndex<std::string_view, ById> by_id_{ById{&slots_}};  ///< the winner of each id
   std::map<std::string, CompactSet<Slot>, std::less<>> by_parent_{};
   SeenSet seen_{};
   std::map<NodeId, NumberRanges> live_dots_{};
   NodeMap<Table> tables_{};
   std::pair<NodeId, Table*> recent_table_{};  ///< rows come many of one table at once
+  Slot recent_winner_ = kNoSlot;              ///< a message asks for its child several times
   std::uint64_t spec_sum_ = 0;
   std::size_t live_ = 0;
   bool tells_places_ = false;
   std::vector<Slot> changed_{};
-  std::map<NodeId, Slot> retold_{};      ///< whose rows readers are to be told of again, from which slot on
+  std::map<NodeId, Slot> retold_{};      ///< whose rows are to be told of again, from which slot on
   std::vector<std::string> gone_ids_{};  ///< of removed children, since the last take_changes
   std::vector<std::string> inserted_{};
   std::vector<std::string> removed_{};

@@ -1,10 +1,8 @@
 #include "core/protocol/registry/registry_sync.hpp"
 
 #include <algorithm>
-#include <map>
 
 #include "core/protocol/membership/membership.hpp"
-#include "core/protocol/mutation.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 
 namespace processhub::protocol {
@@ -42,6 +40,9 @@ void RegistrySync::take_values(const std::vector<UidValue>& values) {
 void RegistrySync::on(NodeId from, const SpecDelta& delta) {
   // Before its snapshot is complete a publication may be from long ago, too.
   take_specs(delta.added, !complete(from));
+  for (const auto& uid : delta.removed)
+    if (const auto* child = registry_.find(uid); child != nullptr && child->spec)
+      registry_.expect(child->spec->spec.id);
   for (const auto& uid : delta.removed) registry_.remove_spec(uid);
   take_values(delta.values);
   for (const auto& s : delta.statics) events_.on_static(s);
@@ -110,6 +111,7 @@ void RegistrySync::take_table(NodeId from, const TablePart& part) {
   if (!part.full && part.version <= table.version) return;
   if (part.full) {
     if (part.version < table.version && !own) return;
+    copies_.erase(part.node);
     registry_.begin_copy(part.node, part.version);
     pulls_.begin_copy(from, part.node);
     tables_.question(part.node);
@@ -117,41 +119,49 @@ void RegistrySync::take_table(NodeId from, const TablePart& part) {
   if (!own && part.last) comparison_.doubt(part.node);  // parts of two copies may have mixed
   registry_.put_rows(part.node, part.rows, part.version);
   if (!part.last) return;
-  if (pulls_.end_copy(from, part.node)) registry_.end_copy(part.node, part.version);
+  if (pulls_.end_copy(from, part.node)) {
+    copies_[part.node] = part.version;
+    return end_copy(part.node, HubCore::kSlice);
+  }
   table.version = std::max(table.version, part.version);
 }
 
-void RegistrySync::take_removals(const PullChunk& chunk) {
-  if (chunk.seen.empty()) return;
-  SeenSet theirs;
-  theirs.merge(chunk.seen);
-  std::map<NodeId, const LiveDots*> live;
-  for (const auto& dots : chunk.live) live[dots.origin] = &dots;
-  static const NumberRanges::Pairs none;
-  for (const auto& mine : registry_.live_dots()) {
-    if (mutated(Mutation::keeps_what_others_removed)) break;
-    const auto known = live.find(mine.origin);
-    for_each_missing(mine.ranges, known == live.end() ? none : known->second->ranges,
-                     [&](std::uint64_t counter) {
-                       const Uid uid{mine.origin, counter};
-                       if (theirs.contains(uid)) registry_.remove_spec(uid);
-                     });
-  }
-  registry_.merge_seen(chunk.seen);
+void RegistrySync::end_copy(NodeId node, std::size_t budget) {
+  const auto version = std::max(copies_.at(node), registry_.table(node).version);
+  if (!registry_.end_copy(node, version, budget)) return;
+  registry_.table(node).version = version;
+  copies_.erase(node);
 }
 
 void RegistrySync::on(NodeId from, const PullChunk& chunk) {
   if (pulls_.nonce(from) != chunk.nonce) return;  // of an older pull
+  pulls_.on_progress(from);
   take_specs(chunk.specs, true);
   take_values(chunk.values);
   for (const auto& s : chunk.statics) events_.on_static(s);
   for (const auto& t : chunk.tables) take_table(from, t);
   if (!chunk.last) return;
-  take_removals(chunk);
-  pulls_.on_answered(from, chunk.nonce);
-  comparison_.make_complete(from, chunk.as_of);
-  pulls_.again(from, pubs_.has_gap(from));
+  PullEnd end{from, chunk.nonce, chunk.as_of, Removals(registry_, chunk)};
+  if (!end_pull(end, HubCore::kSlice)) ends_.push_back(std::move(end));
+}
+
+/// False: more is to do. What was removed stays so, also if the session has ended meanwhile.
+bool RegistrySync::end_pull(PullEnd& end, std::size_t budget) {
+  if (!end.removals.work(budget) || !copies_.empty()) return false;
+  if (pulls_.nonce(end.from) != end.nonce) return true;
+  pulls_.on_answered(end.from, end.nonce);
+  comparison_.make_complete(end.from, end.as_of);
+  pulls_.again(end.from, pubs_.has_gap(end.from));
   comparison_.compare_awaited();
+  return true;
+}
+
+bool RegistrySync::work(std::size_t budget) {
+  for (const auto& end : ends_)
+    if (pulls_.nonce(end.from) == end.nonce) pulls_.on_progress(end.from);
+  if (!copies_.empty()) end_copy(copies_.begin()->first, budget);
+  if (!ends_.empty() && end_pull(ends_.front(), budget)) ends_.pop_front();
+  return snapshots_.work(budget) || !ends_.empty() || !copies_.empty();
 }
 
 void RegistrySync::tick() {
@@ -160,6 +170,7 @@ void RegistrySync::tick() {
 }
 
 Time RegistrySync::next_deadline() const {
+  if (!ends_.empty() || !copies_.empty()) return Time::zero();
   return std::min(snapshots_.next_deadline(), comparison_.next_deadline());
 }
 

@@ -5,6 +5,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <list>
+#include <map>
 #include <memory>
 #include <utility>
 #include <vector>
@@ -19,6 +21,7 @@
 #include "core/protocol/registry/repair/current_tables.hpp"
 #include "core/protocol/registry/repair/own_changes.hpp"
 #include "core/protocol/registry/repair/pulls.hpp"
+#include "core/protocol/registry/repair/removals.hpp"
 #include "core/protocol/registry/repair/snapshots.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -71,8 +74,8 @@ class RegistrySync {
   void pull(NodeId peer, bool values) { pulls_.pull(peer, values); }
   bool is_pulling() const { return pulls_.any(); }
 
-  /// Serves snapshots in slices; true if more is to do.
-  bool work(std::size_t budget) { return snapshots_.work(budget); }
+  /// Serves snapshots, and ends those of others, in slices; true if more is to do.
+  bool work(std::size_t budget);
   void tick();
   void flush_acks() { acks_.flush(); }
   Time next_deadline() const;
@@ -87,10 +90,19 @@ class RegistrySync {
   std::uint64_t acknowledged(NodeId peer) const { return acks_.acknowledged(peer); }
 
  private:
+  /// All of an answer has come. It counts when its removals and copies are done.
+  struct PullEnd {
+    NodeId from{};
+    std::uint64_t nonce = 0;
+    std::uint64_t as_of = 0;
+    Removals removals;
+  };
+
   void take_specs(const std::vector<std::shared_ptr<const SpecRecord>>& specs, bool pulled);
   void take_values(const std::vector<UidValue>& values);
   void take_table(NodeId from, const TablePart& part);
-  void take_removals(const PullChunk& chunk);
+  void end_copy(NodeId node, std::size_t budget);
+  bool end_pull(PullEnd& end, std::size_t budget);
 
   Context& ctx_;
   Registry& registry_;
@@ -103,6 +115,9 @@ class RegistrySync {
   CurrentTables tables_;
   Comparison comparison_;
   Snapshots snapshots_;
+  std::list<PullEnd> ends_{};
+  /// Copies of tables that have come, with their versions, until the rows that were not in them are gone.
+  std::map<NodeId, std::uint64_t> copies_{};
 };
 
 }  // namespace processhub::protocol

@@ -1,12 +1,14 @@
 #include "core/protocol/registry/running_news.hpp"
 
+#include <span>
+
 #include <algorithm>
 #include <utility>
 
 namespace processhub::protocol {
 namespace {
 
-Generation active(const std::vector<Instance>& instances) {
+Generation active(std::span<const Instance> instances) {
   const auto found = std::find_if(instances.begin(), instances.end(), [](const Instance& i) {
     return i.role == Role::active && i.state == InstanceState::running;
   });

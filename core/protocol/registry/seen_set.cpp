@@ -5,11 +5,13 @@
 
 namespace processhub::protocol {
 
-void SeenSet::Dots::close() {
-  for (auto it = extra.begin(); it != extra.end() && *it <= upto + 1; it = extra.erase(it)) {
-    upto = std::max(upto, *it);
-  }
+namespace {
+// Shares of the digest. It is kept up as dots come: every heartbeat asks for it.
+std::uint64_t share_upto(NodeId origin, std::uint64_t upto) {
+  return upto > 0 ? Uid{origin, upto}.hash() * 3 : 0;
 }
+std::uint64_t share_of_extra(const Uid& uid) { return uid.hash() * 5; }
+}  // namespace
 
 bool SeenSet::contains(const Uid& uid) const {
   auto it = origins_.find(uid.origin);
@@ -17,38 +19,35 @@ bool SeenSet::contains(const Uid& uid) const {
   return uid.counter <= it->second.upto || it->second.extra.contains(uid.counter);
 }
 
-/// Kept up as dots come: the digest is asked for with every heartbeat that comes or goes.
-void SeenSet::count(NodeId origin, Dots& dots) {
-  std::uint64_t share = dots.upto > 0 ? Uid{origin, dots.upto}.hash() * 3 : 0;
-  for (auto e : dots.extra) share += Uid{origin, e}.hash() * 5;
-  digest_ += share - std::exchange(dots.share, share);
+/// Costs what it closes, however many dots lie beyond the next gap.
+void SeenSet::raise(NodeId origin, Dots& dots, std::uint64_t upto) {
+  auto next = dots.extra.begin();
+  for (; next != dots.extra.end() && *next - 1 <= upto; ++next) {
+    upto = std::max(upto, *next);
+    digest_ -= share_of_extra({origin, *next});
+  }
+  dots.extra.erase(dots.extra.begin(), next);
+  digest_ += share_upto(origin, upto) - share_upto(origin, dots.upto);
+  dots.upto = upto;
 }
 
 bool SeenSet::add(const Uid& uid) {
   auto& dots = origins_[uid.origin];
   if (uid.counter <= dots.upto) return false;
-  if (uid.counter != dots.upto + 1) {
-    if (!dots.extra.insert(uid.counter).second) return false;
-    const auto more = uid.hash() * 5;  // a long list is not gone through for each that comes
-    dots.share += more;
-    digest_ += more;
+  if (uid.counter == dots.upto + 1) {
+    raise(uid.origin, dots, uid.counter);
     return true;
   }
-  dots.upto = uid.counter;
-  dots.close();
-  count(uid.origin, dots);
+  if (!dots.extra.insert(uid.counter).second) return false;
+  digest_ += share_of_extra(uid);
   return true;
 }
 
 void SeenSet::merge(const std::vector<SeenDots>& other) {
   for (const auto& o : other) {
     if (!o.origin || (o.upto == 0 && o.extra.empty())) continue;
-    auto& dots = origins_[o.origin];
-    dots.upto = std::max(dots.upto, o.upto);
-    for (auto e : o.extra)
-      if (e > dots.upto) dots.extra.insert(e);
-    dots.close();
-    count(o.origin, dots);
+    if (auto& dots = origins_[o.origin]; o.upto > dots.upto) raise(o.origin, dots, o.upto);
+    for (const auto counter : o.extra) add({o.origin, counter});
   }
 }
 

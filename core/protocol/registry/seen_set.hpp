@@ -5,9 +5,9 @@
 
 #include <cstdint>
 #include <map>
-#include <set>
 #include <vector>
 
+#include "core/protocol/containers.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/ids.hpp"
 
@@ -26,11 +26,9 @@ class SeenSet {
  private:
   struct Dots {
     std::uint64_t upto = 0;
-    std::set<std::uint64_t> extra{};
-    std::uint64_t share = 0;  ///< of the digest
-    void close();
+    CompactSet<std::uint64_t> extra{};  ///< beyond a gap
   };
-  void count(NodeId origin, Dots& dots);
+  void raise(NodeId origin, Dots& dots, std::uint64_t upto);
 
   std::map<NodeId, Dots> origins_{};
   std::uint64_t digest_ = 0;

@@ -25,7 +25,7 @@ const Standing& StandingPool::Ref::nothing() {
 
 StandingPool::Ref StandingPool::share(Standing&& standing) {
   auto number = index_.find(standing);
-  if (number == index_.kNone) {
+  if (number == kNoNumber) {
     number = held_.take();
     auto& fresh = held_[number];
     fresh.hash = standing.hash();

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "core/protocol/containers.hpp"
+#include "core/protocol/indexes.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
 
@@ -62,8 +63,6 @@ class StandingPool {
     }
     const Standing& operator*() const { return held_ != nullptr ? held_->what : nothing(); }
     const Standing* operator->() const { return &**this; }
-    /// It is read soon.
-    void prefetch() const { __builtin_prefetch(held_); }
 
    private:
     friend class StandingPool;

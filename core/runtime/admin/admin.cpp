@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/runtime/admin/admin_json.hpp"
+#include "core/runtime/admin/admin_many.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/admin_store.hpp"
 #include "core/runtime/admin/admin_tools.hpp"
@@ -19,33 +20,7 @@ namespace processhub::runtime {
 
 namespace {
 
-using Select = protocol::event::Select;
-
-/// One request on its way: its hub, its arguments, its answer.
-struct Request {
-  AdminHub& hub;
-  AdminArgs args;
-  const protocol::Report& report;
-  const std::vector<ConnectionInfo>& connections;
-  const Principal* who;
-  std::string_view subject;  ///< behind a verb's slash
-  std::function<void(AdminResult)> answer;
-
-  void ok(const Json& json) const { answer({0, bytes_of(json)}); }
-  void fail(const Error& error) const {
-    answer({static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))});
-  }
-  std::chrono::milliseconds timeout(std::chrono::milliseconds fallback) {
-    return args.time("timeout_ms").value_or(fallback);
-  }
-  Json with_spec(const ChildInfo& child) const {
-    auto out = to_json_with_spec(child);
-    mask(out, hub.masked());
-    return out;
-  }
-};
-
-void nodes(Request& r) {
+void nodes(AdminAsked& r) {
   const bool all = r.args.flag_or("all", false);
   r.args.done();
   Json out = Json::array();
@@ -53,46 +28,16 @@ void nodes(Request& r) {
   r.ok(out);
 }
 
-void list(Request& r) {
-  const bool local = r.args.flag_or("local", false);
-  ListFilter filter;
-  filter.after = r.args.text_or("after", {});
-  filter.contains = r.args.text_or("contains", {});
-  filter.limit = r.args.count("limit").value_or(0);
-  filter.parent = r.args.text_or("parent", {});
-  const bool specs = r.args.flag_or("specs", false);
-  r.args.done();
-  if (r.who != nullptr) filter.reach.ids = r.who->rights.ids;
-  Json out = Json::array();
-  for (const auto& child : r.hub.list_some(std::move(filter), local ? Scope::local : Scope::global))
-    out.push_back(specs ? r.with_spec(child) : to_json(child));
-  r.ok(out);
-}
-
-void tag(Request& r) {
-  const auto tag = r.args.text("tag");
-  r.args.done();
-  Json out = Json::array();
-  for (const auto& child : r.hub.by_tag(tag))
-    if (r.who == nullptr || r.who->rights.reaches(child.spec.id)) out.push_back(to_json(child));
-  r.ok(out);
-}
-
 Error no_such_child(const std::string& id) {
   return {ErrorCode::no_such_child, "there is no child '" + shortened(id) + "'"};
 }
 
-void lookup(Request& r) {
+void lookup(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   const auto child = r.hub.lookup(id);
   if (!child) return r.fail(no_such_child(id));
   r.ok(r.with_spec(*child));
-}
-
-void dump(Request& r) {
-  r.args.done();
-  r.ok(r.hub.dump());
 }
 
 /// An incarnation is the time at which its node started, in microseconds.
@@ -103,7 +48,7 @@ std::chrono::milliseconds uptime_of(NodeId node) {
   return std::max(std::chrono::duration_cast<std::chrono::milliseconds>(up), std::chrono::milliseconds(0));
 }
 
-void status(Request& r) {
+void status(AdminAsked& r) {
   r.args.done();
   const auto status = r.hub.status();
   auto out = to_json(status);
@@ -116,19 +61,19 @@ void status(Request& r) {
   r.ok(out);
 }
 
-void digest(Request& r) {
+void digest(AdminAsked& r) {
   r.args.done();
   r.ok({{"digest", hex16(r.hub.status().digest)}});
 }
 
-void moves(Request& r) {
+void moves(AdminAsked& r) {
   r.args.done();
   auto out = to_json(r.report.move_totals);
   out["moves"] = to_json(r.report.moves);
   r.ok(out);
 }
 
-void inspect(Request& r) {
+void inspect(AdminAsked& r) {
   r.args.done();
   auto out = to_json(r.report);
   const auto trouble = r.hub.store() != nullptr ? r.hub.store()->trouble() : std::string();
@@ -139,7 +84,7 @@ void inspect(Request& r) {
   r.ok(out);
 }
 
-void explain(Request& r) {
+void explain(AdminAsked& r) {
   r.args.done();
   const std::string id(r.subject);
   const auto child = r.hub.lookup(id);
@@ -155,12 +100,12 @@ void explain(Request& r) {
   r.ok(out);
 }
 
-void metrics(Request& r) {
+void metrics(AdminAsked& r) {
   r.args.done();
   r.ok(to_json(r.hub.metrics()));
 }
 
-void events(Request& r) {
+void events(AdminAsked& r) {
   const auto after = r.args.take("after").value_or(Json(std::uint64_t{0}));
   const auto limit = r.args.count("limit").value_or(500);
   const auto child = r.args.text_or("child", {});
@@ -169,7 +114,7 @@ void events(Request& r) {
   r.ok(to_json(r.hub.journal().read(after.get<std::uint64_t>(), limit, child)));
 }
 
-void tap(Request& r) {
+void tap(AdminAsked& r) {
   const auto watcher = r.args.take("watcher").value_or(Json());
   const auto most = r.args.count("most").value_or(400);
   TapFilter filter;
@@ -183,50 +128,6 @@ void tap(Request& r) {
   r.ok(to_json(*read));
 }
 
-/// The answer of a start or stop: its map in any case, and a code if a child failed.
-template <class Outcome>
-std::function<void(const Result<Outcome>&)> answer_with(const Request& r) {
-  return [answer = r.answer](const Result<Outcome>& result) {
-    if (!result) {
-      return answer({static_cast<std::uint8_t>(result.error().code), bytes_of(to_json(result.error()))});
-    }
-    const auto code = *result ? 0 : static_cast<std::uint8_t>(first_cause(result->errors()).code);
-    answer({static_cast<std::uint8_t>(code), bytes_of(to_json(*result))});
-  };
-}
-
-void start(Request& r) {
-  const auto specs = r.args.take("specs");
-  if (!specs || !specs->is_array() || specs->empty())
-    r.args.refuse("specs", "must be a list of at least one spec");
-  StartOptions options;
-  options.timeout = r.timeout(options.timeout);
-  options.check_existing = r.args.flag_or("check_existing", options.check_existing);
-  options.ensure = r.args.flag_or("ensure", false);
-  if (r.args.flag_or("rollback", false)) options.on_failure = OnFailure::rollback;
-  r.args.done();
-  std::vector<ChildSpec> children;
-  children.reserve(specs->size());
-  for (const auto& spec : *specs) children.push_back(spec_of(spec, children.size()));
-  r.hub.start_children(std::move(children), options).then(answer_with<StartResult>(r));
-}
-
-void stop(Request& r) {
-  std::map<Select, std::vector<std::string>> wanted;
-  if (auto ids = r.args.texts("ids")) wanted[Select::ids] = std::move(*ids);
-  if (auto prefix = r.args.text_or("prefix", {}); !prefix.empty())
-    wanted[Select::prefix] = {std::move(prefix)};
-  if (auto tag = r.args.text_or("tag", {}); !tag.empty()) wanted[Select::tag] = {std::move(tag)};
-  if (auto parent = r.args.text_or("parent", {}); !parent.empty())
-    wanted[Select::parent] = {std::move(parent)};
-  if (wanted.size() != 1) throw BadRequest("stop: give exactly one of 'ids', 'prefix', 'tag', 'parent'");
-  StopOptions options;
-  options.timeout = r.timeout(options.timeout);
-  r.args.done();
-  auto& [select, values] = *wanted.begin();
-  r.hub.stop_children(select, std::move(values), options).then(answer_with<StopResult>(r));
-}
-
 struct AdminMessage {
   std::string id;
   std::string name;
@@ -237,7 +138,7 @@ AdminMessage message_of(AdminArgs& args) {
   return {args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
 }
 
-void call(Request& r) {
+void call(AdminAsked& r) {
   auto message = message_of(r.args);
   const auto timeout = r.timeout(std::chrono::seconds(5));
   r.args.done();
@@ -249,14 +150,14 @@ void call(Request& r) {
 }
 
 /// Answers nil, or the error, when a request without a value is done.
-std::function<void(const Result<void>&)> answer_nil(const Request& r) {
+std::function<void(const Result<void>&)> answer_nil(const AdminAsked& r) {
   return [answer = r.answer](const Result<void>& done) {
     if (done) return answer({0, bytes_of(Json())});
     answer({static_cast<std::uint8_t>(done.error().code), bytes_of(to_json(done.error()))});
   };
 }
 
-void cast(Request& r) {
+void cast(AdminAsked& r) {
   auto message = message_of(r.args);
   r.args.done();
   // Nobody would hear that the message found nobody; here somebody is still listening.
@@ -264,7 +165,7 @@ void cast(Request& r) {
   answer_nil(r)(r.hub.cast_raw(message.id, message.name, std::move(message.body)));
 }
 
-void metadata(Request& r) {
+void metadata(AdminAsked& r) {
   const auto id = r.args.text("id");
   const auto set = r.args.string_map("set");
   r.args.done();
@@ -277,7 +178,7 @@ void metadata(Request& r) {
   });
 }
 
-void migrate(Request& r) {
+void migrate(AdminAsked& r) {
   auto id = r.args.text("id");
   auto node = r.args.text("node");
   const auto timeout = r.timeout(std::chrono::seconds(10));
@@ -285,31 +186,31 @@ void migrate(Request& r) {
   r.hub.migrate(std::move(id), std::move(node), timeout).then(answer_nil(r));
 }
 
-void join(Request& r) {
+void join(AdminAsked& r) {
   auto endpoint = r.args.text("endpoint");
   const auto timeout = r.timeout(std::chrono::seconds(10));
   r.args.done();
   r.hub.join(std::move(endpoint), timeout).then(answer_nil(r));
 }
 
-void reset_cluster_size(Request& r) {
+void reset_cluster_size(AdminAsked& r) {
   r.args.done();
   r.hub.reset_cluster_size().then(answer_nil(r));
 }
 
-void forget(Request& r) {
+void forget(AdminAsked& r) {
   auto node = r.args.text("node");
   r.args.done();
   r.hub.forget(std::move(node)).then(answer_nil(r));
 }
 
 template <protocol::event::OperatorAction kWhat>
-void operate(Request& r) {
+void operate(AdminAsked& r) {
   r.args.done();
   r.hub.operate(kWhat).then(answer_nil(r));
 }
 
-void lock(Request& r) {
+void lock(AdminAsked& r) {
   auto reason = r.args.text_or("reason", "an operator");
   const auto level = r.args.count("level").value_or(10);
   r.args.done();
@@ -321,7 +222,7 @@ void lock(Request& r) {
       });
 }
 
-void unlock(Request& r) {
+void unlock(AdminAsked& r) {
   const auto token = r.args.take("token");
   r.args.done();
   if (!token || !token->is_number_unsigned()) r.args.refuse("token", "must be the number that lock answered");
@@ -354,7 +255,7 @@ class Restarts {
   std::function<void(AdminResult)> answer_;
 };
 
-void restart(Request& r) {
+void restart(AdminAsked& r) {
   const auto ids = r.args.texts("ids").value_or(std::vector<std::string>{});
   r.args.done();
   if (ids.empty()) r.args.refuse("ids", "must be a list of at least one id");
@@ -368,7 +269,7 @@ void restart(Request& r) {
   }
 }
 
-void records(Request& r) {
+void records(AdminAsked& r) {
   const auto after = r.args.text_or("after", {});
   const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
   r.args.done();
@@ -376,13 +277,13 @@ void records(Request& r) {
   read_records(r.hub.store(), {after.empty() ? after : after + '\x01', most}, r.answer);
 }
 
-void stored(Request& r) {
+void stored(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   describe_record(r.hub.store(), id, r.answer);
 }
 
-void import(Request& r) {
+void import(AdminAsked& r) {
   const auto children = r.args.take("children");
   r.args.done();
   if (!children || !children->is_array() || children->empty())
@@ -390,7 +291,7 @@ void import(Request& r) {
   import_records(r.hub.store(), *children, r.answer);
 }
 
-void reset(Request& r) {
+void reset(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   reset_record(r.hub.store(), id, r.answer);
@@ -398,19 +299,19 @@ void reset(Request& r) {
 
 struct Verb {
   std::string_view name;
-  void (*run)(Request&);
+  void (*run)(AdminAsked&);
   Deed deed = Deed::change;
 };
 
 constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
-                           {"list", list, Deed::look_around},
-                           {"tag", tag, Deed::look_around},
+                           {"list", many::list, Deed::look_around},
+                           {"tag", many::tag, Deed::look_around},
                            {"lookup", lookup, Deed::look},
-                           {"dump", dump, Deed::look},
+                           {"dump", many::dump, Deed::look},
                            {"status", status, Deed::look_around},
                            {"digest", digest, Deed::look_around},
-                           {"start", start},
-                           {"stop", stop},
+                           {"start", many::start},
+                           {"stop", many::stop},
                            {"call", call, Deed::send},
                            {"cast", cast, Deed::send},
                            {"metadata", metadata, Deed::look_inside},
@@ -448,8 +349,15 @@ const Verb& verb_of(std::string_view name) {
 
 }  // namespace
 
-AdminResult too_long_answer() {
-  const Error error{ErrorCode::overloaded, "the answer is too long: ask for less, or for one node's own"};
+AdminResult too_long_answer(std::string_view verb) {
+  const bool acts = std::any_of(std::begin(kVerbs), std::end(kVerbs), [&](const Verb& known) {
+    return known.name == verb && (known.deed == Deed::change || known.deed == Deed::send);
+  });
+  // `overloaded` would say that nothing was done.
+  const auto error =
+      acts ? Error{ErrorCode::no_reply, "it was carried out, but the answer is too long for max_message_size"}
+           : Error{ErrorCode::overloaded,
+                   "the answer is too long for max_message_size: ask for less, or for one node's own"};
   return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
 }
 
@@ -472,13 +380,13 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
     }
     if (asked.deed == Deed::change) hub.note_change(change_of(query.who.get(), asked));
-    Request request{hub,
-                    AdminArgs(query.verb, std::move(args)),
-                    query.report ? *query.report : kNone,
-                    query.connections,
-                    query.who.get(),
-                    subject,
-                    answer};
+    AdminAsked request{hub,
+                       AdminArgs(query.verb, std::move(args)),
+                       query.report ? *query.report : kNone,
+                       query.connections,
+                       query.who.get(),
+                       subject,
+                       answer};
     known.run(request);
   } catch (const std::exception& e) {  // BadRequest, or strings in the registry that are no JSON
     refuse(e.what());

@@ -8,9 +8,9 @@
 //   list      local=false, contains="",       [child] by id, those whose id contains the text, at most
 //             limit=0, specs=false,           so many (0: all); with specs as lookup has them; only those
 //             parent="", after=""             that belong to this child; only those behind this id
-//   tag       tag                             [child]
+//   tag       tag, limit=0, after=""          [child]
 //   lookup    id                              child with "spec" and "metadata"; no_such_child
-//   dump      -                               text, one line per instance
+//   dump      limit=0, after=""               text, one line per instance; with a limit [{"id","text"}]
 //   status    - {"node","hub","version","uptime_ms","members","joined","locked",
 //                                             "partitioned","children_local","children_total","digest",
 //                                             "incarnation","time_us","stats":{counter: n}}
@@ -45,7 +45,8 @@
 //             check_existing=true,
 //             ensure=false                    a child that lives is waited for until it runs
 //   stop      ids | prefix | tag | parent,    {"status","children":[{"id","nodes","error"?}]}, with those
-//             timeout_ms                      that belonged to them
+//             timeout_ms, limit=0, after=""   that belonged to them. If `limit` or more are selected,
+//                                             only so many stop, and "after" says how to ask for the rest
 //   join      endpoint, timeout_ms=10000      nil when both clusters are one
 //   call      id, message, body=nil,          the handler's answer, with field names
 //             timeout_ms=5000
@@ -147,7 +148,7 @@ struct AdminResult {
 };
 
 /// What is answered in place of an answer that the session cannot carry.
-AdminResult too_long_answer();
+AdminResult too_long_answer(std::string_view verb);
 
 /// Calls `answer` exactly once, on this thread or, when the request is done, on the callback pool.
 void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,

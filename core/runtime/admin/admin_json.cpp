@@ -5,6 +5,7 @@
 #include <limits>
 #include <utility>
 
+#include "core/runtime/admin/admin_children.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {
@@ -20,20 +21,6 @@ E enum_of(AdminArgs& args, std::string_view key, E fallback, const std::array<E,
     known += (known.empty() ? "" : ", ") + std::string(to_string(value));
   }
   args.refuse(key, "is '" + text + "'; it may be " + known);
-}
-
-Json instance_json(const Instance& instance) {
-  return {{"node", std::string(instance.ref.node.name())},
-          {"ref", instance.ref.str()},
-          {"role", std::string(to_string(instance.role))},
-          {"state", std::string(to_string(instance.state))},
-          {"generation", instance.generation.str()}};
-}
-
-Json instances_json(const std::vector<Instance>& instances) {
-  Json out = Json::array();
-  for (const auto& instance : instances) out.push_back(instance_json(instance));
-  return out;
 }
 
 /// The arguments as a value if they are msgpack, which hubctl wrote; else as they are.
@@ -60,23 +47,6 @@ Json stats_json(const HubStats& stats) {
           {"queue_wait_max_us", stats.queue_wait_max.count()}};
 }
 
-std::string_view name_of(CallStatus status) {
-  switch (status) {
-    case CallStatus::ok:
-      return "ok";
-    case CallStatus::partial:
-      return "partial";
-    case CallStatus::failed:
-      return "failed";
-  }
-  return "?";
-}
-
-template <class Result>
-void add_first_error(Json& out, const Result& result) {
-  if (!result) out.update(to_json(first_cause(result.errors())));
-}
-
 }  // namespace
 
 AdminArgs::AdminArgs(std::string where, Json map) : where_(std::move(where)), map_(std::move(map)) {
@@ -89,6 +59,7 @@ void AdminArgs::refuse(std::string_view key, const std::string& why) const {
 }
 
 std::optional<Json> AdminArgs::take(std::string_view key) {
+  if (map_.empty()) return std::nullopt;
   const auto found = map_.find(std::string(key));
   if (found == map_.end()) return std::nullopt;
   Json value = std::move(*found);
@@ -177,11 +148,12 @@ Bytes bytes_of(const Json& json) {
 }
 
 Json spec_json(const ChildSpec& spec) {
-  Json out{{"id", spec.id},
-           {"type", spec.type},
-           {"tag", spec.tag},
-           {"restart", std::string(to_string(spec.restart))},
-           {"executor", std::string(to_string(spec.executor))}};
+  Json out;  // key by key: a list of pairs would be made, and copied
+  out["id"] = spec.id;
+  out["type"] = spec.type;
+  out["tag"] = spec.tag;
+  out["restart"] = to_string(spec.restart);
+  out["executor"] = to_string(spec.executor);
   if (spec.max_restarts) out["max_restarts"] = *spec.max_restarts;
   if (spec.max_seconds) out["max_seconds"] = spec.max_seconds->count();
   if (spec.shutdown_timeout) out["shutdown_timeout"] = spec.shutdown_timeout->count();
@@ -195,8 +167,8 @@ Json spec_json(const ChildSpec& spec) {
   return out;
 }
 
-ChildSpec spec_of(const Json& json, std::size_t index) {
-  AdminArgs args("specs[" + std::to_string(index) + "]", json);
+ChildSpec spec_of(Json json, std::size_t index) {
+  AdminArgs args("specs[" + std::to_string(index) + "]", std::move(json));
   ChildSpec spec;
   spec.id = args.text("id");
   spec.type = args.text("type");
@@ -238,19 +210,8 @@ Json to_json(const NodeInfo& node) {
           {"state", std::string(to_string(node.state))}};
 }
 
-Json to_json(const ChildInfo& child) {
-  Json out{{"id", child.spec.id},
-           {"type", child.spec.type},
-           {"tag", child.spec.tag},
-           {"instances", instances_json(child.instances)}};
-  if (!child.spec.parent.empty()) out["parent"] = child.spec.parent;
-  if (child.spec.durable) out["durable"] = true;
-  if (!child.failure.empty()) out["failure"] = child.failure;
-  return out;
-}
-
 Json to_json_with_spec(const ChildInfo& child) {
-  auto out = to_json(child);
+  auto out = json_of(packed(child));
   auto& spec = out["spec"] = spec_json(child.spec);
   if (!child.spec.args.empty()) spec["args"] = json_of_args(child.spec.args.bytes());
   out["metadata"] = child.spec.metadata;
@@ -268,32 +229,6 @@ Json to_json(const HubStatus& status) {
           {"children_total", status.children_total},
           {"digest", hex16(status.digest)},
           {"stats", stats_json(status.stats)}};
-}
-
-Json to_json(const StartResult& result) {
-  Json children = Json::array();
-  for (const auto& child : result.children) {
-    Json one{{"id", child.id}, {"instances", instances_json(child.instances)}};
-    if (child.error) one.update(to_json(*child.error));
-    children.push_back(std::move(one));
-  }
-  Json out{{"status", std::string(name_of(result.status))},
-           {"rolled_back", result.rolled_back},
-           {"children", std::move(children)}};
-  add_first_error(out, result);
-  return out;
-}
-
-Json to_json(const StopResult& result) {
-  Json children = Json::array();
-  for (const auto& child : result.children) {
-    Json one{{"id", child.id}, {"nodes", child.nodes}};
-    if (child.error) one.update(to_json(*child.error));
-    children.push_back(std::move(one));
-  }
-  Json out{{"status", std::string(name_of(result.status))}, {"children", std::move(children)}};
-  add_first_error(out, result);
-  return out;
 }
 
 std::string hex16(std::uint64_t value) {

@@ -48,7 +48,7 @@ class AdminArgs {
 Json json_of(const Bytes& msgpack);
 Bytes bytes_of(const Json& json);
 
-ChildSpec spec_of(const Json& json, std::size_t index);
+ChildSpec spec_of(Json json, std::size_t index);
 /// Without args, which may be no msgpack, and metadata, which may have changed since.
 Json spec_json(const ChildSpec& spec);
 
@@ -57,11 +57,8 @@ Json to_json(const Error& error);
 /// (what was rolled back was undone because of another).
 Error first_cause(const std::vector<Error>& errors);
 Json to_json(const NodeInfo& node);
-Json to_json(const ChildInfo& child);
 Json to_json_with_spec(const ChildInfo& child);
 Json to_json(const HubStatus& status);
-Json to_json(const StartResult& result);
-Json to_json(const StopResult& result);
 std::string hex16(std::uint64_t value);
 
 }  // namespace processhub::runtime

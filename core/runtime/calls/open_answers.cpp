@@ -1,5 +1,7 @@
 #include "core/runtime/calls/open_answers.hpp"
 
+#include <sys/mman.h>
+
 #include <algorithm>
 #include <utility>
 #include <vector>
@@ -25,6 +27,20 @@ void OpenAnswers::end(CallbackPool& callbacks, Answer answer, const Error& error
     void operator()(CallAnswer& c) const { end_call(callbacks, c, error); }
   };
   std::visit(Ender{callbacks, error}, answer);
+}
+
+/// In pieces: while one call unmaps hundreds of MB, no heap of the process can grow, and the loop would wait.
+void OpenAnswers::discard(protocol::effect::Discard asked) {
+  callbacks_.post([asked = std::move(asked)]() mutable {
+    constexpr std::size_t kPiece = 2U << 20;
+    void* at = asked.specs.data();
+    auto left = asked.specs.size() * sizeof(ChildSpec);
+    asked.specs.clear();
+    for (; std::align(kPiece, kPiece, at, left) != nullptr; left -= kPiece) {
+      ::madvise(at, kPiece, MADV_DONTNEED);
+      at = static_cast<char*>(at) + kPiece;
+    }
+  });
 }
 
 void OpenAnswers::end_all(const Error& error) {

@@ -11,6 +11,7 @@
 #include <variant>
 
 #include "core/protocol/containers.hpp"
+#include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/calls/open_calls.hpp"
@@ -68,6 +69,8 @@ class OpenAnswers {
       end_promise(callbacks_, answer, std::move(result));
     }
   }
+  /// Frees on the callback pool what a request needs no more.
+  void discard(protocol::effect::Discard asked);
   /// Ends every open request with the error.
   void end_all(const Error& error);
   std::size_t size() const { return open_.size(); }

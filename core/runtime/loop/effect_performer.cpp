@@ -44,6 +44,7 @@ struct EffectPerformer::Now {
   bool operator()(effect::CloseGates&) const { return to.host_.close_gates(), true; }
   bool operator()(effect::OpenGates&) const { return to.host_.open_gates(), true; }
   bool operator()(effect::MeasureLoad&) const { return to.measure_ = true; }
+  bool operator()(effect::Discard& e) const { return to.answers_.discard(std::move(e)), true; }
   bool operator()(effect::AskStore& e) const { return to.ask_store_(std::move(e.request)), true; }
   bool operator()(effect::Log& e) const {
     return to.log_.log(e.part, e.level, e.text, std::move(e.ids), std::move(e.others), e.ago), true;

@@ -19,7 +19,10 @@ std::vector<ChildInfo> ListPages::next(ListFilter filter) const {
     }
     found.filter.after = std::move(found.ids[found.at++]);
     auto child = registry_.lookup(found.filter.after);
-    if (child && runs_on(child->instances, filter.only_on)) page.push_back(std::move(*child));
+    const bool fits = child && (filter.tag.empty() || child->spec.tag == filter.tag) &&
+                      (filter.parent.empty() ||
+                       child->spec.parent == filter.parent);  // the id may be another child's by now
+    if (fits && runs_on(child->instances, filter.only_on)) page.push_back(std::move(*child));
   }
   keep(std::move(found));
   return page;

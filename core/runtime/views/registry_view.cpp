@@ -34,12 +34,14 @@ struct RegistryView::Entry {
   std::uint32_t row_count : 31 = 0;
   std::uint32_t durable : 1 = 0;
 
-  static EntryPtr make(std::string_view id, protocol::ChildRecord record) {
+  /// Always room for one: the entry that follows when the child runs then fits into what an earlier one
+  /// leaves.
+  static std::size_t size_with(std::size_t rows, std::size_t id_size) {
+    return sizeof(Entry) + std::max<std::size_t>(rows, 1) * sizeof(Row) + id_size;
+  }
+  static EntryPtr make(std::string_view id, protocol::ChildRecord record, FreeEntry free) {
     const auto& instances = record.instances;
-    // Always room for one: the entry that follows when the child runs then fits into what an earlier one
-    // leaves.
-    const auto room = std::max<std::size_t>(instances.size(), 1) * sizeof(Row);
-    void* memory = ::operator new(sizeof(Entry) + room + id.size());
+    void* memory = free.from->allocate(size_with(instances.size(), id.size()), alignof(Entry));
     auto* entry = new (memory) Entry{std::move(record.spec), std::move(record.changes), record.uid,
                                      static_cast<std::uint32_t>(id.size())};
     entry->row_count = static_cast<std::uint32_t>(instances.size()) & 0x7fffffffU;
@@ -48,7 +50,7 @@ struct RegistryView::Entry {
     for (const auto& i : instances)
       new (row++) Row{i.ref, i.generation.epoch, i.generation.restarts, i.role, i.state};
     std::memcpy(static_cast<void*>(row), id.data(), id.size());
-    return EntryPtr(entry);
+    return {entry, free};
   }
 
   std::span<const Row> rows() const { return {reinterpret_cast<const Row*>(this + 1), row_count}; }
@@ -67,8 +69,9 @@ struct RegistryView::Entry {
 };
 
 void RegistryView::FreeEntry::operator()(const Entry* entry) const {
+  const auto size = Entry::size_with(entry->row_count, entry->id_size);
   entry->~Entry();
-  ::operator delete(const_cast<Entry*>(entry));
+  from->deallocate(const_cast<Entry*>(entry), size, alignof(Entry));
 }
 
 /// hash 0: never used, a search ends here. A hash without an entry: the id was removed. The entry is written
@@ -106,10 +109,10 @@ struct RegistryView::Table {
   }
   /// Writer only: takes every entry out, with its hash, for the next table or the end.
   template <class F>
-  void for_each_owned(F take) {
+  void for_each_owned(FreeEntry free, F take) {
     for (std::size_t i = 0; i < capacity(); ++i) {
       const auto* entry = slots[i].entry.load(std::memory_order_relaxed);
-      if (entry != nullptr) take(EntryPtr(entry), slots[i].hash.load(std::memory_order_relaxed));
+      if (entry != nullptr) take(EntryPtr(entry, free), slots[i].hash.load(std::memory_order_relaxed));
     }
   }
 
@@ -120,7 +123,7 @@ struct RegistryView::Table {
 };
 
 ChildInfo to_info(const protocol::ChildRecord& record) {
-  ChildInfo info{record.spec->whole(), record.uid, record.instances, {}};
+  ChildInfo info{record.spec->whole(), record.uid, {record.instances.begin(), record.instances.end()}, {}};
   if (!record.changes) return info;
   if (record.changes->metadata) info.spec.metadata = *record.changes->metadata;
   info.failure = record.changes->failure;
@@ -130,6 +133,7 @@ ChildInfo to_info(const protocol::ChildRecord& record) {
 namespace {
 
 constexpr std::size_t kSmallest = 8;
+constexpr std::size_t kAppliedAtOnce = 16;
 
 template <class Records>
 std::vector<ChildInfo> to_infos(const Records& records) {
@@ -139,9 +143,9 @@ std::vector<ChildInfo> to_infos(const Records& records) {
   return out;
 }
 
-void append_line(std::string& out, const protocol::SharedSpec& spec, const Instance* instance) {
-  out += spec.id + " type=" + spec.kind->type;
-  if (!spec.kind->tag.empty()) out += " tag=" + spec.kind->tag;
+void append_line(std::string& out, const ChildSpec& spec, const Instance* instance) {
+  out += spec.id + " type=" + spec.type;
+  if (!spec.tag.empty()) out += " tag=" + spec.tag;
   if (instance == nullptr) {
     out += " not running\n";
     return;
@@ -155,6 +159,13 @@ void append_line(std::string& out, const protocol::SharedSpec& spec, const Insta
 
 }  // namespace
 
+std::string dump_lines(const ChildInfo& child) {
+  std::string out;
+  if (child.instances.empty()) append_line(out, child.spec, nullptr);
+  for (const auto& instance : child.instances) append_line(out, child.spec, &instance);
+  return out;
+}
+
 RegistryView::RegistryView() {
   for (auto& table : tables_) table.store(std::make_unique<Table>(kSmallest).release());
 }
@@ -162,7 +173,7 @@ RegistryView::RegistryView() {
 RegistryView::~RegistryView() {
   for (auto& table : tables_) {
     const std::unique_ptr<Table> last(table.load());
-    last->for_each_owned([](EntryPtr, std::uint64_t) {});
+    last->for_each_owned(free_, [](EntryPtr, std::uint64_t) {});
   }
 }
 
@@ -172,40 +183,59 @@ std::uint64_t RegistryView::hash_of(std::string_view id) {
 }
 
 void RegistryView::apply(std::vector<protocol::RegistryChange> changes) {
-  for (auto& change : changes) {
-    if (change.record) {
-      put(change.id, std::move(*change.record));
-    } else {
-      erase(change.id);
-    }
-  }
+  for (std::size_t at = 0; at < changes.size(); at += kAppliedAtOnce)
+    apply_some(std::span(changes).subspan(at, std::min(kAppliedAtOnce, changes.size() - at)));
   retired_entries_.reclaim();
   retired_tables_.reclaim();
 }
 
-void RegistryView::put(const std::string& id, protocol::ChildRecord record) {
-  const auto hash = hash_of(id);
+/// A slot and its entry are in no cache, and only the one names the other. So all wait for their slots
+/// together, then for their entries.
+void RegistryView::apply_some(std::span<protocol::RegistryChange> changes) {
+  const auto home = [this](std::uint64_t hash) {
+    const auto* table = tables_[part_of(hash)].load();
+    return &table->slots[hash & table->mask];
+  };
+  std::array<std::uint64_t, kAppliedAtOnce> hashes{};
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    hashes[i] = hash_of(changes[i].id);
+    __builtin_prefetch(home(hashes[i]));
+  }
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    const auto* entry = home(hashes[i])->entry.load();
+    if (entry == nullptr) continue;
+    __builtin_prefetch(entry);
+    __builtin_prefetch(entry + 1);
+  }
+  for (std::size_t i = 0; i < changes.size(); ++i) {
+    if (auto& change = changes[i]; change.record)
+      put(change.id, hashes[i], std::move(*change.record));
+    else
+      erase(change.id, hashes[i]);
+  }
+}
+
+void RegistryView::put(const std::string& id, std::uint64_t hash, protocol::ChildRecord record) {
   const auto [known, before] = tables_[part_of(hash)].load()->find(id, hash);
   const auto& parent = record.spec->kind->parent;
   static const std::string kNone;
   note_parent(id, before != nullptr ? before->spec->kind->parent : kNone, parent);
-  auto entry = Entry::make(id, std::move(record));
+  auto entry = Entry::make(id, std::move(record), free_);
   if (auto* slot = known) {
-    retired_entries_.add(EntryPtr(slot->entry.exchange(entry.release())));
+    retired_entries_.add(EntryPtr(slot->entry.exchange(entry.release()), free_));
     return;
   }
   with_room(hash).insert(std::move(entry), hash);
   size_.store(size() + 1, std::memory_order_relaxed);
 }
 
-void RegistryView::erase(const std::string& id) {
-  const auto hash = hash_of(id);
+void RegistryView::erase(const std::string& id, std::uint64_t hash) {
   auto& table = *tables_[part_of(hash)].load();
   const auto [slot, before] = table.find(id, hash);
   if (slot == nullptr) return;
   --table.live;
   note_parent(id, before->spec->kind->parent, {});
-  retired_entries_.add(EntryPtr(slot->entry.exchange(nullptr)));
+  retired_entries_.add(EntryPtr(slot->entry.exchange(nullptr), free_));
   size_.store(size() - 1, std::memory_order_relaxed);
 }
 
@@ -245,7 +275,7 @@ RegistryView::Table& RegistryView::with_room(std::uint64_t hash) {
   auto* table = current.load();
   if ((table->used + 1) * 8 <= table->capacity() * 5) return *table;
   auto next = std::make_unique<Table>(std::max(kSmallest, std::bit_ceil((table->live + 1) * 3)));
-  table->for_each_owned([&](EntryPtr entry, std::uint64_t h) { next->insert(std::move(entry), h); });
+  table->for_each_owned(free_, [&](EntryPtr entry, std::uint64_t h) { next->insert(std::move(entry), h); });
   retired_tables_.add(std::unique_ptr<Table>(current.exchange(next.release())));
   return *current.load();
 }
@@ -281,7 +311,10 @@ std::vector<Instance> RegistryView::instances(std::string_view id) const {
   const auto hash = hash_of(id);
   const ReadSection reading;
   const auto* entry = find(id, hash);
-  return entry != nullptr ? entry->record().instances : std::vector<Instance>{};
+  std::vector<Instance> out;
+  if (entry == nullptr) return out;
+  for (const auto& row : entry->rows()) out.push_back(row.instance());
+  return out;
 }
 
 /// Those that fit, or with a limit the first so many by id; in no order.
@@ -298,6 +331,9 @@ std::vector<const RegistryView::Entry*> RegistryView::pick(Keep keep, std::size_
   for (const auto& current : tables_) {
     const auto* table = current.load();
     for (std::size_t i = 0; i < table->capacity(); ++i) {
+      constexpr std::size_t kAhead = 24;
+      if (const auto* soon = table->slots[(i + kAhead) & table->mask].entry.load())
+        __builtin_prefetch(soon + 1);
       const auto* entry = table->slots[i].entry.load();
       if (entry == nullptr || !keep(*entry) || (last != nullptr && !before(entry, last))) continue;
       out.push_back(entry);
@@ -330,7 +366,8 @@ std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
   if (!filter.parent.empty()) return family(filter);
   const auto fits = [&](const Entry& entry) {
     const auto id = entry.id();
-    return id > filter.after && filter.wants(id) && runs_on(entry.rows(), filter.only_on);
+    return id > filter.after && filter.wants(id) && runs_on(entry.rows(), filter.only_on) &&
+           (filter.tag.empty() || entry.spec->kind->tag == filter.tag);
   };
   std::vector<std::string> out;
   {
@@ -347,10 +384,7 @@ std::vector<ChildInfo> RegistryView::by_tag(std::string_view tag) const {
 
 std::string RegistryView::dump() const {
   std::string out;
-  for (const auto& record : collect([](const Entry&) { return true; })) {
-    if (record.instances.empty()) append_line(out, *record.spec, nullptr);
-    for (const auto& instance : record.instances) append_line(out, *record.spec, &instance);
-  }
+  for (const auto& record : collect([](const Entry&) { return true; })) out += dump_lines(to_info(record));
   return out;
 }
 

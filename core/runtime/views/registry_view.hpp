@@ -8,14 +8,17 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <memory_resource>
 #include <optional>
 #include <set>
 #include <shared_mutex>
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/protocol/hub_core.hpp"
+#include "core/protocol/indexes.hpp"
 #include "core/rights.hpp"
 #include "core/runtime/views/read_section.hpp"
 #include "processhub/child.hpp"
@@ -33,6 +36,9 @@ bool runs_on(const Instances& instances, NodeId node) {
 /// A record as users see it.
 ChildInfo to_info(const protocol::ChildRecord& record);
 
+/// Its lines of a dump: one for each instance.
+std::string dump_lines(const ChildInfo& child);
+
 /// Which children a list has: all, unless told otherwise.
 struct ListFilter {
   NodeId only_on{};        ///< with an instance on this node
@@ -41,9 +47,11 @@ struct ListFilter {
   Rights reach{};          ///< of who asks
   std::string parent{};    ///< those that name it as theirs
   std::size_t limit = 0;   ///< the first so many; 0: all
+  std::string prefix{};    ///< of the id
+  std::string tag{};       ///< those that have it; not with `parent`
   bool operator==(const ListFilter&) const = default;
   bool wants(std::string_view id) const {
-    return id.find(contains) != std::string_view::npos && reach.reaches(id);
+    return id.starts_with(prefix) && id.find(contains) != std::string_view::npos && reach.reaches(id);
   }
 };
 
@@ -84,18 +92,20 @@ class RegistryView {
   struct Row;
   struct Entry;
   struct FreeEntry {
+    std::pmr::memory_resource* from;
     void operator()(const Entry* entry) const;
   };
   using EntryPtr = std::unique_ptr<const Entry, FreeEntry>;
   struct Slot;
   struct Table;
 
-  static constexpr std::size_t kParts = 64;
-  static std::size_t part_of(std::uint64_t hash) { return hash >> 58; }
+  static constexpr std::size_t kParts = 256;
+  static std::size_t part_of(std::uint64_t hash) { return protocol::UnevenParts<kParts>::of(hash); }
 
   const Entry* find(std::string_view id, std::uint64_t hash) const;  // inside a ReadSection
-  void put(const std::string& id, protocol::ChildRecord record);
-  void erase(const std::string& id);
+  void apply_some(std::span<protocol::RegistryChange> changes);
+  void put(const std::string& id, std::uint64_t hash, protocol::ChildRecord record);
+  void erase(const std::string& id, std::uint64_t hash);
   Table& with_room(std::uint64_t hash);
   std::vector<std::string> family(const ListFilter& filter) const;
   void note_parent(const std::string& id, const std::string& before, const std::string& now);
@@ -104,6 +114,15 @@ class RegistryView {
   template <class Keep>
   std::vector<protocol::ChildRecord> collect(Keep keep) const;
 
+  /// Entries are replaced often, and end in no order. On the common heap their holes would slow down every
+  /// allocation of the loop.
+  std::pmr::unsynchronized_pool_resource pool_{
+      {.max_blocks_per_chunk = 4096, .largest_required_pool_block = 512}};
+#ifdef __SANITIZE_ADDRESS__
+  const FreeEntry free_{std::pmr::new_delete_resource()};  // so that it sees a reader who comes too late
+#else
+  const FreeEntry free_{&pool_};
+#endif
   /// By the first bits of the hash, and owned. Each grows by itself: one table of a million ids would hold up
   /// the loop.
   std::array<std::atomic<Table*>, kParts> tables_{};

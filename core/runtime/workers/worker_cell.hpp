@@ -186,12 +186,13 @@ class WorkerCell final : public WorkerObject {
   MailQueue inbox{};
   const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
   std::chrono::steady_clock::time_point stop_deadline{};
-  std::unique_ptr<DedicatedSignal> signal{};  ///< set once
+  std::unique_ptr<DedicatedSignal> signal{};       ///< set once
+  const std::unique_ptr<Passivation> passivation;  ///< null: it never sleeps
   CellState state = CellState::queued;
   StopReason stop_reason = StopReason::user;
   StartProgress begun{};
-  InlineRecord inlines{};                          ///< changed in turns, read while idle
-  const std::unique_ptr<Passivation> passivation;  ///< null: it never sleeps
+  bool with_mail = false;  ///< in that list of its shard
+  InlineRecord inlines{};  ///< changed in turns, read while idle
   bool asleep() const { return passivation && passivation->asleep; }
   bool gone() const { return state == CellState::gone; }
 

@@ -149,15 +149,14 @@ WorkerHost::Load WorkerEngine::load() {
   WorkerHost::Load out;
   for (auto& shard : table_.shards()) {
     std::lock_guard lock(shard.mutex);
-    for (const auto& [serial, cell] : shard.cells) {
-      const std::uint64_t waiting = cell->inbox.messages() + cell->batch_messages();
-      ++out.workers;
-      out.passivated += cell->asleep() ? 1 : 0;
+    out.workers += shard.cells.size();
+    out.passivated += shard.asleep;
+    shard.for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
       out.waiting += waiting;
-      if (waiting <= out.largest) continue;
+      if (waiting <= out.largest) return;
       out.largest = waiting;
-      out.largest_id = cell->id();
-    }
+      out.largest_id = cell.id();
+    });
   }
   out.threads = pool_.threads();
   for (std::uint32_t i = 0; i < out.threads; ++i) out.busy += pool_.run_queue(i).serial() != 0 ? 1 : 0;
@@ -252,6 +251,7 @@ void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol
     return turn.run_inline(message, *handler);
   }
   cell->inbox.push_back(shard.stock.take(message));
+  shard.note_mail(*cell);
   if (cell->state != CellState::idle) {
     const bool held_up = cell->state == CellState::queued && cell->inbox.size() == kHeldUp;
     lock.unlock();
@@ -416,6 +416,7 @@ std::vector<protocol::PostedMessage> WorkerEngine::remove(WorkerCell& cell) {
     if (auto it = shard.cells.find(cell.serial()); it != shard.cells.end()) {
       keep = std::move(it->second);
       shard.cells.erase(it);
+      if (cell.asleep()) --shard.asleep;
     }
     shard.tell_waiting_senders();
   }

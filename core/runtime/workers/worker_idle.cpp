@@ -40,14 +40,16 @@ bool WorkerEngine::may_sleep(WorkerCell& cell) {
 }
 
 void WorkerEngine::mark_asleep(WorkerCell& cell) {
-  std::lock_guard lock(table_.shard(cell.serial()).mutex);
-  cell.passivation->asleep = true;
+  auto& shard = table_.shard(cell.serial());
+  std::lock_guard lock(shard.mutex);
+  if (!std::exchange(cell.passivation->asleep, true) && !cell.gone()) ++shard.asleep;
 }
 
 void WorkerEngine::mark_awake(WorkerCell& cell) {
   const auto now = Clock::now();
-  std::lock_guard lock(table_.shard(cell.serial()).mutex);
-  cell.passivation->asleep = false;
+  auto& shard = table_.shard(cell.serial());
+  std::lock_guard lock(shard.mutex);
+  if (std::exchange(cell.passivation->asleep, false) && !cell.gone()) --shard.asleep;
   cell.passivation->last_used = now;
   look_again_at(cell, now + cell.passivation->after);
 }

@@ -179,12 +179,11 @@ void WorkerEngine::look_at_mailboxes() {
   std::pair<Duration, std::string> behind;
   for (auto& shard : table_.shards()) {
     std::lock_guard lock(shard.mutex);
-    for (const auto& [serial, cell] : shard.cells) {
-      const std::uint64_t waiting = cell->inbox.messages() + cell->batch_messages();
+    shard.for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
       const auto wait =
-          watch_.backlog.note(serial, cell->handled.load(std::memory_order_relaxed), waiting, now);
-      if (wait > behind.first) behind = {wait, cell->id()};
-    }
+          watch_.backlog.note(cell.serial(), cell.handled.load(std::memory_order_relaxed), waiting, now);
+      if (wait > behind.first) behind = {wait, cell.id()};
+    });
   }
   watch_.backlog.forget_before(now);
   std::lock_guard lock(behind_mutex_);

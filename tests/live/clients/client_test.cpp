@@ -116,6 +116,40 @@ TEST_CASE("client: a list of thousands comes in pages and is given as one") {
   CHECK(client.children_of("c10000").get()->size() == specs.size() - 1);
 }
 
+TEST_CASE(
+    "client: a start and a stop of very many go in parts, and a part that is refused denies no earlier one") {
+  constexpr std::size_t kPart = 100'000;
+  ProcessCluster cluster;
+  cluster.start("a", {"--max_message_size", "24MiB"});
+  auto client = connect_to(cluster);
+  std::vector<ChildSpec> specs(kPart + 2);
+  for (std::size_t i = 0; i < specs.size(); ++i)
+    specs[i] = {.id = "c" + std::to_string(i), .type = "counter", .tag = i < 1'500 ? "red" : ""};
+  specs.back().id = "c0";
+  CHECK(client.start_children(specs).get().error().code == ErrorCode::invalid);
+  CHECK(client.list().get()->empty());
+
+  specs.back() = {.id = "c", .type = "counter", .args = std::string(15U << 20, 'x')};  // over half a message
+  const auto started = client.start_children(specs, {.timeout = 100s}).get();
+  REQUIRE_MESSAGE(started.ok(), started.error().message);
+  CHECK(started->status == CallStatus::partial);
+  CHECK(started->children.size() == specs.size());
+  CHECK(started->ids().size() == kPart);
+
+  const Promise<std::size_t> tagged;  // a callback may wait for a list
+  client.call<void>("c0", Sleep{50}).then([&](const auto&) {
+    tagged.complete(client.by_tag("red").get()->size());
+  });
+  CHECK(*tagged.future().get() == 1'500);
+
+  REQUIRE(client.ensure_child({.id = "cz", .type = "counter"}).get());
+  const auto stopped = client.stop_by_prefix("c", {100s}).get();
+  REQUIRE_MESSAGE(stopped.ok(), stopped.error().message);
+  CHECK(stopped->status == CallStatus::ok);
+  CHECK(stopped->children.size() == kPart + 1);
+  CHECK(client.list().get()->empty());
+}
+
 TEST_CASE("client: a broadcast reaches every child with the tag, wherever it runs") {
   ProcessCluster cluster;
   cluster.start(std::vector<std::string>{"a", "b"});

@@ -100,7 +100,8 @@ class TinyCore : public CorePort {
       result.children.push_back({spec.id, {}, {}});
       if (bug_ == Bug::forgets_a_start && children_.size() == 1) continue;
       launch(std::move(spec), fx);
-      result.children.back().instances = children_.at(result.children.back().id).record->instances;
+      const auto& instances = children_.at(result.children.back().id).record->instances;
+      result.children.back().instances.assign(instances.begin(), instances.end());
     }
     answer(protocol::effect::CompleteStart{e.token, result}, fx);
   }

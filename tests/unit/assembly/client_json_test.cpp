@@ -29,9 +29,9 @@ TEST_CASE("client: everything that a spec says arrives at the node") {
   spec.shutdown_timeout = 250ms;
   spec.requires_role = "gpu";
   spec.nodes = {"a", "b"};
-  const auto json = assembly::json_of_specs({spec});
+  const auto json = assembly::json_of_spec(spec);
   REQUIRE(json);
-  const auto arrived = runtime::spec_of(runtime::json_of(runtime::bytes_of(json->at(0))), 0);
+  const auto arrived = runtime::spec_of(runtime::json_of(runtime::bytes_of(*json)), 0);
   CHECK(arrived.id == spec.id);
   CHECK(arrived.type == spec.type);
   CHECK(arrived.args == spec.args);
@@ -49,7 +49,7 @@ TEST_CASE("client: everything that a spec says arrives at the node") {
 TEST_CASE("client: arguments that are no msgpack are refused with the child's id") {
   ChildSpec spec{.id = "c", .type = "counter"};
   spec.args = Payload::raw(Bytes("\xc1", 1));
-  const auto json = assembly::json_of_specs({spec});
+  const auto json = assembly::json_of_spec(spec);
   REQUIRE_FALSE(json);
   CHECK(json.error().code == ErrorCode::invalid);
   CHECK(json.error().message.find("child 'c'") == 0);

@@ -21,13 +21,22 @@ Command start(std::vector<std::string> words, std::map<std::string, std::string>
   return c;
 }
 
+Result<Json> all_specs(const Command& command) {
+  const auto specs = specs_of(command);
+  if (!specs) return specs.error();
+  auto all = Json::array();
+  while (const auto one = specs->next()) all.push_back(*one);
+  CHECK(all.size() == specs->count);
+  return all;
+}
+
 /// The specs that a file with this text gives.
 Result<Json> from_text(const std::string& text) {
   auto pattern = (std::filesystem::temp_directory_path() / "specs-XXXXXX").string();
   const int fd = ::mkstemp(pattern.data());
   REQUIRE(fd >= 0);
   std::ofstream(pattern) << text;
-  auto specs = specs_of(start({}, {{"file", pattern}}));
+  auto specs = all_specs(start({}, {{"file", pattern}}));
   std::filesystem::remove(pattern);
   return specs;
 }
@@ -35,16 +44,16 @@ Result<Json> from_text(const std::string& text) {
 }  // namespace
 
 TEST_CASE("one child takes its fields from the options") {
-  auto specs = specs_of(start({"c"}, {{"type", "counter"}, {"args", R"({"start":5})"}, {"tag", "t"}}));
+  auto specs = all_specs(start({"c"}, {{"type", "counter"}, {"args", R"({"start":5})"}, {"tag", "t"}}));
   REQUIRE(specs.ok());
   CHECK(*specs == Json::parse(R"([{"id":"c","type":"counter","args":{"start":5},"tag":"t"}])"));
-  specs = specs_of(start({"c"}, {{"type", "counter"}, {"passivate-after", "2s"}}));
+  specs = all_specs(start({"c"}, {{"type", "counter"}, {"passivate-after", "2s"}}));
   REQUIRE(specs.ok());
   CHECK(*specs == Json::parse(R"([{"id":"c","type":"counter","passivate_after":2000}])"));
 }
 
 TEST_CASE("a child that belongs to another one says so, and that it may be quiet") {
-  const auto specs = specs_of(
+  const auto specs = all_specs(
       start({"c"}, {{"type", "counter"}, {"parent", "shop"}, {"crashes-with-parent", ""}, {"quiet", ""}}));
   REQUIRE(specs.ok());
   const auto wanted =
@@ -53,7 +62,7 @@ TEST_CASE("a child that belongs to another one says so, and that it may be quiet
 }
 
 TEST_CASE("a count numbers the children from 0") {
-  auto specs = specs_of(start({"p"}, {{"type", "counter"}, {"count", "2"}}));
+  auto specs = all_specs(start({"p"}, {{"type", "counter"}, {"count", "2"}}));
   REQUIRE(specs.ok());
   CHECK(*specs == Json::parse(R"([{"id":"p-0","type":"counter"},{"id":"p-1","type":"counter"}])"));
 }
@@ -124,27 +133,27 @@ TEST_CASE("a mistake in a file is named by its line and key") {
 }
 
 TEST_CASE("options that exclude each other are refused") {
-  CHECK_FALSE(specs_of(start({}, {{"type", "t"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"file", "f"}})).ok());
-  CHECK_FALSE(specs_of(start({}, {{"file", "f"}, {"type", "t"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"args", "{"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"passivate-after", "soon"}})).ok());
+  CHECK_FALSE(all_specs(start({}, {{"type", "t"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"file", "f"}})).ok());
+  CHECK_FALSE(all_specs(start({}, {{"file", "f"}, {"type", "t"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"args", "{"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"passivate-after", "soon"}})).ok());
 }
 
 TEST_CASE("what every node would refuse is refused before anything is sent") {
   const std::string long_id(255, 'x');
-  CHECK(specs_of(start({long_id}, {{"type", "t"}})).ok());
-  CHECK_FALSE(specs_of(start({long_id + "x"}, {{"type", "t"}})).ok());
-  CHECK(specs_of(start({long_id.substr(2)}, {{"type", "t"}, {"count", "10"}})).ok());
-  CHECK_FALSE(specs_of(start({long_id.substr(2)}, {{"type", "t"}, {"count", "11"}})).ok());
-  CHECK_FALSE(specs_of(start({"a b"}, {{"type", "t"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"restart", "sometimes"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"executor", "foo"}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"count", "0"}})).ok());
+  CHECK(all_specs(start({long_id}, {{"type", "t"}})).ok());
+  CHECK_FALSE(all_specs(start({long_id + "x"}, {{"type", "t"}})).ok());
+  CHECK(all_specs(start({long_id.substr(2)}, {{"type", "t"}, {"count", "10"}})).ok());
+  CHECK_FALSE(all_specs(start({long_id.substr(2)}, {{"type", "t"}, {"count", "11"}})).ok());
+  CHECK_FALSE(all_specs(start({"a b"}, {{"type", "t"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"restart", "sometimes"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"executor", "foo"}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"count", "0"}})).ok());
   const auto nested = [](std::size_t levels) { return std::string(levels, '[') + std::string(levels, ']'); };
-  CHECK(specs_of(start({"c"}, {{"type", "t"}, {"args", nested(60)}})).ok());
-  CHECK_FALSE(specs_of(start({"c"}, {{"type", "t"}, {"args", nested(61)}})).ok());
+  CHECK(all_specs(start({"c"}, {{"type", "t"}, {"args", nested(60)}})).ok());
+  CHECK_FALSE(all_specs(start({"c"}, {{"type", "t"}, {"args", nested(61)}})).ok());
 }
 
 }  // namespace start_specs_test

@@ -15,6 +15,8 @@ Json request_of(const std::vector<std::string>& arguments) {
   REQUIRE_MESSAGE(parsed.ok(), parsed.error().message);
   auto request = verb_named(parsed->command->verb).request(*parsed->command);
   REQUIRE_MESSAGE(request.ok(), request.error().message);
+  for (std::size_t n = 0; n < request->specs.count; ++n)
+    request->args["specs"].push_back(*request->specs.next());
   return Json::array({request->verb, request->args});
 }
 

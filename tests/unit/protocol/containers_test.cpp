@@ -7,7 +7,11 @@
 #include <bit>
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <random>
 #include <string>
+
+#include "core/protocol/indexes.hpp"
 
 namespace processhub::protocol::containers_test {
 namespace {
@@ -59,6 +63,47 @@ TEST_CASE("uneven parts: while keys double, tables grow one after the other and 
   }
   CHECK(in_all == kParts);
   CHECK(at_once <= 4);
+}
+
+TEST_CASE("an index of uids finds what a map finds, as one table and in parts") {
+  const std::array origins{NodeId(), NodeId::of("a", 1), NodeId::of("a", 2)};
+  std::mt19937_64 draw(1);  // NOLINT(cert-msc32-c,cert-msc51-cpp): the same each time
+  UidIndex index;
+  std::map<Uid, std::uint32_t> expected;
+  for (std::uint32_t step = 0; step < 60'000; ++step) {
+    const Uid uid{origins.at(draw() % 3), draw() % (2 * step + 1)};
+    REQUIRE(index.find(uid) == (expected.contains(uid) ? expected[uid] : kNoNumber));
+    if (draw() % 3 == 0) {
+      index.erase(uid);
+      expected.erase(uid);
+    } else {
+      index.set(uid, expected[uid] = step);
+    }
+  }
+  CHECK(index.size() == expected.size());
+  for (const auto& [uid, number] : expected) {
+    REQUIRE(index.find(uid) == number);
+    index.erase(uid);
+  }
+  CHECK(index.size() == 0);
+}
+
+TEST_CASE("no insertion into an index of 100,000 moves more than a hundredth of them") {
+  struct Of {
+    std::size_t* hashed;
+    static std::uint64_t key_at(std::uint32_t number) { return number; }
+    static std::size_t hash(std::uint64_t key) { return key * 0x9E3779B97F4A7C15ULL; }
+    std::size_t hash_at(std::uint32_t number) const { return ++*hashed, hash(number); }
+  };
+  std::size_t hashed = 0;
+  std::size_t most = 0;
+  NumberIndex<std::uint64_t, Of> index(Of{&hashed});
+  for (std::uint32_t n = 0; n < 100'000; ++n, hashed = 0) {
+    index.insert(n);
+    if (n > 10'000) most = std::max(most, hashed);  // it is in parts by then
+  }
+  CHECK(most < 1'000);
+  for (std::uint32_t n = 0; n < 100'000; n += 7) REQUIRE(index.find(n) == n);
 }
 
 }  // namespace

@@ -16,9 +16,10 @@ Result<PartsAnswer> ChildPages::ask() {
 Result<PartsAnswer> ChildPages::next() {
   if (done_) return PartsAnswer{{}, Json::array()};
   auto page = ask();
-  done_ = !page || page->code != ErrorCode{} || page->body.empty() ||
+  done_ = !page || !page->body.is_array();  // a dump that comes whole is a text
+  if (done_) return page;
+  done_ = page->code != ErrorCode{} || page->body.empty() ||
           !order_.go_on(page->body.size(), page->body.back().at("id"));
-  if (!page || page->code != ErrorCode{}) return page;
   auto& children = page->body.get_ref<Json::array_t&>();
   std::erase_if(children, [&](const Json& child) { return order_.had(child.at("id")); });
   return page;

@@ -10,6 +10,7 @@
 #include <processhub/client.hpp>
 
 #include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/start_specs.hpp"
 
 namespace processhub::hubctl {
 
@@ -26,6 +27,7 @@ struct Question {
   std::string verb{};
   Json args = Json::object();
   bool of_node = false;  ///< it concerns the node that is asked: no other may answer instead
+  Specs specs{};         ///< of a start that is asked in parts, beside its args
 };
 
 /// The address that answers first. `one_node` as in ClientConfig. Where nobody listens it gives up soon,

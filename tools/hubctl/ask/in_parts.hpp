@@ -1,8 +1,9 @@
-// Requests about more children than one message, or its answer, can carry: they are put in several, and
-// answered as one.
+// Requests about more children than one message, or its answer, can carry: they are put in several.
 #pragma once
 
 #include <chrono>
+#include <cstddef>
+#include <functional>
 
 #include <processhub/client.hpp>
 
@@ -11,14 +12,21 @@
 namespace processhub::hubctl {
 
 struct PartsAnswer {
-  ErrorCode code{};  ///< of the first part that the cluster said no to
+  ErrorCode code{};  ///< what the cluster has against it
   Json body{};
 };
 
 Result<PartsAnswer> ask_once(Client& client, const Question& question, std::chrono::milliseconds patience);
 
-/// `patience`: for all parts together, but for a list with each page. An error means that no node answered,
-/// or that the answer makes no sense.
-Result<PartsAnswer> ask_in_parts(Client& client, Question question, std::chrono::milliseconds patience);
+/// Of a list all pages as one answer, with `patience` for each. An error means that no node answered, or that
+/// the answer makes no sense.
+Result<PartsAnswer> ask_whole(Client& client, const Question& question, std::chrono::milliseconds patience);
+
+inline constexpr std::size_t kMostInAPart = 20'000;  ///< children
+
+/// A start or stop. `take` gets the answer to each part; one that is refused as a whole is the last. Errors
+/// as above.
+Result<void> ask_in_parts(Client& client, const Question& question,
+                          const std::function<void(PartsAnswer)>& take);
 
 }  // namespace processhub::hubctl

@@ -22,7 +22,9 @@ std::string interrupted_text(const Question& question, const HowFar& far);
 
 /// Asks as ask_in_parts does, over `client`. None: Ctrl-C came first; `client` is closed then, and a second
 /// Ctrl-C ends the program.
-std::optional<Result<PartsAnswer>> ask_interruptibly(Client& client, const Question& question,
-                                                     const Command& command, const Progress& progress);
+std::optional<Result<void>> ask_interruptibly(Client& client, const Question& question,
+                                              const Command& command,
+                                              const std::function<void(PartsAnswer)>& take,
+                                              const Progress& progress);
 
 }  // namespace processhub::hubctl

@@ -135,20 +135,28 @@ Result<void> check_spec(Json& spec, const std::string& where) {
   return check_values(spec, where);
 }
 
-Result<Json> specs_from_file(const std::string& path) {
-  const auto text = read_all(path);
-  if (!text) return text.error();
+Result<std::optional<Json>> next_checked(JsonItems& items) {
+  auto item = items.next();
+  if (!item) return item.error();
+  if (!*item) return std::optional<Json>();
+  if (auto good = check_spec((*item)->value, (*item)->where); !good) return good.error();
+  return std::optional(std::move((*item)->value));
+}
+
+/// The text is read twice: a slip in its last line starts nothing.
+Result<Specs> specs_from_file(const std::string& path) {
+  auto read = read_all(path);
+  if (!read) return read.error();
+  const auto text = std::make_shared<const std::string>(std::move(*read));
   const std::string name = path == "-" ? "standard input" : path;
-  auto specs = Json::array();
   JsonItems items(name, *text);
-  for (;;) {
-    auto item = items.next();
-    if (!item) return item.error();
-    if (!*item) break;
-    if (auto good = check_spec((*item)->value, (*item)->where); !good) return good.error();
-    specs.push_back(std::move((*item)->value));
+  Specs specs{0, [text, items]() mutable { return std::move(*next_checked(items)); }};
+  for (;; ++specs.count) {
+    const auto spec = next_checked(items);
+    if (!spec) return spec.error();
+    if (!*spec) break;
   }
-  if (specs.empty()) return {ErrorCode::invalid, name + ":1: there are no specs"};
+  if (specs.count == 0) return {ErrorCode::invalid, name + ":1: there are no specs"};
   return specs;
 }
 
@@ -201,30 +209,25 @@ Result<void> check_start_usage(const Command& command) {
 
 }  // namespace
 
-Result<Json> specs_of(const Command& command) {
+Result<Specs> specs_of(const Command& command) {
   if (auto usage = check_start_usage(command); !usage) return usage.error();
   if (command.has("file")) return specs_from_file(command.get("file"));
 
   auto spec = spec_from_options(command);
   if (!spec) return spec.error();
-  auto specs = Json::array();
-  const auto& id = command.words.front();
-  if (!command.has("count")) {
-    (*spec)["id"] = id;
-    if (auto good = check_values(*spec, "start"); !good) return good.error();
-    specs.push_back(std::move(*spec));
-    return specs;
-  }
-  auto count = parse_number(command.get("count"), "--count", kMostChildren);
+  const auto count = parse_number(command.get("count", "1"), "--count", kMostChildren);
   if (!count) return count.error();
   if (*count == 0) return {ErrorCode::invalid, "--count: 0 children are none to start"};
-  (*spec)["id"] = id + "-" + std::to_string(*count - 1);  // the longest
-  if (auto good = check_values(*spec, "start"); !good) return good.error();
-  for (std::uint64_t i = 0; i < *count; ++i) {
-    (*spec)["id"] = id + "-" + std::to_string(i);
-    specs.push_back(*spec);
-  }
-  return specs;
+  const auto nth = [kind = std::move(*spec), id = command.words.front(),
+                    numbered = command.has("count")](std::uint64_t n) {
+    auto one = kind;
+    one["id"] = numbered ? id + "-" + std::to_string(n) : id;
+    return one;
+  };
+  if (auto good = check_values(nth(*count - 1), "start"); !good) return good.error();  // the longest id
+  return Specs{*count, [nth, end = *count, n = std::uint64_t{0}]() mutable {
+                 return n < end ? std::optional(nth(n++)) : std::nullopt;
+               }};
 }
 
 }  // namespace processhub::hubctl

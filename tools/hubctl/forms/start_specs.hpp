@@ -3,11 +3,17 @@
 
 #include "tools/hubctl/forms/json_payload.hpp"
 #include "tools/hubctl/line/command_line.hpp"
+#include "transport/assembly/part_order.hpp"
 
 namespace processhub::hubctl {
 
-/// An array of specs as the `start` request carries them. Errors are usage errors: they name the option, or
-/// file and line.
-Result<Json> specs_of(const Command& command);
+/// Specs as the `start` request carries them. They are made as they are asked for: a million take no memory.
+struct Specs {
+  std::size_t count = 0;
+  assembly::NextSpec next{};
+};
+
+/// All are checked. Errors are usage errors: they name the option, or file and line.
+Result<Specs> specs_of(const Command& command);
 
 }  // namespace processhub::hubctl

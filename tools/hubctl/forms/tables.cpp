@@ -10,7 +10,10 @@
 namespace processhub::hubctl {
 namespace {
 
-constexpr std::size_t kRowsShown = 20;  // of a long start: the rest is in the summary
+/// How many there are, of which a result may have only the `here` first ones (change_printer.hpp).
+std::size_t in_all(const Json& result, const char* what, std::size_t here) {
+  return result.contains("in_all") ? result["in_all"].value(what, here) : here;
+}
 
 /// Strings without quotes, everything else as JSON; harmless on a terminal, whatever it holds.
 std::string cell(const Json& value) {
@@ -291,7 +294,8 @@ void print_running(std::ostream& out, const Json& result, const std::string& bef
   for (const auto& child : children) {
     for (const auto& instance : array_field(child, "instances")) nodes.insert(field(instance, "node"));
   }
-  if (!nodes.empty() && children.size() <= kRowsShown) {
+  const auto all = in_all(result, "children", children.size());
+  if (!nodes.empty() && all <= kRowsShown) {
     TextTable table({"ID", "NODE", "STATE", "REF"});
     for (const auto& child : children) {
       for (const auto& i : array_field(child, "instances")) {
@@ -300,8 +304,8 @@ void print_running(std::ostream& out, const Json& result, const std::string& bef
     }
     table.print(out);
   }
-  out << before << count_done(children) << " of " << children.size() << after;
-  if (!nodes.empty()) out << " on " << times(nodes.size(), "node");
+  out << before << in_all(result, "done", count_done(children)) << " of " << all << after;
+  if (!nodes.empty()) out << " on " << times(in_all(result, "nodes", nodes.size()), "node");
   out << (field(result, "rolled_back") == "true" ? ", rolled back\n" : "\n");
 }
 
@@ -312,7 +316,8 @@ void print_ensured(std::ostream& out, const Json& result) { print_running(out, r
 
 void print_stopped(std::ostream& out, const Json& result) {
   const auto children = array_field(result, "children");
-  out << "stopped " << count_done(children) << " of " << children.size() << "\n";
+  out << "stopped " << in_all(result, "done", count_done(children)) << " of "
+      << in_all(result, "children", children.size()) << "\n";
 }
 
 void print_restarted(std::ostream& out, const Json& result) {
@@ -338,8 +343,11 @@ void print_failures(std::ostream& out, const Json& result) {
     out << field(failed[i], "code") << ": " << field(failed[i], "id") << ": " << field(failed[i], "error")
         << "\n";
   }
-  if (failed.size() > rows) out << "... and " << failed.size() - rows << " more failed\n";
-  if (undone > 0) out << "rolled_back: " << times(undone, "start") << " of the same call undone\n";
+  if (const auto all = in_all(result, "failed", failed.size()); all > rows)
+    out << "... and " << all - rows << " more failed\n";
+  if (undone > 0)
+    out << "rolled_back: " << times(in_all(result, "undone", undone), "start")
+        << " of the same call undone\n";
 }
 
 void print_value(std::ostream& out, const Json& value) {

@@ -9,6 +9,8 @@
 
 namespace processhub::hubctl {
 
+inline constexpr std::size_t kRowsShown = 20;  ///< of a long start: the rest is in the summary
+
 /// Columns as wide as their widest cell, counted in characters, not bytes. Empty cells show as "-".
 class TextTable {
  public:

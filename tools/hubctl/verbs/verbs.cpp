@@ -86,9 +86,10 @@ Verb lookup_verb() {
 Result<Question> ask_start(const Command& c) {
   auto specs = specs_of(c);
   if (!specs) return specs.error();
-  Question question{
-      "start",
-      {{"specs", std::move(*specs)}, {"timeout_ms", c.timeout.count()}, {"rollback", c.has("rollback")}}};
+  Question question{"start",
+                    {{"timeout_ms", c.timeout.count()}, {"rollback", c.has("rollback")}},
+                    false,
+                    std::move(*specs)};
   if (c.verb == "ensure") question.args["ensure"] = true;
   return question;
 }

@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/protocol/hub_core.hpp"
+#include "core/protocol/meters.hpp"
 
 namespace processhub::sim {
 
@@ -39,6 +40,7 @@ class CorePort {
   virtual std::vector<protocol::RegistryChange> take_registry_changes() = 0;
   virtual std::optional<protocol::ClusterSnapshot> take_cluster_change() = 0;
   virtual HubStats stats() const { return {}; }
+  virtual protocol::Meters meters() { return {}; }
   virtual CoreView view() const { return {}; }
 };
 

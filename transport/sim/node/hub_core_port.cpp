@@ -28,6 +28,7 @@ class HubCorePort : public CorePort {
     return core_.take_cluster_change();
   }
   HubStats stats() const override { return core_.stats(); }
+  protocol::Meters meters() override { return core_.meters(); }
   CoreView view() const override {
     const auto& membership = core_.parts().membership;
     CoreView view{membership.up_peers(), membership.agreed(), core_.parts().quorum.counted(),

@@ -100,6 +100,7 @@ class SimNode final {
   const NodeWorkers& workers() const { return *workers_; }
   CoreView view() const { return core_ ? core_->view() : CoreView{}; }
   HubStats stats() const { return core_ ? core_->stats() : HubStats{}; }
+  protocol::Meters meters() { return core_ ? core_->meters() : protocol::Meters{}; }
   /// Ids of nodes that this node's snapshot lists as up (also suspect, joining or leaving ones), in order.
   std::vector<NodeId> believed_up() const { return views_.believed_up(); }
 
@@ -148,6 +149,7 @@ class SimNode final {
   }
   void carry_out(protocol::effect::CloseGates&) { workers_->close_gates(); }
   void carry_out(protocol::effect::OpenGates&) { workers_->open_gates(); }
+  void carry_out(protocol::effect::Discard&) {}
   void carry_out(protocol::effect::MeasureLoad&) { deliver(protocol::event::LoadMeasured{load_}); }
   void carry_out(protocol::effect::AskStore& e) {
     auto request = e.request;

@@ -98,6 +98,7 @@ class NextVersionPort : public CorePort {
   std::optional<ClusterSnapshot> take_cluster_change() override { return core_->take_cluster_change(); }
   Time turns_until() const override { return core_->turns_until(); }
   HubStats stats() const override { return core_->stats(); }
+  protocol::Meters meters() override { return core_->meters(); }
   CoreView view() const override { return core_->view(); }
 
  private:

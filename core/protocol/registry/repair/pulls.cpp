@@ -56,7 +56,7 @@ void Pulls::send(NodeId id, Peer& peer) {
     if (node != ctx_.self()) p.tables.push_back({node, table.version});
   }
   set(id, peer, p.nonce);
-  peer.sent = ctx_.now;
+  peer.heard = ctx_.now;
   peer.again = false;
   peer.values = false;
   links_.send(id, Lane::control, p);
@@ -99,7 +99,7 @@ void Pulls::tick() {
   for (auto id : std::vector<NodeId>(pulling_.begin(), pulling_.end())) {
     auto& peer = peers_[id];
     // The session delivers; only a peer that lost our request (a session that ended) needs asking again.
-    if (ctx_.now - peer.sent > kPullRetry && links_.has_session(id)) {
+    if (ctx_.now - peer.heard > kPullRetry && links_.has_session(id)) {
       set(id, peer, 0);
       pull(id, true);
     }

@@ -25,6 +25,8 @@ class Pulls {
   void ask_for_gap(NodeId peer);
   /// It counts as incomplete until it has answered again.
   void refresh(NodeId peer);
+  /// The answer goes on: a large one may take any time.
+  void on_progress(NodeId peer) { peers_[peer].heard = ctx_.now; }
   /// The last part of the answer is here. What was found missing meanwhile is asked for by again().
   void on_answered(NodeId peer, std::uint64_t nonce);
   void again(NodeId peer, bool has_gap);
@@ -49,8 +51,8 @@ class Pulls {
  private:
   struct Peer {
     std::uint64_t nonce = 0;  ///< of the open pull, 0: none
-    Time sent{};
-    bool again = false;  ///< something new was found missing meanwhile
+    Time heard{};             ///< when it was asked, or last answered a part
+    bool again = false;       ///< something new was found missing meanwhile
     bool values = false;
     bool complete = false;
   };

@@ -119,35 +119,49 @@ bool Snapshots::serve_specs(Serving& job, std::size_t budget) {
   return job.cursor >= registry_.slot_end();
 }
 
+/// All that the peer lacks of a table is in its log.
+bool Snapshots::has_changes(const TableHave& have) const {
+  const auto& table = registry_.table(have.node);
+  return have.version != 0 && (have.version >= table.version || table.log.reaches(have.version));
+}
+
 void Snapshots::begin_table(Serving& job) {
   const auto& have = job.tables[job.table];
-  job.rows.clear();
   job.row_cursor = 0;
-  job.table_full = have.version == 0 || !registry_.rows_since(have.node, have.version, job.rows);
+  job.table_full = !has_changes(have);
   job.table_version = registry_.table(have.node).version;
   job.table_open = true;
   job.table_begun = false;
 }
 
-/// The next to be sent; `cursor` moves behind them.
-std::vector<Uid> Snapshots::next_rows(const Serving& job, Slot& cursor) const {
-  // A whole table is gone through as it is by now: what changes meanwhile is told of by itself.
-  if (job.table_full) return registry_.rows_of(job.tables[job.table].node, cursor, kRowsPerChunk);
-  const auto from = job.rows.begin() + cursor;
-  cursor = static_cast<Slot>(std::min(cursor + kRowsPerChunk, job.rows.size()));
-  return {from, job.rows.begin() + cursor};
+/// The next to be sent; `cursor` moves behind them. True: they are the last.
+bool Snapshots::next_rows(const Serving& job, Slot& cursor, std::vector<Uid>& rows) const {
+  const auto& have = job.tables[job.table];
+  if (job.table_full) {  // it is gone through as it is by now: what changes meanwhile is told of by itself
+    rows = registry_.rows_of(have.node, cursor, kRowsPerChunk);
+    return rows.size() < kRowsPerChunk;
+  }
+  if (have.version >= job.table_version) return true;
+  const auto changes = registry_.table(have.node).log.since(have.version, cursor, kRowsPerChunk);
+  cursor += static_cast<Slot>(changes.size());
+  for (const auto& [version, uid] : changes) rows.push_back(uid);
+  std::sort(rows.begin(), rows.end());
+  rows.erase(std::unique(rows.begin(), rows.end()), rows.end());
+  return changes.size() < kRowsPerChunk || changes.back().first > job.table_version;
 }
 
 bool Snapshots::serve_tables(Serving& job, std::size_t) {
   while (job.table < job.tables.size()) {
-    if (!job.table_open) begin_table(job);
-    auto node = job.tables[job.table].node;
+    const auto [node, known] = job.tables[job.table];
+    // The log may forget changes before they are sent.
+    if (!job.table_open || (!job.table_full && !registry_.table(node).log.reaches(known))) begin_table(job);
     TablePart part;
     part.node = node;
     part.full = !job.table_begun && job.table_full;
     auto cursor = job.row_cursor;
-    for (const auto& uid : next_rows(job, cursor)) part.rows.push_back(registry_.row(node, uid));
-    const bool done = part.last = part.rows.size() < kRowsPerChunk;
+    std::vector<Uid> rows;
+    const bool done = part.last = next_rows(job, cursor, rows);
+    for (const auto& uid : rows) part.rows.push_back(registry_.row(node, uid));
     part.version = job.table_version;
     PullChunk chunk;
     chunk.nonce = job.nonce;

@@ -49,9 +49,8 @@ class Snapshots {
     std::size_t table = 0;
     bool table_open = false;
     bool table_begun = false;         ///< its first part is sent
-    std::vector<Uid> rows{};          ///< the current table's changes, if not all of it is sent
-    Slot row_cursor = 0;              ///< the next of them, or of the table
-    std::uint64_t table_version = 0;  ///< of which they are; what changes later belongs to a later one
+    Slot row_cursor = 0;              ///< the next row of the current table, or the next of its changes
+    std::uint64_t table_version = 0;  ///< that is sent; what changes later belongs to a later one
     bool table_full = false;
   };
 
@@ -61,7 +60,8 @@ class Snapshots {
   bool serve_specs(Serving& job, std::size_t budget);
   bool serve_tables(Serving& job, std::size_t budget);
   void begin_table(Serving& job);
-  std::vector<Uid> next_rows(const Serving& job, Slot& cursor) const;
+  bool has_changes(const TableHave& have) const;
+  bool next_rows(const Serving& job, Slot& cursor, std::vector<Uid>& rows) const;
 
   Context& ctx_;
   Registry& registry_;

@@ -7,15 +7,18 @@ namespace {
 
 const NodeId kA = NodeId::of("a", 1);
 
-TEST_CASE("a log tells which rows changed after a version, each once, as far back as it is kept") {
+TEST_CASE("a log tells which rows changed after a version, in pieces, as far back as it is kept") {
   constexpr std::uint64_t kChanges = 10'000;  // several blocks
   ChangeLog log;
   for (std::uint64_t n = 1; n <= kChanges; ++n) log.add(n, {kA, n % 5'000});
   const auto since = [&](std::uint64_t version) {
-    std::vector<Uid> out;
-    return log.since(version, out) ? static_cast<int>(out.size()) : -1;
+    return log.reaches(version) ? static_cast<int>(log.since(version, 0, kChanges).size()) : -1;
   };
-  CHECK(since(0) == 5'000);
+  CHECK(since(0) == kChanges);
+  const auto piece = log.since(100, 3'990, 12);  // of two blocks
+  REQUIRE(piece.size() == 12);
+  CHECK(piece.front() == ChangeLog::Change{4'091, {kA, 4'091}});
+  CHECK(piece.back().first == 4'102);
   CHECK(since(kChanges - 3) == 3);
   CHECK(since(kChanges) == 0);
   CHECK(since(6'000) == 4'000);

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/protocol/registry/repair/removals.hpp"
+
 namespace processhub::protocol::registry_test {
 namespace {
 
@@ -79,15 +81,14 @@ TEST_CASE("changes newer than a version are found, and a log that was cut says s
     r.put_row(kA, row({kA, v}, 1), v);
     r.table(kA).version = v;
   }
-  std::vector<Uid> changed;
-  CHECK(r.rows_since(kA, 7, changed));
-  CHECK(changed == std::vector<Uid>{{kA, 8}, {kA, 9}, {kA, 10}});
+  const auto& log = r.table(kA).log;
+  CHECK(log.reaches(7));
+  CHECK(log.since(7, 0, 100) == std::vector<ChangeLog::Change>{{8, {kA, 8}}, {9, {kA, 9}}, {10, {kA, 10}}});
   for (std::uint64_t v = 11; v <= 3000; ++v) {
     r.put_row(kA, row({kA, 1}, v), v);
     r.table(kA).version = v;
   }
-  changed.clear();
-  CHECK_FALSE(r.rows_since(kA, 7, changed));
+  CHECK_FALSE(log.reaches(7));
 }
 
 TEST_CASE("readers see instances of living nodes only, the highest generation first") {
@@ -132,7 +133,10 @@ TEST_CASE("a table knows the children it has rows of, and forgets them with the 
   r.put_row(kB, row({kA, 2}, 0, InstanceState::released), 4);
   CHECK(rows_of(r, kB) == std::vector<Uid>{{kA, 1}, {kA, 3}});
   CHECK(r.find({kA, 2}) == nullptr);
-  r.drop_table(kB);
+  CHECK_FALSE(r.drop_table(kB, 1));
+  CHECK(r.table(kB).listed == 1);
+  CHECK(r.drop_table(kB, 1));
+  CHECK_FALSE(r.tables().contains(kB));
   CHECK(rows_of(r, kB).empty());
   CHECK(r.find({kA, 1}) == nullptr);
 }
@@ -147,16 +151,16 @@ TEST_CASE("readers are told in slices of what a lost node ran, and of each child
   }
   CHECK(r.take_changes(everybody).size() == kChildren);
   r.touch_rows(kB);
-  CHECK(r.retells());
   std::size_t told = 0;
   for (int turn = 0; turn < 3; ++turn) {
     const auto some = r.take_changes([](NodeId node) { return node != kB; });
     CHECK(some.size() <= 2'000);
     CHECK(std::all_of(some.begin(), some.end(), [](const auto& c) { return c.record->instances.empty(); }));
     told += some.size();
+    CHECK(r.retell() == (turn == 0));
   }
   CHECK(told == kChildren);
-  CHECK_FALSE(r.retells());
+  CHECK_FALSE(r.retell());
 }
 
 TEST_CASE("a copy of a whole table changes only what differs, and what it lacks goes at its end") {
@@ -176,7 +180,9 @@ TEST_CASE("a copy of a whole table changes only what differs, and what it lacks 
   r.put_rows(kB, copy, 200);
   CHECK(seen.changes == 2);
   CHECK(rows_of(r, kB).size() == 101);
-  r.end_copy(kB, 200);
+  CHECK_FALSE(r.end_copy(kB, 200, 1));
+  CHECK(seen.changes == 3);
+  CHECK(r.end_copy(kB, 200, 1));
   CHECK(seen.changes == 4);
   CHECK(rows_of(r, kB).size() == 99);
   CHECK(r.find({kB, 99}) == nullptr);
@@ -187,6 +193,21 @@ TEST_CASE("a copy of a whole table changes only what differs, and what it lacks 
   CHECK(r.table(kB).listed == 99);
 }
 
+TEST_CASE("what a peer has removed goes in slices, and what it has never seen stays") {
+  Nobody nobody;
+  Registry r(nobody, kA);
+  for (std::uint64_t n = 1; n <= 100; ++n) r.add_spec(spec(kB, n, "x" + std::to_string(n)));
+  PullChunk last;
+  last.seen = {{kB, 90, {200}}};
+  last.live = {{kB, {41, 50}}};
+  Removals removals(r, last);
+  CHECK_FALSE(r.add_spec(spec(kB, 200, "late")));
+  CHECK_FALSE(removals.work(45));
+  CHECK(r.live_count() == 55);
+  CHECK(removals.work(45));
+  CHECK(r.live_dots().at(0).ranges == NumberRanges::Pairs{41, 50, 91, 100});
+}
+
 TEST_CASE("a node explains long what changed in its own table, and of others the last of it") {
   Nobody nobody;
   Registry r(nobody, kA);
@@ -195,13 +216,11 @@ TEST_CASE("a node explains long what changed in its own table, and of others the
     r.put_row(kB, row({kB, n}, 1), n);
   }
   r.table(kA).version = r.table(kB).version = 800;
-  std::vector<Uid> changed;
-  CHECK(r.rows_since(kA, 0, changed));
-  CHECK(changed.size() == 800);
-  changed.clear();
-  CHECK(r.rows_since(kB, 750, changed));
-  CHECK(changed.size() == 50);
-  CHECK_FALSE(r.rows_since(kB, 0, changed));
+  CHECK(r.table(kA).log.reaches(0));
+  CHECK(r.table(kA).log.since(0, 0, 1'000).size() == 800);
+  CHECK(r.table(kB).log.reaches(750));
+  CHECK(r.table(kB).log.since(750, 0, 1'000).size() == 50);
+  CHECK_FALSE(r.table(kB).log.reaches(0));
 }
 
 TEST_CASE(

@@ -69,7 +69,8 @@ class FakeHub final : public AdminHub {
   std::vector<ChildInfo> list(Scope scope) const override { return list_some({}, scope); }
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override {
     const auto& id = child.spec.id;
-    const bool fits = id > filter.after && id.find(filter.contains) != std::string::npos;
+    const bool fits =
+        id > filter.after && filter.wants(id) && (filter.tag.empty() || filter.tag == child.spec.tag);
     return scope == Scope::global && fits ? std::vector{child} : std::vector<ChildInfo>{};
   }
   std::vector<ChildInfo> by_tag(std::string_view tag) const override {

@@ -25,7 +25,7 @@ protocol::RegistryChange change(const std::string& id, std::vector<Instance> ins
   spec.metadata = {{"from", "spec"}};
   protocol::ChildRecord record;
   record.spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
-  record.instances = std::move(instances);
+  record.instances.assign(instances.begin(), instances.end());
   std::sort(record.instances.begin(), record.instances.end(),
             [](const Instance& a, const Instance& b) { return b.generation < a.generation; });
   return {id, record};

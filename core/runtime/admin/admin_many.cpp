@@ -1,0 +1,125 @@
+#include "core/runtime/admin/admin_many.hpp"
+
+#include <map>
+#include <utility>
+
+#include "core/call_status.hpp"
+#include "core/runtime/admin/admin_children.hpp"
+
+namespace processhub::runtime::many {
+namespace {
+
+using Select = protocol::event::Select;
+
+ListFilter page_of(AdminAsked& r) {
+  ListFilter filter;
+  filter.after = r.args.text_or("after", {});
+  filter.limit = r.args.count("limit").value_or(0);
+  if (r.who != nullptr) filter.reach.ids = r.who->rights.ids;
+  return filter;
+}
+
+/// The answer of a start or stop: its map in any case, and a code if a child failed.
+template <class Outcome>
+AdminResult answer_to(const Result<Outcome>& result, const auto&... more) {
+  if (!result) return {static_cast<std::uint8_t>(result.error().code), bytes_of(to_json(result.error()))};
+  const auto code = *result ? ErrorCode{} : first_cause(result->errors()).code;
+  return {static_cast<std::uint8_t>(code), packed(*result, more...)};
+}
+
+/// Nobody has named them: one that has ended meanwhile is no failure.
+void stop_part(AdminAsked& r, std::vector<ChildInfo> children, const StopOptions& options) {
+  std::vector<std::string> ids;
+  ids.reserve(children.size());
+  for (auto& child : children) ids.push_back(std::move(child.spec.id));
+  auto tell = [answer = r.answer, last = ids.back()](Result<StopResult> result) {
+    if (result) {
+      std::erase_if(result->children, [](const ChildStopped& child) {
+        return child.error && child.error->code == ErrorCode::no_such_child;
+      });
+      update_status(*result);
+    }
+    answer(answer_to(result, last));
+  };
+  r.hub.stop_children(Select::ids, std::move(ids), options).then(std::move(tell));
+}
+
+}  // namespace
+
+void list(AdminAsked& r) {
+  const bool local = r.args.flag_or("local", false);
+  auto filter = page_of(r);
+  filter.contains = r.args.text_or("contains", {});
+  filter.parent = r.args.text_or("parent", {});
+  const bool specs = r.args.flag_or("specs", false);
+  r.args.done();
+  const auto children = r.hub.list_some(std::move(filter), local ? Scope::local : Scope::global);
+  if (!specs) return r.answer({0, packed(children)});
+  Json out = Json::array();
+  for (const auto& child : children) out.push_back(r.with_spec(child));
+  r.ok(out);
+}
+
+void tag(AdminAsked& r) {
+  auto filter = page_of(r);
+  filter.tag = r.args.text("tag");
+  r.args.done();
+  r.answer({0, packed(r.hub.list_some(std::move(filter), Scope::global))});
+}
+
+void dump(AdminAsked& r) {
+  auto filter = page_of(r);
+  r.args.done();
+  if (filter.limit == 0) return r.ok(r.hub.dump());
+  Json out = Json::array();
+  for (const auto& child : r.hub.list_some(std::move(filter), Scope::global)) {
+    auto& one = out.emplace_back();
+    one["id"] = child.spec.id;
+    one["text"] = dump_lines(child);
+  }
+  r.ok(out);
+}
+
+void start(AdminAsked& r) {
+  auto specs = r.args.take("specs");
+  if (!specs || !specs->is_array() || specs->empty())
+    r.args.refuse("specs", "must be a list of at least one spec");
+  StartOptions options;
+  options.timeout = r.timeout(options.timeout);
+  options.check_existing = r.args.flag_or("check_existing", options.check_existing);
+  options.ensure = r.args.flag_or("ensure", false);
+  if (r.args.flag_or("rollback", false)) options.on_failure = OnFailure::rollback;
+  r.args.done();
+  std::vector<ChildSpec> children;
+  children.reserve(specs->size());
+  for (auto& spec : *specs) children.push_back(spec_of(std::move(spec), children.size()));
+  r.hub.start_children(std::move(children), options)
+      .then([answer = r.answer](const Result<StartResult>& result) { answer(answer_to(result)); });
+}
+
+void stop(AdminAsked& r) {
+  std::map<Select, std::vector<std::string>> wanted;
+  if (auto ids = r.args.texts("ids")) wanted[Select::ids] = std::move(*ids);
+  if (auto prefix = r.args.text_or("prefix", {}); !prefix.empty())
+    wanted[Select::prefix] = {std::move(prefix)};
+  if (auto tag = r.args.text_or("tag", {}); !tag.empty()) wanted[Select::tag] = {std::move(tag)};
+  if (auto parent = r.args.text_or("parent", {}); !parent.empty())
+    wanted[Select::parent] = {std::move(parent)};
+  if (wanted.size() != 1) throw BadRequest("stop: give exactly one of 'ids', 'prefix', 'tag', 'parent'");
+  StopOptions options;
+  options.timeout = r.timeout(options.timeout);
+  auto page = page_of(r);
+  r.args.done();
+  auto& [select, values] = *wanted.begin();
+  if (select != Select::ids && page.limit > 0) {
+    (select == Select::prefix ? page.prefix
+     : select == Select::tag  ? page.tag
+                              : page.parent) = values.front();
+    auto some = r.hub.list_some(page, Scope::global);
+    if (some.size() == page.limit) return stop_part(r, std::move(some), options);
+  }
+  r.hub.stop_children(select, std::move(values), options)
+      .then([answer = r.answer](const Result<StopResult>& result) { answer(answer_to(result)); });
+}
+
+}  // namespace processhub::runtime::many

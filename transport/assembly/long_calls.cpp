@@ -1,0 +1,177 @@
+#include "transport/assembly/long_calls.hpp"
+
+#include <iterator>
+#include <optional>
+#include <utility>
+
+#include "core/call_status.hpp"
+#include "core/protocol/indexes.hpp"
+#include "processhub/time.hpp"
+#include "transport/assembly/page_order.hpp"
+#include "transport/assembly/part_order.hpp"
+
+namespace processhub::assembly {
+namespace {
+
+/// Large, because a node refuses a wrong spec together with its own part only.
+constexpr std::size_t kChildrenOfAPart = 100'000;
+
+template <class T>
+class LongCall : public detail::FutureState<T>,
+                 public detail::CallSink,
+                 public std::enable_shared_from_this<LongCall<T>> {
+ public:
+  LongCall(AskPart ask, bool reads_at_once) : ask_(std::move(ask)), reads_at_once_(reads_at_once) {}
+
+  Future<T> begin() {
+    ask_next();
+    return Future<T>(this->shared_from_this());
+  }
+  bool finish(Result<Bytes>& answer, bool may_run_callbacks) final {
+    if (!may_run_callbacks && !reads_at_once_) return false;
+    if (!whole_) whole_ = take(answer);
+    if (!whole_)
+      ask_next();
+    else if (may_run_callbacks)
+      this->complete(std::move(*whole_));
+    else
+      return this->complete_quietly(*whole_);
+    return true;
+  }
+
+ protected:
+  void ask(Bytes arguments, std::chrono::milliseconds timeout) {
+    ask_(std::move(arguments), timeout, this->shared_from_this());
+  }
+
+ private:
+  virtual void ask_next() = 0;
+  /// Nothing: there is more to ask for.
+  virtual std::optional<Result<T>> take(const Result<Bytes>& answer) = 0;
+
+  const AskPart ask_;
+  const bool reads_at_once_;
+  std::optional<Result<T>> whole_{};
+};
+
+class ListCall final : public LongCall<std::vector<ChildInfo>> {
+ public:
+  ListCall(AskPart ask, Json arguments, std::chrono::milliseconds timeout, bool in_callback)
+      : LongCall(std::move(ask), in_callback),
+        order_(std::move(arguments)),
+        deadline_(std::chrono::steady_clock::now() + in_range(timeout)) {}
+
+ private:
+  void ask_next() override {
+    ask(runtime::bytes_of(order_.next()),
+        std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now()));
+  }
+  std::optional<Result<std::vector<ChildInfo>>> take(const Result<Bytes>& answer) override {
+    if (!answer) return answer.error();
+    auto page = read_children(*answer);
+    if (!page && order_.ask_otherwise(page.error().code)) return std::nullopt;
+    if (!page) return page.error();
+    const bool more = !page->empty() && order_.go_on(page->size(), page->back().spec.id);
+    for (auto& child : *page)
+      if (!order_.had(child.spec.id)) children_.push_back(std::move(child));
+    if (more) return std::nullopt;
+    return std::move(children_);
+  }
+
+  PageOrder order_;
+  const std::chrono::steady_clock::time_point deadline_;
+  std::vector<ChildInfo> children_{};
+};
+
+class StartCall final : public LongCall<StartResult> {
+ public:
+  StartCall(AskPart ask, Json arguments, std::vector<ChildSpec> specs)
+      : LongCall(std::move(ask), true),
+        specs_(std::move(specs)),
+        order_(
+            std::move(arguments), [this] { return next_spec(); }, kChildrenOfAPart) {}
+
+ private:
+  std::optional<Json> next_spec() {
+    if (taken_ == specs_.size()) return std::nullopt;
+    return std::move(*json_of_spec(specs_[taken_++]));
+  }
+  void ask_next() override { ask(order_.next(), order_.time_left()); }
+  std::optional<Result<StartResult>> take(const Result<Bytes>& answer) override {
+    auto part = answer ? read_start(*answer) : answer.error();
+    auto& children = all_.children;
+    if (part) {
+      all_.rolled_back = part->rolled_back;
+      std::move(part->children.begin(), part->children.end(), std::back_inserter(children));
+      if (order_.go_on({})) return std::nullopt;
+    } else {
+      if (children.empty()) return part;
+      // As that of the whole the error would deny what has started.
+      while (children.size() < specs_.size())
+        children.push_back({specs_[children.size()].id, {}, part.error()});
+    }
+    specs_ = std::vector<ChildSpec>();  // the future may be kept
+    update_status(all_);
+    return std::move(all_);
+  }
+
+  std::vector<ChildSpec> specs_;
+  std::size_t taken_ = 0;
+  PartOrder order_;
+  StartResult all_{};
+};
+
+class StopCall final : public LongCall<StopResult> {
+ public:
+  StopCall(AskPart ask, Json arguments)
+      : LongCall(std::move(ask), true), order_(std::move(arguments), nullptr, kChildrenOfAPart) {}
+
+ private:
+  void ask_next() override { ask(order_.next(), order_.time_left()); }
+  std::optional<Result<StopResult>> take(const Result<Bytes>& answer) override {
+    std::string after;
+    auto part = answer ? read_stop(*answer, &after) : answer.error();
+    if (answer && !part && order_.ask_otherwise(part.error().code)) return std::nullopt;
+    if (!part && all_.children.empty()) return part;
+    if (!part)
+      return Error{ErrorCode::unknown, "the stop broke off after " + std::to_string(all_.children.size()) +
+                                           " children: " + part.error().message};
+    std::move(part->children.begin(), part->children.end(), std::back_inserter(all_.children));
+    if (order_.go_on(after)) return std::nullopt;
+    update_status(all_);
+    return std::move(all_);
+  }
+
+  PartOrder order_;
+  StopResult all_{};
+};
+
+Result<void> check_all(const std::vector<ChildSpec>& specs) {
+  protocol::TextSet ids;
+  for (const auto& spec : specs) {
+    if (auto valid = validate(spec); !valid) return valid;
+    if (!ids.insert(spec.id))
+      return {ErrorCode::invalid, "child '" + spec.id + "' is named twice in one call"};
+    if (spec.args.empty()) continue;
+    if (const auto json = json_of_spec(spec); !json) return json.error();
+  }
+  return {};
+}
+
+}  // namespace
+
+Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout,
+                                             bool in_callback) {
+  return std::make_shared<ListCall>(std::move(ask), std::move(arguments), timeout, in_callback)->begin();
+}
+
+Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs) {
+  if (const auto good = check_all(specs); !good) return Future<StartResult>(good.error());
+  return std::make_shared<StartCall>(std::move(ask), std::move(arguments), std::move(specs))->begin();
+}
+
+Future<StopResult> stop_in_parts(AskPart ask, Json arguments) {
+  return std::make_shared<StopCall>(std::move(ask), std::move(arguments))->begin();
+}
+
+}  // namespace processhub::assembly
