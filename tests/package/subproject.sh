@@ -26,7 +26,7 @@ if grep -E '^(doctest|Python3|ph_ncurses|ph_prometheus|cpp_httplib|CCACHE)' "$bu
 fi
 mapfile -t objects < <(ninja -C "$build" -t inputs all | grep '\.o$')
 printf '%s files to compile\n' "${#objects[@]}"
-[[ " ${objects[*]} " == *" CMakeFiles/program.dir/"*"/ph_core.dir/"* ]] || fail "the program or the library is not built"
+[[ " ${objects[*]} " == *" CMakeFiles/program.dir/"*"/ph_core_fast.dir/"* ]] || fail "the program or the library is not built"
 if printf '%s\n' "${objects[@]}" | grep -E 'processhub-build/(tools|examples|tests)/|ph_sim'; then
   fail "it builds more than the library"
 fi

@@ -94,7 +94,7 @@ class Client::Impl {
     };
   }
   Future<std::vector<ChildInfo>> list(const char* verb, Json what, std::chrono::milliseconds timeout) {
-    return assembly::list_in_pages(parts_of(verb, {}), std::move(what), timeout, on_own_thread());
+    return assembly::list_in_pages(parts_of(verb, {}), std::move(what), timeout);
   }
   Future<void> subscribe(std::chrono::milliseconds timeout) {
     const auto answered = std::make_shared<AdminCall<void>>(assembly::read_nothing);

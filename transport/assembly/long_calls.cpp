@@ -21,14 +21,13 @@ class LongCall : public detail::FutureState<T>,
                  public detail::CallSink,
                  public std::enable_shared_from_this<LongCall<T>> {
  public:
-  LongCall(AskPart ask, bool reads_at_once) : ask_(std::move(ask)), reads_at_once_(reads_at_once) {}
+  explicit LongCall(AskPart ask) : ask_(std::move(ask)) {}
 
   Future<T> begin() {
     ask_next();
     return Future<T>(this->shared_from_this());
   }
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) final {
-    if (!may_run_callbacks && !reads_at_once_) return false;
     if (!whole_) whole_ = take(answer);
     if (!whole_)
       ask_next();
@@ -50,14 +49,13 @@ class LongCall : public detail::FutureState<T>,
   virtual std::optional<Result<T>> take(const Result<Bytes>& answer) = 0;
 
   const AskPart ask_;
-  const bool reads_at_once_;
   std::optional<Result<T>> whole_{};
 };
 
 class ListCall final : public LongCall<std::vector<ChildInfo>> {
  public:
-  ListCall(AskPart ask, Json arguments, std::chrono::milliseconds timeout, bool in_callback)
-      : LongCall(std::move(ask), in_callback),
+  ListCall(AskPart ask, Json arguments, std::chrono::milliseconds timeout)
+      : LongCall(std::move(ask)),
         order_(std::move(arguments)),
         deadline_(std::chrono::steady_clock::now() + in_range(timeout)) {}
 
@@ -86,7 +84,7 @@ class ListCall final : public LongCall<std::vector<ChildInfo>> {
 class StartCall final : public LongCall<StartResult> {
  public:
   StartCall(AskPart ask, Json arguments, std::vector<ChildSpec> specs)
-      : LongCall(std::move(ask), true),
+      : LongCall(std::move(ask)),
         specs_(std::move(specs)),
         order_(
             std::move(arguments), [this] { return next_spec(); }, kChildrenOfAPart) {}
@@ -124,7 +122,7 @@ class StartCall final : public LongCall<StartResult> {
 class StopCall final : public LongCall<StopResult> {
  public:
   StopCall(AskPart ask, Json arguments)
-      : LongCall(std::move(ask), true), order_(std::move(arguments), nullptr, kChildrenOfAPart) {}
+      : LongCall(std::move(ask)), order_(std::move(arguments), nullptr, kChildrenOfAPart) {}
 
  private:
   void ask_next() override { ask(order_.next(), order_.time_left()); }
@@ -160,9 +158,8 @@ Result<void> check_all(const std::vector<ChildSpec>& specs) {
 
 }  // namespace
 
-Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout,
-                                             bool in_callback) {
-  return std::make_shared<ListCall>(std::move(ask), std::move(arguments), timeout, in_callback)->begin();
+Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout) {
+  return std::make_shared<ListCall>(std::move(ask), std::move(arguments), timeout)->begin();
 }
 
 Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs) {

@@ -14,10 +14,7 @@ namespace processhub::assembly {
 using AskPart = std::function<void(Bytes arguments, std::chrono::milliseconds timeout,
                                    std::shared_ptr<detail::CallSink> answered)>;
 
-/// Pages are read on the thread of callbacks, where they hold up no other answer. Not if the list is asked
-/// for `in_callback`, which may wait for it.
-Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout,
-                                             bool in_callback);
+Future<std::vector<ChildInfo>> list_in_pages(AskPart ask, Json arguments, std::chrono::milliseconds timeout);
 /// `arguments`: without the specs. Nothing is sent if one of them is wrong.
 Future<StartResult> start_in_parts(AskPart ask, Json arguments, std::vector<ChildSpec> specs);
 Future<StopResult> stop_in_parts(AskPart ask, Json arguments);

@@ -366,7 +366,7 @@ void Registry::touch_rows(NodeId node) {
 
 /// Hundreds of thousands at once would hold up the loop.
 bool Registry::retell() {
-  for (auto budget = HubCore::kSlice; budget > 0 && !retold_.empty();) {
+  for (auto budget = 2 * HubCore::kSlice; budget > 0 && !retold_.empty();) {
     auto& [node, from] = *retold_.begin();
     const auto rows = rows_of(node, from, budget);
     if (rows.size() < budget) retold_.erase(retold_.begin());

@@ -124,7 +124,11 @@ TEST_CASE(
   auto client = connect_to(cluster);
   std::vector<ChildSpec> specs(kPart + 2);
   for (std::size_t i = 0; i < specs.size(); ++i)
-    specs[i] = {.id = "c" + std::to_string(i), .type = "counter", .tag = i < 1'500 ? "red" : ""};
+    specs[i] = {.id = "c" + std::to_string(i),
+                .type = "counter",
+                .tag = i < 1'500   ? "red"
+                       : i < 1'600 ? "blue"
+                                   : ""};
   specs.back().id = "c0";
   CHECK(client.start_children(specs).get().error().code == ErrorCode::invalid);
   CHECK(client.list().get()->empty());
@@ -136,11 +140,12 @@ TEST_CASE(
   CHECK(started->children.size() == specs.size());
   CHECK(started->ids().size() == kPart);
 
-  const Promise<std::size_t> tagged;  // a callback may wait for a list
+  const Promise<std::size_t> tagged;  // a callback may wait for a short list
   client.call<void>("c0", Sleep{50}).then([&](const auto&) {
-    tagged.complete(client.by_tag("red").get()->size());
+    tagged.complete(client.by_tag("blue").get()->size());
   });
-  CHECK(*tagged.future().get() == 1'500);
+  CHECK(*tagged.future().get() == 100);
+  CHECK(client.by_tag("red").get()->size() == 1'500);
 
   REQUIRE(client.ensure_child({.id = "cz", .type = "counter"}).get());
   const auto stopped = client.stop_by_prefix("c", {100s}).get();

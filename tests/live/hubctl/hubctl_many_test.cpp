@@ -3,6 +3,8 @@
 
 #include <algorithm>
 #include <string>
+#include <utility>
+#include <vector>
 
 #include "tests/live/support/process_cluster.hpp"
 
@@ -11,27 +13,30 @@ namespace hubctl_many_test {
 TEST_CASE("start, tag, dump and stop of tens of thousands come in parts, and are shown as one") {
   live::ProcessCluster cluster;
   cluster.start("a");
+  const auto shown = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), {"--connect", cluster.endpoint("a")});
+    return live::run_hubctl(std::move(words)).out;
+  };
   REQUIRE(cluster.ask("a", {"start", "c-20000", "--type", "counter"}).exit == live::done);
-  const auto started = cluster.ask("a", {"--json", "--timeout", "60s", "start", "c", "--count", "20001",
-                                         "--type", "counter", "--tag", "red"});
+  const auto started = cluster.ask(
+      "a", {"--timeout", "60s", "start", "c", "--count", "20001", "--type", "counter", "--tag", "red"});
   CHECK(started.exit == 1);
   const auto told = started.json();
   CHECK(told.at("children").size() == 20'001);
   CHECK(told.at("status") == "partial");  // all of its second part has failed
   CHECK(told.at("code") == "already_started");
-  CHECK(cluster.ask("a", {"--timeout", "60s", "ensure", "c", "--count", "20500", "--type", "counter"}).out ==
+  CHECK(shown({"--timeout", "60s", "ensure", "c", "--count", "20500", "--type", "counter"}) ==
         "20500 of 20500 run on 1 node\n");
 
   CHECK(cluster.query("a", {"tag", "red"}).size() == 20'000);
   const auto dump = cluster.query("a", {"dump"}).get<std::string>();
   CHECK(std::count(dump.begin(), dump.end(), '\n') == 20'500);
-  CHECK((cluster.ask("a", {"dump"}).out == dump + "\n"));
+  CHECK((shown({"dump"}) == dump + "\n"));
 
   // One goes with its parent before its own part comes, and one only has the prefix inside.
   REQUIRE(cluster.ask("a", {"start", "c-z", "--type", "counter", "--parent", "c-0"}).exit == live::done);
   REQUIRE(cluster.ask("a", {"start", "abc-1", "--type", "counter"}).exit == live::done);
-  CHECK(cluster.ask("a", {"--timeout", "60s", "stop", "--prefix", "c-", "--yes"}).out ==
-        "stopped 20501 of 20501\n");
+  CHECK(shown({"--timeout", "60s", "stop", "--prefix", "c-", "--yes"}) == "stopped 20501 of 20501\n");
   CHECK(cluster.query("a", {"list"}).size() == 1);
 }
 
