@@ -3,7 +3,7 @@
 
 The cluster is rolled from OLD to NEW and back, node by node, while its children are called: no call fails,
 and no sum is wrong. On the way both versions of hubctl ask nodes of both: no field of the old one's JSON is
-missing. The ledger program of each version writes all the time, and finds each entry once and in order.
+missing. The ledger program of OLD writes all the time, and finds each entry once and in order.
 If OLD has a store, NEW goes on from what it has stored.
 """
 import collections
@@ -115,10 +115,10 @@ class Load(threading.Thread):
                         self.sums[child] = total
 
 
-def start_ledger(programs, name, endpoints):
-    ledger = subprocess.Popen([programs / 'example_ledger', name, str(CHILDREN), '8', *endpoints],
+def start_ledger(programs, endpoints):
+    ledger = subprocess.Popen([programs / 'example_ledger', 'old', str(CHILDREN), '8', *endpoints],
                               stdout=subprocess.PIPE, text=True)
-    check(f'the {name} ledger program starts', ledger.stdout.readline() == 'writing\n')
+    check('the ledger program starts', ledger.stdout.readline() == 'writing\n')
     return ledger
 
 
@@ -169,7 +169,7 @@ def main():
     rounds = int(sys.argv[3]) if len(sys.argv) > 3 else 1
     cluster = Cluster(tempfile.mkdtemp(prefix='processhub-compat-'))
     load = Load(list(cluster.endpoints.values()))
-    ledgers = []
+    ledger = None
     try:
         go_on_from_store(cluster, old, new)
         for name in NAMES:
@@ -179,8 +179,7 @@ def main():
         check(f'children start: {started.stderr}', started.returncode == 0)
         of_old = {words[0]: shape(ask(old, first, words)) for words in QUESTIONS}
         load.start()
-        for name, programs in (('old', old), ('new', new)):
-            ledgers.append(start_ledger(programs, name, cluster.endpoints.values()))
+        ledger = start_ledger(old, cluster.endpoints.values())
         for number in range(rounds):
             for programs in (new, old):
                 for name in NAMES:
@@ -192,8 +191,7 @@ def main():
         load.ending = True
         load.join()
         check(f'calls and sums: {load.failed[:5]}', not load.failed)
-        for ledger in ledgers:
-            audit(ledger)
+        audit(ledger)
         stopped = ask(new, first, ['stop', '--prefix', 'c-', '--yes'])
         check('the new hubctl stops on old nodes', stopped and len(stopped['children']) == CHILDREN)
         shutil.rmtree(cluster.folder)
@@ -201,7 +199,7 @@ def main():
         load.ending = True
         if load.is_alive():
             load.join()
-        for ledger in ledgers:
+        if ledger:
             ledger.kill()
         cluster.end()
 

@@ -39,7 +39,7 @@ class LongCall : public detail::FutureState<T>,
   }
 
  protected:
-  void ask(Bytes arguments, std::chrono::milliseconds timeout) {
+  void ask(Bytes&& arguments, std::chrono::milliseconds timeout) {
     ask_(std::move(arguments), timeout, this->shared_from_this());
   }
 
