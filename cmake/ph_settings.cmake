@@ -18,8 +18,9 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_CXX_COMPILER_LAUNCHER "${CCACHE_PROGRAM}")
   endif()
 endif()
-# Assertions stay on in every build type (no NDEBUG). -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
-set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1")
+# Only libraries have assertions; they are on under the sanitizers and in Debug. Those of Abseil slow down each insertion.
+# -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
+set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 if(PROCESSHUB_SANITIZE)
   set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
 endif()

@@ -60,6 +60,7 @@ struct StartWorker {
   std::shared_ptr<const Bytes> state{};  ///< null: none
   bool keep_state = false;  ///< which its class cannot read here: it waits with it, and does nothing
   std::shared_ptr<const Bytes> stored_spec{};  ///< of a durable one: to be claimed with
+  bool tells_saves = false;  ///< of a durable one, by event::StoreAnswered: it may have passive instances
 };
 struct StopWorker {
   std::uint64_t serial = 0;
@@ -79,11 +80,13 @@ struct FreezeWorker {
   bool save = true;
   bool hold = false;  ///< meanwhile it takes answers to calls of its own, but no messages
 };
-/// The worker gets the state of another instance, which has lost against it, as a turn of its own.
+/// The worker gets the state of another instance, as a turn of its own: of one that has lost against it; or,
+/// the passive instance of a durable child, a record of the active one.
 struct MergeState {
   std::uint64_t serial = 0;
   Generation loser{};
   std::shared_ptr<const Bytes> state{};
+  std::uint64_t revision = 0;  ///< of a record
 };
 /// A worker that is not frozen yet goes on, and says so.
 struct CancelFreeze {

@@ -47,6 +47,7 @@ enum class Mutation : std::uint8_t {
   late_saves_count,           ///< the store takes the save of an earlier generation
   forgets_to_erase,           ///< it keeps a child that was removed
   answers_stops_early,        ///< a stop is answered before the store knows of it
+  followers_stay_behind,      ///< a passive instance is not told of saves that it may have missed
 };
 
 #ifdef PROCESSHUB_MUTATIONS

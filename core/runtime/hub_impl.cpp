@@ -5,6 +5,7 @@
 #include <array>
 #include <utility>
 
+#include "core/runtime/calls/checked_specs.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/clock.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
@@ -173,15 +174,8 @@ Future<StartResult> Hub::Impl::start_children(std::vector<ChildSpec> specs, Star
 /// Nothing starts if one of the specs is wrong.
 void Hub::Impl::start_checked(std::vector<ChildSpec> specs, StartOptions options,
                               const Promise<StartResult>& promise) {
-  protocol::TextSet ids;
-  for (const auto& spec : specs) {
-    if (auto valid = validate(spec); !valid)
-      return runtime::OpenAnswers::end(callbacks_, promise, valid.error());
-    if (!ids.insert(spec.id)) {
-      return runtime::OpenAnswers::end(
-          callbacks_, promise, {ErrorCode::invalid, "child '" + spec.id + "' is named twice in one call"});
-    }
-  }
+  if (auto good = runtime::check_specs(specs); !good)
+    return runtime::OpenAnswers::end(callbacks_, promise, good.error());
   // From the heap of this thread. When the caller frees a million pieces of the loop's heap, glibc merges
   // them all in the loop's next allocation.
   std::vector<ChildStarted> answers(specs.size());

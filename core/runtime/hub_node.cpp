@@ -307,13 +307,7 @@ Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, 
   return push(command, false, bytes);
 }
 
-CallEnd HubNode::ended_by(CallAnswer answer) const {
-  return [callbacks = &shared_.callbacks, answer = std::move(answer)](Result<Bytes> result) {
-    OpenAnswers::end_call(*callbacks, answer, std::move(result));
-  };
-}
-
-void HubNode::call(OutgoingCall request, CallAnswer answer) {
+void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   if (auto* life = DurableLife::speaking()) {
     const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
     life->say([this, request, held, id = std::string(request.id), message = std::string(request.message),
@@ -332,7 +326,10 @@ void HubNode::call(OutgoingCall request, CallAnswer answer) {
   // What may have to be sent again goes through the loop.
   const bool active = request.to.which() == To::Which::active;
   if (const auto serial = request.retry || !active ? 0 : direct_target(request.id, hash, bucket)) {
-    const auto open = calls_.open(request.id, boot_now(), request.timeout, ended_by(std::move(answer)));
+    auto end = [callbacks = &shared_.callbacks, answer = std::move(answer)](Result<Bytes>&& result) {
+      OpenAnswers::end_call(*callbacks, answer, std::move(result));
+    };
+    const auto open = calls_.open(request.id, boot_now(), request.timeout, std::move(end));
     protocol::PostedMessage posted{
         std::string(request.message), std::move(request.body), request.named_reply, {}, open, {}, trace};
     if (host_.deliver(serial, std::move(posted))) return loop_.due_at(open->deadline());
@@ -351,7 +348,7 @@ void HubNode::call(OutgoingCall request, CallAnswer answer) {
   }
 }
 
-void HubNode::push_worker_event(Event event) {
+void HubNode::push_worker_event(Event&& event) {
   Command command{std::move(event), 0, {}, LoopTraffic::kNone};
   // What is left of a worker that ends must not be passed by what comes for it later. All else that workers
   // say holds whatever the program asks for meanwhile, and does not wait behind a flood.
@@ -374,7 +371,7 @@ void HubNode::on_worker_prepared(std::uint64_t serial) { push_worker_event(event
 
 void HubNode::on_worker_down(event::WorkerDown down) { push_worker_event(std::move(down)); }
 
-void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes> answer) {
+void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
   if (!loop_.take_answer(to, answer)) push_worker_event(event::WorkerAnswer{to, std::move(answer)});
 }
 
@@ -394,7 +391,7 @@ void HubNode::broadcast_from_worker(std::string_view tag, std::string_view messa
   note_lost(tag, message, broadcast(tag, message, std::move(body), everyone));
 }
 
-void HubNode::topic_from_worker(Event event) {
+void HubNode::event_from_worker(Event event) {
   if (!std::holds_alternative<event::PublishTopic>(event)) return push_worker_event(std::move(event));
   const auto topic = std::get<event::PublishTopic>(event).topic;
   note_lost(topic, {}, tell(std::move(event)));

@@ -92,7 +92,7 @@ class HubNode final : private WorkerEvents {
     bool retry = false;
     To to{};
   };
-  void call(OutgoingCall request, CallAnswer answer);
+  void call(OutgoingCall&& request, CallAnswer answer);
   Tap& tap() { return tap_; }
 
  private:
@@ -113,20 +113,19 @@ class HubNode final : private WorkerEvents {
   /// The first station of a message from this process: shown to who watches, and logged if it has a trace.
   void note_queued(std::string_view kind, std::string_view id, std::string_view message,
                    std::string_view body, const TracePtr& trace);
-  void push_worker_event(protocol::Event event);
+  void push_worker_event(protocol::Event&& event);
   void note_lost(std::string_view to, std::string_view message, const Result<void>& sent);
-  CallEnd ended_by(CallAnswer answer) const;
 
   void on_worker_up(std::uint64_t serial) override;
   void on_role_taken(std::uint64_t serial, Role role) override;
   void on_worker_frozen(protocol::event::WorkerFrozen frozen) override;
   void on_worker_prepared(std::uint64_t serial) override;
   void on_worker_down(protocol::event::WorkerDown down) override;
-  void on_answer(protocol::ReplyRef to, Result<Bytes> answer) override;
+  void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
   void cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) override;
   void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                              bool everyone) override;
-  void topic_from_worker(protocol::Event event) override;
+  void event_from_worker(protocol::Event event) override;
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                         std::function<void(Result<Bytes>)> done) override;
   void monitor_from_worker(std::uint64_t serial, MonitorId monitor, std::string_view id) override {

@@ -27,12 +27,20 @@ struct Claim {
   Generation generation{};
 };
 
+/// Where a store has the row of a claim, so that saves need not search for it. Only that store reads it; one
+/// that is old or missing costs time and nothing else.
+struct Bookmark {
+  std::uint64_t row = 0;
+  std::uint64_t change = 0;
+};
+
 /// What the child is, whole. Later revisions of one generation take the place of earlier ones.
 struct Save {
   Uid uid{};
   Generation generation{};
   std::uint64_t revision = 0;
   std::shared_ptr<const Bytes> record{};
+  Bookmark bookmark{};  ///< of the claim of this generation
 };
 
 /// The child is removed for good. The mark that stays refuses whatever is still on its way, a first claim,
@@ -105,6 +113,9 @@ struct Answer {
   std::uint64_t upto = 0;                 ///< … to be asked for next time
   bool more = false;                      ///< there are more at once
   std::vector<NodeId> alive{};            ///< of a look: nodes that asked lately, in order
+  std::uint64_t server = 0;    ///< of a look; another one than before may lack what that confirmed last
+  const char* risk = nullptr;  ///< of a look: why it could lose what it confirms; null: no reason is known
+  Bookmark bookmark{};         ///< of a claim
 };
 
 /// What it has to do.

@@ -13,10 +13,10 @@ from functools import cache
 
 COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
-    ("local", "call"): (4.8, 6_400, 1),
+    ("local", "call"): (3.6, 5_400, 1),
     ("remote", "call"): (23, 68_000, 80),
-    ("remote", "calls"): (4, 16_500, 2),
-    ("remote", "cast"): (1, 8_700, 1),
+    ("remote", "calls"): (4, 13_500, 2),
+    ("remote", "cast"): (1, 7_400, 1),
     ("local", "start"): (20.5, 54_000, 3),
 }
 # What costs little is done more often: nodes also have things of their own to do.

@@ -61,6 +61,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::late_saves_count, "late_saves_count", 400},
     {Mutation::forgets_to_erase, "forgets_to_erase", 400},
     {Mutation::answers_stops_early, "answers_stops_early", 0},
+    {Mutation::followers_stay_behind, "followers_stay_behind", 400},
     {Mutation::takes_over_at_once, "takes_over_at_once", 0, "quorum_static"},
     {Mutation::overtakes_moves, "overtakes_moves", 0, "hot_swap_in_order"},
     {Mutation::direct_at_once, "direct_at_once", 0, "hot_swap_in_order_at_home"},

@@ -3,6 +3,7 @@
 
 #include <doctest/doctest.h>
 
+#include <map>
 #include <memory>
 #include <random>
 #include <string>
@@ -56,13 +57,18 @@ inline std::string text(const std::shared_ptr<const Bytes>& bytes) { return byte
 inline void check_histories(Backend& backend, int rounds, std::uint64_t children = 6) {
   Referee referee;
   Histories histories(children);
+  std::map<std::pair<Uid, Generation>, Bookmark> bookmarks;  // old ones, too
   for (int round = 0; round < rounds; ++round) {
-    const auto batch = histories.next();
+    auto batch = histories.next();
+    for (auto& request : batch)
+      if (auto* save = std::get_if<Save>(&request)) save->bookmark = bookmarks[{save->uid, save->generation}];
     const auto answers = backend.carry_out(batch);
     REQUIRE_MESSAGE(answers.ok(), answers.error().message);
     for (std::size_t i = 0; i < batch.size(); ++i) {
       const auto wanted = referee.judge(batch[i], Time(0));
       const auto& got = answers->at(i);
+      if (const auto* claim = std::get_if<Claim>(&batch[i]); claim != nullptr && got.outcome == Outcome::done)
+        bookmarks[{claim->uid, claim->generation}] = got.bookmark;
       INFO("round " << round << ", request " << i << " of kind " << batch[i].index());
       REQUIRE(static_cast<int>(got.outcome) == static_cast<int>(wanted.outcome));
       REQUIRE(got.generation == wanted.generation);

@@ -282,7 +282,7 @@ int run_steps(const Command& command, const Verb& verb) {
     const bool nobody = code == ErrorCode::node_down;
     return fail(done.error(), code == ErrorCode::invalid ? kUsage : nobody ? kNobody : kSaidNo, command.json);
   }
-  return show(*done, done->contains("code"), command, verb);
+  return verb.print == nullptr ? kDone : show(*done, done->contains("code"), command, verb);
 }
 
 int show_contexts(const Command& command) {

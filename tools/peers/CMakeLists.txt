@@ -21,6 +21,7 @@ endfunction()
 
 ph_add_peer(processhub processhub)
 ph_add_peer(zeromq ph_dep_zmq)
+ph_add_peer(bare processhub ph_dep_zmq)
 if(ph_hiredis_FOUND AND ph_redis_server)
   ph_add_peer(redis PkgConfig::ph_hiredis)
 endif()

@@ -30,6 +30,7 @@ KEEP_ALIVE = 20.0  # between signs of life of one that only listens
 PATIENCE_WITH_ONE = 1.0
 PATIENCE_WITH_SWEEPS = 2.0
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
+LONGEST_PART = 100_000  # children of one start
 
 CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_down', 'overloaded', 'partitioned', 'moved',
          'stopped', 'unknown', 'worker_crashed', 'no_reply', 'no_such_message', 'would_block', 'start_failed',
@@ -253,8 +254,29 @@ class Client:
         return self.request('nodes', timeout)
 
     def start(self, *specs: dict[str, Any], timeout: float = 10.0) -> Any:
-        """Each spec is a dict with id and type, and args, tag, restart … as hubctl's."""
-        return self.request('start', timeout + 0.5, specs=list(specs), timeout_ms=int(timeout * 1000))
+        """Each spec is a dict with id and type, and args, tag, restart … as hubctl's. Many go in parts."""
+        deadline, cause = time.monotonic() + timeout, None
+        children: Any = []
+        for at in range(0, max(len(specs), 1), LONGEST_PART):
+            part, left = specs[at:at + LONGEST_PART], max(0.001, deadline - time.monotonic())
+            try:
+                answer = self.request('start', left + 0.5, specs=part, timeout_ms=int(left * 1000))
+                children += answer['children']
+            except Error as error:
+                told = (error.answer or {}).get('children')
+                if not told and not children:
+                    raise
+                cause = cause or error
+                why = {'instances': [], 'code': error.code, 'error': error.text}
+                children += told or [{'id': spec.get('id'), **why} for spec in specs[at:]]
+                if not told:
+                    break
+        answer = {'status': 'ok', 'rolled_back': False, 'children': children}
+        if not cause:
+            return answer
+        status = 'failed' if all('error' in child for child in children) else 'partial'
+        answer.update(status=status, code=cause.code, error=cause.text)
+        raise Error(cause.code, cause.text, answer)
 
     def stop(self, *children: str, timeout: float = 10.0) -> Any:
         return self.request('stop', timeout + 0.5, ids=list(children), timeout_ms=int(timeout * 1000))

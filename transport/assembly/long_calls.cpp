@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/call_status.hpp"
-#include "core/protocol/indexes.hpp"
+#include "core/runtime/calls/checked_specs.hpp"
 #include "processhub/time.hpp"
 #include "transport/assembly/page_order.hpp"
 #include "transport/assembly/part_order.hpp"
@@ -145,11 +145,8 @@ class StopCall final : public LongCall<StopResult> {
 };
 
 Result<void> check_all(const std::vector<ChildSpec>& specs) {
-  protocol::TextSet ids;
+  if (auto good = runtime::check_specs(specs); !good) return good;
   for (const auto& spec : specs) {
-    if (auto valid = validate(spec); !valid) return valid;
-    if (!ids.insert(spec.id))
-      return {ErrorCode::invalid, "child '" + spec.id + "' is named twice in one call"};
     if (spec.args.empty()) continue;
     if (const auto json = json_of_spec(spec); !json) return json.error();
   }

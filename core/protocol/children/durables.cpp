@@ -15,6 +15,10 @@ void Durables::list(std::vector<Concern>& out) const {
                    "the store took " + seconds_text(answered_in_) +
                        " to answer, and so does every call that changes a durable child",
                    "look at the load of its disk or server"});
+  if (risk_ != nullptr)
+    out.push_back({"store_unsafe", false,
+                   std::string("the store can lose what durable children have answered: ") + risk_,
+                   "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
 }
 
 std::string Durables::silence() const {
@@ -104,14 +108,27 @@ void Durables::on(event::StoreAnswered& answered) {
     if (erasing_.erase(erased->uid) != 0) events_.on_erased(erased->uid);
     return;
   }
-  if (!std::holds_alternative<store::Look>(answered.request)) return;  // an edit
+  if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
+}
+
+void Durables::on_looked(const store::Answer& news) {
   answered_in_ = ctx_.now - asked_at_;
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
   asked_at_ = kNever;
-  take(answered.answer);
-  since_ = std::max(since_, answered.answer.upto);
-  if (!answered.answer.more && !std::exchange(read_, true)) events_.on_store_read();
-  if (answered.answer.more) return look();
+  risk_ = news.risk;
+  if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
+    ctx_.log(LogPart::children, LogLevel::warn,
+             "the store's server is another one, or has restarted: durable children save again");
+    since_ = 0;  // it may count from further back, and have children that were removed
+    to_save_again_ = 0;
+    return look();
+  }
+  take(news);
+  since_ = std::max(since_, news.upto);
+  if (!news.more && !std::exchange(read_, true)) events_.on_store_read();
+  // Some after each look, which waits behind their saves: the store sets the pace.
+  to_save_again_ = supervisor_.save_again(to_save_again_);
+  if (news.more || to_save_again_ != kNoNumber) return look();
   next_look_ = ctx_.now + kLookEvery;
 }
 
@@ -157,7 +174,7 @@ void Durables::see_claim(Child& child, const Generation& latest) {
   if (const auto before = displaced_by_.find(child.uid); before != displaced_by_.end())
     before->second = latest;
   const auto* local = supervisor_.find(child.uid);
-  if (local == nullptr || !(local->generation(ctx_.self()) < latest)) return;
+  if (local == nullptr || local->follows() || !(local->generation(ctx_.self()) < latest)) return;
   note_displaced(child.uid, latest);
   supervisor_.stop(child.uid, StopReason::conflict);
 }

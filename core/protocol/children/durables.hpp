@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <vector>
@@ -83,6 +84,7 @@ class Durables {
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
   void judge_reach();
   void look();
+  void on_looked(const store::Answer& news);
   void take(const store::Answer& news);
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
@@ -96,6 +98,9 @@ class Durables {
   DurableEvents& events_;
   std::uint64_t since_ = 0;  ///< the last change that was read
   bool read_ = false;        ///< all that was there before this node came
+  std::optional<std::uint64_t> server_{};
+  std::uint32_t to_save_again_ = kNoNumber;  ///< where the supervisor goes on with that
+  const char* risk_ = nullptr;
   Time next_look_{};
   Time asked_at_ = kNever;     ///< what is not answered yet
   Time steady_from_ = kNever;  ///< the store has answered ever since

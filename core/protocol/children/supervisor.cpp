@@ -33,6 +33,12 @@ std::vector<Uid> Supervisor::all() const {
   return out;
 }
 
+void Supervisor::tell_saves(bool tell) {
+  if (std::exchange(tells_saves_, tell) || !tell) return;
+  for (const auto& uid : all())
+    if (find(uid)->saves()) stop(uid, StopReason::move);
+}
+
 Duration Supervisor::shutdown_timeout(const LocalChild& child) const {
   const auto& own = child.spec->spec.kind->shutdown_timeout;
   return own ? Duration(*own) : Duration(ctx_.config.shutdown_timeout);
@@ -80,7 +86,8 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   start.prepare = child.only_prepared;
   start.state = std::move(state);
   start.keep_state = keep_state;
-  if (child.spec->spec.kind->durable) start.stored_spec = stored_spec(*child.spec);
+  if (child.durable()) start.stored_spec = stored_spec(*child.spec);
+  start.tells_saves = tells_saves_;
   ctx_.emit(std::move(start));
 }
 
@@ -157,6 +164,8 @@ void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
               "restarted by hand" + (down.why.empty() ? std::string() : " (" + down.why + ")"), id);
     ctx_.hook(hook::ChildRestarted{id, {ctx_.self(), last_serial_ + 1}, "restarted by hand"});
     launch(child, StartReason::restart);
+  } else if (child.durable()) {  // promoted
+    launch(child, child.reason == RunReason::move ? StartReason::move : StartReason::takeover);
   } else {
     const auto successor = successors_.find(child.uid);
     if (successor == successors_.end())
@@ -171,8 +180,15 @@ void Supervisor::stop_all(StopReason reason) {
   for (const auto& uid : all()) stop(uid, reason);
 }
 
-void Supervisor::post(const LocalChild& child, PostedMessage&& message) {
-  ctx_.emit(effect::Post{child.serial, std::move(message), child.uid});
+/// Each turn that is no read is saved, so also one that gives a worker the role that it has.
+std::uint32_t Supervisor::save_again(std::uint32_t from) {
+  constexpr std::uint32_t kAtOnce = 1'000;
+  for (auto n = from; n < children_.end(); ++n) {
+    if (n - from == kAtOnce) return n;
+    if (const auto& child = children_[n]; child.uid && child.saves())
+      ctx_.emit(effect::SetRole{child.serial, child.generation(ctx_.self()), child.role, false});
+  }
+  return kNoNumber;
 }
 
 void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers) {
@@ -222,6 +238,13 @@ void Supervisor::promote(LocalChild& child, std::uint64_t epoch) {
   write_row(child, InstanceState::running);
 }
 
+void Supervisor::promote_anew(LocalChild& child, std::uint64_t epoch, StartReason reason) {
+  child.epoch = epoch;
+  child.role = Role::active;
+  child.reason = run_reason(reason);
+  stop_to_renew(child, StopReason::move);
+}
+
 void Supervisor::await_removal(LocalChild& child) {
   child.ended = true;
   write_row(child, InstanceState::stopping);  // nothing new is sent to it
@@ -229,6 +252,7 @@ void Supervisor::await_removal(LocalChild& child) {
 
 void Supervisor::demote(LocalChild& child) {
   if (child.state != LocalState::running || child.demoting) return;
+  if (child.durable()) return stop(child.uid, StopReason::move);
   child.demoting = true;
   tell_role(child, Role::passive);
   write_row(child, InstanceState::moving);  // nothing new is sent to it

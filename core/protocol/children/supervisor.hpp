@@ -54,6 +54,13 @@ struct LocalChild {
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
 
   Generation generation(NodeId node) const { return {epoch, restarts, node}; }
+  bool durable() const { return spec->spec.kind->durable; }
+  /// It only reads what another instance has saved.
+  bool follows() const { return role == Role::passive && durable(); }
+  /// Its worker has claimed it, or is about to.
+  bool saves() const {
+    return durable() && !follows() && (state == LocalState::starting || state == LocalState::running);
+  }
 };
 
 class SupervisorEvents {
@@ -89,6 +96,9 @@ class Supervisor {
   Supervisor& operator=(const Supervisor&) = delete;
 
   void tell_roles(RoleSignal signals) { signals_ = signals; }
+  /// Whether durable workers do, for passive instances. Those that were started without that stop, to start
+  /// anew.
+  void tell_saves(bool tell);
   LocalChild* find(const Uid& uid);
   const LocalChild* find_serial(std::uint64_t serial) const;
   std::size_t count() const { return by_uid_.size(); }
@@ -104,12 +114,17 @@ class Supervisor {
   /// restart.
   bool restart(const Uid& uid);
   void stop_all(StopReason reason);
-  void post(const LocalChild& child, PostedMessage&& message);
+  /// Some of the durable workers, from that number on, save though nothing has changed. Where to go on;
+  /// kNoNumber: all have.
+  std::uint32_t save_again(std::uint32_t from);
   /// It has ended for good, and stays listed until it is removed.
   void await_removal(LocalChild& child);
   /// Of a passive child that runs: it is active from now on, under a higher epoch.
   void promote(LocalChild& child, std::uint64_t epoch);
-  /// Of an active one that runs: its row says passive once its worker knows.
+  /// The same of a durable one. Only a start claims the child, so another worker takes the place of this one.
+  void promote_anew(LocalChild& child, std::uint64_t epoch, StartReason reason);
+  /// Of an active one that runs: its row says passive once its worker knows. A durable one stops, when all is
+  /// saved.
   void demote(LocalChild& child);
 
   // -- a move with the state (handover.hpp)
@@ -169,6 +184,7 @@ class Supervisor {
   RegistrySync& registry_sync_;
   SupervisorEvents& events_;
   RoleSignal signals_ = RoleSignal::all;
+  bool tells_saves_ = false;
   Slab<LocalChild> children_{};
   UidIndex by_uid_{};
   UidIndex by_serial_{};

@@ -37,6 +37,7 @@ HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
       placement(ctx, registry, links, membership, registry_sync, supervisor, quorum, handover, balancer,
                 owners, strategies, *this),
       durables(ctx, registry, registry_sync, membership, supervisor, *this),
+      followers(ctx, registry, links, supervisor),
       requests(ctx, registry, membership, registry_sync, owners, placement, durables),
       calls(ctx, registry, links, membership, supervisor, placement, durables),
       topics(ctx, publications, links),
@@ -147,6 +148,7 @@ Time HubCore::Parts::next_deadline() const {
 void HubCore::Parts::flush() {
   placement.flush();
   handover.flush();
+  followers.flush();
   registry_sync.flush_specs();
   own.announcer.flush();
   publications.flush();
@@ -173,6 +175,7 @@ void HubCore::Parts::on_session_up(NodeId peer) {
   option_change.on_session_up(peer);
   registry_sync.on_session_up(peer);
   topics.on_session_up(peer);
+  followers.on_session_up(peer);
 }
 
 void HubCore::Parts::on_session_end(NodeId peer) {
@@ -209,6 +212,7 @@ void HubCore::Parts::on_member_gone(NodeId node, bool left) {
   placement.on_session_end(node);
   calls.on_session_end(node);
   if (left) topics.on_left(node);
+  if (left) followers.on_left(node);
   own.stall_guard.on_member_gone();
   registry.touch_rows(node);
 }

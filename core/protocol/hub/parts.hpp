@@ -9,6 +9,7 @@
 
 #include "core/protocol/children/durables.hpp"
 #include "core/protocol/children/families.hpp"
+#include "core/protocol/children/followers.hpp"
 #include "core/protocol/children/requests.hpp"
 #include "core/protocol/children/static_children.hpp"
 #include "core/protocol/children/supervisor.hpp"
@@ -112,7 +113,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(event::Undelivered& e);
   void on(event::WorkerAnswer& e) { calls.on(std::move(e)); }
   void on(event::LoadMeasured& e);
-  void on(event::StoreAnswered& e) { durables.on(e); }
+  void on(event::StoreAnswered& e);
   void on(event::AdminAnswered& e);
   void on(event::ClientChange& e) {
     for (const auto& id : e.ids) ctx.note(LogPart::clients, LogLevel::info, e.what, id);
@@ -170,6 +171,9 @@ class HubCore::Parts final : public Registry::Listener,
   void on(NodeId from, HandoverCommit& m) { handover.on(from, m); }
   void on(NodeId from, HandoverAbort& m) { handover.on(from, m); }
 
+  void on(NodeId, RecordSaved& m) { followers.on(m); }
+  void on(NodeId, RecordsMissed& m) { followers.on(m); }
+
   void on(NodeId from, LoadReport& m) { balancer.on(from, m); }
   void on(NodeId from, LoadBoard& m) {
     balancer.on(from, m);
@@ -203,8 +207,8 @@ class HubCore::Parts final : public Registry::Listener,
   void on_session_up(NodeId peer) override;
   void on_session_end(NodeId peer) override;
   void on_peer_message(NodeId peer, Message message) override;
-  void on_peer_call(NodeId peer, CallRequest request) override { calls.on(peer, std::move(request)); }
-  void on_peer_reply(NodeId peer, CallReply reply) override { calls.on(peer, std::move(reply)); }
+  void on_peer_call(NodeId peer, CallRequest&& request) override { calls.on(peer, std::move(request)); }
+  void on_peer_reply(NodeId peer, CallReply&& reply) override { calls.on(peer, std::move(reply)); }
   void on_heard(NodeId peer) override { membership.on_heard(peer); }
   void on_heard_through(NodeId peer) override { membership.on_heard_through(peer); }
   void on_link_lost(NodeId peer, bool refused) override { membership.on_link_lost(peer, refused); }
@@ -216,7 +220,7 @@ class HubCore::Parts final : public Registry::Listener,
     membership.on_seed_answered(seed, node);
   }
   void on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) override;
-  void on_client_call(std::uint64_t client, CallRequest request) override {
+  void on_client_call(std::uint64_t client, CallRequest&& request) override {
     calls.on_client(client, std::move(request));
   }
   MemberRecord self_record() override { return membership.self_record(); }
@@ -331,6 +335,7 @@ class HubCore::Parts final : public Registry::Listener,
   OwnerSelector owners;
   Placement placement;
   Durables durables;
+  Followers followers;
   // What users and workers ask for.
   Requests requests;
   CallRouter calls;

@@ -10,6 +10,12 @@ void HubCore::Parts::on(event::RestartChild& e) {
   restarts.add(child->uid, e.token);
 }
 
+void HubCore::Parts::on(event::StoreAnswered& e) {
+  if (const auto* save = std::get_if<store::Save>(&e.request)) return followers.on_saved(*save);
+  if (const auto* read = std::get_if<store::Read>(&e.request)) return followers.on_read(*read, e.answer);
+  durables.on(e);
+}
+
 void HubCore::Parts::on_child_changed(Child& child) {
   own.settlement.note_change();
   // One that is only prepared has no row that would keep the child's record until its turn comes.
@@ -17,18 +23,22 @@ void HubCore::Parts::on_child_changed(Child& child) {
   placement.enqueue(child);
   if (requests.waits_for(child)) requests.on_child_changed(child);
   calls.on_child_changed(child);
+  followers.on_child_changed(child);
   pass_on_place(child);
 }
 
 /// What it had of reliable messages follows it: on the way there it may have changed owners.
 void HubCore::Parts::pass_on_place(const Child& child) {
-  if (!topics.keeps_place_of(child.uid) || supervisor.find(child.uid) != nullptr || !child.spec) return;
+  if (!topics.keeps_place_of(child.uid) || !child.spec) return;
+  if (const auto* local = supervisor.find(child.uid); local != nullptr && !local->follows()) return;
   if (const auto to = next_place(child); to != ctx.self()) topics.on_elsewhere(child.uid, to);
 }
 
-/// Where a child that has ended here runs next, as far as is known.
+/// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
+/// subscribes.
 NodeId HubCore::Parts::next_place(const Child& child) const {
-  return child.owners().empty() || child.has_owner(ctx.self()) ? ctx.self() : child.owners()[0];
+  const bool stays = child.has_owner(ctx.self()) && !child.spec->spec.kind->durable;
+  return child.owners().empty() || stays ? ctx.self() : child.owners()[0];
 }
 
 void HubCore::Parts::on_running(const LocalChild& child) {

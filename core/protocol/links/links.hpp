@@ -38,8 +38,8 @@ class LinkEvents {
   virtual void on_session_end(NodeId peer) = 0;
   virtual void on_peer_message(NodeId peer, Message message) = 0;
   // What travels most, without the way through the variant of all messages.
-  virtual void on_peer_call(NodeId peer, CallRequest request) = 0;
-  virtual void on_peer_reply(NodeId peer, CallReply reply) = 0;
+  virtual void on_peer_call(NodeId peer, CallRequest&& request) = 0;
+  virtual void on_peer_reply(NodeId peer, CallReply&& reply) = 0;
   virtual void on_heard(NodeId peer) = 0;          ///< directly
   virtual void on_heard_through(NodeId peer) = 0;  ///< by way of another node
   virtual void on_link_lost(NodeId peer, bool refused) = 0;
@@ -48,7 +48,7 @@ class LinkEvents {
   virtual void on_refused(const Refusal& refusal, const std::string& seed) = 0;
   virtual void on_seed_answered(const std::string& seed, NodeId node) = 0;
   virtual void on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) = 0;
-  virtual void on_client_call(std::uint64_t client, CallRequest request) = 0;
+  virtual void on_client_call(std::uint64_t client, CallRequest&& request) = 0;
   virtual MemberRecord self_record() = 0;
   virtual std::uint64_t options_rank() = 0;
   /// A node has other cluster-wide options. True: they are alike now.

@@ -106,7 +106,7 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
 
 void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time until) {
   if (request.flush) return ends_.end({request.origin, request.token}, Bytes{});
-  supervisor_.post(local, posted(std::move(request), until));
+  ctx_.emit(effect::Post{local.serial, posted(std::move(request), until), local.uid});
 }
 
 void CallRouter::send(CallRequest& request, NodeId to, Time until) {

@@ -18,8 +18,10 @@ void CallRouter::cast_on(CallRequest&& request) {
   tell_every_instance(*child, request, until);
 }
 
-/// Every instance that runs, passive ones too; as one message if none does yet.
+/// Every instance that runs, passive ones too; as one message if none does yet. Those of a durable child get
+/// its effect with the record.
 void CallRouter::tell_every_instance(const Child& child, const CallRequest& request, Time until) {
+  if (child.spec->spec.kind->durable) return route(CallRequest(request), until);
   bool told = false;
   for (const auto& e : child.entries()) {
     if (!recipients_.answers(e)) continue;
@@ -41,6 +43,11 @@ void CallRouter::tell_every_instance(const Child& child, const CallRequest& requ
 bool CallRouter::route_to_instance(CallRequest& request, Time until) {
   const auto* child = registry_.winner(request.id);
   const auto* to = child != nullptr ? recipients_.named(*request.to, *child) : nullptr;
+  // A passive instance of a durable child only reads, and no cast is meant for that.
+  if (to != nullptr && to->role == Role::passive && request.token == 0 && child->spec->spec.kind->durable) {
+    request.to = nullptr;
+    return false;
+  }
   const auto* local = to != nullptr && to->node == ctx_.self() ? supervisor_.find(child->uid) : nullptr;
   const bool here = local != nullptr && local->state == LocalState::running;
   const bool there = to != nullptr && to->node != ctx_.self();

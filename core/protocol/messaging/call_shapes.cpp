@@ -46,10 +46,7 @@ CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Ti
 }
 
 PostedMessage posted(CallRequest&& request, Time until) {
-  PostedMessage m;
-  m.message = std::move(request.message);
-  m.body = std::move(request.body);
-  m.named_reply = request.named_reply;
+  PostedMessage m{std::move(request.message), std::move(request.body), request.named_reply};
   m.trace = std::move(request.trace);
   m.number = std::move(request.number);
   if (request.token == 0) return m;

@@ -11,20 +11,20 @@ void PendingCalls::open(Token token, Time deadline, const std::string& id) {
   auto due = deadlines_.try_emplace(deadlines_.end(), deadline);
   due->second.tokens.push_back(token);
   ++due->second.open;
-  pending_[token] = {due, {}, id, 0, 0, ctx_.now, {}};
+  pending_.add(token, {due, {}, id, 0, 0, ctx_.now, {}});
 }
 
 Token PendingCalls::open_for(std::uint64_t client, Token client_token, Time deadline, const std::string& id) {
   const auto token = ++last_client_token_;
   open(token, deadline, id);
-  auto& call = pending_[token];
+  auto& call = *pending_.find(token);
   call.client = client;
   call.client_token = client_token;
   return token;
 }
 
 void PendingCalls::repeat(Token token, const CallRequest& request, bool surely) {
-  pending_[token].again =
+  pending_.find(token)->again =
       std::make_unique<Again>(Again{request, CallRetry(request.number != nullptr), surely});
 }
 
@@ -33,7 +33,7 @@ CallNumberPtr PendingCalls::new_number() {
 }
 
 void PendingCalls::sent(Token token, NodeId to) {
-  if (auto it = pending_.find(token); it != pending_.end()) it->second.at = to;
+  if (auto* call = pending_.find(token)) call->at = to;
 }
 
 bool PendingCalls::is_durable(const std::string& id) const {
@@ -52,20 +52,22 @@ bool PendingCalls::goes_on(Token token, Pending& call, const Error& error) {
 }
 
 void PendingCalls::complete(Token token, Result<Bytes>&& result) {
-  auto it = pending_.find(token);
-  if (it == pending_.end()) return;  // it ended before: its deadline passed, or its node went down
-  if (!result && it->second.again) {
-    if (goes_on(token, it->second, result.error())) return;
-    result = it->second.again->retry.truth(result.error());
+  auto* found = pending_.find(token);
+  if (found == nullptr) return;  // it ended before: its deadline passed, or its node went down
+  auto& call = *found;
+  if (!result && call.again) {
+    if (goes_on(token, call, result.error())) return;
+    result = call.again->retry.truth(result.error());
   }
-  if (--it->second.due->second.open == 0) deadlines_.erase(it->second.due);
-  const auto call = std::move(it->second);
-  pending_.erase(it);
+  if (--call.due->second.open == 0) deadlines_.erase(call.due);
   if (call.again && call.again->request.number) numbers_.settle(*call.again->request.number);
   ctx_.meters.call_time.note(ctx_.now - call.since);
   ctx_.meters.calls_ended.note(result ? ErrorCode{} : result.error().code);
-  if (call.client != 0) return answer_client(call, std::move(result));
-  ctx_.emit(effect::CompleteCall{token, std::move(result)});
+  if (call.client != 0)
+    answer_client(call, std::move(result));
+  else
+    ctx_.emit(effect::CompleteCall{token, std::move(result)});
+  pending_.erase(token);
 }
 
 /// One that is gone, or takes nothing, is not waited for: its call has a deadline on its side, too.
@@ -79,17 +81,17 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
 }
 
 /// By deadline: the order of the table differs between runs.
-std::vector<Token> PendingCalls::open_tokens() const {
+std::vector<Token> PendingCalls::open_tokens() {
   std::vector<Token> open;
   for (const auto& [deadline, due] : deadlines_)
     for (auto token : due.tokens)
-      if (pending_.contains(token)) open.push_back(token);
+      if (pending_.find(token) != nullptr) open.push_back(token);
   return open;
 }
 
 void PendingCalls::on_session_end(NodeId peer, ErrorCode code, bool left) {
   for (auto token : open_tokens()) {
-    auto& call = pending_.find(token)->second;
+    auto& call = *pending_.find(token);
     if (call.at != peer) continue;
     if (left) {
       call.at = {};  // whoever runs the child now answers
@@ -103,10 +105,10 @@ void PendingCalls::expire(const std::string& silence) {
   while (!deadlines_.empty() && deadlines_.begin()->first <= ctx_.now && !mutated(Mutation::no_timeouts)) {
     const auto overdue = deadlines_.begin()->second.tokens;  // the last complete() erases the original
     for (auto token : overdue) {
-      auto it = pending_.find(token);
-      if (it == pending_.end()) continue;
-      auto why = "no answer from '" + it->second.id + "' in time";
-      if (!silence.empty() && is_durable(it->second.id)) why += ", " + silence;
+      const auto* call = pending_.find(token);
+      if (call == nullptr) continue;
+      auto why = "no answer from '" + call->id + "' in time";
+      if (!silence.empty() && is_durable(call->id)) why += ", " + silence;
       complete(token, Error{ErrorCode::timeout, std::move(why)});
     }
   }
@@ -118,8 +120,8 @@ Time PendingCalls::next_deadline() const {
 }
 
 void PendingCalls::give_up_retries() {
-  for (auto& [token, call] : pending_)
-    if (call.again) call.again->retry.give_up();
+  for (const auto token : open_tokens())
+    if (const auto& again = pending_.find(token)->again) again->retry.give_up();
 }
 
 void PendingCalls::end_all(const Error& error) {

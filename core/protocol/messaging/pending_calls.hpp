@@ -10,11 +10,11 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
+#include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -46,10 +46,10 @@ class PendingCalls {
   void send_again(Route route) {
     while (!again_.empty() && again_.begin()->first <= ctx_.now) {
       const auto token = again_.extract(again_.begin()).mapped();
-      const auto call = pending_.find(token);
-      if (call == pending_.end()) continue;  // an earlier attempt was answered after all
-      const auto until = call->second.due->first;
-      auto request = call->second.again->request;
+      const auto* call = pending_.find(token);
+      if (call == nullptr) continue;  // an earlier attempt was answered after all
+      const auto until = call->due->first;
+      auto request = call->again->request;
       request.timeout = until - ctx_.now;
       request.number = repeated(request.number);
       route(std::move(request), until);
@@ -89,12 +89,12 @@ class PendingCalls {
 
   bool goes_on(Token token, Pending& call, const Error& error);
   void answer_client(const Pending& call, Result<Bytes>&& result);
-  std::vector<Token> open_tokens() const;
+  std::vector<Token> open_tokens();
 
   Context& ctx_;
   Registry& registry_;
   Links& links_;
-  HashMap<Token, Pending> pending_{};
+  TokenTable<Pending> pending_{};
   Deadlines deadlines_{};
   std::multimap<Time, Token> again_{};  ///< calls that are sent again then
   Token last_client_token_ = kClientTokens;

@@ -27,14 +27,18 @@ class InstanceRoles {
   /// Another redundancy may want one instance of what has several here: the passive ones end as surplus ones.
   void on_strategy_changed() { had_several_ = had_several_ || replicated_; }
   bool replicated() const { return replicated_ || had_several_; }  ///< children may have several instances
-  /// This one may. The store is the replica of a durable child.
+  /// This one may. Of a durable child never more than one is active.
   bool replicated(const Child& child) const {
-    return (replicated_ || (had_several_ && has_passive(child))) &&
-           !(child.spec && child.spec->spec.kind->durable);
+    return (replicated_ && (!is_durable(child) || strategy().one_active())) ||
+           (had_several_ && has_passive(child));
   }
-  bool one_active(const Child& child) const { return replicated(child) && strategy().one_active(); }
-  /// Who becomes active gets the state of the one that was.
-  bool hand_over(const Child& child) const { return one_active(child) && handover_.hot(); }
+  bool one_active(const Child& child) const {
+    return replicated(child) && (strategy().one_active() || is_durable(child));
+  }
+  /// Who becomes active gets the state of the one that was. That of a durable child is in the store.
+  bool hand_over(const Child& child) const {
+    return one_active(child) && handover_.hot() && !is_durable(child);
+  }
 
   Role wanted(const Child& child, NodeId node) const;
   /// What a new instance starts as. Beside an active one it waits as passive until that one has stepped back.
@@ -66,6 +70,7 @@ class InstanceRoles {
  private:
   Role among(const Child& child, NodeId node, const SmallVector<NodeId, 2>& owners) const;
   NodeId giver(const Child& child) const;
+  static bool is_durable(const Child& child) { return child.spec && child.spec->spec.kind->durable; }
   static bool has_passive(const Child& child);
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
 

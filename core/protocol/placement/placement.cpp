@@ -32,6 +32,7 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       rebalancer_(context, registry, membership, registry_sync, balancer, owners),
       search_(context, registry, owners, rebalancer_) {
   supervisor_.tell_roles(roles_.strategy().signals());
+  supervisor_.tell_saves(!roles_.strategy().singleton());
 }
 
 // -- the view and the queue
@@ -53,6 +54,7 @@ void Placement::on_new_distribution() {
 void Placement::on_strategies_changed() {
   roles_.on_strategy_changed();
   supervisor_.tell_roles(roles_.strategy().signals());
+  supervisor_.tell_saves(!roles_.strategy().singleton());
   owners_.on_strategies_changed();
   on_view_changed();
 }

@@ -166,6 +166,7 @@ class Placement final : private ReservationEvents {
   void on_not_reserved(Child& child) override { wait(child); }
   void announce_takeovers(const ReservedBatch& batch);
   void use(Child& child, std::uint64_t epoch, bool good);
+  void promote(const Child& child, std::uint64_t epoch);
   void start_reserved(Child& child, std::uint64_t epoch);
   void note_arrival(const Child& child, StartReason reason);
 

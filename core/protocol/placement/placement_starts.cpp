@@ -108,7 +108,8 @@ void Placement::announce_takeovers(const ReservedBatch& batch) {
   for (const auto& [uid, epoch] : batch.items) {
     const auto* child = registry_.find(uid);
     if (child == nullptr || !child->spec || moves_.contains(uid)) continue;
-    if (use_of(reserved_facts(*child, epoch)) == Use::start)
+    const auto use = use_of(reserved_facts(*child, epoch));
+    if (use == Use::start || (use == Use::promote && child->spec->spec.kind->durable))
       from[instances(*child).last_runner()].push_back(child->spec->spec.id);
   }
   for (auto& [node, ids] : from) MoveNews::before(ctx_, node, ctx_.self(), std::move(ids));
@@ -119,8 +120,7 @@ void Placement::use(Child& child, std::uint64_t epoch, bool good) {
   facts.settled = good;
   switch (use_of(facts)) {
     case Use::promote:
-      ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
-      return supervisor_.promote(*supervisor_.find(child.uid), epoch);
+      return promote(child, epoch);
     case Use::succeed:
       if (handover_.prepare(child, epoch, Role::active)) return;
       break;
@@ -134,6 +134,16 @@ void Placement::use(Child& child, std::uint64_t epoch, bool good) {
   if (good && !facts.owned && !child.owners().empty())
     news_.forwarded(child.spec->spec.id, child.owners()[0]);
   wait(child);
+}
+
+void Placement::promote(const Child& child, std::uint64_t epoch) {
+  ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
+  auto& local = *supervisor_.find(child.uid);
+  if (!local.durable()) return supervisor_.promote(local, epoch);
+  // Rows of dead nodes stay for a while. One of this node's earlier life is from before it came back.
+  const auto* last = child.latest([](const Entry& e) { return e.role != Role::passive; });
+  const bool lost = last != nullptr && last->listed() && last->node.name() != ctx_.self().name();
+  supervisor_.promote_anew(local, epoch, lost ? StartReason::takeover : StartReason::move);
 }
 
 void Placement::start_reserved(Child& child, std::uint64_t epoch) {

@@ -204,7 +204,7 @@ void Topics::on(const TopicPlace& place, const LocalChild* local) {
       tell_place(place.uid, had, parted->second.to);  // it was here only for a moment
       return static_cast<void>(parted_.erase(parted));
     }
-    const bool comes = local == nullptr || local->state != LocalState::running;
+    const bool comes = local == nullptr || local->state != LocalState::running || local->follows();
     if (comes) parted_[place.uid] = {std::move(had), ctx_.now + kKept, {}, true};
     return;
   }

@@ -17,6 +17,7 @@
 #include "core/protocol/messaging/target.hpp"
 #include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
+#include "core/protocol/wire/durable_messages.hpp"
 #include "core/protocol/wire/handover_messages.hpp"
 #include "core/protocol/wire/load_messages.hpp"
 #include "core/protocol/wire/quorum_messages.hpp"
@@ -430,7 +431,7 @@ using Message =
                  QuorumReply, SeatList, HandoverState, HandoverReady, HandoverCommit, HandoverAbort,
                  LoadReport, LoadBoard, LoadAsk, TopicNews, TopicMark, TopicAsk, TopicReplay, Farewell,
                  RollNews, SeatPrepare, SeatPromise, SeatAccept, SeatAccepted, Deaf, PublicationCopy,
-                 Declares, TopicPlace, OptionNews>;
+                 Declares, TopicPlace, OptionNews, RecordSaved, RecordsMissed>;
 
 inline constexpr std::size_t kMessageKinds = std::variant_size_v<Message>;
 

@@ -6,7 +6,7 @@ namespace processhub::runtime {
 namespace {
 
 void pass_on(EventPort& port, protocol::ReplyRef to, const std::shared_ptr<ReplySink>& sink,
-             Result<Bytes> answer) {
+             Result<Bytes>&& answer) {
   if (sink) {
     sink->finish(std::move(answer));
   } else if (to) {

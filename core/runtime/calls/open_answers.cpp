@@ -44,13 +44,10 @@ void OpenAnswers::discard(protocol::effect::Discard asked) {
 }
 
 void OpenAnswers::end_all(const Error& error) {
-  std::vector<std::pair<protocol::Token, Answer>> all;
-  all.reserve(open_.size());
-  for (auto& [token, answer] : open_) all.emplace_back(token, std::move(answer));
-  open_.clear();
-  // In the order of the requests, whatever the order of the table.
-  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.first < b.first; });
-  for (auto& [token, answer] : all) end(callbacks_, std::move(answer), error);
+  auto all = std::exchange(open_, {});
+  auto tokens = all.tokens();
+  std::sort(tokens.begin(), tokens.end());  // in the order of the requests
+  for (const auto token : tokens) end(callbacks_, std::move(*all.find(token)), error);
 }
 
 }  // namespace processhub::runtime

@@ -10,9 +10,9 @@
 #include <utility>
 #include <variant>
 
-#include "core/protocol/containers.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
+#include "core/protocol/messaging/token_table.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/calls/open_calls.hpp"
 #include "processhub/child.hpp"
@@ -52,17 +52,17 @@ class OpenAnswers {
  public:
   explicit OpenAnswers(CallbackPool& callbacks) : callbacks_(callbacks) {}
 
-  void open(protocol::Token token, Answer&& answer) { open_.emplace(token, std::move(answer)); }
+  void open(protocol::Token token, Answer&& answer) { open_.add(token, std::move(answer)); }
   /// An unknown token is ignored: the request has ended already.
   template <class T>
   void complete(protocol::Token token, Result<T>&& result) {
-    auto found = open_.find(token);
-    if (found == open_.end()) return;
+    auto* found = open_.find(token);
+    if (found == nullptr) return;
     using Of = std::conditional_t<std::is_same_v<T, Bytes>, CallAnswer, Promise<T>>;
-    auto* place = std::get_if<Of>(&found->second);
+    auto* place = std::get_if<Of>(found);
     if (place == nullptr) return;
     const auto answer = std::move(*place);
-    open_.erase(found);
+    open_.erase(token);
     if constexpr (std::is_same_v<T, Bytes>) {
       end_call(callbacks_, answer, std::move(result));
     } else {
@@ -88,7 +88,7 @@ class OpenAnswers {
   }
 
   CallbackPool& callbacks_;
-  protocol::HashMap<protocol::Token, Answer> open_{};
+  protocol::TokenTable<Answer> open_{};
 };
 
 }  // namespace processhub::runtime

@@ -19,27 +19,18 @@ std::string text_of(Duration time) {
 
 }  // namespace
 
-void OpenCall::finish(Result<Bytes> answer) {
-  if (!claim()) return;
-  const auto end = std::exchange(end_, nullptr);
-  end(std::move(answer));
-}
-
 void OpenCall::time_out() {
   finish({ErrorCode::timeout, "child '" + child_ + "' did not answer within " + text_of(timeout_)});
 }
 
-std::shared_ptr<OpenCall> OpenCalls::open(std::string_view child, Time now, Duration timeout, CallEnd end) {
-  const Time deadline = timeout < kNever - now ? now + timeout : kNever;
-  auto call = std::make_shared<OpenCall>(child, deadline, timeout, std::move(end));
+void OpenCalls::watch(std::shared_ptr<OpenCall> call) {
+  const auto deadline = call->deadline();
   auto& shard = shards_[shard_of_this_thread(next_shard_) % shards_.size()];
-  auto place = call;  // then what was there, which is destroyed outside the lock
   {
     std::lock_guard lock(shard.mutex);
-    put(shard, place);
+    put(shard, call);  // then what was there, which is destroyed outside the lock
   }
   lower_earliest(deadline);
-  return call;
 }
 
 /// In place of one that has ended, if there is one among the next few: so there are never many more places

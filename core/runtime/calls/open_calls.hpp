@@ -5,11 +5,11 @@
 #include <array>
 #include <atomic>
 #include <cstdint>
-#include <functional>
 #include <memory>
 #include <mutex>
 #include <string>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "processhub/payload.hpp"
@@ -19,31 +19,46 @@
 
 namespace processhub::runtime {
 
-using CallEnd = std::function<void(Result<Bytes>)>;
-
 class OpenCalls;
 
 /// One open call; as its ReplySink it travels with the message.
-class OpenCall final : public ReplySink {
+class OpenCall : public ReplySink {
  public:
-  OpenCall(std::string_view child, Time deadline, Duration timeout, CallEnd end)
-      : child_(child), deadline_(deadline), timeout_(timeout), end_(std::move(end)) {}
+  OpenCall(std::string_view child, Time deadline, Duration timeout)
+      : child_(child), deadline_(deadline), timeout_(timeout) {}
 
-  void finish(Result<Bytes> answer) override;
   void time_out();
   const std::string& child() const { return child_; }
   Time deadline() const { return deadline_; }
 
+ protected:
+  bool claim() { return !ended_.exchange(true); }
+
  private:
   friend class OpenCalls;
-  bool claim() { return !ended_.exchange(true); }
   bool ended() const { return ended_.load(); }
 
   const std::string child_;
   const Time deadline_;
   const Duration timeout_;
-  CallEnd end_;
   std::atomic<bool> ended_{false};
+};
+
+/// In one piece of memory with its end: a std::function would be another, allocated by one thread and freed
+/// by the next.
+template <class End>
+class OpenCallWith final : public OpenCall {
+ public:
+  OpenCallWith(std::string_view child, Time deadline, Duration timeout, End end)
+      : OpenCall(child, deadline, timeout), end_(std::move(end)) {}
+  void finish(Result<Bytes> answer) override {
+    if (!claim()) return;
+    const auto end = std::move(end_);  // the call is kept for a while, its answer must not be
+    end(std::move(answer));
+  }
+
+ private:
+  End end_;
 };
 
 class OpenCalls {
@@ -52,7 +67,14 @@ class OpenCalls {
   OpenCalls(const OpenCalls&) = delete;
   OpenCalls& operator=(const OpenCalls&) = delete;
 
-  std::shared_ptr<OpenCall> open(std::string_view child, Time now, Duration timeout, CallEnd end);
+  /// Calls end(Result<Bytes>&&) once.
+  template <class End>
+  std::shared_ptr<OpenCall> open(std::string_view child, Time now, Duration timeout, End end) {
+    const Time deadline = timeout < kNever - now ? now + timeout : kNever;
+    auto call = std::make_shared<OpenCallWith<End>>(child, deadline, timeout, std::move(end));
+    watch(call);
+    return call;
+  }
   /// Not later than the first deadline of an open call; kNever if there is none.
   Time earliest() const { return Time(earliest_.load()); }
   /// Ends what is overdue. One thread at a time.
@@ -70,6 +92,7 @@ class OpenCalls {
     Calls calls{};
     std::size_t next = 0;  ///< to be looked at
   };
+  void watch(std::shared_ptr<OpenCall> call);
   static void put(Shard& shard, std::shared_ptr<OpenCall>& call);
   void lower_earliest(Time deadline);
   void drop_ended();

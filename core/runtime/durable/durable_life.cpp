@@ -68,23 +68,42 @@ DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared
       store_(std::move(store)),
       max_state_(max_state),
       tasks_(std::make_shared<TurnTasks>(std::move(wake))),
+      passive_(start.role == Role::passive),
       lives_{{life_, 0}} {}
 
 DurableLife::~DurableLife() = default;
 
-void DurableLife::claim() {
-  store_->ask(claim_, [this, tasks = tasks_](store::Answer answer) {
-    tasks->post([this, answer = std::move(answer)] { on_claimed(answer); });
+void DurableLife::ask(store::Request request, void (DurableLife::*then)(const store::Answer&)) {
+  store_->ask(std::move(request), [this, then, tasks = tasks_](store::Answer answer) {
+    tasks->post([this, then, answer = std::move(answer)] { (this->*then)(answer); });
   });
 }
 
+void DurableLife::claim() {
+  if (passive_) return ask(store::Read{claim_.id, 1}, &DurableLife::on_read);
+  ask(claim_, &DurableLife::on_claimed);
+}
+
+void DurableLife::on_read(const store::Answer& answer) {
+  for (const auto& row : answer.rows)
+    if (row.uid == claim_.uid && row.record) follow(row.revision, *row.record);
+}
+
+void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
+  if (revision <= saves_.done) return;
+  saves_.revision = saves_.done = revision;
+  auto decoded = decode_record(record);
+  left_ = {decoded.has_value(), true,
+           decoded ? std::make_shared<const Bytes>(std::move(decoded->state)) : nullptr};
+}
+
 void DurableLife::on_claimed(const store::Answer& answer) {
-  claimed_ = true;
   if (answer.outcome != store::Outcome::done) {
     refusal_ = std::make_unique<const store::Answer>(answer);
     return;
   }
   saves_.revision = saves_.done = answer.revision;
+  saves_.bookmark = answer.bookmark;
   if (!answer.record || mutated(Mutation::forgets_records)) return;
   auto record = decode_record(*answer.record);
   left_.readable = record.has_value();
@@ -106,6 +125,7 @@ std::shared_ptr<const Bytes> DurableLife::take_state() {
 // -- what it says
 
 void DurableLife::say(Out out) {
+  if (passive_) return;
   if (starting_) change();
   const auto revision = due();
   if ((revision <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe))
@@ -114,6 +134,7 @@ void DurableLife::say(Out out) {
 }
 
 void DurableLife::run(const std::function<void()>& code, const State& state) {
+  if (passive_) return code();
   const auto before = state();
   starting_ = true;
   code();
@@ -123,7 +144,7 @@ void DurableLife::run(const std::function<void()>& code, const State& state) {
 
 /// A life that ended had handled it, and cannot know whether its last save came through. This one does.
 bool DurableLife::admit(protocol::PostedMessage& message, bool reads) {
-  if (reads) return true;
+  if (reads || passive_) return reads;
   change();
   auto& number = message.number;
   if (number && number->of_a_life) {
@@ -138,8 +159,15 @@ bool DurableLife::admit(protocol::PostedMessage& message, bool reads) {
   return true;
 }
 
+Error DurableLife::not_admitted() const {
+  if (!passive_) return {ErrorCode::unknown, "it was handled, and its answer is lost"};
+  return {ErrorCode::refused, "this instance of '" + claim_.id +
+                                  "' is passive and runs const handlers only; call the active one"};
+}
+
 std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& message,
                                              std::shared_ptr<OpenReply> reply, bool reads) {
+  if (passive_) return reply;
   if (reads || message.number->of_a_life)
     return std::make_shared<HeldReply>(*this, nullptr, std::move(reply));
   calls_.present = message.number;
@@ -186,6 +214,7 @@ std::string DurableLife::call_id() const {
 // -- reminders
 
 void DurableLife::remind(Reminder reminder) {
+  if (passive_) return;
   change();
   auto name = reminder.name;
   reminders_[std::move(name)] = std::move(reminder);
@@ -237,7 +266,8 @@ void DurableLife::end_turn(const State& state, SteadyTime now) {
   ++saves_.revision;
   if (bytes->size() > kSmall)
     saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * bytes->size());
-  store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes)},
+  if (tell_save_) saves_.to_tell = bytes;
+  store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes), saves_.bookmark},
               [this, tasks = tasks_](store::Answer answer) {
                 if (answer.outcome == store::Outcome::done) return tasks->post([this] { on_saved(); });
                 tasks->post([this, answer = std::move(answer)] { on_refused(answer); });
@@ -246,13 +276,22 @@ void DurableLife::end_turn(const State& state, SteadyTime now) {
 
 void DurableLife::on_refused(const store::Answer& answer) {
   if (mutated(Mutation::ignores_the_referee)) return on_saved();
+  // A server that lagged may lack the row. A claim makes it again, unless it finds the mark of an erasure.
+  if (answer.outcome == store::Outcome::erased) return ask(claim_, &DurableLife::on_claimed_again);
   saves_.under_way = false;
+  refusal_ = std::make_unique<const store::Answer>(answer);
+}
+
+void DurableLife::on_claimed_again(const store::Answer& answer) {
+  saves_.under_way = false;
+  if (answer.outcome == store::Outcome::done) return change();
   refusal_ = std::make_unique<const store::Answer>(answer);
 }
 
 void DurableLife::on_saved() {
   saves_.under_way = false;
   saves_.done = saves_.revision;  // one save is under way at a time
+  if (tell_save_) tell_save_({claim_.uid, claim_.generation, saves_.done, std::move(saves_.to_tell)});
   const auto is_safe = [this](const auto& one) { return one.revision <= saves_.done; };
   kept_.erase(kept_.begin(), std::partition_point(kept_.begin(), kept_.end(), is_safe));
   const auto safe = std::partition_point(outbox_.begin(), outbox_.end(), is_safe) - outbox_.begin();

@@ -5,6 +5,9 @@
 //
 // What was handled since the last save is kept, too: if the worker throws, it is handled again, in order, by
 // the life that follows. The worker's turns only, but for what is marked.
+//
+// A passive life claims and saves nothing. It follows the records of the active one, and nothing leaves it
+// but the answers of reads.
 #pragma once
 
 #include <atomic>
@@ -44,8 +47,18 @@ class DurableLife {
   DurableLife& operator=(const DurableLife&) = delete;
   ~DurableLife();
 
-  /// Asks the store for this life; the worker is woken by the answer.
+  /// Asks the store for this life, or for the record that a passive one begins with; the worker is woken by
+  /// the answer.
   void claim();
+  /// Told of each save that is done, on a turn.
+  void tell_saves(std::function<void(store::Save)> tell) { tell_save_ = std::move(tell); }
+
+  // -- of a passive one
+  bool passive() const { return passive_; }
+  /// Records come in any order.
+  void follow(std::uint64_t revision, const Bytes& record);
+  /// A record has come since take_state().
+  bool behind() const { return passive_ && (left_.state || !left_.readable); }
 
   /// Around everything that runs on the worker's turn.
   class Turn {
@@ -67,20 +80,22 @@ class DurableLife {
   void begin_turn() { tasks_->run(); }
   /// Why this life is over, by the store's word; null: it is not.
   const store::Answer* refusal() const { return refusal_.get(); }
-  /// It has been claimed, and not before.
-  bool claimed() const { return claimed_; }
   /// The state that the last life left; null: none. Throws if its record cannot be read.
   std::shared_ptr<const Bytes> take_state();
+  /// Of the last record that is known to be in the store.
+  std::uint64_t revision() const { return saves_.done; }
   bool recovered() const { return left_.recovered; }
 
   // -- while the worker's code runs
   /// What it does from here on has to be saved.
-  void change() { saves_.changed = true; }
+  void change() { saves_.changed = !passive_; }
   /// Code of its class that no message has caused: it is saved if it changes or says something.
   void run(const std::function<void()>& code, const State& state);
   void say(Out out);
-  /// A message leaves the mailbox, and its handler `reads` or changes something. False: that has been done.
+  /// A message leaves the mailbox, and its handler `reads` or changes something. False: it is not handled …
   bool admit(protocol::PostedMessage& message, bool reads);
+  /// … and its caller is told this.
+  Error not_admitted() const;
   /// What the handler of such a call answers to; null: there is nothing to be handled, `reply` gets what
   /// there is.
   std::shared_ptr<ReplySink> meet(const protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply,
@@ -143,8 +158,10 @@ class DurableLife {
     bool stored = false;   ///< the store has a record of it, or will have one
     bool changed = false;  ///< since the last one
     bool under_way = false;
-    std::uint64_t revision = 0;  ///< of the last one that was asked for
-    std::uint64_t done = 0;      ///< that the store has
+    std::uint64_t revision = 0;              ///< of the last one that was asked for
+    std::uint64_t done = 0;                  ///< that the store has
+    std::shared_ptr<const Bytes> to_tell{};  ///< the record under way
+    store::Bookmark bookmark{};
     SteadyTime rests_until{};
     std::string too_large{};  ///< why what it did last cannot be saved
   };
@@ -164,8 +181,12 @@ class DurableLife {
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
   void on_claimed(const store::Answer& answer);
+  void on_read(const store::Answer& answer);
   void on_saved();
   void on_refused(const store::Answer& answer);
+  void on_claimed_again(const store::Answer& answer);
+  /// `then` runs on a turn.
+  void ask(store::Request request, void (DurableLife::*then)(const store::Answer&));
   void answer(const protocol::CallNumberPtr& number, const std::shared_ptr<OpenReply>& reply,
               Result<Bytes> answer);
 
@@ -176,9 +197,10 @@ class DurableLife {
   const std::shared_ptr<store::Store> store_;
   const std::uint64_t max_state_;
   const std::shared_ptr<TurnTasks> tasks_;
+  std::function<void(store::Save)> tell_save_{};
+  const bool passive_;
   std::atomic<bool> given_up_{false};
 
-  bool claimed_ = false;
   bool closed_ = false;
   bool starting_ = false;  ///< its code runs without a message
   Saves saves_{};

@@ -30,9 +30,10 @@ struct RoleChange {
   bool tell = true;
 };
 
-/// The state of another instance, which lost against this one.
+/// The state of another instance, as in effect::MergeState.
 struct StateToMerge {
   std::shared_ptr<const Bytes> state{};
+  std::uint64_t revision = 0;
 };
 
 /// What became of a child that the worker monitors.

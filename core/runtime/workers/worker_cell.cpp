@@ -70,8 +70,8 @@ void WorkerCell::watch_family(MonitorId monitor) {
 void WorkerCell::unwatch(MonitorId monitor) {
   engine_->port().call([&](WorkerEvents& events) { events.unmonitor_from_worker(serial(), monitor); });
 }
-void WorkerCell::tell_topic(protocol::Event event) {
-  engine_->port().call([&](WorkerEvents& events) { events.topic_from_worker(std::move(event)); });
+void WorkerCell::tell_core(protocol::Event event) {
+  engine_->port().call([&](WorkerEvents& events) { events.event_from_worker(std::move(event)); });
 }
 std::unique_ptr<HubAccess> WorkerCell::make_hub() { return std::make_unique<WorkerHub>(*this); }
 
@@ -82,10 +82,12 @@ void WorkerCell::end_with(protocol::WorkerExit exit, std::string why) {
 }
 
 void WorkerCell::finish() {
-  if (!ending_) end_with(protocol::WorkerExit::finished, {});
+  if (!ending_ && !follows()) end_with(protocol::WorkerExit::finished, {});
 }
 
-void WorkerCell::stop_self() { end_with(protocol::WorkerExit::stop_self, {}); }
+void WorkerCell::stop_self() {
+  if (!follows()) end_with(protocol::WorkerExit::stop_self, {});
+}
 
 void WorkerCell::send_cast(std::string_view to, std::string_view message, Bytes body) {
   if (given_up()) return;

@@ -239,7 +239,7 @@ class WorkerCell final : public WorkerObject {
   void watch(MonitorId monitor, std::string_view id) override;
   void watch_family(MonitorId monitor) override;
   void unwatch(MonitorId monitor) override;
-  void tell_topic(protocol::Event event) override;
+  void tell_core(protocol::Event event) override;
   std::unique_ptr<HubAccess> make_hub() override;
   void send_cast(std::string_view to, std::string_view message, Bytes body) override;
   void send_broadcast(std::string_view tag, std::string_view message, Bytes body) override;

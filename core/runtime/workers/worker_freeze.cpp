@@ -11,7 +11,7 @@ void WorkerEngine::merge(const protocol::effect::MergeState& merge) {
   const auto cell = find(merge.serial);
   if (!cell) return;
   ++cell->merges_waiting;
-  enqueue(cell, StateToMerge{merge.state});
+  enqueue(cell, StateToMerge{merge.state, merge.revision});
 }
 
 void WorkerEngine::freeze(const protocol::effect::FreezeWorker& order) {

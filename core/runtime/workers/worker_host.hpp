@@ -30,13 +30,13 @@ class WorkerEvents {
   virtual void on_worker_frozen(protocol::event::WorkerFrozen frozen) = 0;
   virtual void on_worker_prepared(std::uint64_t serial) = 0;
   virtual void on_worker_down(protocol::event::WorkerDown down) = 0;
-  virtual void on_answer(protocol::ReplyRef to, Result<Bytes> answer) = 0;
+  virtual void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) = 0;
   /// A worker sends to another child: straight to a local one, else through the loop.
   virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) = 0;
   virtual void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                                      bool everyone) = 0;
   /// A worker publishes, or subscribes to topics.
-  virtual void topic_from_worker(protocol::Event event) = 0;
+  virtual void event_from_worker(protocol::Event event) = 0;
   /// `done` is called exactly once, on any thread.
   virtual void call_from_worker(std::string_view to, std::string_view message, Bytes body,
                                 const CallOptions& options, std::function<void(Result<Bytes>)> done) = 0;

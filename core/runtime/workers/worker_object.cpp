@@ -66,7 +66,7 @@ TimerId WorkerObject::add_timer(std::chrono::milliseconds delay, std::chrono::mi
   const TimerId id = ++own().last_id;
   const auto due = clock() + delay;
   own().timers.emplace(id, Timer{std::move(action), period, due});
-  arm(id, due);
+  if (!follows()) arm(id, due);
   return id;
 }
 
@@ -96,13 +96,13 @@ MonitorId WorkerObject::add_monitor(std::function<void(const ChildNews&)> then) 
 
 MonitorId WorkerObject::monitor(std::string_view id, std::function<void(const ChildNews&)> then) {
   const auto monitor = add_monitor(std::move(then));
-  if (is_heard()) watch(monitor, id);
+  if (is_heard() && !follows()) watch(monitor, id);
   return monitor;
 }
 
 MonitorId WorkerObject::monitor_children(std::function<void(const ChildNews&)> then) {
   const auto monitor = add_monitor(std::move(then));
-  if (is_heard()) watch_family(monitor);
+  if (is_heard() && !follows()) watch_family(monitor);
   return monitor;
 }
 
@@ -117,21 +117,20 @@ void WorkerObject::publish_raw(std::string_view topic, std::string_view message,
     throw std::invalid_argument(good.error().message);
   protocol::event::PublishTopic event{std::string(topic), std::string(message), std::move(body),
                                       options.reliable};
-  if (!durable_) return tell_topic(std::move(event));
-  durable_->say([this, event = std::move(event)] { tell_topic(event); });
+  if (!durable_) return tell_core(std::move(event));
+  durable_->say([this, event = std::move(event)] { tell_core(event); });
 }
 
 void WorkerObject::subscribe(std::string_view pattern) {
-  if (!is_heard()) return;
+  if (!is_heard() || follows()) return;
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
-  tell_topic(
-      protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
+  tell_core(protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
 }
 
 void WorkerObject::unsubscribe(std::string_view pattern) {
   if (!is_heard() || pattern.empty()) return;
-  tell_topic(
+  tell_core(
       protocol::event::UnsubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
 }
 
@@ -190,7 +189,8 @@ void WorkerObject::run_monitor(const MonitorNews& news) {
   then(*news.news);
 }
 
-void WorkerObject::merge(const Bytes& state) {
+void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
+  if (follows()) return durable_->follow(revision, state);
   if (class_->merge) class_->merge(*worker_, state);
 }
 
@@ -200,6 +200,19 @@ void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const protocol::effect::StartWorker& start, std::function<void()> wake,
                                 std::uint64_t max_state) {
   durable_ = std::make_unique<DurableLife>(start, std::move(store), std::move(wake), max_state);
+  if (start.tells_saves)
+    durable_->tell_saves([this](store::Save save) {
+      tell_core(protocol::event::StoreAnswered{std::move(save), {}});
+    });
+}
+
+/// As after a passivation: a class need not load a state twice, and on_start may derive something from it.
+void WorkerObject::catch_up() {
+  worker_->on_stop(StopReason::passivation);
+  destroy();
+  bool state_refused = false;
+  construct(state_refused);
+  worker_->on_start(StartReason::activation);
 }
 
 Bytes WorkerObject::record() { return class_->record ? class_->record(*worker_) : class_->save(*worker_); }

@@ -64,7 +64,12 @@ class WorkerObject : public WorkerContext {
   void run_timer(TimerId timer);
   void run_continuation(CallAnswered& answered);
   void run_monitor(const MonitorNews& news);
-  void merge(const Bytes& state);
+  void merge(const Bytes& state, std::uint64_t revision);
+  /// The object for a call: that of a passive durable one is made anew if a record has come.
+  Worker& up_to_date() {
+    if (durable_ && durable_->behind()) catch_up();
+    return *worker_;
+  }
   void destroy();  ///< the object, its timers and continuations
 
   /// Null: it is not durable.
@@ -92,6 +97,8 @@ class WorkerObject : public WorkerContext {
   virtual const ChildSpec& spec() const { return *spec_->kind; }
   /// False: its thread was given up, and nobody hears it any more.
   virtual bool is_heard() const { return true; }
+  /// A passive instance of a durable child: nothing runs in it but reads, and it cannot end the child.
+  bool follows() const { return durable_ && durable_->passive(); }
   virtual SteadyTime clock() const = 0;
   /// A turn of this worker for the timer when it is due.
   virtual void arm(TimerId timer, SteadyTime due) = 0;
@@ -99,7 +106,7 @@ class WorkerObject : public WorkerContext {
   virtual void watch(MonitorId monitor, std::string_view id) = 0;
   virtual void watch_family(MonitorId monitor) = 0;
   virtual void unwatch(MonitorId monitor) = 0;  ///< 0: all of them
-  virtual void tell_topic(protocol::Event event) = 0;
+  virtual void tell_core(protocol::Event event) = 0;
   virtual std::unique_ptr<HubAccess> make_hub() = 0;
   virtual void send_cast(std::string_view to, std::string_view message, Bytes body) = 0;
   virtual void send_broadcast(std::string_view tag, std::string_view message, Bytes body) = 0;
@@ -132,6 +139,7 @@ class WorkerObject : public WorkerContext {
     std::shared_ptr<const TopicMessage> topic{};
     std::unique_ptr<HubAccess> hub{};
   };
+  void catch_up();
   void arm_reminders();
   Own& own();
   TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,

@@ -187,7 +187,7 @@ bool WorkerTurn::run_item(MailItem& item) {
     return true;
   }
   if (const auto* merge = std::get_if<StateToMerge>(&item.work)) {
-    const bool merged = guarded([&] { cell_->merge(*merge->state); });
+    const bool merged = guarded([&] { cell_->merge(*merge->state, merge->revision); });
     --cell_->merges_waiting;
     return merged;
   }
@@ -216,8 +216,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   auto* const durable = cell_->durable();
   const bool reads = handler != nullptr && handler->reads;
   if (durable != nullptr && !durable->admit(message, reads)) {
-    if (wants_answer(message))
-      engine_.discard(*cell_, message, {ErrorCode::unknown, "it was handled, and its answer is lost"});
+    if (wants_answer(message)) engine_.discard(*cell_, message, durable->not_admitted());
     return true;
   }
   // An inline handler runs in the middle of somebody else's.
@@ -254,7 +253,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     cell_->answered();
     return true;
   }
-  const bool returned = guarded([&] { invoke(cell_->worker(), delivery); });
+  const bool returned = guarded([&] { invoke(cell_->up_to_date(), delivery); });
   if (!returned) answer->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->answered();

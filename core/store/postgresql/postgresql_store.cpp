@@ -163,7 +163,7 @@ class PostgresqlBackend final : public Backend {
  public:
   PostgresqlBackend(std::string where, const std::string& hub_id) : where_(std::move(where)) {
     connect();
-    if (ask("SELECT to_regclass('processhub_about') IS NOT NULL").text(0, 0) != "t") make_tables(hub_id);
+    if (!has_tables()) make_tables(hub_id);
     const auto about = ask("SELECT name, value FROM processhub_about");
     for (int row = 0; row < about.count(); ++row) {
       const auto name = about.text(row, 0);
@@ -185,6 +185,7 @@ class PostgresqlBackend final : public Backend {
 
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
     if (!db_ || PQstatus(db_.get()) != CONNECTION_OK) connect();
+    if (!is_ours_) about_server();
     std::vector<Answer> answers(batch.size());
     const auto saved = save(batch);
     std::vector<std::size_t> judged;
@@ -230,8 +231,34 @@ class PostgresqlBackend final : public Backend {
   void connect() {
     const std::array keys{"dbname", "connect_timeout", "application_name", static_cast<const char*>(nullptr)};
     const std::array values{where_.c_str(), "5", "processhub", static_cast<const char*>(nullptr)};
+    is_ours_ = false;
     db_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
     if (!db_ || PQstatus(db_.get()) != CONNECTION_OK) fail();
+    PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
+  }
+
+  /// A commit whose wait for the standby is cancelled reports success, with a warning.
+  static void on_notice(void* warning, const PGresult* notice) {
+    const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+    if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN")
+      *static_cast<std::string*>(warning) = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
+  }
+
+  /// The address may lead elsewhere by now. Throws if that is another store, which would call all children
+  /// removed.
+  Answer about_server() {
+    is_ours_ = false;
+    const auto about = ask(kPostgresqlServer);
+    if (about.count() != 1 || about.text(0, 0) != id_)
+      throw std::runtime_error(
+          "the database has another store than when this node started; bring that one back, or restart the "
+          "node");
+    is_ours_ = true;
+    Answer answer;
+    answer.server = about.number(0, 1);
+    if (about.text(0, 2) == "t") answer.risk = "fsync or synchronous_commit is off";
+    if (about.text(0, 3) == "t") answer.risk = "it has a standby that commits do not wait for";
+    return answer;
   }
 
   /// Waits for as long as it takes: a save that is cancelled may have been done.
@@ -260,11 +287,11 @@ class PostgresqlBackend final : public Backend {
     std::string error = PQerrorMessage(db_.get());
     while (auto* more = PQgetResult(db_.get())) PQclear(more);
     if (status != CONNECTION_OK || !error.empty()) fail();
+    if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
     return rows;
   }
 
-  /// Two nodes may come first at the same time: one of them fails, and its program starts again.
-  void make_tables(const std::string& hub_id) {
+  void make_tables(const std::string& hub_id) try {
     const auto quoted = [&](const std::string& text) {
       auto* literal = PQescapeLiteral(db_.get(), text.data(), text.size());
       if (literal == nullptr) fail();
@@ -275,7 +302,11 @@ class PostgresqlBackend final : public Backend {
     run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlSave +
         "INSERT INTO processhub_about VALUES ('hub_id', " + quoted(hub_id) + "), ('store', " +
         quoted(fresh_name()) + "), ('format', '1'); COMMIT");
+  } catch (const std::runtime_error&) {
+    run("ROLLBACK");
+    if (!has_tables()) throw;  // else another node has made them at the same time
   }
+  bool has_tables() { return ask("SELECT to_regclass('processhub_about') IS NOT NULL").text(0, 0) == "t"; }
   bool has_save() { return ask("SELECT to_regproc('processhub_save') IS NOT NULL").text(0, 0) == "t"; }
   /// Statements without an answer.
   void run(const std::string& sql) {
@@ -305,8 +336,12 @@ class PostgresqlBackend final : public Backend {
   }
 
   void judge(Batch& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
+    // A plan that was kept while the table was small reads all of it for each claim. The setting ends with
+    // the statement, so poolers do not mind.
     const auto said =
-        ask("SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9)", rows.take(), kBinary);
+        ask("SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
+            "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true)) IS NOT NULL",
+            rows.take(), kBinary);
     if (said.count() != static_cast<int>(judged.size())) throw std::runtime_error("the store gave no answer");
     for (int row = 0; row < said.count(); ++row) {
       auto& answer = answers[judged[said.number(row, 0) - 1]];
@@ -318,7 +353,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   Answer news(const Look& look) {
-    Answer answer;
+    auto answer = about_server();  // behind a pooler the server changes, and the connection stays
     const auto alive = std::to_string(Referee::kAlive.count());
     const auto heard =
         ask("WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us), "
@@ -390,6 +425,8 @@ class PostgresqlBackend final : public Backend {
   const std::string where_;
   std::string id_{};
   bool saves_alone_ = false;  ///< there is a processhub_save; else the judge does it all, more slowly
+  bool is_ours_ = false;      ///< the store behind this connection
+  std::string warning_{};
   UidTexts uids_{};
   std::unique_ptr<PGconn, Finish> db_{};
   std::atomic<bool> interrupted_{false};

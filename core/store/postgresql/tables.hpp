@@ -128,4 +128,13 @@ END
 $save$;
 )sql";
 
+/// The id of the store, when its server started, and whether a crash, or a failover, can lose a commit.
+inline constexpr const char* kPostgresqlServer = R"(
+SELECT value, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
+  'off' IN (current_setting('fsync'), current_setting('synchronous_commit')),
+  EXISTS (SELECT FROM pg_stat_replication WHERE application_name <> 'pg_basebackup') AND
+    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local')
+FROM processhub_about WHERE name = 'store'
+)";
+
 }  // namespace processhub::store

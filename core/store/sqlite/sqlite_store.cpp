@@ -95,8 +95,8 @@ class SqliteBackend final : public Backend {
     db_.emplace(path_);
     prepare_file(hub_id);
     claim_.emplace(*db_,
-                   "SELECT id, epoch, restarts, node, incarnation, revision, record, erased FROM children "
-                   "WHERE uid = ?");
+                   "SELECT id, epoch, restarts, node, incarnation, revision, record, erased, rowid, changed "
+                   "FROM children WHERE uid = ?");
     living_.emplace(*db_, "SELECT uid FROM children WHERE id = ? AND erased = 0");
     insert_.emplace(*db_, "INSERT INTO children VALUES (?, ?, ?, ?, ?, ?, ?, 0, NULL, NULL, ?, ?)");
     take_.emplace(
@@ -105,6 +105,10 @@ class SqliteBackend final : public Backend {
     save_.emplace(*db_,
                   "UPDATE children SET revision = ?, record = ?, saved = ? WHERE uid = ? AND erased = 0 AND "
                   "(epoch, restarts, node, incarnation, revision) <= (?, ?, ?, ?, ?)");
+    // `changed` is unique, and another one after each claim, reset and erasure.
+    save_at_.emplace(*db_,
+                     "UPDATE children SET revision = ?1, record = ?2, saved = ?3 WHERE rowid = ?4 AND "
+                     "+changed = ?5 AND revision <= ?1");
     erase_.emplace(*db_, "UPDATE children SET erased = 1, record = NULL, changed = ? WHERE uid = ?");
     news_.emplace(*db_,
                   "SELECT uid, id, spec, epoch, restarts, node, incarnation, erased, changed FROM children "
@@ -163,9 +167,9 @@ class SqliteBackend final : public Backend {
 
  private:
   using Prepared = std::optional<Statement>;
-  std::array<Prepared*, 16> all() {
-    return {&claim_,  &living_, &insert_, &take_, &save_,  &erase_, &news_,    &hear_,
-            &forget_, &heard_,  &read_,   &edit_, &reset_, &leave_, &inherit_, &bequeath_};
+  std::array<Prepared*, 17> all() {
+    return {&claim_,  &living_, &insert_, &take_, &save_,  &save_at_, &erase_,   &news_,    &hear_,
+            &forget_, &heard_,  &read_,   &edit_, &reset_, &leave_,   &inherit_, &bequeath_};
   }
   void reset_all() {
     for (auto* statement : all()) (*statement)->reset();
@@ -230,6 +234,7 @@ class SqliteBackend final : public Backend {
           ->with(uid, claim.id, Blob{*claim.spec}, epoch, std::uint64_t{restarts}, node.name(),
                  node.incarnation(), ++last_change_, std::uint64_t{0})
           .run();
+      answer.bookmark = {static_cast<std::uint64_t>(sqlite3_last_insert_rowid(db_->get())), last_change_};
       return answer;
     }
     const auto latest = generation_in(*claim_, 1);
@@ -241,15 +246,18 @@ class SqliteBackend final : public Backend {
     } else {
       answer.revision = claim_->number(5);
       if (!claim_->is_null(6)) answer.record = bytes_of(claim_->text(6));
-      if (claim.generation != latest)
-        take_->with(epoch, std::uint64_t{restarts}, node.name(), node.incarnation(), ++last_change_, uid)
-            .run();
+      answer.bookmark = {claim_->number(8), claim_->number(9)};
+      if (claim.generation == latest) return answer;
+      answer.bookmark.change = ++last_change_;
+      take_->with(epoch, std::uint64_t{restarts}, node.name(), node.incarnation(), last_change_, uid).run();
     }
     return answer;
   }
 
   Answer judge(const Save& save) {
-    const auto uid = uids_.of(save.uid);
+    save_at_->with(save.revision, Blob{*save.record}, now_, save.bookmark.row, save.bookmark.change).run();
+    if (db_->changed() == 1) return {};
+    const auto uid = save.uid.str();
     const auto& [epoch, restarts, node] = save.generation;
     save_
         ->with(save.revision, Blob{*save.record}, now_, uid, epoch, std::uint64_t{restarts}, node.name(),
@@ -351,8 +359,7 @@ class SqliteBackend final : public Backend {
   std::pair<dev_t, ino_t> identity_{};
   std::uint64_t now_ = 0;  ///< of this batch
   std::uint64_t last_change_ = 0;
-  UidTexts uids_{};
-  Prepared claim_{}, living_{}, insert_{}, take_{}, save_{}, erase_{};
+  Prepared claim_{}, living_{}, insert_{}, take_{}, save_{}, save_at_{}, erase_{};
   Prepared news_{}, hear_{}, forget_{}, heard_{}, read_{}, edit_{}, reset_{};
   Prepared leave_{}, inherit_{}, bequeath_{};
 };

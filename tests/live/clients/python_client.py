@@ -59,12 +59,29 @@ def first_steps(client):
     client.stop('p')
 
 
+def start_in_parts(client):
+    def start(*ids):
+        try:
+            answer = client.start(*({'id': one, 'type': 'counter'} for one in ids))
+        except processhub.Error as error:
+            answer = error.answer
+        return answer['status'], [child.get('code') for child in answer['children']]
+
+    whole, processhub.LONGEST_PART = processhub.LONGEST_PART, 2
+    check('parts', start('a', 'b', 'c') == ('ok', [None] * 3))
+    check('a child of a part fails', start('a', 'd', 'e') == ('partial', ['already_started', None, None]))
+    check('a part is refused', start('f', 'g', '', 'h', 'i') == ('partial', [None] * 2 + ['invalid'] * 3))
+    processhub.LONGEST_PART = whole
+    client.stop(*'abcdefg')
+
+
 def main():
     durable = sys.argv[1] == '--durable'
     children, calls, *endpoints = sys.argv[2 if durable else 1:]
     children, calls = int(children), int(calls)
     with processhub.Client(endpoints) as client:
         first_steps(client)
+        start_in_parts(client)
         client.start(*({'id': f'py-{i}', 'type': 'counter', 'durable': durable} for i in range(children)))
         failed, codes = 0, {}
         for n in range(calls):

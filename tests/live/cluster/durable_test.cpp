@@ -2,11 +2,16 @@
 //   PH_DURABLE_ROUNDS=60 build/release/live_tests -tc="durable: no call fails*"
 #include <doctest/doctest.h>
 
+#include <unistd.h>
+
+#include <algorithm>
 #include <csignal>
-#include <deque>
+#include <map>
+#include <sstream>
 #include <string>
 #include <vector>
 
+#include "tests/live/support/ledger_load.hpp"
 #include "tests/live/support/process_cluster.hpp"
 
 namespace durable_test {
@@ -14,17 +19,32 @@ namespace durable_test {
 using live::eventually;
 using live::from_environment;
 using live::Json;
-using live::Process;
 using live::ProcessCluster;
 using namespace std::chrono_literals;
 
 namespace {
 
 void use_store(ProcessCluster& cluster) {
-  cluster.set_flags({"--plugin", live::program_path("libledger.so"), "--store",
-                     "sqlite:" + (cluster.directory().path() / "books.db").string()},
-                    {});
+  live::use_ledgers(cluster, "sqlite:" + (cluster.directory().path() / "books.db").string());
 }
+
+/// A node comes back at its address, so clients find a cluster of which no node was left. Each has a host of
+/// its own on the loopback interface: nobody takes its port meanwhile.
+class SamePlaces final : public live::Places {
+ public:
+  live::Place place(const std::string& node) override {
+    const auto host = "127." + std::to_string(1 + known_.size()) + "." +
+                      std::to_string(getpid() / 256 % 256) + "." + std::to_string(getpid() % 256);
+    return {{"--listen", known_.try_emplace(node, "tcp://" + host + ":0").first->second}};
+  }
+  void launched(const std::string& /*node*/, pid_t /*pid*/) override {}
+  void keep(const ProcessCluster& cluster) {
+    for (const auto& name : cluster.names()) known_[name] = cluster.endpoint(name);
+  }
+
+ private:
+  std::map<std::string, std::string> known_{};
+};
 
 Json book(const ProcessCluster& cluster, const std::string& at, const std::string& id, int number) {
   return cluster.query(
@@ -47,67 +67,66 @@ int start_of_till(const ProcessCluster& cluster) {
 }  // namespace
 
 TEST_CASE("durable: no call fails and none is handled twice while nodes are killed") {
-  const auto ledgers = from_environment("PH_LEDGERS", 20);
-  const auto rounds = from_environment("PH_DURABLE_ROUNDS", 4);
   ProcessCluster cluster;
   use_store(cluster);
-  const std::vector<std::string> names{"a", "b", "c", "d", "e"};
-  cluster.start(names);
-  std::deque<Process> writers;
-  for (std::size_t i = 0; i < from_environment("PH_LEDGER_PROGRAMS", 2); ++i) {
-    std::vector<std::string> argv = {live::program_path("example_ledger"), "--durable",
-                                     "w" + std::to_string(i), std::to_string(ledgers), "16"};
-    for (const auto& name : names) argv.push_back(cluster.endpoint(name));
-    writers.emplace_back(live::Program{std::move(argv), {}, {}, false, {}});
-  }
-  for (auto& writer : writers) REQUIRE(writer.read_line(60s) == "writing");
-  for (std::size_t round = 0; round < rounds; ++round) {
-    const auto& name = names[round % names.size()];
-    cluster.kill(name);
-    REQUIRE(eventually([&] { return cluster.each_runs_once(ledgers); }, 60s));
-    cluster.start(name);
-    REQUIRE(eventually([&] { return cluster.each_runs_once(ledgers) && cluster.digests_agree(); }, 60s));
-  }
-  for (auto& writer : writers) writer.send_signal(SIGTERM);
-  for (auto& writer : writers) {
-    const auto last = writer.read_line(60s);
-    REQUIRE(last);
-    MESSAGE(*last);
-    CHECK(Json::parse(*last).at("failed") == 0);
-    const auto audit = writer.read_line(60s);
-    REQUIRE(audit);
-    MESSAGE(*audit);
-    for (const char* what : {"lost", "repeated", "not_true", "new_lives", "silent"})
-      CHECK_MESSAGE(Json::parse(*audit).at(what) == 0, what);
-    CHECK(writer.wait_exit(30s) == 0);
-  }
+  live::kill_nodes_under_load(cluster);
 }
 
 TEST_CASE(
-    "durable: after all nodes were killed at once every answered entry is there, and no stopped child") {
+    "durable: after all nodes were killed at once under load every answered entry is there, and no stopped "
+    "child") {
+  SamePlaces places;
+  ProcessCluster cluster;
+  cluster.set_places(places);
+  use_store(cluster);
+  std::vector<std::string> names{"a", "b", "c"};
+  cluster.start(names);
+  places.keep(cluster);
+  live::LedgerLoad load(cluster);
+  for (std::size_t round = 0; round < from_environment("PH_DURABLE_ROUNDS", 3); ++round) {
+    REQUIRE(cluster.ask("a", {"start", "bob", "--type", "ledger", "--durable"}).exit == 0);
+    load.await_answers();
+    REQUIRE(cluster.ask("a", {"stop", "bob"}).exit == 0);
+    for (const auto& name : names) cluster.process(name).send_signal(SIGKILL);
+    for (const auto& name : names) cluster.kill(name);
+    std::rotate(names.begin(), names.begin() + 1, names.end());  // another one is the first
+    cluster.start(names);
+    REQUIRE(eventually([&] { return cluster.each_runs_once(load.ledgers()); }));
+    CHECK(cluster.ask("a", {"lookup", "bob"}).exit == live::said_no);
+  }
+  load.await_answers();
+  load.audit();  // calls may fail while there is no node
+}
+
+TEST_CASE("durable: a passive instance reads what was saved, and goes on when the active one is killed") {
   ProcessCluster cluster;
   use_store(cluster);
-  cluster.start(std::vector<std::string>{"a", "b"});
-  for (const auto* id : {"ada", "bob"})
-    REQUIRE(cluster.ask("a", {"ensure", id, "--type", "ledger", "--durable"}).exit == 0);
-  int number = 0;
-  for (std::size_t round = 0; round < from_environment("PH_DURABLE_ROUNDS", 3); ++round) {
-    for (int i = 0; i < 5; ++i) REQUIRE(book(cluster, "b", "ada", ++number).at("number") == number);
-    cluster.kill("a");
-    cluster.kill("b");
-    cluster.start(round % 2 == 0 ? "b" : "a");
-    cluster.start(round % 2 == 0 ? "a" : "b");
-    const auto books = cluster.query("a", {"call", "ada", "audit", R"({"from": "me"})"});
-    REQUIRE(books.is_object());
-    CHECK(books.at("account").at("runs") ==
-          Json::parse("[{\"first\": 1, \"last\": " + std::to_string(number) + "}]"));
+  const auto file = cluster.directory().write(
+      "pair.ini", "redundancy = replication\n[redundancy]\nmodel = active_passive\n");
+  for (const auto* name : {"a", "b"}) cluster.start(name, {"--config", file});
+  REQUIRE(eventually([&] { return cluster.all_see({"a", "b"}); }));
+  REQUIRE(cluster.ask("a", {"ensure", "ada", "--type", "ledger", "--durable"}).exit == 0);
+  REQUIRE(cluster.ask("a", {"migrate", "ada", "a"}).exit == 0);
+  const auto b_has = [&](int last) {
+    const auto books = cluster.query("b", {"call", "ada", "audit", R"({"from": "me"})", "--node", "b"});
+    return books.is_object() &&
+           books.at("account").at("runs") == Json::array({{{"first", 1}, {"last", last}}});
+  };
+  for (const int number : {1, 2}) {
+    REQUIRE(book(cluster, "a", "ada", number).at("number") == number);
+    CHECK(eventually([&] { return b_has(number); }));
   }
-  REQUIRE(cluster.ask("a", {"stop", "bob"}).exit == 0);
+  const auto change =
+      cluster.ask("b", {"call", "ada", "entry", R"({"from": "me", "number": 9})", "--node", "b"});
+  CHECK(change.json().at("code") == "refused");
+  live::LedgerLoad load(cluster);
+  load.await_answers();
   cluster.kill("a");
-  cluster.kill("b");
-  cluster.start("a");
-  REQUIRE(eventually([&] { return cluster.each_runs_once(1); }));
-  CHECK(cluster.ask("a", {"lookup", "bob"}).exit != 0);
+  REQUIRE(book(cluster, "b", "ada", 3).at("number") == 3);
+  CHECK(b_has(3));
+  cluster.start("a", {"--config", file});
+  load.await_answers();
+  CHECK(load.audit() == 0);
 }
 
 TEST_CASE("durable: a child of a file goes on from its state, with the args that the file has now") {
@@ -167,6 +186,24 @@ TEST_CASE("durable: records move between clusters, and one that is reset begins 
   CHECK(eventually([&] { return runs() == Json::parse(R"([{"first": 1, "last": 1}])"); }));
   REQUIRE(copy.ask("x", {"reset", "ada", "--yes"}).exit == 0);
   CHECK(eventually([&] { return runs() == Json::array(); }));
+}
+
+TEST_CASE("durable: more records than fit into a message are imported and exported") {
+  constexpr std::size_t kRecords = 20;
+  ProcessCluster cluster;
+  use_store(cluster);
+  cluster.start("a", {"--max_message_size", "1048576"});
+  const Json state{{"life", std::string(100'000, 'x')}, {"accounts", Json::array()}};
+  std::ostringstream lines;
+  for (std::size_t i = 0; i < kRecords; ++i) {
+    const auto id = std::to_string(i);
+    lines << Json{{"id", id}, {"spec", {{"id", id}, {"type", "ledger"}}}, {"state", state}} << '\n';
+  }
+  const auto imported = cluster.ask("a", {"import", cluster.directory().write("large.jsonl", lines.str())});
+  REQUIRE_MESSAGE(imported.exit == 0, imported.err);
+  const auto records = cluster.query("a", {"export"});
+  REQUIRE(records.size() == kRecords);
+  for (const auto& record : records) CHECK((record.at("state") == state));
 }
 
 }  // namespace durable_test

@@ -7,11 +7,14 @@
 
 #include <csignal>
 #include <filesystem>
+#include <fstream>
+#include <future>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/store/postgresql/postgresql_store.hpp"
+#include "tests/live/support/ledger_load.hpp"
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/store_histories.hpp"
 
@@ -41,10 +44,38 @@ class Server {
       REQUIRE(chown(folder_.path().c_str(), user->pw_uid, user->pw_gid) == 0);
       as_user_ = {"/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
     }
-    auto made =
-        run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8"});
-    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "initdb");
+    make_data();
     start();
+  }
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+  ~Server() { resume(); }  // or its processes would not see that it has ended
+
+  /// Of one that is stopped: it has an empty database from now on …
+  void put_data_aside() {
+    std::filesystem::rename(data(), data() + ".aside");
+    make_data();
+  }
+  /// … or goes on, and a copy is put aside …
+  void copy_data_aside() { REQUIRE(run({"/bin/cp", "-a", data(), data() + ".aside"}).wait_exit(60s) == 0); }
+  /// … and it has what was put aside.
+  void put_data_back() {
+    std::filesystem::remove_all(data());
+    std::filesystem::rename(data() + ".aside", data());
+  }
+  /// SIGSTOP for the server and the processes that it has made: connections stay, and nothing answers.
+  void pause() {
+    process_->send_signal(SIGSTOP);
+    paused_ = {process_->pid()};
+    const auto parent = "PPid:\t" + std::to_string(process_->pid());
+    for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+      std::ifstream status(entry.path() / "status");
+      for (std::string line; std::getline(status, line);)
+        if (line == parent) ::kill(paused_.emplace_back(std::stoi(entry.path().filename())), SIGSTOP);
+    }
+  }
+  void resume() {
+    for (const auto pid : std::exchange(paused_, {})) ::kill(pid, SIGCONT);
   }
   void start() {
     process_.emplace(
@@ -57,11 +88,26 @@ class Server {
     process_->send_signal(SIGINT);
     REQUIRE(process_->wait_exit(60s) == 0);
   }
+  /// What it answers.
+  std::string sql(const std::string& statement) const {
+    return run({program("psql"), "-h", folder_.path(), "-U", "hub", "-XAtc", statement, "postgres"})
+        .read_rest(60s);
+  }
+  void set(const std::string& option, const std::string& value) const {
+    sql("ALTER SYSTEM SET " + option + " = '" + value + "'");
+    sql("SELECT pg_reload_conf()");
+    REQUIRE(eventually([&] { return sql("SHOW " + option) == value + "\n"; }));
+  }
+  /// It gets all that is written, as a standby does.
+  Process add_standby() const {
+    const std::string folder = folder_.path();
+    return run(
+        {program("pg_receivewal"), "-h", folder, "-U", "hub", "-D", folder, "--synchronous", "--no-loop"});
+  }
   void add_database(const std::string& name) const {
     auto made = run({program("createdb"), "-h", folder_.path(), "-U", "hub", name});
     REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "createdb");
   }
-  const Process& process() const { return *process_; }
   std::string where(const std::string& database = "postgres") const {
     std::string host;
     for (const char c : folder_.path().string()) host += c == '/' ? std::string("%2F") : std::string(1, c);
@@ -70,6 +116,11 @@ class Server {
 
  private:
   std::string data() const { return folder_.path() / "data"; }
+  void make_data() const {
+    auto made =
+        run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8"});
+    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "initdb");
+  }
   bool refuses_hub() const {
     const auto opened = processhub::store::open_postgresql(where(), "probe");
     return !opened.ok() && opened.error().message.find("belong to the hub") != std::string::npos;
@@ -82,9 +133,42 @@ class Server {
   live::TempDir folder_{};
   std::vector<std::string> as_user_{};
   std::optional<Process> process_{};
+  std::vector<pid_t> paused_{};
 };
 
 bool is_here() { return !program("postgres").empty(); }
+
+/// A durable counter and another one, while the store is away for PH_STORE_AWAY_MS, or until a call has said
+/// so.
+template <class Leave, class Return>
+void check_outage(Server& server, Leave leave, Return come_back) {
+  ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  cluster.start(std::vector<std::string>{"a", "b"});
+  REQUIRE(cluster.ask("a", {"start", "till", "--type", "counter", "--durable"}).exit == 0);
+  REQUIRE(cluster.ask("a", {"start", "plain", "--type", "counter"}).exit == 0);
+  REQUIRE(cluster.query("a", {"call", "till", "add", R"({"by": 1})"}).at("total") == 1);
+  leave();
+  const auto until = live::Clock::now() + live::Millis(live::from_environment("PH_STORE_AWAY_MS", 0));
+  Process patient(live::Program{{live::program_path("hubctl"), "--connect", cluster.control("b"), "--json",
+                                 "--timeout", "600s", "call", "till", "add", R"({"by": 2})"}});
+  int added = 0;
+  REQUIRE(eventually(
+      [&] {
+        CHECK(cluster.query("a", {"call", "plain", "add", R"({"by": 1})"}).at("total") == ++added);
+        const auto hasty = cluster.ask("a", {"--timeout", "1s", "call", "till", "add", R"({"by": 0})"});
+        CHECK(hasty.exit != 0);
+        return hasty.err.find("the store has not answered") != std::string::npos &&
+               live::Clock::now() >= until;
+      },
+      120s));
+  CHECK(patient.running());
+  come_back();
+  CHECK(Json::parse(patient.read_rest(60s)).at("total") == 3);
+  for (const auto& name : cluster.names()) cluster.kill(name);
+  cluster.start("c");
+  CHECK(cluster.query("c", {"call", "till", "get"}).at("total") == 3);
+}
 
 }  // namespace
 
@@ -103,41 +187,143 @@ TEST_CASE("postgresql: whatever comes in whatever order, it answers as the rules
   CHECK(other.error().message.find("belong to the hub 'probe'") != std::string::npos);
 }
 
-TEST_CASE("postgresql: calls wait while it restarts or stands still, and none fails" *
+TEST_CASE("postgresql: no call fails and none is handled twice while nodes are killed" *
           doctest::skip(!is_here())) {
+  const Server server;
+  ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  live::kill_nodes_under_load(cluster);
+}
+
+TEST_CASE("postgresql: calls wait while it restarts, and none fails" * doctest::skip(!is_here())) {
   Server server;
   ProcessCluster cluster("probe");
-  cluster.set_flags({"--plugin", live::program_path("libledger.so"), "--store", server.where()}, {});
-  const std::vector<std::string> names{"a", "b", "c"};
-  cluster.start(names);
-  std::vector<std::string> argv = {live::program_path("example_ledger"), "--durable", "w", "10", "16"};
-  for (const auto& name : names) argv.push_back(cluster.endpoint(name));
-  Process writer(live::Program{std::move(argv), {}, {}, false, {}});
-  REQUIRE(writer.read_line(60s) == "writing");
-  const auto written = [&] {
-    writer.send_signal(SIGUSR1);
-    const auto line = writer.read_line(60s);
-    REQUIRE(line);
-    CHECK(Json::parse(*line).at("failed") == 0);
-    return Json::parse(*line).at("calls").get<int>();
-  };
-  REQUIRE(eventually([&] { return written() > 0; }));
+  live::use_ledgers(cluster, server.where());
+  cluster.start(std::vector<std::string>{"a", "b", "c"});
+  live::LedgerLoad load(cluster);
+  load.await_answers();
   server.stop();
   REQUIRE(eventually(
       [&] { return cluster.log("a").find("their store does not answer") != std::string::npos; }, 60s));
   server.start();
-  REQUIRE(eventually([&] { return written() > 0; }, 60s));
-  cluster.kill("b");
-  REQUIRE(eventually([&] { return cluster.each_runs_once(10); }, 60s));
-  REQUIRE(eventually([&] { return written() > 0; }, 60s));
-  writer.send_signal(SIGTERM);
-  const auto last = writer.read_line(60s);
-  const auto audit = writer.read_line(60s);
-  REQUIRE(audit);
-  MESSAGE(*last);
-  MESSAGE(*audit);
-  CHECK(Json::parse(*last).at("failed") == 0);
-  CHECK(writer.wait_exit(30s) == 0);
+  load.await_answers();
+  CHECK(load.audit() == 0);
+}
+
+TEST_CASE("postgresql: while it stands still calls wait and say why, and other children go on" *
+          doctest::skip(!is_here())) {
+  Server server;
+  check_outage(
+      server, [&] { server.pause(); }, [&] { server.resume(); });
+}
+
+TEST_CASE("postgresql: a failover to an empty database is an outage, and loses nothing" *
+          doctest::skip(!is_here())) {
+  Server server;
+  check_outage(
+      server, [&] { server.stop(), server.put_data_aside(), server.start(); },
+      [&] { server.stop(), server.put_data_back(), server.start(); });
+}
+
+TEST_CASE("postgresql: after a failover to a standby that lags, children that run save again" *
+          doctest::skip(!is_here())) {
+  Server server;
+  ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  cluster.start("a");
+  const auto start = [&](const char* id) {
+    REQUIRE(cluster.ask("a", {"start", id, "--type", "counter", "--durable"}).exit == 0);
+  };
+  start("old"), start("gone");
+  server.stop(), server.copy_data_aside(), server.start();
+  start("new");
+  REQUIRE(cluster.ask("a", {"stop", "gone"}).exit == 0);
+  for (const auto* id : {"old", "new"})
+    REQUIRE(cluster.ask("a", {"call", id, "add", R"({"by": 7})"}).exit == 0);
+  server.stop(), server.put_data_back(), server.start();
+  CHECK(eventually([&] {
+    Json states;
+    for (const auto& record : cluster.query("a", {"export"}))
+      states[record.at("id").get<std::string>()] = record.value("state", Json());
+    return states == Json::parse(R"({"new": {"total": 7}, "old": {"total": 7}})");
+  }));
+}
+
+TEST_CASE("postgresql: the doctor names settings that lose commits" * doctest::skip(!is_here())) {
+  const Server server;
+  ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  cluster.start("a");
+  const auto says = [&](const char* text) {
+    return live::run_program({live::program_path("zmq-monitor"), cluster.control("a"), "doctor"})
+               .out.find(text) != std::string::npos;
+  };
+  server.set("fsync", "off");
+  CHECK(eventually([&] { return says("synchronous_commit is off"); }));
+  server.set("fsync", "on");
+  const auto standby = server.add_standby();
+  CHECK(eventually([&] { return says("commits do not wait for"); }));
+  server.set("synchronous_standby_names", "*");
+  CHECK(eventually([&] { return !says("the store can lose"); }));
+}
+
+TEST_CASE("postgresql: a commit whose wait for the standby is cancelled counts as unknown" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  auto backend = store::open_postgresql(server.where(), "probe");
+  REQUIRE(backend.ok());
+  REQUIRE((*backend)->carry_out({store::claim(1, "ada", store::gen(1))}).ok());
+  server.set("synchronous_standby_names", "nobody");
+  auto saving = std::async(std::launch::async, [&] {
+    for (std::uint64_t revision = 1;; ++revision)  // until the setting counts
+      if (const auto saved =
+              (*backend)->carry_out({store::Save{store::uid(1), store::gen(1), revision, store::bytes("r")}});
+          !saved)
+        return saved.error().message;
+  });
+  CHECK(eventually([&] {
+    return server.sql(
+               "SELECT pg_cancel_backend(pid) FROM pg_stat_activity WHERE wait_event = 'SyncRep' AND "
+               "application_name = 'processhub'") == "t\n";
+  }));
+  saving.wait_for(20s);
+  (*backend)->interrupt();
+  CHECK(saving.get().find("synchronous replication") != std::string::npos);
+}
+
+TEST_CASE("postgresql: nodes that come first at the same time have one store" * doctest::skip(!is_here())) {
+  const Server server;
+  server.add_database("fresh");
+  std::vector<std::future<std::string>> ids(8);
+  for (auto& id : ids)
+    id = std::async(std::launch::async, [&] {
+      return processhub::store::open_postgresql(server.where("fresh"), "probe").value()->id();
+    });
+  const auto first = ids.back().get();
+  ids.pop_back();
+  for (auto& id : ids) CHECK(id.get() == first);
+}
+
+TEST_CASE("postgresql: a claim does not read the whole table, though that was small at first" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  std::uint64_t claims = 0;
+  {
+    const auto backend = store::open_postgresql(server.where(), "probe");
+    for (const auto size : {10U, 1'000U, 1'000U, 1'000U, 1'000U}) {
+      std::vector<store::Request> batch(size);
+      for (auto& one : batch) ++claims, one = store::claim(claims, std::to_string(claims), store::gen(1));
+      REQUIRE(backend.value()->carry_out(batch).ok());
+    }
+  }
+  const auto counted = [&](const std::string& what) {
+    const auto sql = "SELECT " + what + " FROM pg_stat_user_tables WHERE relname = 'processhub_children'";
+    return std::stoull(server.sql(sql));
+  };
+  REQUIRE(eventually([&] { return counted("n_tup_ins") == claims; }));
+  CHECK(counted("seq_tup_read") < 100 * claims);
 }
 
 }  // namespace postgresql_test

@@ -88,7 +88,8 @@ TEST_CASE("list leaves out what its filters do not name") {
 TEST_CASE("the table of verbs is complete and prints what it gets") {
   for (const auto& verb : verbs()) {
     CHECK_FALSE(verb.rule.summary.empty());
-    CHECK((verb.request == nullptr && verb.run == nullptr) == (verb.print == nullptr));
+    const bool prints_itself = (verb.request == nullptr && verb.run == nullptr) || verb.rule.name == "export";
+    CHECK(prints_itself == (verb.print == nullptr));
   }
 }
 

@@ -5,11 +5,13 @@
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/nodes/tool.hpp"
+#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 namespace {
 
 constexpr std::uint32_t kNodes = 3;
+constexpr std::uint64_t kFewest = 10'000;
 constexpr std::chrono::milliseconds kQuiet{400};
 
 /// One size.
@@ -53,10 +55,18 @@ class Growth {
     return static_cast<double>(cluster_.agreed(kQuiet) - since) / 1e6;
   }
 
+  /// The same number of ids at each size shows what the table costs. All ids of a million are in no cache, so
+  /// each look-up waits for memory, as in any table of that size.
   void look_up() {
-    const auto answer =
-        cluster_.node(0).ask({{"do", "lookups"}, {"count", count_}, {"rounds", 1}, {"threads", 1}});
-    add("look-up", "ns", answer.at("ns"), "");
+    for (const auto& [what, ids] :
+         {std::pair("look-up of 10,000 ids", kFewest), std::pair("look-up of all ids", count_)}) {
+      std::vector<double> times(bench_.options().runs);
+      for (auto& time : times)
+        time = cluster_.node(0)
+                   .ask({{"do", "lookups"}, {"count", ids}, {"rounds", 1'000'000 / ids}, {"threads", 1}})
+                   .at("ns");
+      add(what, "ns", median(times), "");
+    }
   }
 
   /// Its first picture shows how many children there are, not each of them.

@@ -22,6 +22,8 @@ struct System {
 
 const std::vector<System>& systems() {
   static const std::vector<System> all = {{"raw ZeroMQ", {"peer-zeromq"}},
+                                          {"bare design, inline", {"peer-bare"}},
+                                          {"bare design, pool", {"peer-bare", "pool"}, true},
                                           {"ProcessHub, inline", {"peer-processhub"}, true},
                                           {"ProcessHub, pool", {"peer-processhub", "pool"}, true},
                                           {"gRPC", {"peer-grpc"}},

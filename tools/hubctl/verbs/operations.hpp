@@ -44,7 +44,7 @@ Result<Json> run_apply(const Command& command, const LookOptions& options, const
 /// What the nodes told of `file_changes`, by the answers to `inspect` at this place:
 /// {"changed":[id],"removed":[id]}.
 Json file_changes(const ClusterLook& look, std::size_t inspect);
-/// The records of all durable children, as the admin verb `records` gives them.
+/// Prints the records of all durable children, as the admin verb `records` gives them, page by page.
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress);
 /// Puts such records into the store of the asked node: {"children":[{"id","code"?,"error"?}]}.
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress);

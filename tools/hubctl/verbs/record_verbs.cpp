@@ -8,10 +8,6 @@ namespace processhub::hubctl {
 
 namespace {
 
-void print_records(std::ostream& out, const Json& records, const Command&) {
-  for (const auto& record : records) out << record.dump() << '\n';
-}
-
 void print_imported(std::ostream& out, const Json& answer, const Command&) {
   const auto& children = answer["children"];
   const auto failed =
@@ -36,7 +32,7 @@ std::vector<Verb> record_verbs() {
         {},
         {"export > shop.jsonl"}},
        nullptr,
-       print_records,
+       nullptr,
        nullptr,
        run_export},
       {{"import",

@@ -1,7 +1,11 @@
 // hubctl export, import and reset: the records of durable children.
+#include <unistd.h>
+
 #include <algorithm>
+#include <iostream>
 
 #include "tools/hubctl/forms/json_items.hpp"
+#include "tools/hubctl/forms/list_printer.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 
 namespace processhub::hubctl {
@@ -28,22 +32,47 @@ Result<Json> records_in(const std::string& path) {
   return records;
 }
 
+/// Those from `at` on that go in one message. A large one goes alone.
+std::size_t end_of_part(const Json& records, std::size_t at) {
+  constexpr std::size_t kMostBytes = 256 * 1024;
+  auto end = at;
+  for (std::size_t bytes = 0; end < std::min(at + kAtOnce, records.size()); ++end) {
+    bytes += records[end].dump().size();
+    if (bytes > kMostBytes) break;
+  }
+  return std::max(end, at + 1);
+}
+
 }  // namespace
 
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress) {
   auto client = connect_to(options.endpoints, command.timeout, options.security, true);
   if (!client) return client.error();
-  auto out = Json::array();
+  ListPrinter as_json(std::cout, command);
+  std::size_t count = 0;
   std::string after;
+  auto most = kAtOnce;
   for (bool more = true; more;) {
-    auto part = ask(*client, {"records", {{"after", after}, {"most", kAtOnce}}, true}, command.timeout);
+    auto part = ask(*client, {"records", {{"after", after}, {"most", most}}, true}, command.timeout);
+    if (!part && part.error().code == ErrorCode::overloaded &&
+        most > 1) {  // large states: too long for a message
+      most = std::max<std::size_t>(most / 8, 1);
+      continue;
+    }
     if (!part) return part.error();
-    for (auto& record : (*part)["children"]) out.push_back(std::move(record));
+    const auto& records = (*part)["children"];
     more = part->value("more", false);
-    if (!out.empty()) after = out.back()["id"];
-    progress(0, std::to_string(out.size()) + " children");
+    if (!records.empty()) after = records.back()["id"];
+    if (command.json)
+      as_json.add(records);
+    else
+      for (const auto& record : records) std::cout << record.dump() << '\n';
+    if (command.json && !more) as_json.end();
+    if (!std::cout.flush()) return Error{ErrorCode::system, "cannot write the answer"};
+    count += records.size();
+    if (::isatty(STDOUT_FILENO) == 0) progress(0, std::to_string(count) + " children");
   }
-  return out;
+  return Json();
 }
 
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress) {
@@ -52,8 +81,8 @@ Result<Json> run_import(const Command& command, const LookOptions& options, cons
   auto client = connect_to(options.endpoints, command.timeout, options.security, true);
   if (!client) return client.error();
   Json out{{"children", Json::array()}};
-  for (std::size_t at = 0; at < records->size(); at += kAtOnce) {
-    const auto end = std::min(at + kAtOnce, records->size());
+  for (std::size_t at = 0, end = 0; at < records->size(); at = end) {
+    end = end_of_part(*records, at);
     const Json some(std::vector<Json>(records->begin() + static_cast<std::ptrdiff_t>(at),
                                       records->begin() + static_cast<std::ptrdiff_t>(end)));
     const auto part = ask(*client, {"import", {{"children", some}}, true}, command.timeout);

@@ -16,6 +16,7 @@ namespace processhub::hubctl {
 struct Verb {
   VerbRule rule{};
   Result<Question> (*request)(const Command& command) = nullptr;  ///< null: done here, without a cluster
+  /// Null: `run` prints while it goes on.
   void (*print)(std::ostream& out, const Json& answer, const Command& command) = nullptr;
   /// What the command asked to leave out of the answer; null: nothing.
   Json (*narrow)(Json answer, const Command& command) = nullptr;

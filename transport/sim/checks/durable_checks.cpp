@@ -32,7 +32,7 @@ std::map<std::string, Entries> ledgers_of(SimCluster& cluster) {
   for (const auto* node : cluster.running_nodes()) {
     node->workers().each([&](const Activation& a, bool up) {
       const auto* ledger = dynamic_cast<const Ledger*>(node->workers().instance(a.serial));
-      if (up && ledger != nullptr) out[a.id] = ledger->entries();
+      if (up && ledger != nullptr && a.role != Role::passive) out[a.id] = ledger->entries();
     });
   }
   return out;

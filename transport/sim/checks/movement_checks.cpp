@@ -1,6 +1,7 @@
 #include "transport/sim/checks/movement_checks.hpp"
 
 #include <algorithm>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -28,6 +29,11 @@ std::optional<Violation> moved_without_need(SimCluster& cluster, QuietChecks& qu
   if (running.empty() || running.front()->cluster().partitioned || moves_more(cluster)) return {};
   std::vector<std::string> seeds;
   for (const auto* node : running) seeds.push_back(cluster.network().name(node->host()));
+  std::set<std::pair<Uid, NodeId>> durable_actives;
+  for (const auto& [id, record] : running.front()->registry())
+    for (const auto& i : record->instances)
+      if (record->spec->kind->durable && i.role == Role::active)
+        durable_actives.emplace(record->uid, i.ref.node);
   const auto before = cluster.workers().activations.size();
   const auto newcomer = cluster.add_node("newcomer", seeds).id();
   if (!quiet.settle(limit, Duration(0))) return {};  // told already
@@ -35,6 +41,8 @@ std::optional<Violation> moved_without_need(SimCluster& cluster, QuietChecks& qu
   for (auto at = before; at < all.size(); ++at) {
     const bool moved = all[at].reason == StartReason::move || all[at].reason == StartReason::takeover;
     if (!moved || all[at].node == newcomer) continue;
+    // A durable child changes its role with a new worker.
+    if (all[at].role == Role::passive && durable_actives.contains({all[at].uid, all[at].node})) continue;
     return Violation{cluster.now(), "I9",
                      fmt::format("{} was started on {} because {} joined", all[at].id, all[at].node.str(),
                                  newcomer.str())};

@@ -61,7 +61,7 @@ std::vector<Role> OwnerOracle::roles(std::string_view id, const std::vector<Node
 std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& kind) const {
   std::vector<NodeId> out;
   const auto& role = kind.requires_role;
-  const auto replicas = kind.durable ? 1 : strategies_.redundancy->replicas(view_);
+  const auto replicas = kind.durable && !one_active() ? 1 : strategies_.redundancy->replicas(view_);
   const bool some = (replicas > 1 && zones_.matters()) || !role.empty();
   strategies_.distribution->owners(key, some ? view_.members.size() : replicas, out);
   if (!some) return out;

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "transport/sim/workers/ledger.hpp"
+
 namespace processhub::sim {
 namespace {
 
@@ -305,7 +307,10 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
   if (temporary && record.instances.empty() && running.empty() && !was_let_go(component, record.uid))
     return {};
   // Of the parts of a cut the store has let one go on.
-  if (record.spec->kind->durable && running.empty() && runs_in_another_part(record)) return {};
+  const auto follows = [](const auto& worker) { return worker.first->role == Role::passive; };
+  if (record.spec->kind->durable && std::ranges::all_of(workers_of(id), follows) &&
+      runs_in_another_part(record))
+    return {};
   auto owners = has_quorum_ ? oracle_.owners(record) : std::vector<NodeId>();
   auto sorted = owners;
   std::sort(sorted.begin(), sorted.end());
@@ -321,14 +326,29 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
                                       activation->node.str(), to_string(wanted)));
     }
   }
+  if (auto behind = check_followers(id)) return behind;
   return check_listing(component, records, owners.size());
+}
+
+std::optional<Violation> QuietChecks::check_followers(const std::string& id) {
+  std::set<std::uint64_t> revisions;
+  for (const auto& [a, up] : workers_of(id)) {
+    const auto* node = cluster_.find(a->node);
+    if (node == nullptr) continue;  // a later life has its name
+    const auto* ledger = dynamic_cast<const Ledger*>(node->workers().instance(a->serial));
+    if (up && ledger != nullptr) revisions.insert(ledger->revision());
+  }
+  if (revisions.size() <= 1) return {};
+  return broken("I11", fmt::format("the instances of {} are at revisions {}", id, revisions));
 }
 
 bool QuietChecks::runs_in_another_part(const protocol::ChildRecord& record) const {
   const auto nodes = cluster_.running_nodes();
   return std::any_of(nodes.begin(), nodes.end(), [&](const SimNode* node) {
     bool runs = false;
-    node->workers().each([&](const Activation& a, bool up) { runs = runs || (up && a.uid == record.uid); });
+    node->workers().each([&](const Activation& a, bool up) {
+      runs = runs || (up && a.uid == record.uid && a.role != Role::passive);
+    });
     return runs;
   });
 }

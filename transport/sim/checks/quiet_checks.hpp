@@ -52,6 +52,8 @@ class QuietChecks {
   std::optional<Violation> check_child(const Component& component, const Records& records);
   std::optional<Violation> check_listing(const Component& component, const Records& records,
                                          std::size_t owners);
+  /// The passive instances of a durable child have the record of the active one.
+  std::optional<Violation> check_followers(const std::string& id);
   bool runs_in_another_part(const protocol::ChildRecord& record) const;
   std::optional<Violation> check_moves(const Component& component);
   std::optional<Violation> check_locks(const Component& component);

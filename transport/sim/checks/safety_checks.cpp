@@ -22,7 +22,8 @@ void SafetyChecks::on_effect(const SimNode& node, const Effect& effect) {
   } else if (const auto* change = std::get_if<effect::SetRole>(&effect)) {
     on_set_role(node, *change);
   } else if (const auto* merge = std::get_if<effect::MergeState>(&effect)) {
-    if (!merged_.insert({node.id(), merge->serial, merge->loser}).second)
+    const bool is_record = merge->revision != 0;  // a passive instance may get one again
+    if (!is_record && !merged_.insert({node.id(), merge->serial, merge->loser}).second)
       cluster_.report("I5", fmt::format("{} merges {} twice into worker {}", node.id().str(),
                                         merge->loser.str(), merge->serial));
   } else if (const auto* resume = std::get_if<effect::ResumeWorker>(&effect)) {
@@ -143,6 +144,8 @@ void SafetyChecks::check_agreed_view(const SimNode& node, const effect::StartWor
 bool SafetyChecks::overdue(const Operation& op, Time when, Duration paused) const {
   auto limit = op.timeout.count() > 0 ? op.timeout : kUntimedLimit;
   if (op.kind == OpKind::leave) limit += kFarewell;
+  limit +=
+      2 * op.slowness;  // a timeout counts from the turn that takes the request, which may find a backlog
   return when > op.issued + limit + kAnswerSlack + (paused - op.paused_before);
 }
 

@@ -65,6 +65,7 @@ struct Operation {
   Time issued{};
   Duration timeout{};        ///< as asked for; zero: none
   Duration paused_before{};  ///< of the node, when it was issued
+  Duration slowness{};       ///< of each turn of its loop, then
   std::uint32_t completions = 0;
   Time completed{};
   Duration paused_after{};  ///< of the node, when it completed

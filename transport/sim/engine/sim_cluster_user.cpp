@@ -93,6 +93,7 @@ Operation& SimCluster::new_operation(std::string_view name, OpKind kind, std::ve
   operation.issued = now();
   operation.timeout = timeout;
   operation.paused_before = target.paused_for();
+  operation.slowness = target.slowness();
   operation.node_lost = !target.running();
   if (answered) {
     operation.token = ++last_token_;

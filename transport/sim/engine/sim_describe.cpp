@@ -189,6 +189,7 @@ struct EffectText {
                        e.hold ? " now" : "");
   }
   std::string operator()(const effect::MergeState& e) {
+    if (e.revision != 0) return fmt::format("worker {} follows revision {}", e.serial, e.revision);
     return fmt::format("merge into worker {} the {} bytes of {}", e.serial, e.state->size(), e.loser.str());
   }
   std::string operator()(const effect::CancelFreeze& e) {

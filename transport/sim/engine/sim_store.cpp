@@ -37,7 +37,9 @@ store::Answer SimStore::judge(store::Request request) {
     save->generation = std::max(save->generation, row->second.generation);
     save->revision = std::max(save->revision, row->second.revision);
   }
-  return shared_->referee.judge(request, scheduler_.now());
+  auto answer = shared_->referee.judge(request, scheduler_.now());
+  answer.server = shared_->server;
+  return answer;
 }
 
 std::vector<store::Answer> SimStore::judge(const std::vector<Asked>& batch) {

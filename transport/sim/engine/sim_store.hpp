@@ -22,7 +22,8 @@ struct SharedStore {
   bool reached_by(std::string_view node) const { return !away && !cut_off.contains(node); }
 
   store::Referee referee{};
-  Rng rng;  ///< its luck is its own: nodes have the same with and without a store
+  Rng rng;                   ///< its luck is its own: nodes have the same with and without a store
+  std::uint64_t server = 0;  ///< counts failovers
   bool away = false;
   std::set<std::string, std::less<>> cut_off{};  ///< nodes that do not reach it
 };

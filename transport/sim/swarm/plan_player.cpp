@@ -27,6 +27,7 @@ const std::vector<PlanPlayer::Verb>& PlanPlayer::verbs() {
                                      {"slow", &PlanPlayer::slow},
                                      {"jump", &PlanPlayer::jump},
                                      {"lose_store", &PlanPlayer::lose_store},
+                                     {"fail_over", &PlanPlayer::fail_over},
                                      {"start", &PlanPlayer::start},
                                      {"stop", &PlanPlayer::stop},
                                      {"stop_prefix", &PlanPlayer::stop_prefix},
@@ -229,6 +230,16 @@ void PlanPlayer::slow(Words& words) {
 void PlanPlayer::jump(Words& words) {
   const auto name = take_word(words);
   if (running(name) != nullptr) cluster_.jump_clock(name, take_duration(words));
+}
+
+void PlanPlayer::fail_over(Words& words) {
+  const auto lag = take_duration(words);
+  auto* store = cluster_.store();
+  if (store == nullptr) return;
+  cluster_.scheduler().after(lag, [store, standby = store->referee] {
+    store->referee = standby;
+    ++store->server;
+  });
 }
 
 void PlanPlayer::lose_store(Words& words) {

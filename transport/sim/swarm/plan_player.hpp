@@ -5,6 +5,7 @@
 //   split a b | c d / cut a b / one_way a b / flap a b 200ms 5 / reset a b / clog a b 1s / calm
 //   slow a 20ms / jump a 3s                      its loop takes longer; its clock jumps ahead
 //   lose_store a 3s / lose_store all 3s          durable children there, or everywhere, wait for their store
+//   fail_over 2s                                 then the store is a standby that has nothing from now on
 //   start a [timeout 2s] [rollback] [unchecked] CHILD…   a CHILD is id/type/tag/restart, x1..x300 many
 //   stop a [timeout 2s] ID… / stop_prefix a c1 / stop_tag a red / metadata a ID key=value
 //   client k knows a b                           k calls and casts like a node
@@ -61,6 +62,7 @@ class PlanPlayer {
   void slow(Words& words);
   void jump(Words& words);
   void lose_store(Words& words);
+  void fail_over(Words& words);
 
   void start(Words& words);
   void stop(Words& words);

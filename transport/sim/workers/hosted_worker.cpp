@@ -40,7 +40,7 @@ void HostedWorker::arm(TimerId timer, SteadyTime due) {
 void HostedWorker::watch(MonitorId monitor, std::string_view id) { host_.watch().add(serial(), monitor, id); }
 void HostedWorker::watch_family(MonitorId monitor) { host_.watch().add_family(serial(), monitor, id()); }
 void HostedWorker::unwatch(MonitorId monitor) { host_.watch().remove(serial(), monitor); }
-void HostedWorker::tell_topic(protocol::Event event) { host_.tell(std::move(event)); }
+void HostedWorker::tell_core(protocol::Event event) { host_.tell(std::move(event)); }
 std::unique_ptr<HubAccess> HostedWorker::make_hub() { return std::make_unique<HostedHub>(host_, serial()); }
 
 // -- the mailbox
@@ -63,7 +63,7 @@ protocol::PostedMessage HostedWorker::drop_oldest() {
 // -- what the user's code asks for
 
 void HostedWorker::finish() {
-  if (!ending) ending = protocol::WorkerExit::finished;
+  if (!ending && !follows()) ending = protocol::WorkerExit::finished;
 }
 
 void HostedWorker::send_cast(std::string_view to, std::string_view message, Bytes body) {

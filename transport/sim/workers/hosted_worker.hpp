@@ -57,7 +57,9 @@ class HostedWorker final : public runtime::WorkerObject {
   Role role() const override { return role_; }
   const std::string& hub_id() const override;
   void finish() override;
-  void stop_self() override { ending = protocol::WorkerExit::stop_self; }
+  void stop_self() override {
+    if (!follows()) ending = protocol::WorkerExit::stop_self;
+  }
   std::chrono::system_clock::time_point now() const override;
 
   /// The answer to a request of the hub.
@@ -109,7 +111,7 @@ class HostedWorker final : public runtime::WorkerObject {
   void watch(MonitorId monitor, std::string_view id) override;
   void watch_family(MonitorId monitor) override;
   void unwatch(MonitorId monitor) override;
-  void tell_topic(protocol::Event event) override;
+  void tell_core(protocol::Event event) override;
   std::unique_ptr<HubAccess> make_hub() override;
   void send_cast(std::string_view to, std::string_view message, Bytes body) override;
   void send_broadcast(std::string_view tag, std::string_view message, Bytes body) override;

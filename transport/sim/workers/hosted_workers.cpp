@@ -363,7 +363,7 @@ bool HostedWorkers::take(HostedWorker& worker, HostedWorker::Item& item, std::st
     } else if (const auto* change = std::get_if<protocol::effect::SetRole>(&item)) {
       worker.take_role(*change);
     } else if (const auto* merge = std::get_if<protocol::effect::MergeState>(&item)) {
-      worker.merge(*merge->state);
+      worker.merge(*merge->state, merge->revision);
     } else {
       worker.run_timer(std::get<runtime::TimerFired>(item).id);
     }
@@ -392,7 +392,7 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
   auto* const durable = worker.durable();
   const bool reads = handler != nullptr && handler->reads;
   if (durable != nullptr && !durable->admit(message, reads)) {
-    if (message.reply) discard(message, {ErrorCode::unknown, "it was handled, and its answer is lost"});
+    if (message.reply) discard(message, durable->not_admitted());
     return true;
   }
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
@@ -402,7 +402,7 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
   if (answer && durable != nullptr) delivery.reply = durable->meet(message, answer, reads);
   if (answer && !delivery.reply) return true;  // it has been handled
   worker.set_topic(message.topic);
-  const auto threw = guarded([&] { invoke(*worker.object(), delivery); });
+  const auto threw = guarded([&] { invoke(worker.up_to_date(), delivery); });
   worker.set_topic(nullptr);
   if (delivery.refused) discard(message, *delivery.refused);
   if (threw) why = *threw;

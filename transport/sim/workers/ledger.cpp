@@ -4,7 +4,13 @@
 #include <stdexcept>
 #include <string>
 
+#include "core/runtime/workers/worker_object.hpp"
+
 namespace processhub::sim {
+
+std::uint64_t Ledger::revision() const {
+  return dynamic_cast<runtime::WorkerObject&>(ctx()).durable()->revision();
+}
 
 Result<Bytes> Ledger::handle(std::string_view message, std::string_view body) {
   if (message != "book" && message != "fail")

@@ -20,6 +20,8 @@ class Ledger final : public Worker {
   static void handlers(Handlers<Ledger>& h) { h.on_raw<&Ledger::handle>(); }
   Entries& state() { return entries_; }
   const Entries& entries() const { return entries_; }
+  /// Of its last record.
+  std::uint64_t revision() const;
 
  private:
   /// "book" with the body "@17"; its answer is the number of entries as text. "fail" writes, and throws.

@@ -35,7 +35,9 @@ class OwnerSelector {
   bool has_eligible() const { return !view_.members.empty(); }
   std::size_t replicas() const { return replicas_; }  ///< how many owners a child has …
   /// … and such a one.
-  std::size_t replicas(const ChildSpec& kind) const { return kind.durable ? 1 : replicas_; }
+  std::size_t replicas(const ChildSpec& kind) const {
+    return kind.durable && !strategies_.redundancy->one_active() ? 1 : replicas_;
+  }
 
   /// Under the current view. `anew`: those that it has may be wrong even if they are still members.
   void find(const Child& child, bool anew, std::vector<NodeId>& out) const;

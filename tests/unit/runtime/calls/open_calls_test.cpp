@@ -16,7 +16,7 @@ using std::chrono::milliseconds;
 struct Ended {
   int times = 0;
   std::optional<Result<Bytes>> answer{};
-  CallEnd end() {
+  auto end() {
     return [this](Result<Bytes> result) {
       ++times;
       answer = std::move(result);

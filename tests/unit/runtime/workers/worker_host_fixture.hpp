@@ -151,12 +151,12 @@ class Recorder : public WorkerEvents {
     downs_.push_back(std::move(down));
     changed_.notify_all();
   }
-  void on_answer(protocol::ReplyRef to, Result<Bytes> answer) override {
+  void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override {
     std::lock_guard lock(mutex_);
     answers_[to.token].push_back(answer ? "ok" : std::string(to_string(answer.error().code)));
     changed_.notify_all();
   }
-  void topic_from_worker(protocol::Event) override {}
+  void event_from_worker(protocol::Event) override {}
   void broadcast_from_worker(std::string_view, std::string_view, Bytes, bool) override {}
   void monitor_family_from_worker(std::uint64_t, MonitorId, std::string_view) override {}
   AdminHub& hub() override { throw std::logic_error("this fixture has no hub"); }
