@@ -330,7 +330,13 @@ class PostgresqlBackend final : public Backend {
       places.push_back(i);
     }
     if (places.empty()) return saved;
-    const auto done = ask("SELECT processhub_save($1, $2, $3, $4, $5, $6, $7)", rows.take(), kBinary);
+    // Its plans are kept, so they must go by the index however small the table is when they are made.
+    const auto done =
+        ask("SELECT processhub_save($1, $2, $3, $4, $5, $6, $7) "
+            "WHERE (SELECT set_config('enable_seqscan', 'off', true) || "
+            "set_config('enable_hashjoin', 'off', true) || set_config('enable_mergejoin', 'off', true)) IS "
+            "NOT NULL",
+            rows.take(), kBinary);
     for (int row = 0; row < done.count(); ++row) saved[places[done.number(row, 0) - 1]] = true;
     return saved;
   }
