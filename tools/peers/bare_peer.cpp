@@ -16,22 +16,11 @@
 #include <zmq.hpp>
 
 #include "processhub/processhub.hpp"
+#include "tools/peers/counter_calls.hpp"
 #include "tools/peers/peer.hpp"
 
 namespace processhub::peers {
 namespace {
-
-constexpr std::uint64_t kWindow = 20'000;  // messages between two looks at how far the receiver is
-
-struct Add {
-  std::int64_t by = 0;
-  std::string tag{};
-  PROCESSHUB_FIELDS(by, tag)
-};
-struct Total {
-  std::int64_t total = 0;
-  PROCESSHUB_FIELDS(total)
-};
 
 struct Letter {
   Bytes body{};
@@ -112,12 +101,7 @@ class BarePeer final : public Peer, public Workers {
   }
   std::int64_t call(std::int64_t by) override { return ask(by).get().value().total; }
   void calls(std::uint64_t count) override {
-    std::vector<Future<Total>> open(kInFlight);
-    for (std::uint64_t i = 0; i < count + kInFlight; ++i) {
-      auto& place = open[i % kInFlight];
-      if (i >= kInFlight) place.get().value();
-      if (i < count) place = ask(1);
-    }
+    keep_in_flight(count, [this] { return ask(1); });
   }
   void casts(std::uint64_t count) override {
     const Add one{1, kTag};

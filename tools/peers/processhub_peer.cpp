@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "processhub/processhub.hpp"
+#include "tools/peers/counter_calls.hpp"
 #include "tools/peers/peer.hpp"
 
 namespace processhub::peers {
@@ -19,21 +20,10 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr std::uint64_t kWindow = 20'000;  // messages between two looks at how far the receiver is
-
-struct Add {
-  std::int64_t by = 0;
-  std::string tag{};
-  PROCESSHUB_FIELDS(by, tag)
-};
 struct Put {
   std::int64_t by = 0;
   std::string tag{};
   PROCESSHUB_FIELDS(by, tag)
-};
-struct Total {
-  std::int64_t total = 0;
-  PROCESSHUB_FIELDS(total)
 };
 
 template <bool kInline>
@@ -113,12 +103,7 @@ class ProcessHubPeer final : public Peer, public Workers {
   }
   std::int64_t call(std::int64_t by) override { return must(ask(by).get()).total; }
   void calls(std::uint64_t count) override {
-    std::vector<Future<Total>> open(kInFlight);
-    for (std::uint64_t i = 0; i < count + kInFlight; ++i) {
-      auto& place = open[i % kInFlight];
-      if (i >= kInFlight) must(place.get());
-      if (i < count) place = ask(1);
-    }
+    keep_in_flight(count, [this] { return ask(1); });
   }
   void casts(std::uint64_t count) override {
     const Put one{1, kTag};
