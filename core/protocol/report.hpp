@@ -149,6 +149,7 @@ struct Report {
   bool drained = false;                ///< this node gives its children away and stays
   Duration drained_for{};
   std::string options{};  ///< that all members must have alike
+  std::string store{};    ///< by its id; empty: none
   std::vector<Concern> concerns{};
   FileChanges file_changes{};
   ChildReport child{};

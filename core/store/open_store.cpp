@@ -5,19 +5,36 @@
 
 #include "core/store/postgresql/postgresql_store.hpp"
 #include "core/store/sqlite/sqlite_store.hpp"
+#include "core/store/sqlite/store_file.hpp"
 
 namespace processhub::store {
 
+namespace {
+
+template <class T>
+using OfStore = Result<T>(const std::string& where, const std::string& hub_id);
+
+template <class T>
+Result<T> by_scheme(const std::string& where, const std::string& hub_id, OfStore<T>& sqlite,
+                    OfStore<T>& postgresql) {
+  constexpr std::string_view kSqlite = "sqlite:";
+  if (where.starts_with(kSqlite)) return sqlite(where.substr(kSqlite.size()), hub_id);
+  if (where.starts_with("postgresql://") || where.starts_with("postgres://"))
+    return postgresql(where, hub_id);
+  return {ErrorCode::invalid,
+          "store: '" + where +
+              "' is none that this program knows; it may be sqlite:FILE or postgresql://HOST/DATABASE"};
+}
+
+}  // namespace
+
+Result<std::string> check_store(const std::string& where, const std::string& hub_id) {
+  return by_scheme(where, hub_id, check_sqlite, check_postgresql);
+}
+
 Result<std::shared_ptr<Store>> open_store(const std::string& where, const std::string& hub_id,
                                           StoreThread::Report report) {
-  constexpr std::string_view kSqlite = "sqlite:";
-  const bool on_server = where.starts_with("postgresql://") || where.starts_with("postgres://");
-  if (!on_server && !where.starts_with(kSqlite))
-    return {ErrorCode::invalid,
-            "store: '" + where +
-                "' is none that this program knows; it may be sqlite:FILE or postgresql://HOST/DATABASE"};
-  auto backend =
-      on_server ? open_postgresql(where, hub_id) : open_sqlite(where.substr(kSqlite.size()), hub_id);
+  auto backend = by_scheme(where, hub_id, open_sqlite, open_postgresql);
   if (!backend) return backend.error();
   return std::shared_ptr<Store>(std::make_shared<StoreThread>(std::move(*backend), std::move(report)));
 }

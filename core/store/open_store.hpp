@@ -5,12 +5,17 @@
 #include <string>
 
 #include "core/store/store_thread.hpp"
+#include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::store {
 
-/// `where`: sqlite:FILE or postgresql://…. An error names what is wrong with it, and nothing was changed.
+/// `where`: sqlite:FILE or postgresql://…. An error names what is wrong with it, and nothing was changed. It
+/// is `system` while a server is away, so that another try may help; else `invalid`.
 Result<std::shared_ptr<Store>> open_store(const std::string& where, const std::string& hub_id,
                                           StoreThread::Report report);
+/// What open_store() would refuse, told without making or changing anything. Else the store's id; empty: it
+/// would be made.
+PROCESSHUB_API Result<std::string> check_store(const std::string& where, const std::string& hub_id);
 
 }  // namespace processhub::store

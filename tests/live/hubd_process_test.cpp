@@ -179,4 +179,38 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   CHECK(run_hubd({"--check", good, "--cluster", "tcp://127.0.0.1:1"}).exit == 1);
 }
 
+TEST_CASE("--check reads the store, and compares it with that of the cluster") {
+  ProcessCluster cluster;
+  const auto file = cluster.directory().path() / "shop.db";
+  const auto other = cluster.directory().path() / "other.db";
+  cluster.start("a", {"--store", "sqlite:" + file.string()});
+  const auto check = [&](const std::string& store, const std::string& hub) {
+    const auto ini = cluster.directory().write(
+        "b.ini", "listen = tcp://127.0.0.1:0\nstore = " + store + "\n[hub]\nid = " + hub + "\n");
+    return run_hubd({"--check", ini, "--cluster", cluster.endpoint("a")});
+  };
+  const auto ends = [](const live::Answer& answer, int exit, const std::string& why) {
+    CHECK_MESSAGE((answer.exit == exit && answer.err.find(why) != std::string::npos), answer.exit,
+                  answer.err);
+  };
+  ends(check("sqlite:" + file.string(), cluster.hub_id()), 0, "");
+  ends(check("sqlite:" + file.string(), "bank"), 2,
+       "b.ini:2: store: " + file.string() + ": belongs to the hub");
+  ends(check("sqlite:" + other.string(), cluster.hub_id()), 2, "another one than that of a");
+  CHECK(!std::filesystem::exists(other));
+  ends(check("mysql://db/shop", cluster.hub_id()), 2, "none that this program knows");
+  ends(check("postgresql:///shop?colour=red", cluster.hub_id()), 2, "colour");
+}
+
+TEST_CASE("a database that is away is no mistake of the configuration, so systemd tries again") {
+  const live::TempDir folder;
+  const auto ini = folder.write("a.ini", "listen = tcp://127.0.0.1:0\nstore = postgresql:///shop?host=" +
+                                             folder.path().string() + "\n");
+  for (const auto* task : {"--config", "--check"}) {
+    const auto answer = run_hubd({task, ini});
+    CHECK_MESSAGE((answer.exit == 1 && answer.err.find("store: connection") != std::string::npos),
+                  answer.err);
+  }
+}
+
 }  // namespace hubd_process_test

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/runtime/operate/options_check.hpp"
+#include "core/store/open_store.hpp"
 #include "core/text/listed.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
@@ -34,6 +35,37 @@ HubConfig silent(HubConfig hub) {
   return hub;
 }
 
+Result<void> try_metrics(const std::string& address) {
+  if (address.empty()) return {};
+  const auto server = MetricsServer::start(on_free_port(address), [] { return std::vector<Metrics>(); }, {});
+  return server ? Result<void>() : server.error();
+}
+
+/// A mistake counts more than a server that is away.
+Result<void> check_stores(const NodeConfig& config, const config::Places& places) {
+  Result<void> found;
+  for (const auto& hub : config.hubs) {
+    if (hub.store.empty()) continue;
+    const auto id = store::check_store(hub.store, hub.hub_id);
+    if (id) continue;
+    found = of_hub(hub, places, id.error());
+    if (id.error().code == ErrorCode::invalid) break;
+  }
+  return found;
+}
+
+/// `theirs`: the id of the store of `node`. A node without a store fits any other.
+Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string& theirs) {
+  if (hub.store.empty() || theirs.empty()) return {};
+  const auto ours = store::check_store(hub.store, hub.hub_id);
+  if (!ours) return ours.error();
+  if (*ours == theirs) return {};
+  return {ErrorCode::invalid, "store: it is another one than that of " + std::string(node.name()) +
+                                  "; all nodes need the same one"};
+}
+
+Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }
+
 Result<Json> ask(Client& client, std::string_view verb) {
   const auto none = Json::to_msgpack(Json::object());
   const auto answer = client.ask(verb, Bytes(none.begin(), none.end())).get();
@@ -60,17 +92,15 @@ Result<void> verify(const NodeConfig& config, const config::Places& places) {
 }
 
 Result<void> rehearse(const NodeConfig& config, const config::Places& places) {
-  if (auto ok = verify(config, places); !ok) return ok;
+  if (auto ok = verify(config, places); !ok) return as_mistake(ok.error());
   const auto loaded = prepare(config, places);
-  if (!loaded) return loaded.error();
+  if (!loaded) return as_mistake(loaded.error());
   for (const auto& hub : config.hubs) {
     if (const auto started = Hub::start(silent(hub), {}, loaded->strategies); !started)
-      return of_hub(hub, places, started.error());
+      return of_hub(hub, places, as_mistake(started.error()));
   }
-  if (config.metrics.empty()) return {};
-  const auto server =
-      MetricsServer::start(on_free_port(config.metrics), [] { return std::vector<Metrics>(); }, {});
-  return server ? Result<void>() : of_node(places, server.error());
+  if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
+  return check_stores(config, places);
 }
 
 Result<std::string> compare(const NodeConfig& config, const std::string& address) {
@@ -89,6 +119,8 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
     return {ErrorCode::invalid,
             "hub.id: " + address + " is a node of hub '" + id + "', and here it is " + ours};
   }
+  if (auto same = compare_stores(*hub, cluster->node(), inside->value("store", "")); !same)
+    return same.error();
   auto differs = runtime::refused_options(*hub, cluster->node(), inside->value("options", ""));
   if (!differs.empty() && !hub->adopt_options) return {ErrorCode::invalid, std::move(differs)};
   return "hub '" + id + "' would be let in by " + std::string(cluster->node().name()) + " at " + address +

@@ -12,7 +12,8 @@ namespace processhub::hubd {
 /// Mistakes that are the same on every machine. Loads the plugins and reads the keys, and starts nothing.
 Result<void> verify(const NodeConfig& config, const config::Places& places);
 /// The same, and whether hubs can listen on these addresses of this machine: each does for a moment, on a
-/// free port and with nothing that a cluster or a store would notice.
+/// free port and with nothing that a cluster would notice. Their stores are read, and not changed. A mistake
+/// is `invalid`; a store that is away is none.
 Result<void> rehearse(const NodeConfig& config, const config::Places& places);
 /// Whether the cluster behind this address would let the node in. What it says for people: of which hub and
 /// node.

@@ -71,6 +71,10 @@ int complain(const Error& error, int exit) {
   return exit;
 }
 
+int complain(const Error& error) {
+  return complain(error, error.code == ErrorCode::invalid ? hubd::kUsageError : hubd::kRuntimeError);
+}
+
 /// By default glibc gives the end of a heap back as soon as it is 128 KiB: every message of 64 KiB then costs
 /// a call to the system, an interrupt of the other processors, and a dozen page faults. A call keeps its body
 /// in up to six buffers at once; with these limits bodies of 8 MiB do not reach them.
@@ -84,10 +88,7 @@ void keep_freed_memory() {
 int run(const NodeConfig& config, const config::Places& places, hubd::Signals& signals,
         hubd::ServiceManager& manager, hubd::Reload::Read read_again) {
   auto daemon = hubd::Daemon::start(config, places);
-  if (!daemon) {
-    const bool invalid = daemon.error().code == ErrorCode::invalid;
-    return complain(daemon.error(), invalid ? hubd::kUsageError : hubd::kRuntimeError);
-  }
+  if (!daemon) return complain(daemon.error());
   for (const auto& address : daemon->addresses()) std::printf("%s\n", address.c_str());
   std::fflush(stdout);
   hubd::Reload reload(config, std::move(read_again));
@@ -95,15 +96,11 @@ int run(const NodeConfig& config, const config::Places& places, hubd::Signals& s
 }
 
 int check(const NodeConfig& config, const config::Places& places, const std::string& cluster) {
-  if (auto usable = hubd::rehearse(config, places); !usable)
-    return complain(usable.error(), hubd::kUsageError);
+  if (auto usable = hubd::rehearse(config, places); !usable) return complain(usable.error());
   std::puts("no mistake was found");
   if (cluster.empty()) return hubd::kOk;
   const auto same = hubd::compare(config, cluster);
-  if (!same) {
-    const bool invalid = same.error().code == ErrorCode::invalid;
-    return complain(same.error(), invalid ? hubd::kUsageError : hubd::kRuntimeError);
-  }
+  if (!same) return complain(same.error());
   std::puts(same->c_str());
   return hubd::kOk;
 }

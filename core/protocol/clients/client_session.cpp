@@ -12,15 +12,6 @@ namespace {
 constexpr Duration kHelloAgain = std::chrono::seconds(1);
 constexpr std::uint64_t kLargest = 1ULL << 30;  // an answer about all children of a large cluster
 
-template <class M>
-std::optional<M> parse(std::string_view body) {
-  Reader reader(body);
-  M message{};
-  get(reader, message);
-  if (reader.bad()) return std::nullopt;
-  return message;
-}
-
 }  // namespace
 
 bool ClientSession::request(AdminRequest request) {
@@ -78,7 +69,7 @@ void ClientSession::on_frame(Time now, std::string_view frame) {
 }
 
 void ClientSession::on_hello(std::string_view body) {
-  auto h = parse<Hello>(body);
+  auto h = decode_front<Hello>(body);
   // A hello that answers another nonce belongs to an earlier client at the same address.
   if (!h || h->echo_nonce != nonce_ || state_ != State::greeting) return;
   node_ = h->self.id;
@@ -95,7 +86,7 @@ void ClientSession::on_hello(std::string_view body) {
 }
 
 void ClientSession::on_refusal(std::string_view body) {
-  auto refusal = parse<Refusal>(body);
+  auto refusal = decode_front<Refusal>(body);
   if (!refusal || refusal->to != self_) return;
   end("refused: " + refusal->why);
 }

@@ -103,6 +103,7 @@ std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child) {
   out->votes = quorum.votes();
   own.maintenance.list(*out);
   out->options = links.options();
+  out->store = ctx.identity.store;
   out->file_changes = statics.changes();
   membership.list(out->concerns);
   hearing.list(out->concerns);

@@ -29,15 +29,6 @@ Bytes frame_of(FrameType type, const M& message) {
   return frame;
 }
 
-template <class M>
-std::optional<M> parse(std::string_view body) {
-  Reader r(body);
-  M m{};
-  get(r, m);
-  if (r.bad()) return std::nullopt;
-  return m;
-}
-
 }  // namespace
 
 Links::Links(Context& context, LinkEvents& events, std::string options)
@@ -226,7 +217,7 @@ bool Links::acceptable(const Hello& h, std::optional<RouteId> route) {
   return for_us && h.self.id;
 }
 
-std::optional<Hello> Links::parse_hello(std::string_view body) { return parse<Hello>(body); }
+std::optional<Hello> Links::parse_hello(std::string_view body) { return decode_front<Hello>(body); }
 
 Bytes Links::hello_frame(const Hello& hello) { return frame_of(FrameType::hello, hello); }
 
@@ -424,7 +415,7 @@ void Links::on(const event::LinkFrame& f) {
 }
 
 void Links::on_refusal(LinkId link, std::string_view body) {
-  auto refusal = parse<Refusal>(body);
+  auto refusal = decode_front<Refusal>(body);
   if (!refusal || refusal->hub_id != ctx_.config.hub_id || refusal->to != ctx_.self())
     return bad_frame("refusal for another");
   if (!refusal->options.empty() &&

@@ -457,6 +457,16 @@ std::optional<M> decode_body(std::string_view body, Bytes* owner = nullptr) {
   return m;
 }
 
+/// The same, whatever follows it: hellos and refusals are read of any version.
+template <class M>
+std::optional<M> decode_front(std::string_view body) {
+  Reader r(body);
+  std::optional<M> m(std::in_place);
+  get(r, *m);
+  if (r.bad()) m.reset();
+  return m;
+}
+
 /// Nothing if the kind is unknown or the body does not parse.
 std::optional<Message> decode_message(std::uint16_t kind, std::string_view body, Bytes* owner = nullptr);
 

@@ -163,7 +163,8 @@ Json to_json(const protocol::Report& report) {
        {{"count", troubled.unmade.count}, {"one", troubled.unmade.one}, {"type", troubled.lacks}}},
       {"concerns", concerns_json(report.concerns)},
       {"file_changes", {{"changed", report.file_changes.changed}, {"removed", report.file_changes.removed}}},
-      {"options", report.options}};
+      {"options", report.options},
+      {"store", report.store}};
 }
 
 Json to_json(const protocol::ChildReport& child) {

@@ -1,12 +1,7 @@
 #include "core/store/postgresql/postgresql_store.hpp"
 
-#include <libpq-fe.h>
-#include <poll.h>
-
 #include <algorithm>
 #include <array>
-#include <atomic>
-#include <charconv>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -15,6 +10,7 @@
 #include <utility>
 
 #include "core/hex.hpp"
+#include "core/store/postgresql/connection.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/row_text.hpp"
@@ -24,14 +20,6 @@ namespace processhub::store {
 namespace {
 
 constexpr std::uint64_t kTablesFormat = 1;  // docs/durable-format.md has all of them
-constexpr int kText = 0;                    // forms of values, as libpq names them
-constexpr int kBinary = 1;
-
-std::uint64_t number_in(std::string_view text) {
-  std::uint64_t value = 0;
-  std::from_chars(text.data(), text.data() + text.size(), value);
-  return value;
-}
 
 /// A list in the binary form of PostgreSQL: lengths and numbers are big-endian.
 class List {
@@ -82,37 +70,6 @@ class List {
   std::string values_;
 };
 
-class Rows {
- public:
-  explicit Rows(PGresult* result) : result_(result) {}
-  int count() const { return PQntuples(result_.get()); }
-  std::string_view text(int row, int column) const {
-    return {PQgetvalue(result_.get(), row, column),
-            static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
-  }
-  std::uint64_t number(int row, int column) const { return number_in(text(row, column)); }
-  /// Null: it is NULL.
-  std::shared_ptr<const Bytes> bytes(int row, int column) const {
-    if (PQgetisnull(result_.get(), row, column) != 0) return nullptr;
-    std::size_t size = 0;
-    auto* data = PQunescapeBytea(
-        reinterpret_cast<const unsigned char*>(PQgetvalue(result_.get(), row, column)), &size);
-    auto out = std::make_shared<const Bytes>(reinterpret_cast<const char*>(data), size);
-    PQfreemem(data);
-    return out;
-  }
-  Generation generation(int row, int column) const {
-    return {number(row, column), static_cast<std::uint32_t>(number(row, column + 1)),
-            node_of(text(row, column + 2), number(row, column + 3))};
-  }
-
- private:
-  struct Clear {
-    void operator()(PGresult* result) const { PQclear(result); }
-  };
-  std::unique_ptr<PGresult, Clear> result_;
-};
-
 /// What both functions take of each child; alone it is all that processhub_save takes.
 struct Columns {
   List uids{List::text}, texts{List::bytea}, epochs{List::int8}, restarts{List::int8}, nodes{List::text},
@@ -159,32 +116,46 @@ struct Batch {
   }
 };
 
+bool has_tables(Connection& db) { return db.holds("SELECT to_regclass('processhub_about') IS NOT NULL"); }
+
+/// Throws for the tables of another hub or of a later version.
+std::string id_in(Connection& db, const std::string& hub_id) {
+  std::string id;
+  const auto about = db.ask("SELECT name, value FROM processhub_about");
+  for (int row = 0; row < about.count(); ++row) {
+    const auto name = about.text(row, 0);
+    const std::string value(about.text(row, 1));
+    if (name == "store") id = value;
+    if (name == "format" && about.number(row, 1) > kTablesFormat)
+      throw std::runtime_error("the tables were written by a later version (format " + value +
+                               "); this one knows format " + std::to_string(kTablesFormat));
+    if (name == "hub_id" && value != hub_id)
+      throw std::runtime_error("the tables belong to the hub '" + value + "'");
+  }
+  return id;
+}
+
+Error refusal_for(const std::exception& e) {
+  const bool away = dynamic_cast<const ServerAway*>(&e) != nullptr;
+  return {away ? ErrorCode::system : ErrorCode::invalid, std::string("store: ") + e.what()};
+}
+
 class PostgresqlBackend final : public Backend {
  public:
-  PostgresqlBackend(std::string where, const std::string& hub_id) : where_(std::move(where)) {
-    connect();
-    if (!has_tables()) make_tables(hub_id);
-    const auto about = ask("SELECT name, value FROM processhub_about");
-    for (int row = 0; row < about.count(); ++row) {
-      const auto name = about.text(row, 0);
-      const std::string value(about.text(row, 1));
-      if (name == "store") id_ = value;
-      if (name == "format" && number_in(value) > kTablesFormat)
-        throw std::runtime_error("the tables were written by a later version (format " + value +
-                                 "); this one knows format " + std::to_string(kTablesFormat));
-      if (name == "hub_id" && value != hub_id)
-        throw std::runtime_error("the tables belong to the hub '" + value + "'");
-    }
-    // An earlier version had none. Another node may make it at the same time, or this role may not.
-    if (!has_save()) PQclear(PQexec(db_.get(), kPostgresqlSave));
-    saves_alone_ = has_save();
+  PostgresqlBackend(std::string where, const std::string& hub_id) : db_(std::move(where)) {
+    if (!has_tables(db_)) make_tables(hub_id);
+    id_ = id_in(db_, hub_id);
+    saves_alone_ = make_save();
   }
 
   std::string id() const override { return id_; }
-  void interrupt() override { interrupted_.store(true); }
+  void interrupt() override { db_.interrupt(); }
 
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
-    if (!db_ || PQstatus(db_.get()) != CONNECTION_OK) connect();
+    if (!db_.is_open()) {
+      is_ours_ = false;
+      db_.connect();
+    }
     if (!is_ours_) about_server();
     std::vector<Answer> answers(batch.size());
     const auto saved = save(batch);
@@ -208,9 +179,6 @@ class PostgresqlBackend final : public Backend {
   }
 
  private:
-  struct Finish {
-    void operator()(PGconn* db) const { PQfinish(db); }
-  };
   /// It has a statement of its own.
   static bool is_apart(const Request& request) {
     return std::holds_alternative<Look>(request) || std::holds_alternative<Read>(request) ||
@@ -221,34 +189,11 @@ class PostgresqlBackend final : public Backend {
     if constexpr (requires { rows.add(request); }) rows.add(request);
   }
 
-  [[noreturn]] void fail() const {
-    std::string why = db_ ? PQerrorMessage(db_.get()) : "out of memory";
-    std::replace(why.begin(), why.end(), '\n', ' ');
-    while (!why.empty() && why.back() == ' ') why.pop_back();
-    throw std::runtime_error(why);
-  }
-
-  void connect() {
-    const std::array keys{"dbname", "connect_timeout", "application_name", static_cast<const char*>(nullptr)};
-    const std::array values{where_.c_str(), "5", "processhub", static_cast<const char*>(nullptr)};
-    is_ours_ = false;
-    db_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
-    if (!db_ || PQstatus(db_.get()) != CONNECTION_OK) fail();
-    PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
-  }
-
-  /// A commit whose wait for the standby is cancelled reports success, with a warning.
-  static void on_notice(void* warning, const PGresult* notice) {
-    const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
-    if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN")
-      *static_cast<std::string*>(warning) = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
-  }
-
   /// The address may lead elsewhere by now. Throws if that is another store, which would call all children
   /// removed.
   Answer about_server() {
     is_ours_ = false;
-    const auto about = ask(kPostgresqlServer);
+    const auto about = db_.ask(kPostgresqlServer);
     if (about.count() != 1 || about.text(0, 0) != id_)
       throw std::runtime_error(
           "the database has another store than when this node started; bring that one back, or restart the "
@@ -261,60 +206,22 @@ class PostgresqlBackend final : public Backend {
     return answer;
   }
 
-  /// Waits for as long as it takes: a save that is cancelled may have been done.
-  void wait() {
-    while (PQconsumeInput(db_.get()) != 0 && PQisBusy(db_.get()) != 0) {
-      if (interrupted_.load()) throw std::runtime_error("the hub ends");
-      pollfd ready{PQsocket(db_.get()), POLLIN, 0};
-      poll(&ready, 1, 100);
-    }
-  }
-
-  Rows ask(const char* sql, const std::vector<std::string>& values = {}, int form = kText) {
-    std::vector<const char*> data;
-    std::vector<int> sizes;
-    for (const auto& value : values) {
-      data.push_back(value.c_str());
-      sizes.push_back(static_cast<int>(value.size()));
-    }
-    const std::vector<int> forms(values.size(), form);
-    if (PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(), sizes.data(),
-                          forms.data(), kText) == 0)
-      fail();
-    wait();
-    Rows rows(PQgetResult(db_.get()));
-    const auto status = PQstatus(db_.get());
-    std::string error = PQerrorMessage(db_.get());
-    while (auto* more = PQgetResult(db_.get())) PQclear(more);
-    if (status != CONNECTION_OK || !error.empty()) fail();
-    if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
-    return rows;
-  }
-
   void make_tables(const std::string& hub_id) try {
-    const auto quoted = [&](const std::string& text) {
-      auto* literal = PQescapeLiteral(db_.get(), text.data(), text.size());
-      if (literal == nullptr) fail();
-      std::string out = literal;
-      PQfreemem(literal);
-      return out;
-    };
-    run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlSave +
-        "INSERT INTO processhub_about VALUES ('hub_id', " + quoted(hub_id) + "), ('store', " +
-        quoted(fresh_name()) + "), ('format', '1'); COMMIT");
+    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlSave +
+            "INSERT INTO processhub_about VALUES ('hub_id', " + db_.quoted(hub_id) + "), ('store', " +
+            db_.quoted(fresh_name()) + "), ('format', '1'); COMMIT");
   } catch (const std::runtime_error&) {
-    run("ROLLBACK");
-    if (!has_tables()) throw;  // else another node has made them at the same time
+    db_.run("ROLLBACK");
+    if (!has_tables(db_)) throw;  // else another node has made them at the same time
   }
-  bool has_tables() { return ask("SELECT to_regclass('processhub_about') IS NOT NULL").text(0, 0) == "t"; }
-  bool has_save() { return ask("SELECT to_regproc('processhub_save') IS NOT NULL").text(0, 0) == "t"; }
-  /// Statements without an answer.
-  void run(const std::string& sql) {
-    PGresult* made = PQexec(db_.get(), sql.c_str());
-    const bool good = PQresultStatus(made) == PGRES_COMMAND_OK;
-    PQclear(made);
-    if (!good) fail();
+  /// An earlier version had none. Another node may make it at the same time, or this role may not.
+  bool make_save() try {
+    if (!has_save()) db_.run(kPostgresqlSave);
+    return true;
+  } catch (const std::runtime_error&) {
+    return has_save();
   }
+  bool has_save() { return db_.holds("SELECT to_regproc('processhub_save') IS NOT NULL"); }
 
   /// Which ones were saves that nobody objects to, and are done, by their places.
   std::vector<bool> save(const std::vector<Request>& batch) {
@@ -331,12 +238,12 @@ class PostgresqlBackend final : public Backend {
     }
     if (places.empty()) return saved;
     // Its plans are kept, so they must go by the index however small the table is when they are made.
-    const auto done =
-        ask("SELECT processhub_save($1, $2, $3, $4, $5, $6, $7) "
-            "WHERE (SELECT set_config('enable_seqscan', 'off', true) || "
-            "set_config('enable_hashjoin', 'off', true) || set_config('enable_mergejoin', 'off', true)) IS "
-            "NOT NULL",
-            rows.take(), kBinary);
+    const auto done = db_.ask(
+        "SELECT processhub_save($1, $2, $3, $4, $5, $6, $7) "
+        "WHERE (SELECT set_config('enable_seqscan', 'off', true) || "
+        "set_config('enable_hashjoin', 'off', true) || set_config('enable_mergejoin', 'off', true)) IS "
+        "NOT NULL",
+        rows.take(), Connection::binary);
     for (int row = 0; row < done.count(); ++row) saved[places[done.number(row, 0) - 1]] = true;
     return saved;
   }
@@ -344,10 +251,10 @@ class PostgresqlBackend final : public Backend {
   void judge(Batch& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
     // A plan that was kept while the table was small reads all of it for each claim. The setting ends with
     // the statement, so poolers do not mind.
-    const auto said =
-        ask("SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
-            "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true)) IS NOT NULL",
-            rows.take(), kBinary);
+    const auto said = db_.ask(
+        "SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
+        "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true)) IS NOT NULL",
+        rows.take(), Connection::binary);
     if (said.count() != static_cast<int>(judged.size())) throw std::runtime_error("the store gave no answer");
     for (int row = 0; row < said.count(); ++row) {
       auto& answer = answers[judged[said.number(row, 0) - 1]];
@@ -361,21 +268,21 @@ class PostgresqlBackend final : public Backend {
   Answer news(const Look& look) {
     auto answer = about_server();  // behind a pooler the server changes, and the connection stays
     const auto alive = std::to_string(Referee::kAlive.count());
-    const auto heard =
-        ask("WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us), "
-            "gone AS (DELETE FROM processhub_nodes n USING now WHERE n.heard < now.us - $3::bigint "
-            "         AND (n.node, n.incarnation) <> ($1, $2::bigint)), "
-            "here AS (INSERT INTO processhub_nodes SELECT $1, $2::bigint, us FROM now "
-            "         ON CONFLICT (node, incarnation) DO UPDATE SET heard = EXCLUDED.heard RETURNING node, "
-            "incarnation) "
-            "SELECT node, incarnation FROM here UNION "
-            "SELECT n.node, n.incarnation FROM processhub_nodes n, now WHERE n.heard >= now.us - $3::bigint "
-            "ORDER BY 1, 2",
-            {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
+    const auto heard = db_.ask(
+        "WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us), "
+        "gone AS (DELETE FROM processhub_nodes n USING now WHERE n.heard < now.us - $3::bigint "
+        "         AND (n.node, n.incarnation) <> ($1, $2::bigint)), "
+        "here AS (INSERT INTO processhub_nodes SELECT $1, $2::bigint, us FROM now "
+        "         ON CONFLICT (node, incarnation) DO UPDATE SET heard = EXCLUDED.heard RETURNING node, "
+        "incarnation) "
+        "SELECT node, incarnation FROM here UNION "
+        "SELECT n.node, n.incarnation FROM processhub_nodes n, now WHERE n.heard >= now.us - $3::bigint "
+        "ORDER BY 1, 2",
+        {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
     for (int row = 0; row < heard.count(); ++row)
       answer.alive.push_back(NodeId::of(heard.text(row, 0), heard.number(row, 1)));
     std::sort(answer.alive.begin(), answer.alive.end());
-    const auto rows = ask(
+    const auto rows = db_.ask(
         "SELECT uid, id, spec, epoch, restarts, node, incarnation, erased, changed FROM processhub_children "
         "WHERE changed > $1::bigint ORDER BY changed LIMIT $2::bigint",
         {std::to_string(look.since), std::to_string(Referee::kRowsOfALook + 1)});
@@ -390,11 +297,11 @@ class PostgresqlBackend final : public Backend {
   }
 
   Answer records(const Read& read) {
-    const auto rows =
-        ask("SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM "
-            "processhub_children "
-            "WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint",
-            {read.from, std::to_string(std::uint64_t{read.most} + 1)});
+    const auto rows = db_.ask(
+        "SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM "
+        "processhub_children "
+        "WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint",
+        {read.from, std::to_string(std::uint64_t{read.most} + 1)});
     Answer answer;
     answer.more = rows.count() > static_cast<int>(read.most);
     for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row)
@@ -406,7 +313,8 @@ class PostgresqlBackend final : public Backend {
 
   /// One statement sees the rows as they were before it: the record goes over while its old row loses it.
   Answer carry_over(const Renew& renew) {
-    ask("WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND NOT "
+    db_.ask(
+        "WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND NOT "
         "EXISTS "
         "    (SELECT 1 FROM processhub_children WHERE uid = $2) FOR UPDATE), "
         "number AS (UPDATE processhub_changes SET last = last + 2 WHERE EXISTS (SELECT 1 FROM old) RETURNING "
@@ -418,7 +326,7 @@ class PostgresqlBackend final : public Backend {
         "  old.saved, number.last, false FROM old, number, gone",
         {renew.uid.str(), renew.heir.str(), hex(*renew.spec)});
     Answer answer;
-    if (ask("SELECT 1 FROM processhub_children WHERE uid = $1", {renew.heir.str()}).count() == 0)
+    if (db_.ask("SELECT 1 FROM processhub_children WHERE uid = $1", {renew.heir.str()}).count() == 0)
       answer.outcome = Outcome::erased;
     return answer;
   }
@@ -428,14 +336,11 @@ class PostgresqlBackend final : public Backend {
     return out;
   }
 
-  const std::string where_;
+  Connection db_;
   std::string id_{};
   bool saves_alone_ = false;  ///< there is a processhub_save; else the judge does it all, more slowly
   bool is_ours_ = false;      ///< the store behind this connection
-  std::string warning_{};
   UidTexts uids_{};
-  std::unique_ptr<PGconn, Finish> db_{};
-  std::atomic<bool> interrupted_{false};
 };
 
 }  // namespace
@@ -443,7 +348,18 @@ class PostgresqlBackend final : public Backend {
 Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id) try {
   return std::unique_ptr<Backend>(std::make_unique<PostgresqlBackend>(where, hub_id));
 } catch (const std::exception& e) {
-  return {ErrorCode::invalid, std::string("store: ") + e.what()};
+  return refusal_for(e);
+}
+
+Result<std::string> check_postgresql(const std::string& where, const std::string& hub_id) try {
+  Connection db(where);
+  if (has_tables(db)) return id_in(db, hub_id);
+  if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE') AND "
+                "current_setting('transaction_read_only') = 'off'"))
+    throw std::runtime_error("the database has no tables yet, and this role cannot create them there");
+  return std::string();
+} catch (const std::exception& e) {
+  return refusal_for(e);
 }
 
 }  // namespace processhub::store

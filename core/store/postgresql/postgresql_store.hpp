@@ -13,5 +13,7 @@ namespace processhub::store {
 /// `where`: as libpq takes it. Makes the tables if there are none. Refused, and not touched: those of another
 /// hub or of a later version.
 Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id);
+/// As check_store().
+Result<std::string> check_postgresql(const std::string& where, const std::string& hub_id);
 
 }  // namespace processhub::store

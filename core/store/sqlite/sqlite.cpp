@@ -2,13 +2,13 @@
 
 namespace processhub::store {
 
-Sqlite::Sqlite(const std::string& path) {
+Sqlite::Sqlite(const std::string& path, int mode) {
   sqlite3* db = nullptr;
-  constexpr int kFlags = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE | SQLITE_OPEN_NOMUTEX;
-  const int code = sqlite3_open_v2(path.c_str(), &db, kFlags, nullptr);
+  const int code = sqlite3_open_v2(path.c_str(), &db, mode | SQLITE_OPEN_NOMUTEX, nullptr);
   db_.reset(db);
   if (code != SQLITE_OK) fail();
   sqlite3_extended_result_codes(db, 1);
+  sqlite3_busy_timeout(db, 5'000);
 }
 
 void Sqlite::fail() const {

@@ -23,7 +23,7 @@ class SqliteError : public std::runtime_error {
 
 class Sqlite {
  public:
-  explicit Sqlite(const std::string& path);
+  explicit Sqlite(const std::string& path, int mode = SQLITE_OPEN_READWRITE | SQLITE_OPEN_CREATE);
   void run(const char* sql);
   std::int64_t number(const char* sql);
   int changed() const { return sqlite3_changes(db_.get()); }

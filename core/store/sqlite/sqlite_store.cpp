@@ -3,14 +3,12 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
-#include <sys/vfs.h>
 #include <unistd.h>
 
 #include <array>
 #include <cerrno>
 #include <chrono>
 #include <cstring>
-#include <filesystem>
 #include <optional>
 #include <tuple>
 #include <utility>
@@ -18,25 +16,11 @@
 #include "core/store/referee.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/sqlite/sqlite.hpp"
+#include "core/store/sqlite/store_file.hpp"
 
 namespace processhub::store {
 
 namespace {
-
-constexpr std::int64_t kApplication = 0x50487562;  // "PHub"
-constexpr std::int64_t kFormat = 1;                // docs/durable-format.md has all of them
-
-// A uid is a text, as people see it elsewhere. `changed` numbers what Look tells: not the saves.
-constexpr const char* kTables = R"(
-CREATE TABLE about (name TEXT PRIMARY KEY, value TEXT NOT NULL);
-CREATE TABLE children (
-  uid TEXT PRIMARY KEY, id TEXT NOT NULL, spec BLOB NOT NULL,
-  epoch INTEGER NOT NULL, restarts INTEGER NOT NULL, node TEXT NOT NULL, incarnation INTEGER NOT NULL,
-  revision INTEGER NOT NULL, record BLOB, saved INTEGER, changed INTEGER NOT NULL, erased INTEGER NOT NULL);
-CREATE UNIQUE INDEX living ON children (id) WHERE erased = 0;
-CREATE UNIQUE INDEX changes ON children (changed);
-CREATE TABLE nodes (node TEXT, incarnation INTEGER, heard INTEGER NOT NULL, PRIMARY KEY (node, incarnation));
-)";
 
 std::uint64_t calendar() {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
@@ -45,18 +29,6 @@ std::uint64_t calendar() {
 }
 
 std::shared_ptr<const Bytes> bytes_of(std::string_view text) { return std::make_shared<const Bytes>(text); }
-
-/// SQLite's own locks are not enough there.
-bool is_network_folder(const std::string& path) {
-  struct statfs about {};
-  const auto folder = std::filesystem::absolute(path).parent_path().string();
-  if (statfs(folder.c_str(), &about) != 0) return false;
-  constexpr std::array<unsigned long, 6> kNetworks = {0x6969, 0xFF534D42, 0xFE534D42,
-                                                      0x517B, 0x01021997, 0x5346414F};
-  for (const auto network : kNetworks)
-    if (static_cast<unsigned long>(about.f_type) == network) return true;
-  return false;
-}
 
 class File {
  public:
@@ -93,7 +65,8 @@ class SqliteBackend final : public Backend {
       : path_(std::move(path)), lock_(path_ + ".lock") {
     const Locked locked(lock_);
     db_.emplace(path_);
-    prepare_file(hub_id);
+    id_ = prepare_file(*db_, hub_id);
+    remember_identity();
     claim_.emplace(*db_,
                    "SELECT id, epoch, restarts, node, incarnation, revision, record, erased, rowid, changed "
                    "FROM children WHERE uid = ?");
@@ -173,35 +146,6 @@ class SqliteBackend final : public Backend {
   }
   void reset_all() {
     for (auto* statement : all()) (*statement)->reset();
-  }
-
-  void prepare_file(const std::string& hub_id) {
-    db_->run("PRAGMA busy_timeout = 5000");
-    const auto application = db_->number("PRAGMA application_id");
-    const auto format = db_->number("PRAGMA user_version");
-    const bool fresh =
-        application == 0 && format == 0 && db_->number("SELECT count(*) FROM sqlite_master") == 0;
-    if (!fresh && application != kApplication) throw std::runtime_error("is a database of another program");
-    if (format > kFormat)
-      throw std::runtime_error("was written by a later version (format " + std::to_string(format) +
-                               "); this one knows format " + std::to_string(kFormat));
-    db_->run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
-    if (fresh) make_tables(hub_id);
-    Statement about(*db_, "SELECT value FROM about WHERE name = 'hub_id'");
-    if (about.step() && about.text(0) != hub_id)
-      throw std::runtime_error("belongs to the hub '" + std::string(about.text(0)) + "'");
-    Statement id(*db_, "SELECT value FROM about WHERE name = 'store'");
-    if (id.step()) id_ = id.text(0);
-    remember_identity();
-  }
-
-  void make_tables(const std::string& hub_id) {
-    db_->run("BEGIN IMMEDIATE");
-    db_->run(kTables);
-    const auto id = fresh_name();
-    Statement(*db_, "INSERT INTO about VALUES ('hub_id', ?), ('store', ?)").with(hub_id, id).run();
-    db_->run("PRAGMA application_id = 0x50487562; PRAGMA user_version = 1");
-    db_->run("COMMIT");
   }
 
   void remember_identity() {
@@ -367,12 +311,7 @@ class SqliteBackend final : public Backend {
 }  // namespace
 
 Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std::string& hub_id) try {
-  if (path.empty())
-    return {ErrorCode::invalid, "store: sqlite: needs a file, as in sqlite:/var/lib/processhub/shop.db"};
-  if (is_network_folder(path))
-    return {ErrorCode::invalid, "store: " + path +
-                                    " is in a network folder, where SQLite loses data; for several "
-                                    "machines use postgresql://"};
+  if (auto fit = check_place(path); !fit) return fit.error();
   return std::unique_ptr<Backend>(std::make_unique<SqliteBackend>(path, hub_id));
 } catch (const std::exception& e) {
   return {ErrorCode::invalid, "store: " + path + ": " + e.what()};

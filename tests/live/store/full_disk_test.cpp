@@ -98,7 +98,7 @@ TEST_CASE("store: a node that cannot write to its store does not start, and says
     return;
   }
   CHECK(node.exit != 0);
-  CHECK_MESSAGE(node.err.find("books.db.lock: Read-only file system") != std::string::npos, node.err);
+  CHECK_MESSAGE(node.err.find("disk: Read-only file system") != std::string::npos, node.err);
 }
 
 }  // namespace full_disk_test

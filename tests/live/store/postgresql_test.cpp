@@ -187,6 +187,26 @@ TEST_CASE("postgresql: whatever comes in whatever order, it answers as the rules
   CHECK(other.error().message.find("belong to the hub 'probe'") != std::string::npos);
 }
 
+TEST_CASE("postgresql: a check makes no tables, and refuses what a start refuses" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  server.add_database("fresh");
+  CHECK(store::check_postgresql(server.where("fresh"), "bank").value().empty());
+  const auto refused = [](const std::string& where, const std::string& hub) {
+    const auto checked = store::check_postgresql(where, hub);
+    return !checked && checked.error().code == processhub::ErrorCode::invalid &&
+           !store::open_postgresql(where, hub);
+  };
+  server.sql("CREATE ROLE guest LOGIN");
+  CHECK(refused(server.where("fresh") + "&user=guest", "shop"));
+  const auto id = store::open_postgresql(server.where("fresh"), "shop").value()->id();
+  CHECK(store::check_postgresql(server.where("fresh"), "shop").value() == id);
+  CHECK(refused(server.where("fresh"), "bank"));
+  server.sql("UPDATE processhub_about SET value = '99' WHERE name = 'format'");
+  CHECK(refused(server.where(), "probe"));
+}
+
 TEST_CASE("postgresql: no call fails and none is handled twice while nodes are killed" *
           doctest::skip(!is_here())) {
   const Server server;
@@ -305,7 +325,7 @@ TEST_CASE("postgresql: nodes that come first at the same time have one store" * 
   for (auto& id : ids) CHECK(id.get() == first);
 }
 
-TEST_CASE("postgresql: a claim does not read the whole table, though that was small at first" *
+TEST_CASE("postgresql: claims and saves do not read the whole table, though that was small at first" *
           doctest::skip(!is_here())) {
   namespace store = processhub::store;
   const Server server;
@@ -316,13 +336,17 @@ TEST_CASE("postgresql: a claim does not read the whole table, though that was sm
       std::vector<store::Request> batch(size);
       for (auto& one : batch) ++claims, one = store::claim(claims, std::to_string(claims), store::gen(1));
       REQUIRE(backend.value()->carry_out(batch).ok());
+      for (std::uint64_t revision = 1; revision <= 100; ++revision) {
+        const store::Save save{store::uid(claims), store::gen(1), revision, store::bytes("r")};
+        REQUIRE(backend.value()->carry_out({save}).ok());
+      }
     }
   }
   const auto counted = [&](const std::string& what) {
     const auto sql = "SELECT " + what + " FROM pg_stat_user_tables WHERE relname = 'processhub_children'";
     return std::stoull(server.sql(sql));
   };
-  REQUIRE(eventually([&] { return counted("n_tup_ins") == claims; }));
+  REQUIRE(eventually([&] { return counted("n_tup_ins") == claims && counted("n_tup_upd") == 500; }));
   CHECK(counted("seq_tup_read") < 100 * claims);
 }
 

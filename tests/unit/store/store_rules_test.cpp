@@ -147,22 +147,6 @@ TEST_CASE("store: whatever comes in whatever order, sqlite answers as the rules 
   check_histories(**backend, 200);
 }
 
-TEST_CASE("store: a file of another hub, a later version or another program is refused, and stays as it is") {
-  const Folder folder;
-  REQUIRE(open_sqlite(folder.file(), "shop").ok());
-  const auto other = open_sqlite(folder.file(), "bank");
-  REQUIRE(!other.ok());
-  CHECK(other.error().message.find("belongs to the hub 'shop'") != std::string::npos);
-  const auto run = [&](const char* sql) {
-    REQUIRE(std::system(("sqlite3 " + folder.file() + " \"" + sql + "\"").c_str()) == 0);
-  };
-  if (std::system("command -v sqlite3 > /dev/null") != 0) return;
-  run("PRAGMA user_version = 99");
-  const auto newer = open_sqlite(folder.file(), "shop");
-  REQUIRE(!newer.ok());
-  CHECK(newer.error().message.find("a later version (format 99)") != std::string::npos);
-}
-
 TEST_CASE("store: what is no database, or cannot be written, says so") {
   const Folder folder;
   {

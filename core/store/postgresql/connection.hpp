@@ -1,0 +1,93 @@
+// What this project uses of libpq: a connection and the rows of an answer, with errors as exceptions. One
+// thread at a time.
+#pragma once
+
+#include <libpq-fe.h>
+
+#include <atomic>
+#include <charconv>
+#include <cstdint>
+#include <memory>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/store/row_text.hpp"
+#include "processhub/payload.hpp"
+
+namespace processhub::store {
+
+/// There is no connection. libpq does not tell a wrong password from a server that is full or still starts.
+struct ServerAway : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+class Rows {
+ public:
+  explicit Rows(PGresult* result) : result_(result) {}
+  int count() const { return PQntuples(result_.get()); }
+  std::string_view text(int row, int column) const {
+    return {PQgetvalue(result_.get(), row, column),
+            static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
+  }
+  std::uint64_t number(int row, int column) const {
+    const auto digits = text(row, column);
+    std::uint64_t value = 0;
+    std::from_chars(digits.data(), digits.data() + digits.size(), value);
+    return value;
+  }
+  /// Null: it is NULL.
+  std::shared_ptr<const Bytes> bytes(int row, int column) const {
+    if (PQgetisnull(result_.get(), row, column) != 0) return nullptr;
+    std::size_t size = 0;
+    auto* data = PQunescapeBytea(
+        reinterpret_cast<const unsigned char*>(PQgetvalue(result_.get(), row, column)), &size);
+    auto out = std::make_shared<const Bytes>(reinterpret_cast<const char*>(data), size);
+    PQfreemem(data);
+    return out;
+  }
+  Generation generation(int row, int column) const {
+    return {number(row, column), static_cast<std::uint32_t>(number(row, column + 1)),
+            node_of(text(row, column + 2), number(row, column + 3))};
+  }
+
+ private:
+  struct Clear {
+    void operator()(PGresult* result) const { PQclear(result); }
+  };
+  std::unique_ptr<PGresult, Clear> result_;
+};
+
+class Connection {
+ public:
+  enum Form { text = 0, binary = 1 };  ///< of values, as libpq numbers them
+
+  /// `where`: as libpq takes it.
+  explicit Connection(std::string where);
+  bool is_open() const { return PQstatus(db_.get()) == CONNECTION_OK; }
+  /// Anew.
+  void connect();
+  /// Waits for as long as it takes: a save that is cancelled may have been done.
+  Rows ask(const char* sql, const std::vector<std::string>& values = {}, Form form = text);
+  bool holds(const char* sql) { return ask(sql).text(0, 0) == "t"; }
+  /// Statements without an answer.
+  void run(const std::string& sql);
+  std::string quoted(const std::string& value) const;
+  /// Any thread: ask() throws soon, from now on.
+  void interrupt() { interrupted_.store(true); }
+
+ private:
+  struct Finish {
+    void operator()(PGconn* db) const { PQfinish(db); }
+  };
+  [[noreturn]] void fail() const;
+  void wait();
+
+  const std::string where_;
+  std::string warning_{};
+  std::unique_ptr<PGconn, Finish> db_{};
+  std::atomic<bool> interrupted_{false};
+};
+
+}  // namespace processhub::store

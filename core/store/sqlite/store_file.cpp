@@ -1,0 +1,110 @@
+#include "core/store/sqlite/store_file.hpp"
+
+#include <fcntl.h>
+#include <sys/vfs.h>
+#include <unistd.h>
+
+#include <array>
+#include <cerrno>
+#include <cstring>
+#include <filesystem>
+
+#include "core/store/row_text.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+constexpr std::int64_t kApplication = 0x50487562;  // "PHub"
+constexpr std::int64_t kFormat = 1;                // docs/durable-format.md has all of them
+
+// A uid is a text, as people see it elsewhere. `changed` numbers what Look tells: not the saves.
+constexpr const char* kTables = R"(
+CREATE TABLE about (name TEXT PRIMARY KEY, value TEXT NOT NULL);
+CREATE TABLE children (
+  uid TEXT PRIMARY KEY, id TEXT NOT NULL, spec BLOB NOT NULL,
+  epoch INTEGER NOT NULL, restarts INTEGER NOT NULL, node TEXT NOT NULL, incarnation INTEGER NOT NULL,
+  revision INTEGER NOT NULL, record BLOB, saved INTEGER, changed INTEGER NOT NULL, erased INTEGER NOT NULL);
+CREATE UNIQUE INDEX living ON children (id) WHERE erased = 0;
+CREATE UNIQUE INDEX changes ON children (changed);
+CREATE TABLE nodes (node TEXT, incarnation INTEGER, heard INTEGER NOT NULL, PRIMARY KEY (node, incarnation));
+)";
+
+std::string folder_of(const std::string& path) { return std::filesystem::absolute(path).parent_path(); }
+
+/// SQLite's own locks are not enough there.
+bool is_network_folder(const std::string& path) {
+  struct statfs about {};
+  if (statfs(folder_of(path).c_str(), &about) != 0) return false;
+  constexpr std::array<unsigned long, 6> kNetworks = {0x6969, 0xFF534D42, 0xFE534D42,
+                                                      0x517B, 0x01021997, 0x5346414F};
+  for (const auto network : kNetworks)
+    if (static_cast<unsigned long>(about.f_type) == network) return true;
+  return false;
+}
+
+bool may_write(const std::string& path) { return faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0; }
+
+/// Empty: the file has no tables yet.
+std::string id_in(Sqlite& db, const std::string& hub_id) {
+  const auto application = db.number("PRAGMA application_id");
+  const auto format = db.number("PRAGMA user_version");
+  if (application == 0 && format == 0 && db.number("SELECT count(*) FROM sqlite_master") == 0) return {};
+  if (application != kApplication) throw std::runtime_error("is a database of another program");
+  if (format > kFormat)
+    throw std::runtime_error("was written by a later version (format " + std::to_string(format) +
+                             "); this one knows format " + std::to_string(kFormat));
+  const auto about = [&](const std::string& name) {
+    Statement row(db, "SELECT value FROM about WHERE name = ?");
+    if (!row.with(name).step()) throw std::runtime_error("is damaged: the table `about` lacks " + name);
+    return std::string(row.text(0));
+  };
+  if (const auto owner = about("hub_id"); owner != hub_id)
+    throw std::runtime_error("belongs to the hub '" + owner + "'");
+  db.run("SELECT * FROM children, nodes LIMIT 0");  // throws if one is missing
+  return about("store");
+}
+
+}  // namespace
+
+Result<void> check_place(const std::string& path) {
+  if (path.empty())
+    return {ErrorCode::invalid, "store: sqlite: needs a file, as in sqlite:/var/lib/processhub/shop.db"};
+  if (is_network_folder(path))
+    return {ErrorCode::invalid, "store: " + path +
+                                    " is in a network folder, where SQLite loses data; for several "
+                                    "machines use postgresql://"};
+  const auto refusal = [](const std::string& what) {
+    return Error{ErrorCode::invalid, "store: cannot write to " + what + ": " + std::strerror(errno)};
+  };
+  if (const auto folder = folder_of(path); !may_write(folder)) return refusal(folder);
+  for (const auto& file : {path, path + ".lock", path + "-wal", path + "-shm"})
+    if (!may_write(file) && errno != ENOENT) return refusal(file);
+  return {};
+}
+
+std::string prepare_file(Sqlite& db, const std::string& hub_id) {
+  auto id = id_in(db, hub_id);
+  db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
+  if (!id.empty()) return id;
+  id = fresh_name();
+  db.run("BEGIN IMMEDIATE");
+  db.run(kTables);
+  Statement(db, "INSERT INTO about VALUES ('hub_id', ?), ('store', ?)").with(hub_id, id).run();
+  db.run("PRAGMA application_id = 0x50487562; PRAGMA user_version = 1");
+  db.run("COMMIT");
+  return id;
+}
+
+Result<std::string> check_sqlite(const std::string& path, const std::string& hub_id) try {
+  if (auto fit = check_place(path); !fit) return fit.error();
+  if (!std::filesystem::exists(path)) return std::string();
+  // When it closes, a reader leaves behind the log that it made, and a writer copies one that it found.
+  Sqlite db(path, std::filesystem::exists(path + "-wal") ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE);
+  db.run("BEGIN");  // a node may make the tables meanwhile
+  return id_in(db, hub_id);
+} catch (const std::exception& e) {
+  return {ErrorCode::invalid, "store: " + path + ": " + e.what()};
+}
+
+}  // namespace processhub::store
