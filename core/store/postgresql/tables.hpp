@@ -105,22 +105,24 @@ END
 $judge$;
 )sql";
 
-/// Most of what comes are saves that nobody objects to. This does those in two statements, which the server
+/// Most of what comes are saves that nobody objects to. This does those in one statement, which the server
 /// plans once for each connection, and says which they were. Each child is there once, since one save of it
-/// is under way at a time.
+/// is under way at a time. Its caller allows a nested loop only, so rows are locked in the order of their
+/// uids.
 inline constexpr const char* kPostgresqlSave = R"sql(
 CREATE OR REPLACE FUNCTION processhub_save(
   uids text[], records bytea[], epochs bigint[], restart_counts bigint[], nodes text[], incarnations bigint[],
   revisions bigint[])
 RETURNS SETOF bigint LANGUAGE plpgsql AS $save$
+DECLARE
+  now_us bigint := (extract(epoch FROM clock_timestamp()) * 1000000)::bigint;
 BEGIN
-  PERFORM 1 FROM processhub_children c WHERE c.uid = ANY (uids) ORDER BY c.uid FOR NO KEY UPDATE;
   RETURN QUERY
-    UPDATE processhub_children c SET revision = n.revision, record = n.record,
-      saved = (extract(epoch FROM clock_timestamp()) * 1000000)::bigint
-    FROM unnest(uids, records, epochs, restart_counts, nodes, incarnations, revisions)
-      WITH ORDINALITY n (uid, record, epoch, restarts, node, incarnation, revision, place)
-    WHERE c.uid = n.uid AND NOT c.erased AND
+    UPDATE processhub_children c SET revision = n.revision, record = n.record, saved = now_us
+    FROM (SELECT * FROM unnest(uids, records, epochs, restart_counts, nodes, incarnations, revisions)
+            WITH ORDINALITY s (uid, record, epoch, restarts, node, incarnation, revision, place)
+          ORDER BY s.uid COLLATE "C") n
+    WHERE c.uid = n.uid AND c.erased::int = 0 AND  -- NOT erased would let it walk the index of the living
       (n.epoch, n.restarts, n.node COLLATE "C", n.incarnation, n.revision)
       >= (c.epoch, c.restarts, c.node, c.incarnation, c.revision)
     RETURNING n.place;

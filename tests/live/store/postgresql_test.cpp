@@ -5,11 +5,14 @@
 #include <pwd.h>
 #include <unistd.h>
 
+#include <algorithm>
+#include <array>
 #include <csignal>
 #include <filesystem>
 #include <fstream>
 #include <future>
 #include <optional>
+#include <random>
 #include <string>
 #include <vector>
 
@@ -347,7 +350,33 @@ TEST_CASE("postgresql: claims and saves do not read the whole table, though that
     return std::stoull(server.sql(sql));
   };
   REQUIRE(eventually([&] { return counted("n_tup_ins") == claims && counted("n_tup_upd") == 500; }));
-  CHECK(counted("seq_tup_read") < 100 * claims);
+  CHECK(counted("seq_tup_read + idx_tup_fetch") < 100 * claims);
+}
+
+TEST_CASE("postgresql: batches that meet on the same rows, in any order, do not deadlock" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  std::vector<store::Request> claims;
+  std::vector<store::Request> saves;
+  for (std::uint64_t n = 1; n <= 100; ++n) {
+    claims.emplace_back(store::claim(n, std::to_string(1'000 - n), store::gen(1)));
+    saves.emplace_back(store::Save{store::uid(n), store::gen(1), 1, store::bytes("r")});
+  }
+  REQUIRE(store::open_postgresql(server.where(), "probe").value()->carry_out(claims).ok());
+  const auto first_error = [&](std::vector<store::Request> batch, unsigned seed) {
+    const auto backend = store::open_postgresql(server.where(), "probe");
+    std::mt19937 random(seed);
+    for (int round = 0; round < 50; ++round) {
+      std::shuffle(batch.begin(), batch.end(), random);
+      if (const auto done = backend.value()->carry_out(batch); !done) return done.error().message;
+    }
+    return std::string();
+  };
+  std::array<std::future<std::string>, 4> nodes;
+  for (unsigned n = 0; n < nodes.size(); ++n)
+    nodes.at(n) = std::async(std::launch::async, first_error, n == 0 ? claims : saves, n);
+  for (auto& node : nodes) CHECK(node.get() == "");
 }
 
 }  // namespace postgresql_test
