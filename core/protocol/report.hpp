@@ -2,7 +2,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -130,7 +129,7 @@ struct TroubledChildren {
 };
 
 struct Report {
-  TroubledChildren troubled{};
+  TroubledChildren troubled{};  ///< for `inspect` only
   std::vector<MoveInfo> moves{};
   MoveTotals move_totals{};
   std::vector<LockInfo> locks{};
@@ -154,16 +153,5 @@ struct Report {
   FileChanges file_changes{};
   ChildReport child{};
 };
-
-class Registry;
-struct Identity;
-
-/// Finds the children that are not where they should be. `once`: a child has one instance.
-void note_children(Registry& registry, const std::function<bool(NodeId)>& is_up, bool once,
-                   TroubledChildren& out);
-
-/// Finds those that a node cannot make, of the children that its roles and name allow.
-void note_unmade(Registry& registry, const Identity& own, const std::vector<std::string>& roles,
-                 TroubledChildren& out);
 
 }  // namespace processhub::protocol

@@ -65,7 +65,9 @@ HubCore::Parts::Own::Own(Parts& hub)
                   hub),
       announcer(hub.ctx, hub.registry, hub.links, hub.publications, hub.membership, hub.registry_sync,
                 hub.statics, maintenance),
-      purge(hub.ctx, hub.registry, hub.publications, hub.membership, hub.registry_sync, hub.topics) {}
+      purge(hub.ctx, hub.registry, hub.publications, hub.membership, hub.registry_sync, hub.topics),
+      census(hub.registry, hub.ctx.identity, hub.ctx.config.roles,
+             [&hub](NodeId node) { return node == hub.ctx.self() || hub.membership.is_up(node); }) {}
 
 void HubCore::Parts::begin(Time now, Effects& fx) {
   ctx.fx = &fx;
@@ -108,6 +110,7 @@ bool HubCore::Parts::run(std::size_t slice) {
   }
   own.stall_guard.check();
   more = check_settled(slice) || more;
+  more = take_census() || more;
   own.departure.check();
   return more || own.commands.has_ready();
 }

@@ -16,6 +16,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/handover/handover.hpp"
 #include "core/protocol/hub/announcer.hpp"
+#include "core/protocol/hub/census.hpp"
 #include "core/protocol/hub/commands.hpp"
 #include "core/protocol/hub/departure.hpp"
 #include "core/protocol/hub/last_words.hpp"
@@ -67,7 +68,7 @@ class HubCore::Parts final : public Registry::Listener,
   ClusterSnapshot snapshot();
   void measure();
   /// `child`: an id to tell more of; may be empty.
-  std::shared_ptr<const Report> report(const std::string& child);
+  std::shared_ptr<const Report> report(const std::string& child, TroubledChildren troubled = {});
 
   // -- events
   void on(event::LinkFrame& e) { links.on(e); }
@@ -355,6 +356,7 @@ class HubCore::Parts final : public Registry::Listener,
     Maintenance maintenance;
     Announcer announcer;
     Purge purge;
+    Census census;
   };
   Own own{*this};
 
@@ -365,6 +367,7 @@ class HubCore::Parts final : public Registry::Listener,
   NodeId next_place(const Child& child) const;
   ChildReport report_child(const std::string& id);
   std::vector<PeerInfo> report_peers() const;
+  bool take_census();
   bool check_settled(std::size_t slice);
   void tick();
 };

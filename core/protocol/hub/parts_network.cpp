@@ -54,10 +54,11 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
   if (topics.on_client(client, request) || calls.on_client(client, request)) return;
   effect::AdminQuery query{client, request.request, std::move(request.verb), std::move(request.args), {}};
   query.who = who;
+  if (query.verb == "inspect") return own.census.ask(std::move(query));
   // "explain/ID": the core does not look into arguments.
   constexpr std::string_view kExplain = "explain/";
   const bool explains = query.verb.starts_with(kExplain);
-  if (explains || query.verb == "moves" || query.verb == "inspect")
+  if (explains || query.verb == "moves")
     query.report = report(explains ? query.verb.substr(kExplain.size()) : std::string());
   ctx.emit(std::move(query));
 }

@@ -82,12 +82,22 @@ std::vector<PeerInfo> HubCore::Parts::report_peers() const {
   return out;
 }
 
-std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child) {
+/// True: there is more to count.
+bool HubCore::Parts::take_census() {
+  if (!own.census.has_work()) return false;
+  if (auto count = own.census.work(!placement.replicated())) {
+    const auto told = report({}, std::move(count->troubled));
+    for (auto& query : count->queries) {
+      query.report = told;
+      ctx.emit(std::move(query));
+    }
+  }
+  return own.census.has_work();
+}
+
+std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child, TroubledChildren troubled) {
   auto out = std::make_shared<Report>();
-  note_children(
-      registry, [&](NodeId node) { return node == ctx.self() || membership.is_up(node); },
-      !placement.replicated(), out->troubled);
-  note_unmade(registry, ctx.identity, ctx.config.roles, out->troubled);
+  out->troubled = std::move(troubled);
   handover.list(out->moves);
   placement.list_moves(out->moves);
   out->move_totals = placement.move_totals();

@@ -1,4 +1,4 @@
-#include "core/protocol/report.hpp"
+#include "core/protocol/hub/census.hpp"
 
 #include <doctest/doctest.h>
 
@@ -6,7 +6,7 @@
 #include "core/protocol/hub_core.hpp"
 #include "core/protocol/registry/registry.hpp"
 
-namespace processhub::protocol::report_test {
+namespace processhub::protocol::census_test {
 namespace {
 
 const NodeId kA = NodeId::of("a", 1);
@@ -38,10 +38,10 @@ TEST_CASE("children that no node runs, and that two run, are counted over the no
   list(kA, 3, InstanceState::running, 3);
   list(kB, 3, InstanceState::running, 2);
   const auto counted = [&](bool b_is_up, bool once) {
-    TroubledChildren out;
-    note_children(
-        registry, [&](NodeId node) { return node == kA || b_is_up; }, once, out);
-    return out;
+    return Census(registry, {}, {}, [&](NodeId node) { return node == kA || b_is_up; })
+        .work(once)
+        .value()
+        .troubled;
   };
   const auto all = counted(true, true);
   CHECK(all.nowhere.count == 1);
@@ -68,9 +68,7 @@ TEST_CASE("children whose worker type a node lacks are counted, unless they coul
   own.self = kA;
   own.types = {{hash64("counter")}};
   const auto unmade = [&](const std::vector<std::string>& roles) {
-    TroubledChildren out;
-    note_unmade(registry, own, roles, out);
-    return out;
+    return Census(registry, own, roles, [](NodeId) { return true; }).work(true).value().troubled;
   };
   CHECK(unmade({}).unmade.count == 0);
   CHECK(unmade({"edge"}).unmade.one == "of-others");
@@ -82,5 +80,34 @@ TEST_CASE("children whose worker type a node lacks are counted, unless they coul
   CHECK(unmade({}).unmade.count == 0);
 }
 
+TEST_CASE("a census takes a slice a turn, and who asks meanwhile gets the next one") {
+  Nobody nobody;
+  Registry registry(nobody);
+  constexpr std::uint64_t kChildren = Census::kSlice + 1;
+  for (std::uint64_t number = 1; number <= kChildren; ++number) {
+    auto spec = std::make_shared<SpecRecord>();
+    spec->uid = {kA, number};
+    spec->spec = SharedSpec({.id = std::to_string(number), .type = "counter"});
+    registry.add_spec(spec);
+  }
+  const Identity own;
+  const std::vector<std::string> roles;
+  Census census(registry, own, roles, [](NodeId) { return true; });
+  census.ask({});
+  CHECK(!census.work(true));
+  registry.remove_spec({kA, 1});
+  census.ask({});
+  census.ask({});
+  const auto first = census.work(true).value();
+  CHECK(first.queries.size() == 1);
+  CHECK(first.troubled.nowhere.count == kChildren);
+  CHECK(census.has_work());
+  CHECK(!census.work(true));
+  const auto second = census.work(true).value();
+  CHECK(second.queries.size() == 2);
+  CHECK(second.troubled.nowhere.count == kChildren - 1);
+  CHECK(!census.has_work());
+}
+
 }  // namespace
-}  // namespace processhub::protocol::report_test
+}  // namespace processhub::protocol::census_test
