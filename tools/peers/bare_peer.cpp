@@ -40,21 +40,21 @@ class Queue {
   /// All that waits. If there is nothing it sleeps, until there is or `socket` has a frame.
   std::vector<Letter>& take(zmq::socket_t* socket = nullptr) {
     taken_.clear();
-    if (swap()) return taken_;
+    if (swap(true)) return taken_;
     std::array<pollfd, 2> on{
         {{bell_, POLLIN, 0}, {socket != nullptr ? socket->get(zmq::sockopt::fd) : -1, POLLIN, 0}}};
     ::poll(on.data(), on.size(), -1);
     eventfd_t rung = 0;
     if (on[0].revents != 0) eventfd_read(bell_, &rung);
-    swap();
+    swap(false);
     return taken_;
   }
 
  private:
-  bool swap() {
+  bool swap(bool may_sleep) {
     const std::lock_guard lock(mutex_);
     taken_.swap(letters_);
-    sleeps_ = taken_.empty();
+    sleeps_ = may_sleep && taken_.empty();
     return !sleeps_;
   }
   const int bell_ = eventfd(0, 0);

@@ -4,6 +4,7 @@
 
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/plain_database.hpp"
+#include "tools/hub-bench/floors/saved_by_hand.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/samples.hpp"
 
@@ -36,11 +37,13 @@ void measure(Bench& bench, const std::string& name, const StorePlace& place) {
     std::vector<double> durable{};
     std::vector<double> floor{};
   } single, many, reads;
+  std::vector<double> by_hand;
   for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
     single.durable.push_back(calls(true, false, 1, 1'000));
     single.floor.push_back(plain->rate(bench.amount(1'000), 1, size));
     many.durable.push_back(calls(true, false, kBooks, 100'000));
     many.floor.push_back(plain->rate(bench.amount(100'000), 1'000, size));
+    by_hand.push_back(rate_by_hand(*plain, bench.amount(100'000), kBooks, size));
     reads.durable.push_back(calls(true, true, kBooks, 300'000));
     reads.floor.push_back(calls(false, true, kBooks, 300'000));
   }
@@ -51,6 +54,13 @@ void measure(Bench& bench, const std::string& name, const StorePlace& place) {
   };
   add("calls, one at a time", single, 0.6, fmt::format("floor: {} B a commit", size));
   add("calls, 1,000 in flight", many, 0.6, fmt::format("floor: {} B, 1,000 a commit", size));
+  bench.report().add({"calls saved by hand, 1,000 in flight, " + name,
+                      "1/s",
+                      Better::higher,
+                      by_hand,
+                      {},
+                      median(many.floor),
+                      "children that are not durable"});
   add("reads, 1,000 in flight", reads, 0.6, "floor: of children that are not durable");
 }
 

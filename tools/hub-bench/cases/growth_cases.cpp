@@ -2,9 +2,16 @@
 // that bends upwards is a fault. One cluster a size, one thing after the other.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <random>
+#include <unordered_set>
+
+#include "processhub/client.hpp"
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/nodes/tool.hpp"
+#include "tools/hub-bench/nodes/watcher.hpp"
+#include "tools/hub-bench/own_process.hpp"
 #include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
@@ -12,7 +19,16 @@ namespace {
 
 constexpr std::uint32_t kNodes = 3;
 constexpr std::uint64_t kFewest = 10'000;
+constexpr std::uint64_t kMost = 1'000'000;
 constexpr std::chrono::milliseconds kQuiet{400};
+
+template <class Find>
+double ns_each(const std::vector<std::string>& ids, std::uint64_t times, Find find) {
+  const auto since = now_ns();
+  for (std::uint64_t i = 0; i < times; ++i)
+    if (!find(ids[i % ids.size()])) throw std::runtime_error("a child was not found");
+  return static_cast<double>(now_ns() - since) / static_cast<double>(times);
+}
 
 /// One size.
 class Growth {
@@ -21,10 +37,10 @@ class Growth {
 
   void run() {
     per_child("start", change("start", count_));
-    look_up();
     const auto restarted =
         cluster_.restart_last(count_);  // before tools ask it: it waits for clients that are there
     per_child("a node restarts", until_agreed(restarted));
+    look_up();
     per_child("hubctl list",
               run_tool("hubctl", {"--connect", cluster_.endpoint(0), "--timeout", "60s", "list"}));
     per_child("registry-diff",
@@ -55,18 +71,32 @@ class Growth {
     return static_cast<double>(cluster_.agreed(kQuiet) - since) / 1e6;
   }
 
-  /// The same number of ids at each size shows what the table costs. All ids of a million are in no cache, so
-  /// each look-up waits for memory, as in any table of that size.
+  /// In random order. A million ids are in no cache: a look-up in a process waits for memory, as it does in
+  /// any table of that size.
   void look_up() {
-    for (const auto& [what, ids] :
-         {std::pair("look-up of 10,000 ids", kFewest), std::pair("look-up of all ids", count_)}) {
-      std::vector<double> times(bench_.options().runs);
-      for (auto& time : times)
-        time = cluster_.node(0)
-                   .ask({{"do", "lookups"}, {"count", ids}, {"rounds", 1'000'000 / ids}, {"threads", 1}})
-                   .at("ns");
-      add(what, "ns", median(times), "");
-    }
+    auto ids = child_ids(count_);
+    const std::unordered_set<std::string> table(ids.begin(), ids.end());
+    std::shuffle(ids.begin(), ids.end(), std::mt19937_64(count_));
+    auto client = Client::connect({.nodes = {cluster_.endpoint(0)}});
+    if (!client) throw std::runtime_error(client.error().message);
+    add("look-up by a client", "us", of_runs([&] {
+          return ns_each(ids, kFewest, [&](const auto& id) { return client->lookup(id).get().ok(); }) / 1e3;
+        }),
+        "");
+    add("look-up in a node", "ns", of_runs([&] {
+          const Json command{
+              {"do", "lookups"}, {"count", count_}, {"rounds", kMost / count_}, {"threads", 1}};
+          return cluster_.node(0).ask(command).at("ns").get<double>();
+        }),
+        "active_of");
+    add("look-up in a std::unordered_set", "ns",
+        of_runs([&] { return ns_each(ids, kMost, [&](const auto& id) { return table.contains(id); }); }), "");
+  }
+
+  double of_runs(const std::function<double()>& measure) const {
+    std::vector<double> values(bench_.options().runs);
+    std::generate(values.begin(), values.end(), measure);
+    return median(values);
   }
 
   /// Its first picture shows how many children there are, not each of them.

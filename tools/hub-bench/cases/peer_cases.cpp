@@ -7,6 +7,7 @@
 #include <stdexcept>
 
 #include "tools/hub-bench/cases/cases.hpp"
+#include "tools/hub-bench/floors/core_distance.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
 #include "tools/hub-bench/own_process.hpp"
 #include "tools/hub-bench/samples.hpp"
@@ -62,6 +63,7 @@ constexpr Measure kBetween[] = {{"round_trip", "one call at a time", "us", Bette
                                 {"casts", "messages without an answer", "1/s", Better::higher}};
 constexpr Measure kInside[] = {{"calls", "calls inside a process, 1,000 in flight", "1/s", Better::higher},
                                {"messages", "messages from worker to worker", "1/s", Better::higher},
+                               {"distance", "a cache line between cores, after those", "ns", Better::lower},
                                {"start", "start of a worker", "us", Better::lower},
                                {"bytes", "memory of an idle worker", "B", Better::lower}};
 
@@ -113,6 +115,7 @@ void measure_peers(Bench& bench) {
       Process process(system.name, system.command);
       note(process.ask({{"do", "workers"}, {"workers", bench.amount(100'000)}, {"seconds", seconds}}),
            inside[system.name]);
+      inside[system.name]["distance"].push_back(core_distance());
     }
   }
   report(bench, kBetween, all, between);
