@@ -66,13 +66,13 @@ void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<cons
 }
 
 void Durables::on_removing(const Child& child) {
-  if (!on() || !child.spec || !child.spec->spec.kind->durable) return;
+  if (!on() || !child.durable()) return;
   erasing_.insert(child.uid);
   erase(child.uid, child.spec->spec.id, stored_spec(*child.spec));
 }
 
 void Durables::on_edited(const Child& child) const {
-  if (!on() || !child.spec->spec.kind->durable || !child.value->noted.metadata) return;
+  if (!on() || !child.durable() || !child.value->noted.metadata) return;
   auto record = *child.spec;
   auto spec = record.spec.whole();
   spec.metadata = *child.value->noted.metadata;

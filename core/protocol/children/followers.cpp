@@ -26,7 +26,7 @@ void Followers::on_saved(const store::Save& save) {
 }
 
 void Followers::on_child_changed(const Child& child) {
-  if (!child.spec || !child.spec->spec.kind->durable || mutated(Mutation::followers_stay_behind)) return;
+  if (!child.durable() || mutated(Mutation::followers_stay_behind)) return;
   const auto* own = child.entry_of(ctx_.self());
   if (own == nullptr || !runs_as(*own, Role::active)) return;
   for (const auto& e : child.entries())

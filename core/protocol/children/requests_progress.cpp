@@ -77,7 +77,7 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
   const auto wanted = followed ? 1 : std::min(child.owners().size(), child.spec->first.size());
   // Only the active instance of a durable one makes its row in the store.
-  const bool stored = !child.spec->spec.kind->durable || child.latest([&](const Entry& e) {
+  const bool stored = !child.durable() || child.latest([&](const Entry& e) {
     return runs(e) && e.role != Role::passive;
   }) != nullptr;
   if (running > 0 && running >= wanted && stored) item_done(op, item, std::nullopt);

@@ -83,7 +83,7 @@ Handover::Outgoing& Handover::begin(const LocalChild& local, NodeId to) {
 }
 
 bool Handover::merge_into(const LocalChild& local, NodeId winner) {
-  if (local.spec->spec.kind->durable) return false;  // the store has kept the one that counts
+  if (local.durable()) return false;  // the store has kept the one that counts
   auto* out = outgoing(local.uid);
   if (out != nullptr && out->serial != local.serial) out = nullptr;
   if (out == nullptr) {

@@ -37,7 +37,7 @@ void HubCore::Parts::pass_on_place(const Child& child) {
 /// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
 /// subscribes.
 NodeId HubCore::Parts::next_place(const Child& child) const {
-  const bool stays = child.has_owner(ctx.self()) && !child.spec->spec.kind->durable;
+  const bool stays = child.has_owner(ctx.self()) && !child.durable();
   return child.owners().empty() || stays ? ctx.self() : child.owners()[0];
 }
 

@@ -42,15 +42,14 @@ void CallRouter::on(event::CallChild&& call) {
 bool CallRouter::is_handled_once(const CallRequest& request) {
   if (request.to) return false;
   const auto* child = registry_.winner(request.id);
-  return child == nullptr ? durables_.on() : child->spec->spec.kind->durable;
+  return child == nullptr ? durables_.on() : child->durable();
 }
 
 void CallRouter::on(event::CastChild&& cast) { cast_on(request_of(std::move(cast), ctx_.self())); }
 
 void CallRouter::on(event::Broadcast&& b) {
-  for (Slot s = 0; s < registry_.slot_end(); ++s) {
-    auto* child = registry_.at(s);
-    if (child == nullptr || !child->spec || child->spec->spec.kind->tag != b.tag) continue;
+  for (const auto slot : registry_.tagged(b.tag)) {
+    auto* child = registry_.at(slot);
     CallRequest request{ctx_.self(), 0, child->spec->spec.id, b.message, b.body, false, kCastPatience, 0};
     const auto until = ctx_.now + kCastPatience;
     if ((recipients_.prefers_local() || b.everyone) && !child->loses && child->entries().size() > 1)

@@ -21,7 +21,7 @@ void CallRouter::cast_on(CallRequest&& request) {
 /// Every instance that runs, passive ones too; as one message if none does yet. Those of a durable child get
 /// its effect with the record.
 void CallRouter::tell_every_instance(const Child& child, const CallRequest& request, Time until) {
-  if (child.spec->spec.kind->durable) return route(CallRequest(request), until);
+  if (child.durable()) return route(CallRequest(request), until);
   bool told = false;
   for (const auto& e : child.entries()) {
     if (!recipients_.answers(e)) continue;
@@ -44,7 +44,7 @@ bool CallRouter::route_to_instance(CallRequest& request, Time until) {
   const auto* child = registry_.winner(request.id);
   const auto* to = child != nullptr ? recipients_.named(*request.to, *child) : nullptr;
   // A passive instance of a durable child only reads, and no cast is meant for that.
-  if (to != nullptr && to->role == Role::passive && request.token == 0 && child->spec->spec.kind->durable) {
+  if (to != nullptr && to->role == Role::passive && request.token == 0 && child->durable()) {
     request.to = nullptr;
     return false;
   }

@@ -38,7 +38,7 @@ void PendingCalls::sent(Token token, NodeId to) {
 
 bool PendingCalls::is_durable(const std::string& id) const {
   const auto* child = registry_.winner(id);
-  return child != nullptr && child->spec->spec.kind->durable;
+  return child != nullptr && child->durable();
 }
 
 /// A call that failed is sent again, if it may be and there is time.

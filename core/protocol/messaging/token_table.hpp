@@ -17,12 +17,12 @@ template <class T>
 class TokenTable {
  public:
   /// The token must not be here. Whatever was found before may have moved.
-  T& add(std::uint64_t token, T&& value) {
+  void add(std::uint64_t token, T&& value) {
     if (++size_ > ring_.size() / 2) grow();
     auto& slot = slot_of(token);
     if (slot.value) slow_.emplace(slot.token, std::move(*slot.value));
     slot.token = token;
-    return slot.value.emplace(std::move(value));
+    slot.value.emplace(std::move(value));
   }
   /// Null: it is not here.
   T* find(std::uint64_t token) {

@@ -29,15 +29,15 @@ class InstanceRoles {
   bool replicated() const { return replicated_ || had_several_; }  ///< children may have several instances
   /// This one may. Of a durable child never more than one is active.
   bool replicated(const Child& child) const {
-    return (replicated_ && (!is_durable(child) || strategy().one_active())) ||
+    return (replicated_ && (!child.durable() || strategy().one_active())) ||
            (had_several_ && has_passive(child));
   }
   bool one_active(const Child& child) const {
-    return replicated(child) && (strategy().one_active() || is_durable(child));
+    return replicated(child) && (strategy().one_active() || child.durable());
   }
   /// Who becomes active gets the state of the one that was. That of a durable child is in the store.
   bool hand_over(const Child& child) const {
-    return one_active(child) && handover_.hot() && !is_durable(child);
+    return one_active(child) && handover_.hot() && !child.durable();
   }
 
   Role wanted(const Child& child, NodeId node) const;
@@ -70,7 +70,6 @@ class InstanceRoles {
  private:
   Role among(const Child& child, NodeId node, const SmallVector<NodeId, 2>& owners) const;
   NodeId giver(const Child& child) const;
-  static bool is_durable(const Child& child) { return child.spec && child.spec->spec.kind->durable; }
   static bool has_passive(const Child& child);
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
 

@@ -109,7 +109,7 @@ void Placement::announce_takeovers(const ReservedBatch& batch) {
     const auto* child = registry_.find(uid);
     if (child == nullptr || !child->spec || moves_.contains(uid)) continue;
     const auto use = use_of(reserved_facts(*child, epoch));
-    if (use == Use::start || (use == Use::promote && child->spec->spec.kind->durable))
+    if (use == Use::start || (use == Use::promote && child->durable()))
       from[instances(*child).last_runner()].push_back(child->spec->spec.id);
   }
   for (auto& [node, ids] : from) MoveNews::before(ctx_, node, ctx_.self(), std::move(ids));

@@ -44,7 +44,7 @@ Step Placement::judge(const Child& child, LocalChild& local) {
 bool Placement::resolve_conflict(Child& child) {
   if (!child.loses || mutated(Mutation::loser_stays)) return false;
   const auto* winner = registry_.winner(child.spec->spec.id);
-  if (child.spec->spec.kind->durable && winner->spec->spec.kind->durable) {
+  if (child.durable() && winner->durable()) {
     events_.on_durable_rivals(*winner, child);
     return false;
   }
@@ -162,9 +162,7 @@ bool Placement::may_go_on(const Uid& uid) const {
 // -- moves: the new owner asks the present one
 
 /// The state of a durable child is in the store, for whoever runs it.
-bool Placement::hands_over(const Child& child) const {
-  return handover_.hot() && !child.spec->spec.kind->durable;
-}
+bool Placement::hands_over(const Child& child) const { return handover_.hot() && !child.durable(); }
 
 void Placement::ask_for(Child& child, NodeId from) {
   if (roles_.replicated(child)) handover_.decline_others(child.uid, from);

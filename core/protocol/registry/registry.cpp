@@ -168,11 +168,21 @@ void Registry::unindex_id(Child& child) {
   slots_[before].loser = next;
 }
 
-void Registry::unindex_parent(const Child& child) {
-  const auto siblings = by_parent_.find(child.spec->spec.kind->parent);
-  if (siblings == by_parent_.end()) return;
-  siblings->second.erase(child.slot);
-  if (siblings->second.empty()) by_parent_.erase(siblings);
+void Registry::unindex(SlotsByName& index, const std::string& name, Slot slot) {
+  const auto group = index.find(name);
+  if (group == index.end()) return;
+  group->second.erase(slot);
+  if (group->second.empty()) index.erase(group);
+}
+
+std::vector<Slot> Registry::tagged(std::string_view tag) const {
+  if (const auto group = by_tag_.find(tag); group != by_tag_.end())
+    return {group->second.begin(), group->second.end()};
+  if (!tag.empty()) return {};
+  std::vector<Slot> untagged;
+  for (Slot slot = 0; slot < slots_.end(); ++slot)
+    if (const auto& spec = slots_[slot].spec; spec && spec->spec.kind->tag.empty()) untagged.push_back(slot);
+  return untagged;
 }
 
 std::vector<Slot> Registry::children_of(std::string_view parent, Slot from, std::size_t most) const {
@@ -201,8 +211,9 @@ bool Registry::add_spec(std::shared_ptr<const SpecRecord> spec) {
   ++live_;
   spec_sum_ += spec_hash(child);
   index_id(child);
-  if (const auto& parent = child.spec->spec.kind->parent; !parent.empty())
-    by_parent_[parent].insert(child.slot);
+  const auto& kind = *child.spec->spec.kind;
+  if (!kind.parent.empty()) by_parent_[kind.parent].insert(child.slot);
+  if (!kind.tag.empty()) by_tag_[kind.tag].insert(child.slot);
   inserted_.push_back(child.spec->spec.id);
   touch(child);
   if (child.loses || child.loser != kNoSlot) {
@@ -222,7 +233,8 @@ void Registry::remove_spec(const Uid& uid) {
     gone_ids_.push_back(child->spec->spec.id);
     removed_.push_back(child->spec->spec.id);
     unindex_id(*child);
-    if (!by_parent_.empty()) unindex_parent(*child);
+    unindex(by_parent_, child->spec->spec.kind->parent, child->slot);
+    unindex(by_tag_, child->spec->spec.kind->tag, child->slot);
     spec_sum_ -= spec_hash(*child);
     child->spec.reset();
     const auto dots = live_dots_.find(uid.origin);

@@ -48,6 +48,7 @@ struct Child {
   StandingPool::Ref standing{};  ///< changed by Registry only
   std::uint64_t serial = 0;      ///< of the worker, if there is one entry; it would make each standing unique
 
+  bool durable() const { return spec && spec->spec.kind->durable; }
   const SmallVector<Entry, 2>& entries() const { return standing->entries; }
   const SmallVector<NodeId, 2>& owners() const { return standing->owners; }
   bool has_owner(NodeId node) const {
@@ -72,6 +73,9 @@ struct Child {
   /// No instance is of a later epoch. One that is only reserved, or came to nothing, is no instance.
   bool ran_last(const Entry& entry) const;
 };
+
+/// The children that have a name in common.
+using SlotsByName = std::map<std::string, CompactSet<Slot>, std::less<>>;
 
 /// The head of one node's table.
 struct Table {
@@ -117,7 +121,9 @@ class Registry {
   /// The live children that name this one as their parent, in order of slot: at most so many, from a slot on.
   std::vector<Slot> children_of(std::string_view parent, Slot from = 0, std::size_t most = kNoSlot) const;
   /// Ids that live children name as their parent.
-  const std::map<std::string, CompactSet<Slot>, std::less<>>& parents() const { return by_parent_; }
+  const SlotsByName& parents() const { return by_parent_; }
+  /// The live children with this tag, in order of slot. Only for the empty one it looks at all.
+  std::vector<Slot> tagged(std::string_view tag) const;
 
   // -- specs
   const SeenSet& seen() const { return seen_; }
@@ -190,7 +196,7 @@ class Registry {
   static std::size_t log_length(const Table& table, bool own);
   void index_id(Child& child);
   void unindex_id(Child& child);
-  void unindex_parent(const Child& child);
+  static void unindex(SlotsByName& index, const std::string& name, Slot slot);
   ChildRecord record_of(const Child& child, const std::function<bool(NodeId)>& is_up) const;
 
   Listener* listener_;
@@ -199,7 +205,8 @@ class Registry {
   Slab<Child> slots_{};
   UidIndex by_uid_{};
   NumberIndex<std::string_view, ById> by_id_{ById{&slots_}};  ///< the winner of each id
-  std::map<std::string, CompactSet<Slot>, std::less<>> by_parent_{};
+  SlotsByName by_parent_{};
+  SlotsByName by_tag_{};
   SeenSet seen_{};
   std::map<NodeId, NumberRanges> live_dots_{};
   NodeMap<Table> tables_{};

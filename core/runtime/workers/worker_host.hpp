@@ -35,7 +35,7 @@ class WorkerEvents {
   virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) = 0;
   virtual void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                                      bool everyone) = 0;
-  /// A worker publishes, or subscribes to topics.
+  /// A worker publishes, subscribes to topics, or has been saved.
   virtual void event_from_worker(protocol::Event event) = 0;
   /// `done` is called exactly once, on any thread.
   virtual void call_from_worker(std::string_view to, std::string_view message, Bytes body,

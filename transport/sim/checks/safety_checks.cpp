@@ -144,8 +144,8 @@ void SafetyChecks::check_agreed_view(const SimNode& node, const effect::StartWor
 bool SafetyChecks::overdue(const Operation& op, Time when, Duration paused) const {
   auto limit = op.timeout.count() > 0 ? op.timeout : kUntimedLimit;
   if (op.kind == OpKind::leave) limit += kFarewell;
-  limit +=
-      2 * op.slowness;  // a timeout counts from the turn that takes the request, which may find a backlog
+  // A timeout counts from the turn that takes the request, which may find a backlog.
+  limit += 2 * op.slowness;
   return when > op.issued + limit + kAnswerSlack + (paused - op.paused_before);
 }
 

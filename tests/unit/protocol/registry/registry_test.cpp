@@ -46,6 +46,30 @@ TEST_CASE("a removed spec does not come back, however late it arrives again") {
   CHECK(r.live_count() == 0);
 }
 
+TEST_CASE("a tag names its live children, also when their slots are used again") {
+  Nobody nobody;
+  Registry r(nobody);
+  const auto add = [&](std::uint64_t counter, const std::string& tag) {
+    const ChildSpec child{.id = std::to_string(counter), .type = "counter", .tag = tag};
+    r.add_spec(std::make_shared<SpecRecord>(SpecRecord{{kA, counter}, SharedSpec(child)}));
+  };
+  const auto ids = [&](std::string_view tag) {
+    std::string all;
+    for (const auto slot : r.tagged(tag)) all += r.at(slot)->spec->spec.id;
+    return all;
+  };
+  add(1, "red"), add(2, ""), add(3, "red"), add(4, "blue");
+  CHECK(ids("red") == "13");
+  r.remove_spec({kA, 1});
+  r.remove_spec({kA, 4});
+  r.take_changes(everybody);
+  add(5, "green");
+  CHECK(ids("red") == "3");
+  CHECK(ids("blue") == "");
+  CHECK(ids("green") == "5");
+  CHECK(ids("") == "2");
+}
+
 TEST_CASE("of two starts of one id every node picks the same winner, whichever it saw first") {
   Nobody nobody;
   Registry one(nobody);
