@@ -117,12 +117,18 @@ class Connection {
   explicit Connection(const std::string& where) : db_(PQconnectdb(where.c_str())) {
     if (PQstatus(db_.get()) != CONNECTION_OK) fail();
   }
+  /// `values` are binary, as those of the store: hexadecimal text would slow down the floor alone.
   std::string run(const char* sql, const std::vector<std::string>& values = {}) {
-    std::vector<const char*> texts;
-    texts.reserve(values.size());
-    for (const auto& value : values) texts.push_back(value.c_str());
-    const std::unique_ptr<PGresult, Free> result(PQexecParams(db_.get(), sql, static_cast<int>(texts.size()),
-                                                              nullptr, texts.data(), nullptr, nullptr, 0));
+    std::vector<const char*> bytes;
+    std::vector<int> sizes;
+    for (const auto& value : values) {
+      bytes.push_back(value.data());
+      sizes.push_back(static_cast<int>(value.size()));
+    }
+    const std::vector<int> binary(values.size(), 1);
+    const std::unique_ptr<PGresult, Free> result(PQexecParams(db_.get(), sql, static_cast<int>(bytes.size()),
+                                                              nullptr, bytes.data(), sizes.data(),
+                                                              binary.data(), 0));
     const auto status = PQresultStatus(result.get());
     if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) fail();
     return PQntuples(result.get()) == 0 ? std::string() : PQgetvalue(result.get(), 0, 0);
@@ -139,6 +145,12 @@ class Connection {
   const std::unique_ptr<PGconn, Free> db_;
 };
 
+/// Big-endian.
+void append(std::string& out, std::initializer_list<std::uint64_t> words) {
+  for (const auto word : words)
+    for (const unsigned shift : {24U, 16U, 8U, 0U}) out += static_cast<char>(word >> shift);
+}
+
 class Postgresql final : public PlainDatabase {
  public:
   explicit Postgresql(const std::string& where) : db_(where) {
@@ -152,21 +164,23 @@ class Postgresql final : public PlainDatabase {
   }
 
   double rate(std::uint64_t count, std::uint64_t batch, std::size_t record_size) override {
-    std::string record = R"("\\x)";
-    for (std::size_t i = 0; i < record_size; ++i) record += "72";
-    record += '"';
+    constexpr std::uint64_t kBytea = 17;  // as the server numbers its types
+    constexpr std::uint64_t kBigint = 20;
+    const std::string record(record_size, 'r');
     const auto since = now_ns();
     for (std::uint64_t done = 0; done < count; done += batch) {
-      std::string ids = "{";
-      std::string records = "{";
+      std::vector<std::string> arrays(2);
+      append(arrays[0], {1, 0, kBigint, batch, 1});  // one dimension, no nulls; its length and first index
+      append(arrays[1], {1, 0, kBytea, batch, 1});
       for (std::uint64_t i = done; i < done + batch; ++i) {
-        (ids += i == done ? "" : ",") += std::to_string(i % kRows);
-        (records += i == done ? "" : ",") += record;
+        append(arrays[0], {sizeof(std::int64_t), 0, i % kRows});
+        append(arrays[1], {record.size()});
+        arrays[1] += record;
       }
       db_.run(
           "UPDATE records r SET record = new.record FROM unnest($1::bigint[], $2::bytea[]) new (id, record) "
           "WHERE r.id = new.id",
-          {ids + "}", records + "}"});
+          arrays);
     }
     return rate_since(count, since);
   }

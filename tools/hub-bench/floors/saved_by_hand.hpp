@@ -1,5 +1,6 @@
-// What one would write without durable children: workers hand their Reply to a thread, which writes all that
-// waits in one transaction and then answers. Nothing is encoded, fenced or handled once.
+// The floor of the gate, as one would write it without durable children: a worker encodes its state, a thread
+// writes all that waits in one transaction, and the worker answers in its next turn. Nothing is fenced,
+// repeated or handled once.
 #pragma once
 
 #include <cstddef>
