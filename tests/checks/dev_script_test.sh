@@ -33,8 +33,8 @@ run 0 install
 
 # The linters look at what is new since a commit, which a short clone may not have.
 stand_in git 'exit 1'
-mkdir -p "$box/tree/tools" "$box/tree/.ci" "$box/tree/build/release"
-cp "$dev" "$box/tree/tools/dev" && echo abcdef >"$box/tree/.ci/lint-since" && touch "$box/tree/build/release/compile_commands.json"
+mkdir -p "$box/tree/tools" "$box/tree/.ci"
+cp "$dev" "$box/tree/tools/dev" && echo abcdef >"$box/tree/.ci/lint-since"
 dev=$box/tree/tools/dev run 0 lint
 grep -q 'commit abcdef of .ci/lint-since is not in this clone' "$box/out" || fail "lint does not tell that its commit is missing"
 

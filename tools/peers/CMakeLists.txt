@@ -16,7 +16,6 @@ ph_library(ph_peer GLOBS peer.cpp server.cpp ../hub-bench/samples.cpp ../hub-ben
 
 function(ph_add_peer name)
   ph_executable(peer-${name} SOURCES ${name}_peer.cpp LIBS ph_peer ${ARGN})
-  set_target_properties(peer-${name} PROPERTIES UNITY_BUILD OFF)  # the linter must know its flags
 endfunction()
 
 ph_add_peer(processhub processhub)
