@@ -15,7 +15,9 @@ if(PROJECT_IS_TOP_LEVEL)
   endif()
   find_program(CCACHE_PROGRAM ccache)
   if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
-    set(CMAKE_CXX_COMPILER_LAUNCHER "${CCACHE_PROGRAM}")
+    # No object names the folder of its clone, so all clones of a machine share them.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" "${CCACHE_PROGRAM}")
+    add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
   endif()
 endif()
 # Only libraries have assertions; they are on under the sanitizers and in Debug. Those of Abseil slow down each insertion.
@@ -44,6 +46,13 @@ if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
 set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+# Most of the time goes into templates that each unit instantiates anew. Under a sanitizer a part is one unit: that is
+# quickest, and shows each clash of names, however other builds cut their units.
+set(ph_large_units 32)  # for what gains nothing from inlining
+if(PROCESSHUB_SANITIZE)
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
+  set(ph_large_units 0)
+endif()
 
 # Linked privately by every target of this tree.
 add_library(ph_build_options INTERFACE)

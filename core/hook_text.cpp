@@ -10,7 +10,7 @@ namespace {
 
 constexpr std::size_t kIdsShown = 5;  // of a start of thousands
 
-std::string listed(const std::vector<std::string>& ids) {
+std::string after_spaces(const std::vector<std::string>& ids) {
   std::string text;
   const auto shown = std::min(ids.size(), kIdsShown);
   for (std::size_t i = 0; i < shown; ++i) text += " " + ids[i];
@@ -23,26 +23,26 @@ struct Text {
   std::string operator()(const hook::PostClusterJoin& e) const { return " " + e.node.str(); }
   std::string operator()(const hook::PreClusterLeave& e) const { return left(e.node, e.graceful); }
   std::string operator()(const hook::PostClusterLeave& e) const { return left(e.node, e.graceful); }
-  std::string operator()(const hook::RegistryInserted& e) const { return listed(e.ids); }
-  std::string operator()(const hook::RegistryRemoved& e) const { return listed(e.ids); }
+  std::string operator()(const hook::RegistryInserted& e) const { return after_spaces(e.ids); }
+  std::string operator()(const hook::RegistryRemoved& e) const { return after_spaces(e.ids); }
   std::string operator()(const hook::PreChildrenRedistribution& e) const {
-    return " from " + (e.from ? e.from.str() : "nobody") + " to " + e.to.str() + ":" + listed(e.ids);
+    return " from " + (e.from ? e.from.str() : "nobody") + " to " + e.to.str() + ":" + after_spaces(e.ids);
   }
   std::string operator()(const hook::ChildrenMigrated& e) const {
-    return " to " + e.to.str() + ":" + listed(e.ids);
+    return " to " + e.to.str() + ":" + after_spaces(e.ids);
   }
   std::string operator()(const hook::ForwardedMigration& e) const {
-    return " to " + e.to.str() + ":" + listed(e.ids);
+    return " to " + e.to.str() + ":" + after_spaces(e.ids);
   }
   std::string operator()(const hook::PriorityChanged& e) const {
     return " from " + std::to_string(e.from) + " to " + std::to_string(e.to);
   }
   std::string operator()(const hook::PreRedistribution& e) const { return because(e.cause, e.joined); }
   std::string operator()(const hook::PostRedistribution& e) const { return because(e.cause, e.joined); }
-  std::string operator()(const hook::PreChildrenStart& e) const { return listed(e.ids); }
-  std::string operator()(const hook::ChildrenStarted& e) const { return listed(e.ids); }
+  std::string operator()(const hook::PreChildrenStart& e) const { return after_spaces(e.ids); }
+  std::string operator()(const hook::ChildrenStarted& e) const { return after_spaces(e.ids); }
   std::string operator()(const hook::PostChildrenStart& e) const {
-    return listed(e.ids) + (e.failed.empty() ? "" : "; failed:" + listed(e.failed));
+    return after_spaces(e.ids) + (e.failed.empty() ? "" : "; failed:" + after_spaces(e.failed));
   }
   std::string operator()(const hook::ChildRestarted& e) const {
     return " " + e.id + " as " + e.ref.str() + ": " + e.why;
@@ -66,7 +66,7 @@ struct Text {
   static std::string with(const std::vector<NodeId>& members) {
     std::vector<std::string> names;
     for (const auto& member : members) names.push_back(member.str());
-    return " with" + listed(names);
+    return " with" + after_spaces(names);
   }
   static std::string because(const NodeId& cause, bool joined) {
     return " because " + cause.str() + (joined ? " joined" : " is gone");

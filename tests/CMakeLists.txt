@@ -6,6 +6,8 @@ find_package(doctest REQUIRED)
 include(doctest)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${ph_large_units})
+
 set(ph_test_environment "")
 if(PROCESSHUB_SANITIZE STREQUAL "thread")
   set(ph_test_environment ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/cmake/tsan.supp:halt_on_error=1:second_deadlock_stack=1")
@@ -94,7 +96,8 @@ if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/runtime/durable/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/engine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT ${protocol_sources})
-  target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1>)
+  target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
+  set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)

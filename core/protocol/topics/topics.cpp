@@ -18,7 +18,7 @@ constexpr std::size_t kReplayBytes = 256 << 10;  // in one answer
 constexpr std::size_t kMaxEarly = 10'000;        // that wait for one before them
 constexpr std::size_t kMaxNames = 100'000;       // topics that are counted
 constexpr std::ptrdiff_t kMaxPatterns = 1'000;   // of one client
-constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+constexpr Duration kAskForMissed = std::chrono::milliseconds(200);
 constexpr Duration kFirstMark = std::chrono::milliseconds(50);
 constexpr Duration kLastMark = std::chrono::seconds(5);
 
@@ -147,7 +147,7 @@ void Topics::look_for_gap(NodeId from, Stream& stream) {
     stream.ask_due = kNever;
   } else if (stream.ask_due == kNever || ctx_.now >= stream.ask_due) {
     links_.send(from, Lane::control, TopicAsk{stream.taken + 1});
-    stream.ask_due = ctx_.now + kAskAgain;
+    stream.ask_due = ctx_.now + kAskForMissed;
   }
 }
 

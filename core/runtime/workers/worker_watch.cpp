@@ -20,7 +20,7 @@ constexpr auto kSlowTurn = 1s;  // a pooled handler that takes longer is reporte
 constexpr auto kCheckAgain = 10ms;
 constexpr auto kMailboxesEvery = 1s;
 
-std::string in_ms(std::chrono::nanoseconds time) {
+std::string ms_text(std::chrono::nanoseconds time) {
   return std::to_string(std::chrono::duration_cast<std::chrono::milliseconds>(time).count()) + " ms";
 }
 
@@ -116,7 +116,7 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
     return schedule(cell);
   }
   if (cell->state != CellState::running) return;
-  const auto why = "did not stop within " + in_ms(stop_time(*cell, limits_.shutdown_timeout));
+  const auto why = "did not stop within " + ms_text(stop_time(*cell, limits_.shutdown_timeout));
   if (give_up(lock, cell, why)) return;
   lock.unlock();
   // It is just between two pieces of user code.
@@ -200,7 +200,7 @@ void WorkerEngine::watch_lane(std::uint32_t index, Clock::time_point now) {
     const auto cell = last.reported ? table_.find(last.serial) : nullptr;
     if (cell)
       report(protocol::LogLevel::info,
-             cell->describe() + " is out of that handler after " + in_ms(now - last.since));
+             cell->describe() + " is out of that handler after " + ms_text(now - last.since));
     return;
   }
   pool_.rescue(run_queue);
@@ -209,7 +209,7 @@ void WorkerEngine::watch_lane(std::uint32_t index, Clock::time_point now) {
   counters_.stuck();
   const auto cell = table_.find(serial);
   report(protocol::LogLevel::warn, (cell ? cell->describe() : "a worker that is gone") +
-                                       " has been in one handler for over " + in_ms(kSlowTurn) +
+                                       " has been in one handler for over " + ms_text(kSlowTurn) +
                                        " on a pool thread; use the dedicated executor for blocking work");
 }
 

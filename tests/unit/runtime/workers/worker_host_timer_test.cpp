@@ -43,7 +43,7 @@ class Timed : public Worker {
       ctx().after(1ms, [this] { log_->add("must not run"); });
       ctx().finish();
     } else if (m.what == "turn") {
-      ctx().after(0ms, [this] { log_->add(detail::inside_worker() ? "in a turn" : "outside"); });
+      ctx().after(0ms, [this] { log_->add(processhub::detail::inside_worker() ? "in a turn" : "outside"); });
     }
   }
   Text say(const Say& m) { return Text{m.text}; }

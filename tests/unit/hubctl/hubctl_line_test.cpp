@@ -10,7 +10,7 @@
 #include "tools/hubctl/line/completion.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
 
-namespace command_line_test {
+namespace hubctl_line_test {
 
 using namespace processhub;
 using namespace processhub::hubctl;
@@ -166,4 +166,4 @@ TEST_CASE("a context has the addresses and keys of a cluster, and what is given 
   ::unsetenv("XDG_CONFIG_HOME");
 }
 
-}  // namespace command_line_test
+}  // namespace hubctl_line_test
