@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "core/hash.hpp"
+#include "core/runtime/views/entry_memory.hpp"
 
 namespace processhub::runtime {
 
@@ -166,7 +167,7 @@ std::string dump_lines(const ChildInfo& child) {
   return out;
 }
 
-RegistryView::RegistryView() {
+RegistryView::RegistryView() : memory_(std::make_unique<EntryMemory>()) {
   for (auto& table : tables_) table.store(std::make_unique<Table>(kSmallest).release());
 }
 

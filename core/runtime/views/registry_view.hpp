@@ -114,15 +114,8 @@ class RegistryView {
   template <class Keep>
   std::vector<protocol::ChildRecord> collect(Keep keep) const;
 
-  /// Entries are replaced often, and end in no order. On the common heap their holes would slow down every
-  /// allocation of the loop.
-  std::pmr::unsynchronized_pool_resource pool_{
-      {.max_blocks_per_chunk = 4096, .largest_required_pool_block = 512}};
-#ifdef __SANITIZE_ADDRESS__
-  const FreeEntry free_{std::pmr::new_delete_resource()};  // so that it sees a reader who comes too late
-#else
-  const FreeEntry free_{&pool_};
-#endif
+  const std::unique_ptr<std::pmr::memory_resource> memory_;
+  const FreeEntry free_{memory_.get()};
   /// By the first bits of the hash, and owned. Each grows by itself: one table of a million ids would hold up
   /// the loop.
   std::array<std::atomic<Table*>, kParts> tables_{};
