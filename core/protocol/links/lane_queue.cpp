@@ -7,6 +7,8 @@ namespace processhub::protocol {
 namespace {
 constexpr std::size_t kFirstRoom = 1024;  // of a frame: it grows, but not by a few bytes at a time
 constexpr std::size_t kLongestFrame = kSessionHeaderSize + kFrameTarget;
+// What is in no flow may name thousands of children, and the receiver takes a frame in one turn.
+constexpr std::size_t kLongestOutsideFlows = 20 * 1024;
 // Bodies of just 64 KiB are common: their names and headers are not worth a frame of their own.
 constexpr std::size_t kLongestPiece = kFrameTarget + 512;
 
@@ -26,7 +28,8 @@ void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
   if (is_long(body)) return push_long(flow, kind, {}, Bytes(body));
   auto& queue = open(flow);
   const auto size = kPartHeaderSize + body.size();
-  if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > kLongestFrame) {
+  const auto longest = flow == kLast ? kLongestOutsideFlows : kLongestFrame;
+  if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > longest) {
     Bytes frame;
     frame.reserve(kFirstRoom);
     frame.resize(kSessionHeaderSize, '\0');

@@ -10,7 +10,6 @@ namespace {
 
 namespace event = protocol::event;
 
-constexpr int kFramesPerTurn = 64;  // a frame may carry many messages
 constexpr Duration kArrivalTime =
     std::chrono::microseconds(1000);  // of one turn, spent on what the network brought
 constexpr Duration kCommandTime = std::chrono::microseconds(1500);  // of one turn, spent on commands
@@ -82,8 +81,11 @@ Duration HubLoop::idle_time() {
 }
 
 void HubLoop::look_at_network(Duration timeout) {
-  lag_.wait();
-  more_ = !arrivals_.empty() || world_.transport->poll(timeout, arrivals_, kFramesPerTurn);
+  more_ = !arrivals_.empty();
+  if (!more_) {
+    lag_.wait();
+    more_ = world_.transport->poll(timeout, arrivals_, frames_.size());
+  }
   sleeps_until_.store(0);
   see_time();
   lag_.wake_up(now_);  // with the first thing that arrived, or with nothing
@@ -93,11 +95,13 @@ void HubLoop::look_at_network(Duration timeout) {
 /// it.
 void HubLoop::take_arrivals() {
   const auto limit = now_ + kArrivalTime;
-  while (!arrivals_.empty() && now_ < limit) {
+  int handled = 0;
+  for (; !arrivals_.empty() && now_ < limit; ++handled) {
     step_core(std::move(arrivals_.front()));
     arrivals_.pop_front();
     see_time();
   }
+  frames_.note(handled, now_ < limit);
   more_ = more_ || !arrivals_.empty();
 }
 
@@ -246,7 +250,7 @@ void HubLoop::wait_for_workers(const std::function<bool()>& done) {
     vouch();
     const bool sleep = world_.commands.prepare_to_sleep();
     world_.transport->poll(sleep ? Duration(std::chrono::milliseconds(50)) : Duration(0), arrivals_,
-                           kFramesPerTurn);
+                           FrameBudget::kMost);
     see_time();
     drop_commands(ending());
   }

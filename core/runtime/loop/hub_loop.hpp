@@ -17,6 +17,7 @@
 #include "core/runtime/loop/arrivals.hpp"
 #include "core/runtime/loop/command.hpp"
 #include "core/runtime/loop/effect_performer.hpp"
+#include "core/runtime/loop/frame_budget.hpp"
 #include "core/runtime/loop/inline_answers.hpp"
 #include "core/runtime/loop/legacy.hpp"
 #include "core/runtime/loop/load_meter.hpp"
@@ -114,6 +115,7 @@ class HubLoop {
   bool more_ = true;  // work is waiting: do not sleep
   LoopLag lag_{};
   TurnSlice slice_{};
+  FrameBudget frames_{};
   Arrivals arrivals_;
   TakenCommands taken_;
   std::vector<LoopTraffic::Bucket> taken_buckets_{};

@@ -5,8 +5,9 @@
 namespace processhub::protocol {
 
 namespace {
-constexpr std::size_t kDeltaBytes = 48 * 1024;  // about what one publication carries
-constexpr std::size_t kRowsPerDelta = 1500;     // about 30 bytes each
+// A delta of this size is a frame of its own, which its readers take in one turn.
+constexpr std::size_t kDeltaBytes = 24 * 1024;
+constexpr std::size_t kRowsPerDelta = 600;  // about 30 bytes each
 }  // namespace
 
 std::size_t size_guess(const SpecRecord& s) {
@@ -77,6 +78,7 @@ void OwnChanges::flush_rows() {
     }
     published_version_ = delta.to;
     pubs_.publish(delta);
+    if (delta.rows.size() == kRowsPerDelta) pubs_.flush();
   }
   published_digest_ = registry_.table(ctx_.self()).digest;
   rows_.clear();

@@ -14,7 +14,7 @@ constexpr std::size_t kSpecsPerChunk = 400;
 constexpr std::size_t kChunkBytes = 256 * 1024;
 constexpr std::uint64_t kServeWindow = 8ULL << 20;  // of a snapshot, on its way to one peer
 constexpr Duration kServeAgain = std::chrono::milliseconds(5);
-constexpr std::size_t kRowsPerChunk = 1500;
+constexpr std::size_t kRowsPerChunk = 600;
 }  // namespace
 
 bool Snapshots::serves_table_of(NodeId owner, const Pull& p) const {
