@@ -39,7 +39,7 @@ class Growth {
     per_child("start", change("start", count_));
     const auto restarted =
         cluster_.restart_last(count_);  // before tools ask it: it waits for clients that are there
-    per_child("a node restarts", until_agreed(restarted));
+    per_child("a node restarts", until_shared(kNodes - 1, restarted));
     look_up();
     per_child("hubctl list",
               run_tool("hubctl", {"--connect", cluster_.endpoint(0), "--timeout", "60s", "list"}));
@@ -51,9 +51,7 @@ class Growth {
     per_child("kill -9 of a node", until_agreed(killed));
     cluster_.prepare_node();
     const auto joined = cluster_.join_last(count_);
-    // Its share is a third; no hash is so uneven that it gets half of that.
-    const auto settled = cluster_.agreed(kQuiet, [&] { return cluster_.live_on(kNodes) > count_ / 6; });
-    per_child("a node joins", static_cast<double>(settled - joined) / 1e6);
+    per_child("a node joins", until_shared(kNodes, joined));
     const auto census = cluster_.workers(count_);
     if (census.lost + census.doubled != 0)
       throw std::runtime_error(fmt::format("{} lost, {} doubled", census.lost, census.doubled));
@@ -69,6 +67,12 @@ class Growth {
 
   double until_agreed(std::int64_t since) const {
     return static_cast<double>(cluster_.agreed(kQuiet) - since) / 1e6;
+  }
+
+  /// All agree before a newcomer's share moves, too. That is a third; no hash is so uneven that it gets half.
+  double until_shared(std::uint32_t newcomer, std::int64_t since) const {
+    const auto settled = cluster_.agreed(kQuiet, [&] { return cluster_.live_on(newcomer) > count_ / 6; });
+    return static_cast<double>(settled - since) / 1e6;
   }
 
   /// In random order. A million ids are in no cache: a look-up in a process waits for memory, as it does in
@@ -106,8 +110,9 @@ class Growth {
   }
 
   void per_child(const char* what, double ms) {
+    stall_ = std::max(stall_, cluster_.longest_stall());  // a node that has ended is asked no more
     add(what, "us a child", ms * 1e3 / static_cast<double>(count_),
-        fmt::format("{:.0f} ms; longest stall so far {:.0f} ms", ms, cluster_.longest_stall()));
+        fmt::format("{:.0f} ms; longest stall so far {:.0f} ms", ms, stall_));
   }
 
   void add(const char* what, const char* unit, double value, std::string note) {
@@ -123,6 +128,7 @@ class Growth {
   Bench& bench_;
   const std::uint64_t count_;
   Cluster cluster_{kNodes};
+  double stall_ = 0;
 };
 
 }  // namespace
