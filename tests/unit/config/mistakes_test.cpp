@@ -60,7 +60,7 @@ TEST_CASE("unknown keys and sections are refused, with the nearest known one") {
       {"name = a\nlisen = tcp://127.0.0.1:1\n", "FILE:2: lisen: unknown option; did you mean 'listen'?"},
       {"heartbeat = 5s\n", "FILE:1: heartbeat: unknown option"},
       {"list = 5s\n", "FILE:1: list: unknown option; did you mean 'listen'?"},
-      {"hub.id = x\n", "FILE:1: hub.id: unknown option"},
+      {"hub.id = x\n", "FILE:1: hub.id: unknown option; the id of the hub belongs into the section [hub]"},
       {"[hub]\nname = x\n", "FILE:2: name: unknown option"},
       {"[hub]\nid = x\nlisten = tcp://127.0.0.1:1\n",
        "FILE:3: listen: belongs to the top of the file, before the first section"},
