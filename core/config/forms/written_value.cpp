@@ -1,6 +1,9 @@
 #include "core/config/forms/written_value.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 
 #include "core/config/forms/text.hpp"
@@ -82,6 +85,9 @@ Result<std::string> variable(std::string_view text) {
     const auto otherwise = unquoted(text.substr(split + 2), Reading::plain);
     return otherwise ? Result(std::string(*otherwise)) : otherwise.error();
   }
+  // Shells have this one without exporting it.
+  if (std::array<char, 256> host{}; name == "HOSTNAME" && ::gethostname(host.data(), host.size() - 1) == 0)
+    return std::string(host.data());
   return {ErrorCode::invalid,
           "the environment has no " + name + "; ${" + name + ":-default} does without, $${ is a plain ${"};
 }

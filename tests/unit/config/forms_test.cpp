@@ -1,6 +1,7 @@
 // What people type, and how editors save it: each form of a file gives the configuration of the clean one, or
 // one error.
 #include <doctest/doctest.h>
+#include <sys/utsname.h>
 
 #include <cstdlib>
 #include <string>
@@ -181,6 +182,19 @@ TEST_CASE("forms: what is typed another way means the same") {
     CAPTURE(form.typed);
     CHECK(read(with(form.clean, form.typed)) == clean);
   }
+}
+
+TEST_CASE("forms: HOSTNAME is the machine's name, unless the environment or a default says another") {
+  const auto zone = [](const std::string& value) {
+    return HubConfig::from_text("zone = " + value).value().zone;
+  };
+  utsname machine{};
+  REQUIRE(::uname(&machine) == 0);
+  ::setenv("HOSTNAME", "told", 1);
+  CHECK(zone("${HOSTNAME}") == "told");
+  ::unsetenv("HOSTNAME");
+  CHECK(zone("${HOSTNAME:-east}") == "east");
+  CHECK(zone("${HOSTNAME}") == std::string(&machine.nodename[0]));
 }
 
 TEST_CASE("forms: what cannot be read for sure is one error with line and cause") {
