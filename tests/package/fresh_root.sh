@@ -1,20 +1,11 @@
 #!/usr/bin/env bash
 # fresh_root.sh PACKAGES ROOT: installs what `tools/dev package` wrote into a fresh Debian and runs a cluster there,
 # by the command lines of the unit file, and the demo.
-# As root, with debootstrap. Takes Debian from where this machine's apt does. ROOT is made if it does not exist.
+# As root, with debootstrap. ROOT is made if it does not exist.
 set -euo pipefail
 packages=$(realpath "$1") root=$(realpath -m "$2")
 
-step() { printf '\n-- %s\n' "$*"; }
-
-if [[ ! -d $root ]]; then
-  step "a fresh Debian in $root"
-  release=$(. /etc/os-release && echo "$VERSION_CODENAME")
-  mirror=$(apt-get indextargets --format '$(REPO_URI)' "Codename: $release" | head -1)
-  mkdir -p "$(dirname "$root")"
-  debootstrap --variant=minbase "$release" "$root.new" "$mirror"
-  mv "$root.new" "$root"
-fi
+bash "$(dirname "${BASH_SOURCE[0]}")/fresh_debian.sh" "$root"
 rm -rf "$root/packages"
 mkdir "$root/packages"
 cp "$packages"/*.deb "$root/packages"
