@@ -14,7 +14,6 @@ namespace processhub::detail {
 
 namespace {
 
-constexpr std::size_t kMaxBytes = 64ULL << 20;
 constexpr std::size_t kMaxDepth = 63;  // lists inside each other
 
 /// Makes the objects of a msgpack text in one pass; strings and binaries point into the text. A few bytes can
@@ -279,7 +278,6 @@ const msgpack::object* alternative(const msgpack::object& from, std::size_t know
 }
 
 Unpacked::Unpacked(std::string_view bytes) {
-  if (bytes.size() > kMaxBytes) throw std::invalid_argument("larger than 64 MiB");
   auto* zone = &of_this_thread.zone;
   if (std::exchange(of_this_thread.taken, true)) {  // a conversion that decodes something inside
     own_ = std::make_unique<msgpack::zone>(kZoneSize);

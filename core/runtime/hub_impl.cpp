@@ -261,6 +261,10 @@ Result<void> Hub::Impl::dispatch(std::string name, Bytes body, Scope scope, int 
     return {ErrorCode::invalid, "dispatch: a priority is a number from 0 to " + std::to_string(kMaxPriority)};
   if (name.size() > kLongestName)
     return {ErrorCode::invalid, "dispatch: the name '" + shortened(name) + "' is longer than 255 bytes"};
+  if (const auto most = node().config().max_message_size; scope == Scope::global && body.size() > most)
+    return {ErrorCode::invalid, "dispatch: the event '" + shortened(name) + "' has " +
+                                    std::to_string(body.size()) + " bytes, and max_message_size is " +
+                                    std::to_string(most)};
   return node().tell(event::DispatchEvent{std::move(name), std::move(body), scope, priority, {}});
 }
 

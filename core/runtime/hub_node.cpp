@@ -83,7 +83,16 @@ class HeldAnswer {
   bool taken_ = false;
 };
 
-Error overloaded() { return {ErrorCode::overloaded, "the hub's command queue is full"}; }
+Error overloaded(const HubConfig& config) {
+  return {ErrorCode::overloaded, "the hub's command queue is full (command_queue is " +
+                                     std::to_string(config.command_queue) + ", or 128 MiB wait)"};
+}
+
+std::size_t body_size(const Event& event) {
+  if (const auto* publication = std::get_if<event::PublishTopic>(&event)) return publication->body.size();
+  const auto* dispatch = std::get_if<event::DispatchEvent>(&event);
+  return dispatch != nullptr ? dispatch->body.size() : 0;
+}
 
 }  // namespace
 
@@ -221,7 +230,7 @@ Result<void> HubNode::push(Command& command, bool always, std::size_t bytes) {
   if (pushed == Pushed::wake) loop_.wake();
   if (pushed == Pushed::ok || pushed == Pushed::wake) return {};
   traffic_.leave(bucket);
-  if (pushed == Pushed::full) return overloaded();
+  if (pushed == Pushed::full) return overloaded(config_);
   const auto why = cluster_.why_ended();
   return {ErrorCode::stopped, why.empty() ? "the hub stopped" : "the hub ended: " + why};
 }
@@ -244,8 +253,7 @@ Result<void> HubNode::tell(Event event) {
     life->say([this, event = std::move(event)] { note_lost({}, {}, tell(event)); });
     return {};
   }
-  const auto* publication = std::get_if<event::PublishTopic>(&event);
-  const auto bytes = publication != nullptr ? publication->body.size() : 0;
+  const auto bytes = body_size(event);
   Command command{std::move(event), 0, {}, LoopTraffic::kNone};
   return push(command, false, bytes);
 }

@@ -63,12 +63,17 @@ class Scanner {
     if (!rest.empty() && rest.front() != '#' && rest.front() != ';')
       return fail(line, "expected [section] on a line of its own, not '" + shortened(text) + "'");
     const auto name = as_seen(trimmed(text.substr(1, end - 1)));
-    if (name.empty() || name.size() > kLongestName || name.find('[') != std::string::npos)
+    if (name.size() > kLongestName) return too_long(name, line);
+    if (name.empty() || name.find('[') != std::string::npos)
       return fail(line, "expected the name of a section between the brackets, not '" + shortened(name) + "'");
     if (name.find("${") != std::string::npos)
       return fail(line, "[" + name + "]: variables are filled in behind a =, not in the name of a section");
     file_.sections.push_back({name, line, {}});
     return {};
+  }
+
+  Result<void> too_long(std::string_view name, std::size_t line) {
+    return fail(line, "'" + shortened(name) + "' is longer than 1,000 bytes");
   }
 
   Result<void> take_entry(std::string_view text, std::size_t line) {
@@ -79,7 +84,8 @@ class Scanner {
       file_.title = {{}, std::string(text), line};
       return {};
     }
-    if (!is_key(entry->key) || entry->key.size() > kLongestName)
+    if (entry->key.size() > kLongestName) return too_long(entry->key, line);
+    if (!is_key(entry->key))
       return fail(
           line, "expected a key before the =, not '" + shortened(entry->key) + "' (a comment starts with #)");
     entry->line = line;

@@ -49,8 +49,9 @@ void ClientCore::route(ClientRequest request) {
 }
 
 void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
-  constexpr std::uint64_t kAround = 1024;  // a body: ids, names
-  if (const auto size = request.body.size() + kAround; size > link.session.longest())
+  constexpr std::uint64_t kHeader = 512;
+  const auto size = kHeader + request.child.size() + request.name.size() + request.body.size();
+  if (size > link.session.longest())
     return fail(std::move(request),
                 {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " +
                                          link.session.node().str() + " takes " +

@@ -268,7 +268,10 @@ void HubCore::Parts::on(event::DispatchEvent& e) {
   if (e.scope == Scope::global) {
     // Over the sessions: an event is said once, and nobody would notice that it was lost.
     const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};
-    for (auto peer : membership.up_peers()) links.send(peer, Lane::control, news);
+    for (auto peer : membership.up_peers())
+      if (!links.send(peer, Lane::control, news) && links.has_session(peer))
+        ctx.log(LogPart::links, LogLevel::warn,
+                "the event '" + e.name + "' does not reach " + peer.str() + ": link_ring_bytes wait for it");
   }
   ctx.emit(effect::UserEvent{std::move(e.name), e.from ? e.from : ctx.self(), std::move(e.body)});
 }

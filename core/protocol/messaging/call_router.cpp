@@ -117,8 +117,9 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   const bool sent = links_.give(to, request, Sending::in_flow(hash64(request.id)));
   request.origin = origin;
   if (!sent) {
-    if (request.body.size() > ctx_.config.max_message_size)
-      return ends_.fail(request, ErrorCode::invalid, "the message is larger than max_message_size");
+    if (const auto most = ctx_.config.max_message_size; request.body.size() + request.message.size() > most)
+      return ends_.fail(request, ErrorCode::invalid,
+                        "the message is larger than max_message_size, which is " + std::to_string(most));
     auto code = links_.has_session(to) ? ErrorCode::overloaded : ErrorCode::node_down;
     return ends_.fail(request, code, "cannot send to " + to.str());
   }

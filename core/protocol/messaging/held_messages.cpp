@@ -14,7 +14,8 @@ void HeldMessages::hold(CallRequest&& request, Time until) {
   if (ends_nowhere(request)) return;
   Held held{std::move(request), until};
   if (count_ >= kMaxHeld || (count_ > 0 && bytes_ + held.bytes() > kMaxHeldBytes))
-    return ends_.fail(held.request, ErrorCode::overloaded, "too many messages wait for children in transit");
+    return ends_.fail(held.request, ErrorCode::overloaded,
+                      "too many messages wait for children in transit (200,000, or 256 MiB)");
   ++count_;
   bytes_ += held.bytes();
   auto& waiting = held_[held.request.id];

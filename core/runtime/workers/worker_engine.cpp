@@ -23,7 +23,11 @@ constexpr int kFarBeyond = 100;  // times the limit: no scheduler's doing
 
 constexpr std::size_t kSmallBody = 64 * 1024;
 
-Error mailbox_full() { return {ErrorCode::overloaded, "the worker's mailbox is full"}; }
+Error mailbox_full(std::uint64_t messages, std::uint64_t bytes) {
+  return {ErrorCode::overloaded, "the worker's mailbox is full (mailbox_limit is " +
+                                     std::to_string(messages) + ", mailbox_bytes " + std::to_string(bytes) +
+                                     ")"};
+}
 
 }  // namespace
 
@@ -206,10 +210,11 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
       }
       admit(lock, shard, cell, message);
       while (auto item = dropped.pop_front())
-        discard(*cell, std::get<protocol::PostedMessage>(item->work), mailbox_full());
+        discard(*cell, std::get<protocol::PostedMessage>(item->work),
+                mailbox_full(limits_.mailbox_limit, limits_.mailbox_bytes));
     } else {
       lock.unlock();
-      discard(*cell, message, mailbox_full());
+      discard(*cell, message, mailbox_full(limits_.mailbox_limit, limits_.mailbox_bytes));
     }
     return true;
   }

@@ -4,11 +4,12 @@
 #include <fstream>
 #include <functional>
 #include <map>
-#include <sstream>
+#include <optional>
 #include <string>
 
 #include "tests/support/temporary_directory.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
+#include "tests/unit/runtime/limits_table.hpp"
 
 namespace processhub::hub_test::limits_test {
 namespace {
@@ -48,14 +49,48 @@ Error of_full_mailbox() {
   return out;
 }
 
+/// Keeps the last text, and says it again.
+struct Note : Worker {
+  static void handlers(Handlers<Note>& h) { h.on<&Note::write>(); }
+  AskFor& state() { return last; }
+  AskFor write(const AskFor& m) { return last = m; }
+  AskFor last{};
+};
+
+/// A node with the child "note", and a client of it.
+struct Served {
+  explicit Served(HubConfig options = config()) {
+    options.listen = "tcp://127.0.0.1:0";
+    hub.emplace(std::move(Hub::start(options, WorkerTypes{}.add<Note>("note")).value()));
+    REQUIRE(hub->ensure_child({.id = "note", .type = "note", .durable = !options.store.empty()}).get());
+    client.emplace(std::move(Client::connect({.nodes = {hub->endpoint()}}).value()));
+  }
+  std::optional<Hub> hub{};
+  std::optional<Client> client{};
+};
+
 Error of_large_message() {
+  Served node;
+  const auto by_name = error_of(node.client->call_raw("note", text(65U << 20), "").get());
+  auto by_body = error_of(node.client->call_raw("note", "write", text(65U << 20)).get());
+  CHECK(by_name.code == by_body.code);
+  return by_body;
+}
+
+Error of_large_state() {
+  const TemporaryDirectory folder;
   auto options = config();
-  options.listen = "tcp://127.0.0.1:0";
-  auto hub = start(options);
-  start_counter(hub, "c");
-  auto client = Client::connect({.nodes = {hub.endpoint()}});
-  REQUIRE(client);
-  return error_of(client->call_raw("c", "add", text(65U << 20)).get());
+  options.store = "sqlite:" + std::string(folder / "store.db");
+  return error_of(Served(options).hub->call<AskFor>("note", AskFor{text(16U << 20)}, kPatience).get());
+}
+
+Error of_many_patterns() {
+  Served node;
+  const auto subscribe = [&](int number) {
+    return node.client->subscribe("t" + std::to_string(number), [](const TopicMessage& /*message*/) {});
+  };
+  for (int number = 0; number < 1'000; ++number) REQUIRE(subscribe(number));
+  return error_of(subscribe(1'000));
 }
 
 Error started(Hub& hub, ChildSpec spec) {
@@ -78,7 +113,11 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
          spec.metadata = {{"k", text(64U << 10)}};
          return started(hub, spec);
        }},
-      {"message", [](Hub&) { return of_large_message(); }},
+      {"message between two programs, with its name", [](Hub&) { return of_large_message(); }},
+      {"event to all nodes",
+       [](Hub& hub) { return error_of(hub.dispatch("e", text((64U << 20) + 1), Scope::global)); }},
+      {"state of a durable child", [](Hub&) { return of_large_state(); }},
+      {"patterns that one client subscribes to", [](Hub&) { return of_many_patterns(); }},
       {"messages waiting at one child", [](Hub&) { return of_full_mailbox(); }},
       {"topic", [](Hub& hub) { return error_of(hub.publish(text(256), Add{1})); }},
       {"message of a topic",
@@ -104,17 +143,10 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
   return all;
 }
 
-/// Cells of the rows whose last one is what happens past the limit, by the first one.
-std::map<std::string, std::string> table() {
-  std::ifstream file(PH_SOURCE_DIR "/docs/operations/limits.md");
-  std::map<std::string, std::string> out;
-  for (std::string line; std::getline(file, line);) {
-    std::vector<std::string> cells;
-    for (std::istringstream in(line); std::getline(in, line, '|');) cells.push_back(line);
-    const bool is_row = cells.size() == 5 && cells[1].starts_with(' ') && cells[1] != " What ";
-    if (is_row) out[cells[1].substr(1, cells[1].size() - 2)] = cells[4];
-  }
-  return out;
+/// The first number, as "1,000" or "1000" is written.
+std::string first_number(std::string words) {
+  std::erase(words, ',');
+  return std::to_string(std::stoull(words));
 }
 
 }  // namespace
@@ -122,18 +154,46 @@ std::map<std::string, std::string> table() {
 TEST_CASE("limits: each one that operators read of says no as the page says, and soon") {
   auto hub = start();
   start_counter(hub, "c");
-  const auto rows = table();
+  const auto rows = limits_table(4);
   CHECK(rows.size() == tries().size());
   for (const auto& row : rows) {
     const auto& name = row.first;
     CAPTURE(name);
     REQUIRE(tries().contains(name));
-    const auto error = tries().at(name)(hub);
+    auto error = tries().at(name)(hub);
     CAPTURE(error.message);
-    CHECK(row.second.find("`" + std::string(to_string(error.code)) + "`") != std::string::npos);
+    const auto& most = row.second[0];
+    const auto& option = row.second[1];
+    CHECK(row.second[2].find("`" + std::string(to_string(error.code)) + "`") != std::string::npos);
     CHECK(error.message.size() < 1'000);
+    std::erase(error.message, ',');
+    const auto named = option.empty() ? first_number(most) : option.substr(1, option.find('`', 1) - 1);
+    CHECK(error.message.find(named) != std::string::npos);
   }
   CHECK(hub.call<Total>("c", Get{}).get().value().total == 0);  // nobody else has noticed
+}
+
+TEST_CASE("limits: a larger max_message_size and max_state count for typed messages and states") {
+  const TemporaryDirectory folder;
+  auto options = config();
+  options.max_message_size = options.max_state = 80U << 20;
+  options.store = "sqlite:" + std::string(folder / "store.db");
+  Served node(options);
+  const AskFor large{text(65U << 20)};
+  const auto said = node.client->call<AskFor>("note", large, 100s).get();
+  REQUIRE_MESSAGE(said.ok(), said.error().message);
+  CHECK(said->other.size() == large.other.size());
+  CHECK(node.hub->restart_child("note").get());  // from its record
+  CHECK(node.client->call<AskFor>("note", AskFor{"short"}, 100s).get().ok());
+}
+
+TEST_CASE("limits: a long id or name of a message is not repeated in the error") {
+  Served node;
+  const auto no_child = error_of(node.client->call_raw(text(20U << 20), "write", "", kPatience).get());
+  const auto no_message = error_of(node.client->call_raw("note", text(20U << 20), "", kPatience).get());
+  CHECK(no_child.code == ErrorCode::no_such_child);
+  CHECK(no_message.code == ErrorCode::no_such_message);
+  CHECK(no_child.message.size() + no_message.message.size() < 1'000);
 }
 
 }  // namespace processhub::hub_test::limits_test

@@ -1,0 +1,134 @@
+// Each row of the second table in docs/operations/limits.md: nobody can be refused, so the log has to tell.
+#include <doctest/doctest.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <fstream>
+#include <functional>
+#include <iterator>
+#include <map>
+#include <string>
+#include <thread>
+#include <vector>
+
+#include "core/protocol/clients/client_session.hpp"
+#include "core/protocol/hub_core.hpp"
+#include "core/runtime/hooks/hook_queue.hpp"
+#include "core/runtime/operate/logging.hpp"
+#include "strategies/builtin.hpp"
+#include "tests/unit/runtime/hub_fixture.hpp"
+#include "tests/unit/runtime/limits_table.hpp"
+
+namespace processhub::hub_test::silent_limits_test {
+namespace {
+
+bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
+
+void too_many_clients() {
+  auto options = config();
+  options.listen = "tcp://127.0.0.1:1";
+  protocol::HubCore core({NodeId::of(options.name, 1), options.listen, "tcp://127.0.0.1:2", 7}, options,
+                         std::move(*builtin_strategies().build(options)));
+  protocol::Effects effects;
+  core.start(Time(0), effects);
+  const auto logged_at = [&](std::uint64_t number) {
+    std::vector<Bytes> frames;
+    protocol::ClientSession(NodeId::of("client", number), number).flush(Time(number), frames);
+    effects.clear();
+    for (auto& frame : frames)
+      core.step(Time(number), protocol::event::RouteFrame{number, std::move(frame)}, effects);
+    std::string text;
+    for (const auto& effect : effects)
+      if (const auto* line = std::get_if<protocol::effect::Log>(&effect)) text += line->text;
+    return text;
+  };
+  for (std::uint64_t number = 1; number <= 1'024; ++number)
+    REQUIRE_FALSE(has(logged_at(number), "more than"));
+  CHECK(has(logged_at(1'025), "more than 1024 clients"));
+}
+
+void too_many_events() {
+  std::string reported;
+  const std::function<void(std::string)> report = [&](const std::string& text) { reported += text; };
+  runtime::HookQueue queue(report);
+  int taken = 0;
+  for (int i = 0; i < 100'010; ++i) taken += queue.push(runtime::HookQueue::UserEvent{}) ? 1 : 0;
+  CHECK(taken == 100'000);
+  CHECK(has(reported, "dropped: 100,000"));
+}
+
+/// What the log writes to a pipe that nobody reads while `say` runs, at least up to `last`.
+std::string logged(const std::function<void(const runtime::Logger&)>& say, const std::string& last) {
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe(ends.data()) == 0);
+  runtime::Logger::flush();
+  const int before = ::dup(STDERR_FILENO);
+  ::dup2(ends[1], STDERR_FILENO);
+  ::close(ends[1]);
+  const runtime::Logger log("h", "a", "info");
+  say(log);
+  std::string text;
+  {
+    std::atomic<bool> seen{false};
+    const std::jthread reader([&] {
+      std::array<char, 4'096> piece{};
+      for (ssize_t size = 0; (size = ::read(ends[0], piece.data(), piece.size())) > 0;) {
+        text.append(piece.data(), static_cast<std::size_t>(size));
+        if (has(text, last)) seen = true;
+      }
+    });
+    eventually([&] { return seen.load(); });
+    runtime::Logger::flush();
+    ::dup2(before, STDERR_FILENO);
+  }
+  ::close(before);
+  ::close(ends[0]);
+  return text;
+}
+
+void too_many_lines() {
+  const auto text = logged(
+      [](const runtime::Logger& log) {
+        for (int i = 0; i < 25'000; ++i) log.info(LogPart::hub, "a line");
+      },
+      "were dropped");
+  CHECK(has(text, "log lines were dropped"));
+}
+
+void too_long_line() {
+  const auto text =
+      logged([](const runtime::Logger& log) { log.info(LogPart::hub, Bytes(20'000, 'x')); }, "\n");
+  CHECK(has(text, Bytes(16U << 10, 'x') + "… (20000 bytes)"));
+  CHECK(text.size() < 17U << 10);
+}
+
+/// What needs a process of its own.
+std::function<void()> tried_in(const std::string& file, const std::string& title) {
+  return [=] {
+    std::ifstream in(PH_SOURCE_DIR "/tests/live/" + file);
+    CHECK(has({std::istreambuf_iterator<char>(in), {}}, "TEST_CASE(\"" + title));
+  };
+}
+
+}  // namespace
+
+TEST_CASE("limits: what cannot be refused is let go as the page says") {
+  const std::map<std::string, std::function<void()>> tries{
+      {"clients of one node", too_many_clients},
+      {"open files", tried_in("faults/bad_input_wire_test.cpp", "a node that has used up its open files")},
+      {"requests to the `metrics` port that are being read",
+       tried_in("monitor/metrics_test.cpp", "metrics: who sends half a request")},
+      {"events and messages that wait for a program's slow hooks or subscribers", too_many_events},
+      {"lines that the log cannot write so fast", too_many_lines},
+      {"text of a line in the log", too_long_line}};
+  const auto rows = limits_table(3);
+  CHECK(rows.size() == tries.size());
+  for (const auto& row : rows) {
+    CAPTURE(row.first);
+    REQUIRE(tries.contains(row.first));
+    tries.at(row.first)();
+  }
+}
+
+}  // namespace processhub::hub_test::silent_limits_test
