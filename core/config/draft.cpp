@@ -21,9 +21,8 @@ Result<void> set_strategy_option(HubConfig& config, const Setting& setting) {
   const auto dot = setting.key.find('.');
   const auto* kind = find_strategy_kind(setting.key.substr(0, dot));
   if (!kind || dot == std::string::npos || dot + 1 == setting.key.size()) {
-    const bool names_hub = setting.key == "id" || setting.key == kHubId;
-    const auto hint = names_hub ? "; the id of the hub belongs into the section [hub]"
-                                : suggestion(setting.key, hub_option_names());
+    const auto hint = setting.key == "id" ? "; the id of the hub belongs into the section [hub]"
+                                          : suggestion(setting.key, hub_option_names());
     return {ErrorCode::invalid, setting.where + ": unknown option" + hint};
   }
   (config.*kind->choice).options[setting.key.substr(dot + 1)] = setting.value;

@@ -188,6 +188,11 @@ class FileReader {
   }
 
   Result<void> read_top(const IniSection& section) {
+    for (const auto& entry : section.entries) {
+      if (entry.key != kHubId) continue;
+      return {ErrorCode::invalid,
+              file_.where(entry) + ": unknown option; the id of the hub belongs into the section [hub]"};
+    }
     AllowedKeys keys = hub_keys();
     for (const auto key : {kName, kMetrics, kLogJson, kLogFile}) keys.single.emplace_back(key);
     keys.repeatable.emplace_back(kPlugin);
