@@ -128,7 +128,7 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
        [](Hub&) {
          for (const auto* key : {"name = ", "zone = "})
            if (auto error = of_file(key + text(256)); error.code != ErrorCode::invalid) return error;
-         return of_file("roles = db, " + text(256));
+         return of_file("role = db, " + text(256));
        }},
       {"threads for workers", [](Hub&) { return of_file("pool_threads = 1025"); }},
       {"node's file", [](Hub&) { return of_large_file(); }},
