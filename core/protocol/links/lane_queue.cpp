@@ -8,7 +8,7 @@ namespace {
 constexpr std::size_t kFirstRoom = 1024;  // of a frame: it grows, but not by a few bytes at a time
 constexpr std::size_t kLongestFrame = kSessionHeaderSize + kFrameTarget;
 // What is in no flow may name thousands of children, and the receiver takes a frame in one turn.
-constexpr std::size_t kLongestOutsideFlows = 20 * 1024;
+constexpr std::size_t kLongestOutsideFlows = 8 * 1024;
 // Bodies of just 64 KiB are common: their names and headers are not worth a frame of their own.
 constexpr std::size_t kLongestPiece = kFrameTarget + 512;
 

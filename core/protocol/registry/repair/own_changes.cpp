@@ -6,8 +6,8 @@ namespace processhub::protocol {
 
 namespace {
 // A delta of this size is a frame of its own, which its readers take in one turn.
-constexpr std::size_t kDeltaBytes = 24 * 1024;
-constexpr std::size_t kRowsPerDelta = 600;  // about 30 bytes each
+constexpr std::size_t kDeltaBytes = 12 * 1024;
+constexpr std::size_t kRowsPerDelta = 300;  // about 30 bytes each
 }  // namespace
 
 std::size_t size_guess(const SpecRecord& s) {

@@ -10,11 +10,11 @@
 namespace processhub::protocol {
 
 namespace {
-constexpr std::size_t kSpecsPerChunk = 400;
+constexpr std::size_t kSpecsPerChunk = 200;
 constexpr std::size_t kChunkBytes = 256 * 1024;
 constexpr std::uint64_t kServeWindow = 8ULL << 20;  // of a snapshot, on its way to one peer
 constexpr Duration kServeAgain = std::chrono::milliseconds(5);
-constexpr std::size_t kRowsPerChunk = 600;
+constexpr std::size_t kRowsPerChunk = 300;
 }  // namespace
 
 bool Snapshots::serves_table_of(NodeId owner, const Pull& p) const {
