@@ -16,12 +16,22 @@ using std::chrono::milliseconds;
 
 TEST_CASE("a session delivers parts in order and batches them into few frames") {
   SessionPair p;
-  for (const auto& m : numbers(500)) CHECK(p.a.send_raw(Lane::data, 3, m));
+  for (const auto& m : numbers(500)) CHECK(p.a.send_raw(Lane::data, 3, m, Sending::in_flow(0)));
   p.flush();
   CHECK(p.to_b.size() == 1);
   p.settle();
   CHECK(p.got == numbers(500));
   CHECK(p.a.idle());
+}
+
+TEST_CASE("what is in no flow shares small frames, which the receiver takes in a short turn each") {
+  SessionPair p;
+  for (const auto& m : numbers(500)) CHECK(p.a.send_raw(Lane::control, 3, m));
+  p.flush();
+  CHECK(p.to_b.size() == 2);
+  for (const auto& frame : p.to_b) CHECK(frame.size() <= 8U << 10);
+  p.settle();
+  CHECK(p.got == numbers(500));
 }
 
 TEST_CASE("a lost frame is sent again, and only that one") {
