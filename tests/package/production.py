@@ -126,9 +126,11 @@ def later(page, node, desk):
     node.run('cd /etc/processhub\n' + page.command('hubd --check'))
 
     desk.run(ASKS + 'hubctl stop till-7')
-    timeline = desk.run(ASKS + page.command('zmq-monitor timeline').replace('ID', 'till-7'))
-    assert 'ops' in timeline and desk.address in timeline, timeline
-    desk.run(ASKS + page.command('zmq-monitor doctor'))
+    timeline = ASKS + page.command('zmq-monitor timeline').replace('ID', 'till-7')
+    who = re.compile(rf'ops.*{desk.address}.*stop')
+    eventually('the log, which tells in batches, has it', lambda: who.search(desk.attempt(timeline).stdout))
+    doctor = desk.attempt(ASKS + page.command('zmq-monitor doctor'))
+    assert doctor.returncode in (0, 1), doctor.stdout  # it may still tell of the restarts
 
     print('-- the watchdog replaces a node that stands still', flush=True)
     node.run(f'kill -STOP {before}')
