@@ -46,7 +46,7 @@ LAYERS = [
 
 # Headers from outside and the places that may include them. Tests may include any.
 THIRD_PARTY = [
-    (r'boost/pool/', ['core/runtime/views/entry_memory'], 'Boost.Pool only in core/runtime/views/entry_memory'),
+    (r'boost/pool/', ['core/runtime/views/entry_memory'], 'Boost.Pool only in entry_memory.hpp'),
     (r'boost/(?!pool/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
     (r'zmq(_addon)?\.hp?p?$', ['transport/zmq/', 'tools/hub-bench/', 'tools/peers/'],
      'ZeroMQ only in transport/zmq, tools/hub-bench and tools/peers'),
