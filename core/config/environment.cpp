@@ -1,7 +1,8 @@
 #include "core/config/environment.hpp"
 
+#include <fnmatch.h>
+
 #include <algorithm>
-#include <regex>
 #include <string_view>
 
 #include "core/config/forms/text.hpp"
@@ -22,9 +23,8 @@ std::string variable_of(std::string_view key) {
 
 /// A service named processhub-web, say, is told to every container as PROCESSHUB_WEB_PORT and so on.
 bool is_of_kubernetes(const std::string& name) {
-  static const std::regex kService(
-      ".*_(SERVICE_HOST|SERVICE_PORT(_.*)?|PORT(_[0-9]+_(TCP|UDP|SCTP)(_.*)?)?)");
-  return std::regex_match(name, kService);
+  constexpr const char* kService = "*_@(SERVICE_HOST|SERVICE_PORT?(_*)|PORT?(_+([0-9])_@(TCP|UDP|SCTP)?(_*)))";
+  return ::fnmatch(kService, name.c_str(), FNM_EXTMATCH) == 0;
 }
 
 Result<std::string> key_of(const std::string& name, const AllowedKeys& allowed) {

@@ -4,10 +4,10 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/protocol/event.hpp"
+#include "core/protocol/one_of.hpp"
 #include "core/protocol/registry/shared_spec.hpp"
 #include "core/text/log_levels.hpp"
 #include "processhub/hooks.hpp"
@@ -195,14 +195,13 @@ struct Terminate {
 }  // namespace effect
 
 using Effect =
-    std::variant<effect::Connect, effect::Disconnect, effect::Subscribe, effect::Unsubscribe,
-                 effect::SendLink, effect::SendRoute, effect::Publish, effect::StartWorker,
-                 effect::StopWorker, effect::SetRole, effect::FreezeWorker, effect::CancelFreeze,
-                 effect::MergeState, effect::ResumeWorker, effect::Post, effect::DirectWay,
-                 effect::CloseGates, effect::OpenGates, effect::MeasureLoad, effect::AskStore,
-                 effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
-                 effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
-                 effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard>;
+    OneOf<effect::Connect, effect::Disconnect, effect::Subscribe, effect::Unsubscribe, effect::SendLink,
+          effect::SendRoute, effect::Publish, effect::StartWorker, effect::StopWorker, effect::SetRole,
+          effect::FreezeWorker, effect::CancelFreeze, effect::MergeState, effect::ResumeWorker, effect::Post,
+          effect::DirectWay, effect::CloseGates, effect::OpenGates, effect::MeasureLoad, effect::AskStore,
+          effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
+          effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
+          effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

@@ -6,11 +6,11 @@
 #include <map>
 #include <memory>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/protocol/messaging/call_number.hpp"
 #include "core/protocol/messaging/target.hpp"
+#include "core/protocol/one_of.hpp"
 #include "core/rights.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
@@ -293,15 +293,14 @@ struct ClientChange {
 
 }  // namespace event
 
-using Event =
-    std::variant<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-                 event::SendRefused, event::TimerDue, event::StartChildren, event::StopChildren,
-                 event::UpdateMetadata, event::RestartChild, event::MigrateChild, event::JoinCluster,
-                 event::ResetClusterSize, event::ForgetNode, event::Operate, event::CallChild,
-                 event::CastChild, event::Broadcast, event::LockQueue, event::UnlockQueue,
-                 event::DispatchEvent, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
-                 event::LeaveCluster, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
-                 event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
-                 event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange>;
+using Event = OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
+                    event::SendRefused, event::TimerDue, event::StartChildren, event::StopChildren,
+                    event::UpdateMetadata, event::RestartChild, event::MigrateChild, event::JoinCluster,
+                    event::ResetClusterSize, event::ForgetNode, event::Operate, event::CallChild,
+                    event::CastChild, event::Broadcast, event::LockQueue, event::UnlockQueue,
+                    event::DispatchEvent, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
+                    event::LeaveCluster, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
+                    event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
+                    event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange>;
 
 }  // namespace processhub::protocol

@@ -32,7 +32,7 @@ Tapped tapped(Hop hop, NodeId peer, const TopicNews& news) {
 }
 
 Tapped tapped(Hop hop, NodeId peer, const Message& message) {
-  return std::visit([&](const auto& m) { return tapped(hop, peer, m); }, message);
+  return visit([&](const auto& m) { return tapped(hop, peer, m); }, message);
 }
 
 }  // namespace processhub::protocol

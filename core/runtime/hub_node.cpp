@@ -89,8 +89,8 @@ Error overloaded(const HubConfig& config) {
 }
 
 std::size_t body_size(const Event& event) {
-  if (const auto* publication = std::get_if<event::PublishTopic>(&event)) return publication->body.size();
-  const auto* dispatch = std::get_if<event::DispatchEvent>(&event);
+  if (const auto* publication = get_if<event::PublishTopic>(&event)) return publication->body.size();
+  const auto* dispatch = get_if<event::DispatchEvent>(&event);
   return dispatch != nullptr ? dispatch->body.size() : 0;
 }
 
@@ -360,8 +360,8 @@ void HubNode::push_worker_event(Event&& event) {
   Command command{std::move(event), 0, {}, LoopTraffic::kNone};
   // What is left of a worker that ends must not be passed by what comes for it later. All else that workers
   // say holds whatever the program asks for meanwhile, and does not wait behind a flood.
-  const bool ends = std::holds_alternative<event::WorkerDown>(command.event) ||
-                    std::holds_alternative<event::WorkerFrozen>(command.event);
+  const bool ends = holds_alternative<event::WorkerDown>(command.event) ||
+                    holds_alternative<event::WorkerFrozen>(command.event);
   if (!ends) command.place = Place::express;
   // Refused only when the loop has ended, and then nobody asks any more.
   [[maybe_unused]] const auto pushed = push(command, true);
@@ -400,8 +400,8 @@ void HubNode::broadcast_from_worker(std::string_view tag, std::string_view messa
 }
 
 void HubNode::event_from_worker(Event event) {
-  if (!std::holds_alternative<event::PublishTopic>(event)) return push_worker_event(std::move(event));
-  const auto topic = std::get<event::PublishTopic>(event).topic;
+  if (!holds_alternative<event::PublishTopic>(event)) return push_worker_event(std::move(event));
+  const auto topic = get<event::PublishTopic>(event).topic;
   note_lost(topic, {}, tell(std::move(event)));
 }
 

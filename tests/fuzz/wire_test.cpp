@@ -15,7 +15,7 @@ namespace {
 template <std::size_t I = 0, class F>
 void for_each_kind(F f) {
   if constexpr (I < kMessageKinds) {
-    f.template operator()<std::variant_alternative_t<I, Message>>();
+    f.template operator()<Message::At<I>>();
     for_each_kind<I + 1>(f);
   }
 }
@@ -43,8 +43,8 @@ TEST_CASE("every message kind survives a round trip with default fields") {
     auto bytes = encoded(M{});
     auto back = decode_message(message_kind<M>(), bytes);
     REQUIRE(back);
-    CHECK(std::holds_alternative<M>(*back));
-    CHECK(encoded(std::get<M>(*back)) == bytes);
+    CHECK(holds_alternative<M>(*back));
+    CHECK(encoded(get<M>(*back)) == bytes);
   });
 }
 
@@ -52,8 +52,8 @@ TEST_CASE("a rich spec delta survives a round trip to the byte") {
   auto bytes = encoded(rich_delta());
   auto back = decode_message(message_kind<SpecDelta>(), bytes);
   REQUIRE(back);
-  CHECK(encoded(std::get<SpecDelta>(*back)) == bytes);
-  CHECK(std::get<SpecDelta>(*back).added[0]->spec.kind->metadata.size() == 2);
+  CHECK(encoded(get<SpecDelta>(*back)) == bytes);
+  CHECK(get<SpecDelta>(*back).added[0]->spec.kind->metadata.size() == 2);
 }
 
 TEST_CASE("fields of a later version are skipped and missing ones keep their defaults") {
@@ -66,14 +66,14 @@ TEST_CASE("fields of a later version are skipped and missing ones keep their def
   w.uint(1);
   auto back = decode_message(message_kind<PubAck>(), longer);
   REQUIRE(back);
-  CHECK(std::get<PubAck>(*back).seq == 42);
+  CHECK(get<PubAck>(*back).seq == 42);
   Bytes shorter;
   Writer s(shorter);
   s.array(1);
   s.uint(9);
   auto probe = decode_message(message_kind<Probe>(), shorter);
   REQUIRE(probe);
-  CHECK(std::get<Probe>(*probe).nonce == 9);
+  CHECK(get<Probe>(*probe).nonce == 9);
 }
 
 TEST_CASE("truncated messages of every kind are refused") {

@@ -25,10 +25,10 @@ constexpr std::size_t kMostInATurn = 5'000;
 struct Turns final : ClusterObserver {
   void on_effect(const SimNode& node, const protocol::Effect& e) override {
     if (node.name() != at) return;
-    const auto* hook = std::get_if<effect::RunHook>(&e);
+    const auto* hook = get_if<effect::RunHook>(&e);
     const bool dead = hook != nullptr && std::holds_alternative<hook::DeadLetter>(hook->event);
     dead_letters += dead ? 1 : 0;
-    if (dead || std::holds_alternative<effect::Post>(e)) ++now;
+    if (dead || holds_alternative<effect::Post>(e)) ++now;
   }
   void on_turn(const SimNode&) override {
     most = std::max(most, now);

@@ -23,7 +23,7 @@ class NeverAlone : public PartitionTolerance {
 struct QuorumHooks : ClusterObserver {
   std::vector<std::string> of_a{};
   void on_effect(const SimNode& node, const protocol::Effect& effect) override {
-    const auto* run = std::get_if<protocol::effect::RunHook>(&effect);
+    const auto* run = get_if<protocol::effect::RunHook>(&effect);
     if (run != nullptr && node.name() == "a" && hook_name(run->event).starts_with("quorum_"))
       of_a.push_back(describe(run->event));
   }

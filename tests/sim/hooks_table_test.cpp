@@ -54,9 +54,9 @@ std::map<std::string, std::string> told_on() {
 struct Witness : ClusterObserver {
   std::map<std::string, Names> told{};
   void on_effect(const SimNode& node, const protocol::Effect& effect) override {
-    if (const auto* run = std::get_if<protocol::effect::RunHook>(&effect))
+    if (const auto* run = get_if<protocol::effect::RunHook>(&effect))
       told[std::string(hook_name(run->event))].insert(node.name());
-    if (std::holds_alternative<protocol::effect::ChildrenArrived>(effect))
+    if (holds_alternative<protocol::effect::ChildrenArrived>(effect))
       told["children_arrived"].insert(node.name());
   }
 };

@@ -25,7 +25,7 @@ namespace {
 struct Heard final : ClusterObserver {
   std::map<std::string, std::vector<TopicMessage>> at{};
   void on_effect(const SimNode& node, const protocol::Effect& e) override {
-    if (const auto* d = std::get_if<effect::TopicDelivery>(&e)) at[node.name()].push_back(*d->message);
+    if (const auto* d = get_if<effect::TopicDelivery>(&e)) at[node.name()].push_back(*d->message);
   }
 };
 

@@ -103,10 +103,10 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
     if (part.kind != message_kind<AdminReply>() && part.kind != message_kind<CallReply>()) return;
     auto message = decode_message(part.kind, part.body, part.owner);
     if (!message) return;
-    if (auto* answer = std::get_if<CallReply>(&*message)) {
+    if (auto* answer = get_if<CallReply>(&*message)) {
       call_replies_.push_back(std::move(*answer));
     } else {
-      replies_.push_back(std::move(std::get<AdminReply>(*message)));
+      replies_.push_back(std::move(get<AdminReply>(*message)));
     }
   });
   if (!good) end("the node sent a broken frame");

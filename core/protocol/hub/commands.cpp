@@ -9,21 +9,20 @@ namespace {
 
 /// User commands wait in the event queue; everything else passes.
 std::optional<int> queue_priority(const Event& event) {
-  if (const auto* dispatch = std::get_if<event::DispatchEvent>(&event)) return dispatch->priority;
-  bool command = std::holds_alternative<event::StartChildren>(event) ||
-                 std::holds_alternative<event::StopChildren>(event) ||
-                 std::holds_alternative<event::UpdateMetadata>(event) ||
-                 std::holds_alternative<event::RestartChild>(event) ||
-                 std::holds_alternative<event::MigrateChild>(event);
+  if (const auto* dispatch = get_if<event::DispatchEvent>(&event)) return dispatch->priority;
+  bool command =
+      holds_alternative<event::StartChildren>(event) || holds_alternative<event::StopChildren>(event) ||
+      holds_alternative<event::UpdateMetadata>(event) || holds_alternative<event::RestartChild>(event) ||
+      holds_alternative<event::MigrateChild>(event);
   if (command) return 0;
   return std::nullopt;
 }
 
 /// How long a command is worth carrying out; it may wait behind the lock.
 std::chrono::milliseconds* timeout_of(Event& event) {
-  if (auto* e = std::get_if<event::StartChildren>(&event)) return &e->options.timeout;
-  if (auto* e = std::get_if<event::StopChildren>(&event)) return &e->options.timeout;
-  if (auto* e = std::get_if<event::MigrateChild>(&event)) return &e->timeout;
+  if (auto* e = get_if<event::StartChildren>(&event)) return &e->options.timeout;
+  if (auto* e = get_if<event::StopChildren>(&event)) return &e->options.timeout;
+  if (auto* e = get_if<event::MigrateChild>(&event)) return &e->timeout;
   return nullptr;
 }
 
@@ -31,9 +30,8 @@ const Error kNoQuorum{ErrorCode::partitioned, "no quorum on this side"};
 
 /// There may never be one again: only what has a time limit of its own waits for it, and no start does.
 bool fails_without_quorum(const Event& event) {
-  return std::holds_alternative<event::StartChildren>(event) ||
-         std::holds_alternative<event::RestartChild>(event) ||
-         std::holds_alternative<event::UpdateMetadata>(event);
+  return holds_alternative<event::StartChildren>(event) || holds_alternative<event::RestartChild>(event) ||
+         holds_alternative<event::UpdateMetadata>(event);
 }
 
 }  // namespace
@@ -63,12 +61,12 @@ void Commands::take(Event&& event) {
 }
 
 void Commands::refuse(Event& event, const Error& error) {
-  if (auto* e = std::get_if<event::StartChildren>(&event)) ctx_.emit(effect::CompleteStart{e->token, error});
-  if (auto* e = std::get_if<event::StopChildren>(&event)) ctx_.emit(effect::CompleteStop{e->token, error});
-  if (auto* e = std::get_if<event::UpdateMetadata>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = std::get_if<event::RestartChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = std::get_if<event::MigrateChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = std::get_if<event::DispatchEvent>(&event)) {
+  if (auto* e = get_if<event::StartChildren>(&event)) ctx_.emit(effect::CompleteStart{e->token, error});
+  if (auto* e = get_if<event::StopChildren>(&event)) ctx_.emit(effect::CompleteStop{e->token, error});
+  if (auto* e = get_if<event::UpdateMetadata>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
+  if (auto* e = get_if<event::RestartChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
+  if (auto* e = get_if<event::MigrateChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
+  if (auto* e = get_if<event::DispatchEvent>(&event)) {
     ctx_.count_dead_letter(error.code);
     ctx_.hook(hook::DeadLetter{{}, std::move(e->name), error.message});
   }

@@ -84,7 +84,7 @@ void HubCore::Parts::start() {
 }
 
 void HubCore::Parts::handle(Event&& event) {
-  if (!Commands::is_command(event)) return std::visit([&](auto& e) { on(e); }, event);
+  if (!Commands::is_command(event)) return visit([&](auto& e) { on(e); }, event);
   if (own.departure.over()) return own.commands.refuse(event, {ErrorCode::stopped, "the hub has stopped"});
   own.commands.take(std::move(event));
 }
@@ -92,7 +92,7 @@ void HubCore::Parts::handle(Event&& event) {
 bool HubCore::Parts::run(std::size_t slice) {
   if (ctx.now >= next_deadline()) tick();
   placement.look();
-  while (auto next = own.commands.next()) std::visit([&](auto& e) { on(e); }, *next);
+  while (auto next = own.commands.next()) visit([&](auto& e) { on(e); }, *next);
   bool more = registry.retell();
   more = requests.work(slice) || more;
   more = placement.work(slice) || more;

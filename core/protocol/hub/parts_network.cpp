@@ -42,12 +42,12 @@ void HubCore::Parts::take_publication(std::string_view in, NodeId by) {
   if (!only_topics) registry_sync.on_publication(*from, wants_ack, has_heartbeat);
   for (auto& m : messages) {
     if (ctx.tap != nullptr) ctx.tap->note(tapped(Hop::received, *from, m));
-    std::visit([&](auto& message) { on(*from, message); }, m);
+    visit([&](auto& message) { on(*from, message); }, m);
   }
 }
 
 void HubCore::Parts::on_peer_message(NodeId peer, Message message) {
-  std::visit([&](auto& m) { on(peer, m); }, message);
+  visit([&](auto& m) { on(peer, m); }, message);
 }
 
 void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) {

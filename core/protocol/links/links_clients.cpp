@@ -64,11 +64,11 @@ void Links::on_client_frame(Client& client, std::uint64_t key, const SessionHead
     auto message = decode_message(p.kind, p.body, p.owner);
     if (!message) return bad_frame("client request that does not parse");
     if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
-    if (auto* call = std::get_if<CallRequest>(&*message)) {
+    if (auto* call = get_if<CallRequest>(&*message)) {
       client.calls = true;
       if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
     } else {
-      auto& request = std::get<AdminRequest>(*message);
+      auto& request = get<AdminRequest>(*message);
       if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
     }
   });

@@ -20,12 +20,12 @@ std::optional<Message> decode_one(std::string_view body, Bytes* owner) {
 
 template <std::size_t... I>
 constexpr auto decoders(std::index_sequence<I...>) {
-  return std::array<DecodeFn, sizeof...(I)>{&decode_one<std::variant_alternative_t<I, Message>>...};
+  return std::array<DecodeFn, sizeof...(I)>{&decode_one<Message::At<I>>...};
 }
 
 template <std::size_t... I>
 constexpr auto names(std::index_sequence<I...>) {
-  return std::array<std::string_view, sizeof...(I)>{std::variant_alternative_t<I, Message>::name...};
+  return std::array<std::string_view, sizeof...(I)>{Message::At<I>::name...};
 }
 
 struct Refused {

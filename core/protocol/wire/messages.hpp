@@ -9,12 +9,12 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 #include "core/protocol/containers.hpp"
 #include "core/protocol/membership/type_offers.hpp"
 #include "core/protocol/messaging/target.hpp"
+#include "core/protocol/one_of.hpp"
 #include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "core/protocol/wire/durable_messages.hpp"
@@ -424,25 +424,21 @@ struct OptionNews {
   PROCESSHUB_FIELDS(options, rank)
 };
 
-using Message =
-    std::variant<Heartbeat, SpecDelta, TableDelta, MemberNews, UserNews, Members, Leaving, Probe, ProbeReply,
-                 PubAck, Pull, PullChunk, Reserve, ReserveReply, MoveRequest, StartFailed, CallRequest,
-                 CallReply, AdminRequest, AdminReply, Relay, Digests, Heard, Rumours, QuorumProbe,
-                 QuorumReply, SeatList, HandoverState, HandoverReady, HandoverCommit, HandoverAbort,
-                 LoadReport, LoadBoard, LoadAsk, TopicNews, TopicMark, TopicAsk, TopicReplay, Farewell,
-                 RollNews, SeatPrepare, SeatPromise, SeatAccept, SeatAccepted, Deaf, PublicationCopy,
-                 Declares, TopicPlace, OptionNews, RecordSaved, RecordsMissed>;
+using Message = OneOf<Heartbeat, SpecDelta, TableDelta, MemberNews, UserNews, Members, Leaving, Probe,
+                      ProbeReply, PubAck, Pull, PullChunk, Reserve, ReserveReply, MoveRequest, StartFailed,
+                      CallRequest, CallReply, AdminRequest, AdminReply, Relay, Digests, Heard, Rumours,
+                      QuorumProbe, QuorumReply, SeatList, HandoverState, HandoverReady, HandoverCommit,
+                      HandoverAbort, LoadReport, LoadBoard, LoadAsk, TopicNews, TopicMark, TopicAsk,
+                      TopicReplay, Farewell, RollNews, SeatPrepare, SeatPromise, SeatAccept, SeatAccepted,
+                      Deaf, PublicationCopy, Declares, TopicPlace, OptionNews, RecordSaved, RecordsMissed>;
 
-inline constexpr std::size_t kMessageKinds = std::variant_size_v<Message>;
+inline constexpr std::size_t kMessageKinds = Message::kSize;
 
 /// The wire number of a message type: its place in Message.
-template <class M, std::size_t I = 0>
+template <class M>
 constexpr std::uint16_t message_kind() {
-  if constexpr (std::is_same_v<M, std::variant_alternative_t<I, Message>>) {
-    return static_cast<std::uint16_t>(I);
-  } else {
-    return message_kind<M, I + 1>();
-  }
+  static_assert(Message::kIndexOf<M> < kMessageKinds, "no message");
+  return Message::kIndexOf<M>;
 }
 
 std::string_view message_kind_name(std::uint16_t kind);

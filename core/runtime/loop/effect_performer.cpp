@@ -88,13 +88,13 @@ struct EffectPerformer::Later {
 
 void EffectPerformer::perform(protocol::Effects& effects) {
   for (auto& e : effects) {
-    if (!std::visit(Now{*this}, e)) later_.push_back(std::move(e));
+    if (!visit(Now{*this}, e)) later_.push_back(std::move(e));
   }
   effects.clear();
 }
 
 void EffectPerformer::settle() {
-  for (auto& e : later_) std::visit(Later{*this}, e);
+  for (auto& e : later_) visit(Later{*this}, e);
   later_.clear();
 }
 

@@ -133,11 +133,11 @@ void HubLoop::step(Command&& command) {
     answers_.open(command.token, std::move(command.answer));
   if (command.bucket != LoopTraffic::kNone) taken_buckets_.push_back(command.bucket);
   if (command.place == Place::fence) world_.commands.passed_fence();
-  if (auto* down = std::get_if<event::WorkerDown>(&command.event)) {
+  if (auto* down = get_if<event::WorkerDown>(&command.event)) {
     performer_.worker_is_down(down->serial);
     return requeue_open_calls(*down);
   }
-  if (auto* frozen = std::get_if<event::WorkerFrozen>(&command.event)) return requeue_open_calls(*frozen);
+  if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) return requeue_open_calls(*frozen);
   world_.core->step(now_, std::move(command.event), effects_);
 }
 
@@ -287,12 +287,12 @@ void HubLoop::drop(Command& command, const Error& error) {
   OpenAnswers::end(world_.callbacks, std::move(command.answer), error);
   world_.traffic.leave(command.bucket);
   if (command.place == Place::fence) world_.commands.passed_fence();
-  if (auto* down = std::get_if<event::WorkerDown>(&command.event)) {
+  if (auto* down = get_if<event::WorkerDown>(&command.event)) {
     performer_.worker_is_down(down->serial);
     legacy_.take_from(*down, error);
-  } else if (auto* frozen = std::get_if<event::WorkerFrozen>(&command.event)) {
+  } else if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) {
     legacy_.take_from(*frozen, error);
-  } else if (auto* cast = std::get_if<event::CastChild>(&command.event)) {
+  } else if (auto* cast = get_if<event::CastChild>(&command.event)) {
     if (stop_.how() == StopWorkers::with_state) legacy_.keep(std::move(*cast));
   }
 }

@@ -26,8 +26,8 @@ struct Seen final : ClusterObserver {
   std::size_t whole = 0;
   std::size_t suspicions = 0;
   void on_effect(const SimNode&, const protocol::Effect& e) override {
-    if (const auto* post = std::get_if<effect::Post>(&e)) whole += post->message.body == body ? 1 : 0;
-    const auto* hook = std::get_if<effect::RunHook>(&e);
+    if (const auto* post = get_if<effect::Post>(&e)) whole += post->message.body == body ? 1 : 0;
+    const auto* hook = get_if<effect::RunHook>(&e);
     if (hook != nullptr) suspicions += std::holds_alternative<hook::NodeSuspected>(hook->event) ? 1 : 0;
   }
 };
@@ -37,7 +37,7 @@ struct Repeated final : ClusterObserver {
   std::set<std::tuple<NodeId, std::uint64_t, protocol::Lane, std::uint64_t>> sent{};
   std::size_t again = 0;
   void on_effect(const SimNode& node, const protocol::Effect& e) override {
-    const auto* link = std::get_if<effect::SendLink>(&e);
+    const auto* link = get_if<effect::SendLink>(&e);
     if (link == nullptr) return;
     std::string_view rest = link->frame;
     if (protocol::take_preamble(rest) != protocol::FrameType::session) return;

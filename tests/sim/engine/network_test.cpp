@@ -26,12 +26,12 @@ struct Pair {
 
   void attach(HostId host, std::vector<std::string>& told) {
     network.attach(host, [this, &told](protocol::Event event) {
-      if (const auto* frame = std::get_if<protocol::event::RouteFrame>(&event)) {
+      if (const auto* frame = get_if<protocol::event::RouteFrame>(&event)) {
         route = frame->route;
         told.push_back("route " + frame->frame);
-      } else if (const auto* answer = std::get_if<protocol::event::LinkFrame>(&event)) {
+      } else if (const auto* answer = get_if<protocol::event::LinkFrame>(&event)) {
         told.push_back("link " + answer->frame);
-      } else if (const auto* publication = std::get_if<protocol::event::Publication>(&event)) {
+      } else if (const auto* publication = get_if<protocol::event::Publication>(&event)) {
         told.push_back("pub " + *publication->frame);
       } else {
         told.push_back(describe(event));

@@ -59,7 +59,7 @@ class TinyCore : public CorePort {
 
   void step(Time now, protocol::Event event, protocol::Effects& fx) override {
     now_ = now;
-    std::visit([&](auto& e) { on(e, fx); }, event);
+    visit([&](auto& e) { on(e, fx); }, event);
   }
 
   bool run(Time now, protocol::Effects& fx) override {

@@ -40,7 +40,7 @@ void too_many_clients() {
       core.step(Time(number), protocol::event::RouteFrame{number, std::move(frame)}, effects);
     std::string text;
     for (const auto& effect : effects)
-      if (const auto* line = std::get_if<protocol::effect::Log>(&effect)) text += line->text;
+      if (const auto* line = get_if<protocol::effect::Log>(&effect)) text += line->text;
     return text;
   };
   for (std::uint64_t number = 1; number <= 1'024; ++number)

@@ -17,24 +17,24 @@ SafetyChecks::SafetyChecks(SimCluster& cluster)
 }
 
 void SafetyChecks::on_effect(const SimNode& node, const Effect& effect) {
-  if (const auto* start = std::get_if<effect::StartWorker>(&effect)) {
+  if (const auto* start = get_if<effect::StartWorker>(&effect)) {
     on_start_worker(node, *start);
-  } else if (const auto* change = std::get_if<effect::SetRole>(&effect)) {
+  } else if (const auto* change = get_if<effect::SetRole>(&effect)) {
     on_set_role(node, *change);
-  } else if (const auto* merge = std::get_if<effect::MergeState>(&effect)) {
+  } else if (const auto* merge = get_if<effect::MergeState>(&effect)) {
     const bool is_record = merge->revision != 0;  // a passive instance may get one again
     if (!is_record && !merged_.insert({node.id(), merge->serial, merge->loser}).second)
       cluster_.report("I5", fmt::format("{} merges {} twice into worker {}", node.id().str(),
                                         merge->loser.str(), merge->serial));
-  } else if (const auto* resume = std::get_if<effect::ResumeWorker>(&effect)) {
+  } else if (const auto* resume = get_if<effect::ResumeWorker>(&effect)) {
     on_resume(node, *resume);
-  } else if (const auto* hook = std::get_if<effect::RunHook>(&effect)) {
+  } else if (const auto* hook = get_if<effect::RunHook>(&effect)) {
     hooks_.on_hook(node, hook->event);
-  } else if (const auto* log = std::get_if<effect::Log>(&effect)) {
+  } else if (const auto* log = get_if<effect::Log>(&effect)) {
     // Users forget locks; the hub must not, unless its own clock stood still or jumped meanwhile.
     if (!node.lost_time() && log->text.find("held too long: redistribution") != std::string::npos)
       cluster_.report("I8", fmt::format("{} {}", node.id().str(), log->text));
-  } else if (const auto* stop = std::get_if<effect::StopWorker>(&effect)) {
+  } else if (const auto* stop = get_if<effect::StopWorker>(&effect)) {
     if (!serials_[node.id()].contains(stop->serial)) {
       cluster_.report("I4",
                       fmt::format("{} stops worker {} that it never started", node.id().str(), stop->serial));

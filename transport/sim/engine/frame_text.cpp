@@ -109,7 +109,7 @@ void put_parts(std::string& out, std::string_view rest) {
     }
     const auto message = decode_message(part->kind, part->body);
     out += fmt::format(" {}", message_kind_name(part->kind));
-    if (message) std::visit([&out](const auto& m) { put(out, m); }, *message);
+    if (message) visit([&out](const auto& m) { put(out, m); }, *message);
   }
 }
 

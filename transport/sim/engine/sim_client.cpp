@@ -113,9 +113,9 @@ void SimClient::turn() {
 }
 
 void SimClient::take(protocol::Event& event) {
-  if (const auto* frame = std::get_if<protocol::event::LinkFrame>(&event))
+  if (const auto* frame = get_if<protocol::event::LinkFrame>(&event))
     core_.on_frame(scheduler_.now(), frame->link, frame->frame);
-  if (const auto* down = std::get_if<protocol::event::LinkDown>(&event))
+  if (const auto* down = get_if<protocol::event::LinkDown>(&event))
     core_.on_down(scheduler_.now(), down->link, down->refused ? "refused" : "the connection broke");
 }
 

@@ -204,17 +204,17 @@ void SimCluster::on_life(const SimNode& node) {
 
 void SimCluster::on_effect(const SimNode& node, const Effect& effect) {
   for (auto* observer : observers_) observer->on_effect(node, effect);
-  if (const auto* start = std::get_if<effect::CompleteStart>(&effect)) {
+  if (const auto* start = get_if<effect::CompleteStart>(&effect)) {
     complete(node, start->token, start->result,
              [](Operation& op, const StartResult& value) { op.started = value; });
-  } else if (const auto* stop = std::get_if<effect::CompleteStop>(&effect)) {
+  } else if (const auto* stop = get_if<effect::CompleteStop>(&effect)) {
     complete(node, stop->token, stop->result,
              [](Operation& op, const StopResult& value) { op.stopped = value; });
-  } else if (const auto* call = std::get_if<effect::CompleteCall>(&effect)) {
+  } else if (const auto* call = get_if<effect::CompleteCall>(&effect)) {
     complete(node, call->token, call->result, [](Operation& op, const Bytes& value) { op.answer = value; });
-  } else if (const auto* lock = std::get_if<effect::CompleteLock>(&effect)) {
+  } else if (const auto* lock = get_if<effect::CompleteLock>(&effect)) {
     complete(node, lock->token, lock->result, [](Operation& op, std::uint64_t value) { op.lock = value; });
-  } else if (const auto* other = std::get_if<effect::CompleteVoid>(&effect)) {
+  } else if (const auto* other = get_if<effect::CompleteVoid>(&effect)) {
     const auto result = other->result ? Result<bool>(true) : Result<bool>(other->result.error());
     complete(node, other->token, result, [](Operation&, bool) {});
   }

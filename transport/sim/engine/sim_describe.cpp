@@ -252,8 +252,8 @@ std::string details(const std::vector<std::string>& ids) { return " " + list(ids
 
 }  // namespace
 
-std::string describe(const Event& event) { return std::visit(EventText{}, event); }
-std::string describe(const Effect& effect) { return std::visit(EffectText{}, effect); }
+std::string describe(const Event& event) { return visit(EventText{}, event); }
+std::string describe(const Effect& effect) { return visit(EffectText{}, effect); }
 
 std::string describe(const HookEvent& event) {
   std::string out(hook_name(event));

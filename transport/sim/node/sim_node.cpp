@@ -96,8 +96,7 @@ void SimNode::jump_clock(Duration ahead) {
 
 void SimNode::submit(protocol::Event event) {
   if (!running()) return;
-  if (const auto* leave = std::get_if<protocol::event::LeaveCluster>(&event))
-    process_.leaves_with(leave->token);
+  if (const auto* leave = get_if<protocol::event::LeaveCluster>(&event)) process_.leaves_with(leave->token);
   deliver(std::move(event));
 }
 
@@ -107,9 +106,9 @@ std::uint64_t SimNode::direct_target(const std::string& id) const {
   const auto* active = views_.active_instance(id);
   if (!active || active->ref.node != id_ || !workers_->takes(active->ref.serial)) return 0;
   const auto on_its_way = [&](const protocol::Event& event) {
-    if (const auto* cast = std::get_if<protocol::event::CastChild>(&event)) return cast->id == id;
-    if (const auto* call = std::get_if<protocol::event::CallChild>(&event)) return call->id == id;
-    return std::holds_alternative<protocol::event::Broadcast>(event);
+    if (const auto* cast = get_if<protocol::event::CastChild>(&event)) return cast->id == id;
+    if (const auto* call = get_if<protocol::event::CallChild>(&event)) return call->id == id;
+    return holds_alternative<protocol::event::Broadcast>(event);
   };
   const auto& inbox = loop_.inbox();
   return std::any_of(inbox.begin(), inbox.end(), on_its_way) ? 0 : active->ref.serial;
@@ -123,7 +122,7 @@ void SimNode::cast(protocol::event::CastChild cast) {
   message.body = std::move(cast.body);
   protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(cast.id)->uid};
   services_.observer.on_effect(*this, post);
-  workers_->post(std::get<protocol::effect::Post>(std::move(post)));
+  workers_->post(std::move(get<protocol::effect::Post>(post)));
 }
 
 void SimNode::turn() {
@@ -168,7 +167,7 @@ void SimNode::perform() {
   // Carrying out an effect never calls back into the core: answers come as events of later turns.
   for (auto& effect : effects_) {
     services_.observer.on_effect(*this, effect);
-    std::visit([this](auto& e) { carry_out(e); }, effect);
+    visit([this](auto& e) { carry_out(e); }, effect);
   }
   effects_.clear();
 }

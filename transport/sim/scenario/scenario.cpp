@@ -138,21 +138,21 @@ void Scenario::on_completed(const Operation& op) {
 }
 
 void Scenario::on_effect(const SimNode& node, const protocol::Effect& effect) {
-  if (const auto* run = std::get_if<protocol::effect::RunHook>(&effect)) {
+  if (const auto* run = get_if<protocol::effect::RunHook>(&effect)) {
     hooks_[node.name()].push_back(describe(run->event));
     hooks_seen_.emplace(hook_name(run->event));
   }
-  if (const auto* arrived = std::get_if<protocol::effect::ChildrenArrived>(&effect)) {
+  if (const auto* arrived = get_if<protocol::effect::ChildrenArrived>(&effect)) {
     hooks_[node.name()].push_back(describe(effect).substr(5));  // without "hook "
     hooks_seen_.emplace(arrived->event.name);
   }
-  if (const auto* log = std::get_if<protocol::effect::Log>(&effect); log && log->level >= LogLevel::warn)
+  if (const auto* log = get_if<protocol::effect::Log>(&effect); log && log->level >= LogLevel::warn)
     warnings_[node.name()].push_back(log->text);
-  if (const auto* heard = std::get_if<protocol::effect::UserEvent>(&effect)) {
+  if (const auto* heard = get_if<protocol::effect::UserEvent>(&effect)) {
     print(fmt::format("{} heard {} of {}{}", node.name(), heard->name, heard->from.str(),
                       heard->body.empty() ? "" : ": " + heard->body));
   }
-  if (const auto* told = std::get_if<protocol::effect::TopicDelivery>(&effect)) {
+  if (const auto* told = get_if<protocol::effect::TopicDelivery>(&effect)) {
     const auto& m = *told->message;
     print(fmt::format("{} got {} {} of {}: {}{}", node.name(), m.topic, m.number, m.publisher.str(), m.body,
                       m.missed == 0 ? "" : fmt::format(" ({} missed)", m.missed)));

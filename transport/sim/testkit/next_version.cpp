@@ -104,10 +104,9 @@ class NextVersionPort : public CorePort {
  private:
   static void change(Effects& fx) {
     for (auto& effect : fx) {
-      if (auto* link = std::get_if<effect::SendLink>(&effect)) link->frame = next_version_frame(link->frame);
-      if (auto* route = std::get_if<effect::SendRoute>(&effect))
-        route->frame = next_version_frame(route->frame);
-      if (auto* news = std::get_if<effect::Publish>(&effect)) news->frame = next_version_frame(news->frame);
+      if (auto* link = get_if<effect::SendLink>(&effect)) link->frame = next_version_frame(link->frame);
+      if (auto* route = get_if<effect::SendRoute>(&effect)) route->frame = next_version_frame(route->frame);
+      if (auto* news = get_if<effect::Publish>(&effect)) news->frame = next_version_frame(news->frame);
     }
   }
 

@@ -14,7 +14,7 @@ namespace effect = protocol::effect;
 template <class Complete, class T, class Event>
 void HostedHub::ask(Event event, Then<T> then) {
   event.token = host_.request(serial_, [then = std::move(then)](protocol::Effect& answer) {
-    then(std::move(std::get<Complete>(answer).result));
+    then(std::move(get<Complete>(answer).result));
   });
   if (event.token != 0) host_.tell(std::move(event));
 }

@@ -37,7 +37,7 @@ struct FakeNode {
     const auto header = take_session_header(frame);
     REQUIRE(header.has_value());
     session->on_frame(now, *header, frame, [&](const Part& part) {
-      auto request = std::get<AdminRequest>(*decode_message(part.kind, part.body));
+      auto request = get<AdminRequest>(*decode_message(part.kind, part.body));
       session->send(Lane::control, AdminReply{request.request, 0, request.verb});
       requests.push_back(std::move(request));
     });

@@ -37,9 +37,8 @@ struct Leaver {
     core.run(now, fx);
     core.flush(now, fx);
     for (auto& e : std::exchange(fx, {})) {
-      if (auto* frame = std::get_if<effect::SendRoute>(&e))
-        to_clients.emplace_back(frame->route, frame->frame);
-      left = left || std::holds_alternative<effect::CompleteVoid>(e);
+      if (auto* frame = get_if<effect::SendRoute>(&e)) to_clients.emplace_back(frame->route, frame->frame);
+      left = left || holds_alternative<effect::CompleteVoid>(e);
     }
   }
 

@@ -11,7 +11,7 @@ Event named(const std::string& name) { return event::DispatchEvent{name, {}, Sco
 
 std::string next(EventQueue& q) {
   auto item = q.pop();
-  return item ? std::get<event::DispatchEvent>(item->first).name : "";
+  return item ? get<event::DispatchEvent>(item->first).name : "";
 }
 
 TEST_CASE("events leave by priority and in order within one") {
@@ -61,8 +61,7 @@ TEST_CASE("some events can be taken out while they wait, the others stay in orde
   q.push(5, event::StartChildren{}, Time{0});
   q.push(0, event::StartChildren{}, Time{0});
   q.push(0, named("b"), Time{0});
-  const auto starts =
-      q.take_if([](const Event& e) { return std::holds_alternative<event::StartChildren>(e); });
+  const auto starts = q.take_if([](const Event& e) { return holds_alternative<event::StartChildren>(e); });
   CHECK(starts.size() == 2);
   CHECK(q.size() == 2);
   q.free_overdue(seconds(60), seconds(60));

@@ -45,12 +45,12 @@ struct Driven {
   }
   void take_effects() {
     for (auto& e : fx) {
-      if (const auto* start = std::get_if<effect::StartWorker>(&e))
+      if (const auto* start = get_if<effect::StartWorker>(&e))
         workers.emplace_back(event::WorkerUp{start->serial}), ++begun;
-      if (const auto* stop = std::get_if<effect::StopWorker>(&e))
+      if (const auto* stop = get_if<effect::StopWorker>(&e))
         workers.emplace_back(event::WorkerDown{stop->serial, WorkerExit::stopped, {}, {}});
-      if (auto* done = std::get_if<effect::CompleteStart>(&e)) started = std::move(done->result);
-      if (auto* done = std::get_if<effect::CompleteStop>(&e)) stopped = std::move(done->result);
+      if (auto* done = get_if<effect::CompleteStart>(&e)) started = std::move(done->result);
+      if (auto* done = get_if<effect::CompleteStop>(&e)) stopped = std::move(done->result);
     }
     fx.clear();
   }

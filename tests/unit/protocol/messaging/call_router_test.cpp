@@ -37,7 +37,7 @@ struct Joining {
   void run(Time now) {
     core.run(now, fx);
     for (auto& e : std::exchange(fx, {})) {
-      const auto* done = std::get_if<effect::CompleteCall>(&e);
+      const auto* done = get_if<effect::CompleteCall>(&e);
       if (done == nullptr) continue;
       REQUIRE_FALSE(done->result);
       CHECK(done->result.error().code == ErrorCode::timeout);

@@ -122,7 +122,7 @@ template <std::size_t... I>
 std::string message_rows(Structs& structs, std::index_sequence<I...>) {
   std::string out;
   ((out += "| " + std::to_string(I) + " | `" + std::string(message_kind_name(I)) + "` | " +
-           body_of<std::variant_alternative_t<I, Message>>(structs) + " |\n"),
+           body_of<Message::At<I>>(structs) + " |\n"),
    ...);
   return out;
 }
