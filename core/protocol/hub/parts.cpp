@@ -266,10 +266,12 @@ void HubCore::Parts::on_quorum(bool has) {
 
 void HubCore::Parts::on(event::DispatchEvent& e) {
   if (e.scope == Scope::global) {
-    // Over the sessions: an event is said once, and nobody would notice that it was lost.
+    // Over the sessions: an event is said once, and nobody would notice that it was lost. In the data lane,
+    // for it may be long; in one flow, for their order; a flood of casts leaves room for short ones.
+    const auto how = Sending::in_flow(0, Sending::kSpare);
     const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};
     for (auto peer : membership.up_peers())
-      if (!links.send(peer, Lane::control, news) && links.has_session(peer))
+      if (!links.send(peer, Lane::data, news, how) && links.has_session(peer))
         ctx.log(LogPart::links, LogLevel::warn,
                 "the event '" + e.name + "' does not reach " + peer.str() + ": link_ring_bytes wait for it");
   }

@@ -25,7 +25,11 @@ struct Seen final : ClusterObserver {
   std::string body{};
   std::size_t whole = 0;
   std::size_t suspicions = 0;
+  std::string warnings{};
   void on_effect(const SimNode&, const protocol::Effect& e) override {
+    if (const auto* event = get_if<effect::UserEvent>(&e)) whole += event->body == body ? 1 : 0;
+    if (const auto* log = get_if<effect::Log>(&e); log != nullptr && log->level >= LogLevel::warn)
+      warnings += log->text + "\n";
     if (const auto* post = get_if<effect::Post>(&e)) whole += post->message.body == body ? 1 : 0;
     const auto* hook = get_if<effect::RunHook>(&e);
     if (hook != nullptr) suspicions += std::holds_alternative<hook::NodeSuspected>(hook->event) ? 1 : 0;
@@ -120,6 +124,35 @@ TEST_CASE(
       CHECK(cluster.violations().empty());
     }
   }
+}
+
+TEST_CASE("large events on narrow lines: no start waits for them, and what finds a link full is logged") {
+  constexpr std::uint64_t kBandwidth = 400'000;
+  ClusterOptions options;
+  options.seed = 5;
+  options.config.hub_id = "narrow";
+  options.config.spec_copies = 2;
+  options.config.link_ring_bytes = options.config.max_message_size = 4U << 20;
+  SimCluster cluster(options);
+  SafetyChecks safety(cluster);
+  QuietChecks quiet(cluster, safety);
+  for (const char* name : {"a", "b", "c"}) cluster.add_node(name, {"a", "b"});
+  REQUIRE(quiet.settle(20s));
+
+  Seen seen;
+  seen.body = std::string(kBandwidth * 8, 'x');  // eight seconds of the line
+  cluster.observe(seen);
+  cluster.faults().bandwidth = kBandwidth;
+  cluster.dispatch("a", "first", seen.body, Scope::global);
+  cluster.run_for(100ms);
+  const auto& started = cluster.start("b", {{.id = "x", .type = "counter"}});
+  CHECK(cluster.run_until([&] { return started.done(); }, 2s));  // a's word does not wait behind the event
+  for (const char* name : {"second", "third"}) cluster.dispatch("a", name, "y" + seen.body, Scope::global);
+  CHECK(cluster.run_until([&] { return seen.whole == 3; }, 60s));
+  CHECK(seen.suspicions == 0);
+  CHECK(seen.warnings.find("the event 'third' does not reach b") != std::string::npos);
+  CHECK(seen.warnings.find("'second'") == std::string::npos);
+  CHECK(cluster.violations().empty());
 }
 
 }  // namespace narrow_line_test
