@@ -1,5 +1,5 @@
 // OneOf: a value of one of many types, as a std::variant is. That one nests its alternatives, and costs the
-// compiler the square of their number: for events, effects and messages a quarter of the library's build.
+// compiler the square of their number: much, for events, effects and messages.
 // This one is flat. Its functions have the names of the standard's, and are found by their argument.
 #pragma once
 

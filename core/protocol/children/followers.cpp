@@ -40,8 +40,8 @@ void Followers::on_session_up(NodeId peer) {
 void Followers::flush() {
   for (const auto& [node, uids] : missed_) {
     followed_by_.insert(node);
-    std::vector<Uid> left(uids.begin(), uids.end());
-    while (!left.empty()) links_.send(node, Lane::control, RecordsMissed{take_batch(left)});
+    for (auto& batch : in_batches<Uid>({uids.begin(), uids.end()}))
+      links_.send(node, Lane::control, RecordsMissed{std::move(batch)});
   }
   missed_.clear();
 }

@@ -265,6 +265,12 @@ bool Requests::stopped_everywhere(const Child& child) const {
 std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
   const auto uid = child.uid;
   if (const auto known = op.index.find(uid); known != kNoNumber) return known;
+  // Nobody has said how many a prefix or a parent has, and to move a million would hold up the loop. Memory
+  // that is not written to costs nothing.
+  if (op.items.size() >= HubCore::kSlice && op.items.size() == op.items.capacity()) {
+    op.items.reserve(op.items.size() + registry_.live_count());
+    op.stop.result.children.reserve(op.items.capacity());
+  }
   add_item(op, std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   for (const auto& e : child.entries())

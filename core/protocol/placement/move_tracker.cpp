@@ -69,7 +69,8 @@ void MoveTracker::on_session_end(NodeId peer) {
 
 void MoveTracker::flush() {
   for (auto& [node, items] : asking_) {
-    while (!items.empty()) links_.send(node, Lane::control, MoveRequest{take_batch(items)});
+    for (auto& batch : in_batches(std::move(items)))
+      links_.send(node, Lane::control, MoveRequest{std::move(batch)});
   }
   asking_.clear();
 }

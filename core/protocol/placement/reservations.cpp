@@ -22,8 +22,9 @@ void Reservations::flush() {
   });
   std::vector<std::pair<Uid, std::uint64_t>> everywhere(ask_all, now_.end());
   now_.erase(ask_all, now_.end());
-  while (!now_.empty()) reserve(take_batch(now_), false);
-  while (!everywhere.empty()) reserve(take_batch(everywhere), true);
+  while (!now_.empty())  // one that needs nobody's word is used at once, which may ask for more
+    for (auto& batch : in_batches(std::exchange(now_, {}))) reserve(std::move(batch), false);
+  for (auto& batch : in_batches(std::move(everywhere))) reserve(std::move(batch), true);
 }
 
 void Reservations::reserve(std::vector<std::pair<Uid, std::uint64_t>> items, bool everywhere) {
