@@ -1,5 +1,5 @@
 // What each thing that is done with all children costs for one of them, from 10,000 to 1,000,000: a curve
-// that bends upwards is a fault. One cluster a size, one thing after the other.
+// that bends upwards is a fault. One cluster a run, one thing after the other.
 #include <fmt/format.h>
 
 #include <algorithm>
@@ -8,11 +8,11 @@
 
 #include "processhub/client.hpp"
 #include "tools/hub-bench/cases/cases.hpp"
+#include "tools/hub-bench/floors/pauses.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/nodes/tool.hpp"
 #include "tools/hub-bench/nodes/watcher.hpp"
 #include "tools/hub-bench/own_process.hpp"
-#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 namespace {
@@ -30,12 +30,13 @@ double ns_each(const std::vector<std::string>& ids, std::uint64_t times, Find fi
   return static_cast<double>(now_ns() - since) / static_cast<double>(times);
 }
 
-/// One size.
+/// One run of one size.
 class Growth {
  public:
-  Growth(Bench& bench, std::uint64_t count) : bench_(bench), count_(count) {}
+  explicit Growth(std::uint64_t count) : count_(count) {}
 
-  void run() {
+  /// The same rows each time, with one value each.
+  std::vector<Row> run() {
     per_child("start", change("start", count_));
     const auto restarted =
         cluster_.restart_last(count_);  // before tools ask it: it waits for clients that are there
@@ -46,6 +47,7 @@ class Growth {
     per_child("registry-diff",
               run_tool("zmq-monitor", {cluster_.endpoint(0), "--timeout", "60s", "registry-diff"}));
     web_page();
+    note_stalls();
     cluster_.watch(count_, Cluster::name(1));
     const auto killed = cluster_.kill(1);
     per_child("kill -9 of a node", until_agreed(killed));
@@ -56,6 +58,9 @@ class Growth {
     if (census.lost + census.doubled != 0)
       throw std::runtime_error(fmt::format("{} lost, {} doubled", census.lost, census.doubled));
     per_child("stop", change("stop", 0));
+    add("longest stall of a loop", "ms", stall_, "");
+    add("longest pause of the machine", "ms", pauses_.longest(), "of a thread that only sleeps");
+    return std::move(rows_);
   }
 
  private:
@@ -83,24 +88,12 @@ class Growth {
     std::shuffle(ids.begin(), ids.end(), std::mt19937_64(count_));
     auto client = Client::connect({.nodes = {cluster_.endpoint(0)}});
     if (!client) throw std::runtime_error(client.error().message);
-    add("look-up by a client", "us", of_runs([&] {
-          return ns_each(ids, kFewest, [&](const auto& id) { return client->lookup(id).get().ok(); }) / 1e3;
-        }),
-        "");
-    add("look-up in a node", "ns", of_runs([&] {
-          const Json command{
-              {"do", "lookups"}, {"count", count_}, {"rounds", kMost / count_}, {"threads", 1}};
-          return cluster_.node(0).ask(command).at("ns").get<double>();
-        }),
-        "active_of");
+    const auto by_client = [&](const auto& id) { return client->lookup(id).get().ok(); };
+    add("look-up by a client", "us", ns_each(ids, kFewest, by_client) / 1e3, "");
+    const Json lookups{{"do", "lookups"}, {"count", count_}, {"rounds", kMost / count_}, {"threads", 1}};
+    add("look-up in a node", "ns", cluster_.node(0).ask(lookups).at("ns"), "active_of");
     add("look-up in a std::unordered_set", "ns",
-        of_runs([&] { return ns_each(ids, kMost, [&](const auto& id) { return table.contains(id); }); }), "");
-  }
-
-  double of_runs(const std::function<double()>& measure) const {
-    std::vector<double> values(bench_.options().runs);
-    std::generate(values.begin(), values.end(), measure);
-    return median(values);
+        ns_each(ids, kMost, [&](const auto& id) { return table.contains(id); }), "");
   }
 
   /// Its first picture shows how many children there are, not each of them.
@@ -109,34 +102,48 @@ class Growth {
     add("web page, first picture", "ms", page.first_picture(), "");
   }
 
+  /// A node that has ended is asked no more.
+  void note_stalls() { stall_ = std::max(stall_, cluster_.longest_stall()); }
+
   void per_child(const char* what, double ms) {
-    stall_ = std::max(stall_, cluster_.longest_stall());  // a node that has ended is asked no more
+    note_stalls();
     add(what, "us a child", ms * 1e3 / static_cast<double>(count_),
-        fmt::format("{:.0f} ms; longest stall so far {:.0f} ms", ms, stall_));
+        fmt::format("longest so far: stall {:.0f} ms, pause {:.0f} ms", stall_, pauses_.longest()));
   }
 
   void add(const char* what, const char* unit, double value, std::string note) {
-    bench_.report().add({fmt::format("{} children: {}", count_, what),
-                         unit,
-                         Better::lower,
-                         {value},
-                         {},
-                         {},
-                         std::move(note)});
+    rows_.push_back({fmt::format("{} children: {}", count_, what),
+                     unit,
+                     Better::lower,
+                     {value},
+                     {},
+                     {},
+                     std::move(note)});
   }
 
-  Bench& bench_;
   const std::uint64_t count_;
+  Pauses pauses_{};
   Cluster cluster_{kNodes};
   double stall_ = 0;
+  std::vector<Row> rows_{};
 };
+
+/// Small clusters are done in a moment, and one run says little. That of a million takes minutes.
+void measure_growth(Bench& bench, std::uint64_t count) {
+  auto rows = Growth(count).run();
+  for (std::uint64_t run = 1; count < kMost && run < bench.options().runs; ++run) {
+    const auto again = Growth(count).run();
+    for (std::size_t i = 0; i < rows.size(); ++i) rows[i].samples.push_back(again[i].samples.front());
+  }
+  for (auto& row : rows) bench.report().add(std::move(row));
+}
 
 }  // namespace
 
 void add_growth_cases(std::vector<Case>& cases) {
   for (const std::uint64_t count : {10'000U, 100'000U, 1'000'000U}) {
     cases.push_back(
-        {fmt::format("growth-{}", count), false, [=](Bench& bench) { Growth(bench, count).run(); }});
+        {fmt::format("growth-{}", count), false, [=](Bench& bench) { measure_growth(bench, count); }});
   }
 }
 
