@@ -129,8 +129,7 @@ def later(page, node, desk):
     timeline = ASKS + page.command('zmq-monitor timeline').replace('ID', 'till-7')
     who = re.compile(rf'ops.*{desk.address}.*stop')
     eventually('the log, which tells in batches, has it', lambda: who.search(desk.attempt(timeline).stdout))
-    doctor = desk.attempt(ASKS + page.command('zmq-monitor doctor'))
-    assert doctor.returncode in (0, 1), doctor.stdout  # it may still tell of the restarts
+    desk.run(ASKS + page.command('zmq-monitor doctor'))  # it may still tell of the restarts: not critical
 
     print('-- the watchdog replaces a node that stands still', flush=True)
     node.run(f'kill -STOP {before}')

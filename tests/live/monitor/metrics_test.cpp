@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+#include <cerrno>
 #include <memory>
 #include <sstream>
 
@@ -28,6 +30,21 @@ std::string complaints(const ProcessCluster& cluster, const std::string& answer)
     return {};
   }
   return checked.exit == 0 ? "" : checked.out + checked.err;
+}
+
+std::vector<std::unique_ptr<live::Fd>> half_requests(std::uint16_t port, int count) {
+  std::vector<std::unique_ptr<live::Fd>> halves;
+  for (int i = 0; i < count; ++i) {
+    halves.push_back(std::make_unique<live::Fd>(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)));
+    sockaddr_in address{};
+    address.sin_family = AF_INET;
+    address.sin_port = htons(port);
+    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    REQUIRE(::connect(halves.back()->get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
+    const std::string half = "GET /metrics HTTP/1.1\r\nHost";
+    REQUIRE(::send(halves.back()->get(), half.data(), half.size(), 0) == static_cast<ssize_t>(half.size()));
+  }
+  return halves;
 }
 
 }  // namespace
@@ -63,23 +80,25 @@ TEST_CASE("metrics: who sends half a request holds up nobody else") {
   ProcessCluster cluster;
   cluster.start("a", {"--metrics", "127.0.0.1:0"});
   const auto port = metrics_port(cluster, "a");
-  std::vector<std::unique_ptr<live::Fd>> halves;
-  for (int i = 0; i < 10; ++i) {
-    halves.push_back(std::make_unique<live::Fd>(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    REQUIRE(::connect(halves.back()->get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-    const std::string half = "GET /metrics HTTP/1.1\r\nHost";
-    REQUIRE(::send(halves.back()->get(), half.data(), half.size(), 0) == static_cast<ssize_t>(half.size()));
-  }
+  const auto halves = half_requests(port, 10);
   for (int i = 0; i < 3; ++i) CHECK(scrape(port).rfind("HTTP/1.1 200", 0) == 0);
   // Nobody was served because the server had given up the others: they are still connected.
   for (const auto& half : halves) {
     char byte = 0;
     CHECK(::recv(half->get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK) == -1);
   }
+}
+
+TEST_CASE("metrics: a 17th request waits until one of 16 half ones is given up") {
+  ProcessCluster cluster;
+  cluster.start("a", {"--metrics", "127.0.0.1:0"});
+  const auto port = metrics_port(cluster, "a");
+  const auto halves = half_requests(port, 16);
+  CHECK(scrape(port).rfind("HTTP/1.1 200", 0) == 0);
+  CHECK(std::any_of(halves.begin(), halves.end(), [](const auto& half) {
+    char byte = 0;
+    return ::recv(half->get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK) >= 0 || errno != EAGAIN;
+  }));
 }
 
 TEST_CASE("logs: each line is a JSON object with hub, node and component, and levels are by component") {

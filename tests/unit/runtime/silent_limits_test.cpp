@@ -118,7 +118,7 @@ TEST_CASE("limits: what cannot be refused is let go as the page says") {
       {"clients of one node", too_many_clients},
       {"open files", tried_in("faults/bad_input_wire_test.cpp", "a node that has used up its open files")},
       {"requests to the `metrics` port that are being read",
-       tried_in("monitor/metrics_test.cpp", "metrics: who sends half a request")},
+       tried_in("monitor/metrics_test.cpp", "metrics: a 17th request waits")},
       {"events and messages that wait for a program's slow hooks or subscribers", too_many_events},
       {"lines that the log cannot write so fast", too_many_lines},
       {"text of a line in the log", too_long_line}};
