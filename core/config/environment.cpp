@@ -23,7 +23,8 @@ std::string variable_of(std::string_view key) {
 
 /// A service named processhub-web, say, is told to every container as PROCESSHUB_WEB_PORT and so on.
 bool is_of_kubernetes(const std::string& name) {
-  constexpr const char* kService = "*_@(SERVICE_HOST|SERVICE_PORT?(_*)|PORT?(_+([0-9])_@(TCP|UDP|SCTP)?(_*)))";
+  constexpr const char* kService =
+      "*_@(SERVICE_HOST|SERVICE_PORT?(_*)|PORT?(_+([0-9])_@(TCP|UDP|SCTP)?(_*)))";
   return ::fnmatch(kService, name.c_str(), FNM_EXTMATCH) == 0;
 }
 

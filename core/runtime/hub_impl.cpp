@@ -2,9 +2,9 @@
 
 #include <unistd.h>
 
-#include <array>
 #include <utility>
 
+#include "core/host_name.hpp"
 #include "core/runtime/calls/checked_specs.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/clock.hpp"
@@ -27,9 +27,7 @@ constexpr std::size_t kCallbackThreads = 2;  // one slow callback does not hold 
 
 /// Containers may share a host name, and each counts its processes from 1.
 std::string default_name() {
-  std::array<char, 256> host{};
-  if (::gethostname(host.data(), host.size() - 1) != 0) host = {'n', 'o', 'd', 'e'};
-  return std::string(host.data()) + "-" + std::to_string(::getpid()) + "-" +
+  return host_name().value_or("node") + "-" + std::to_string(::getpid()) + "-" +
          std::to_string(runtime::random_number() % 1'000'000);
 }
 

@@ -1,13 +1,11 @@
 #include "core/config/forms/written_value.hpp"
 
-#include <unistd.h>
-
 #include <algorithm>
-#include <array>
 #include <cstdlib>
 
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
+#include "core/host_name.hpp"
 
 namespace processhub::config {
 namespace {
@@ -86,8 +84,7 @@ Result<std::string> variable(std::string_view text) {
     return otherwise ? Result(std::string(*otherwise)) : otherwise.error();
   }
   // Shells have this one without exporting it.
-  if (std::array<char, 256> host{}; name == "HOSTNAME" && ::gethostname(host.data(), host.size() - 1) == 0)
-    return std::string(host.data());
+  if (const auto host = host_name(); host && name == "HOSTNAME") return *host;
   return {ErrorCode::invalid,
           "the environment has no " + name + "; ${" + name + ":-default} does without, $${ is a plain ${"};
 }

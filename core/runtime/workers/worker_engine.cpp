@@ -6,6 +6,7 @@
 
 #include "core/make_worker.hpp"
 #include "core/runtime/operate/tap.hpp"
+#include "core/runtime/workers/mailbox_full.hpp"
 #include "core/runtime/workers/worker_turn.hpp"
 
 namespace processhub::runtime {
@@ -23,12 +24,6 @@ constexpr int kFarBeyond = 100;  // times the limit: no scheduler's doing
 
 constexpr std::size_t kSmallBody = 64 * 1024;
 
-Error mailbox_full(std::uint64_t messages, std::uint64_t bytes) {
-  return {ErrorCode::overloaded, "the worker's mailbox is full (mailbox_limit is " +
-                                     std::to_string(messages) + ", mailbox_bytes " + std::to_string(bytes) +
-                                     ")"};
-}
-
 }  // namespace
 
 WorkerEngine::Limits::Limits(const HubConfig& config)
@@ -38,6 +33,7 @@ WorkerEngine::Limits::Limits(const HubConfig& config)
       policy(config.mailbox_policy == "block"         ? MailboxPolicy::block
              : config.mailbox_policy == "drop_oldest" ? MailboxPolicy::drop_oldest
                                                       : MailboxPolicy::reject),
+      full(mailbox_full(config)),
       turn_batch(std::max(1U, config.turn_batch)),
       inline_limit(config.inline_limit),
       shutdown_timeout(config.shutdown_timeout) {}
@@ -210,11 +206,10 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
       }
       admit(lock, shard, cell, message);
       while (auto item = dropped.pop_front())
-        discard(*cell, std::get<protocol::PostedMessage>(item->work),
-                mailbox_full(limits_.mailbox_limit, limits_.mailbox_bytes));
+        discard(*cell, std::get<protocol::PostedMessage>(item->work), limits_.full);
     } else {
       lock.unlock();
-      discard(*cell, message, mailbox_full(limits_.mailbox_limit, limits_.mailbox_bytes));
+      discard(*cell, message, limits_.full);
     }
     return true;
   }

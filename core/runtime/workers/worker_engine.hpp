@@ -110,6 +110,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     std::uint32_t mailbox_limit;
     std::uint64_t mailbox_bytes;
     MailboxPolicy policy;
+    Error full;  ///< worded once: a flood meets it for each message
     std::uint32_t turn_batch;
     std::chrono::microseconds inline_limit;
     std::chrono::microseconds shutdown_timeout;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/make_worker.hpp"
+#include "core/runtime/workers/mailbox_full.hpp"
 
 namespace processhub::sim {
 
@@ -117,7 +118,7 @@ void HostedWorkers::post(protocol::effect::Post post) {
   auto& worker = *found->second;
   const auto limit = std::max(1U, site_.config.mailbox_limit);
   if (worker.mailbox.size() >= limit && worker.waiting_messages() >= limit) {
-    Error full{ErrorCode::overloaded, "the worker's mailbox is full"};
+    auto full = runtime::mailbox_full(site_.config);
     if (site_.config.mailbox_policy != "drop_oldest") return discard(message, std::move(full));
     auto oldest = worker.drop_oldest();
     discard(oldest, std::move(full));
