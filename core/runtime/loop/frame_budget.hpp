@@ -12,9 +12,9 @@ class FrameBudget {
   static constexpr int kMost = 64;
 
   int size() const { return size_; }
-  /// A turn has handled so many, and had time left or not.
+  /// A turn has handled so many, and had time left or not. It grows slowly: heavy frames follow light ones.
   void note(int handled, bool time_left) {
-    size_ = time_left ? std::clamp(2 * handled, kFew, kMost) : std::clamp(handled, 1, kMost);
+    size_ = time_left ? std::clamp(handled + 1, kFew, kMost) : std::clamp(handled, 1, kMost);
   }
 
  private:

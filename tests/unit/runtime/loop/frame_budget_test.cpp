@@ -31,9 +31,10 @@ std::vector<int> looks(FrameBudget& budget, int in_a_turn, int count) {
 
 TEST_CASE("frame budget: the loop takes from the network about what a turn manages") {
   FrameBudget budget;
-  CHECK(looks(budget, 1'000, 7) == std::vector{2, 4, 8, 16, 32, 64, 64});
+  CHECK(looks(budget, 1'000, 4) == std::vector{2, 3, 4, 5});
+  CHECK(looks(budget, 1'000, 100).back() == 64);
   CHECK(looks(budget, 1, 3) == std::vector{64, 1, 1});
-  CHECK(looks(budget, 16, 6) == std::vector{1, 2, 4, 8, 16, 16});
+  CHECK(looks(budget, 4, 6) == std::vector{1, 2, 3, 4, 4, 4});
   budget.note(0, true);
   CHECK(looks(budget, 1, 3) == std::vector{2, 1, 1});
 }
