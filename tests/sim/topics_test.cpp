@@ -241,7 +241,9 @@ class Counting : public Worker {
   static void handlers(Handlers<Counting>& h) { h.on<&Counting::tell>(); }
   void on_start(StartReason) override {
     ctx().every(2ms, [this] {
-      if (!over) ctx().publish(n % 3 == 0 ? "counts.third" : "counts.other", Count{++n}, {.reliable = true});
+      if (over) return;
+      ++n;
+      ctx().publish(n % 3 == 0 ? "counts.third" : "counts.other", Count{n}, {.reliable = true});
     });
   }
   std::int64_t n = 0;
