@@ -18,8 +18,7 @@ void Followers::on_saved(const store::Save& save) {
   const RecordSaved saved{save.uid, save.revision, save.record};
   for (const auto& e : child->entries()) {
     if (!runs_as(e, Role::passive)) continue;
-    const bool fits = save.record->size() <= kLongestSent &&
-                      links_.queued(e.node, Lane::data) < ctx_.config.link_ring_bytes / 2;
+    const bool fits = save.record->size() <= kLongestSent && !links_.half_full(e.node);
     if (!fits || !links_.send(e.node, Lane::data, saved, Sending::in_flow(save.uid.hash())))
       missed_[e.node].insert(save.uid);
   }

@@ -197,7 +197,7 @@ void Handover::send_state(const Uid& uid, Outgoing& out) {
 bool Handover::send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget) {
   while (!out.all_sent) {
     const auto size = std::min<std::uint64_t>(kPiece, out.state.size() - out.sent);
-    if (budget < size || links_.queued(out.to, Lane::data) > ctx_.config.link_ring_bytes / 2) return false;
+    if (budget < size || links_.half_full(out.to)) return false;
     HandoverState piece;
     piece.uid = uid;
     piece.attempt = out.attempt;

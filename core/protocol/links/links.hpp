@@ -89,6 +89,8 @@ class Links {
     auto it = peers_.find(peer);
     return it != peers_.end() && it->second.session ? it->second.session->queued_bytes(lane) : 0;
   }
+  /// Of the data lane. What can wait, or be lost, leaves the other half to calls.
+  bool half_full(NodeId peer) const { return queued(peer, Lane::data) >= ctx_.config.link_ring_bytes / 2; }
   /// Frames that wait longer than this for any progress, or a session that ended so long ago and has not come
   /// back: the way to the peer is blocked, whatever it publishes.
   bool stuck(NodeId peer, Duration limit) const;

@@ -19,9 +19,7 @@ void CallRouter::reroute(std::vector<PostedMessage> messages, const std::string&
 bool CallRouter::has_room(const std::string& id) {
   const auto* child = registry_.winner(id);
   const auto* to = child == nullptr ? nullptr : recipients_.active(*child);
-  if (to == nullptr || to->node == ctx_.self() ||
-      links_.queued(to->node, Lane::data) < ctx_.config.link_ring_bytes / 2)
-    return true;
+  if (to == nullptr || to->node == ctx_.self() || !links_.half_full(to->node)) return true;
   ready_.add_later(id);
   return false;
 }
@@ -33,7 +31,7 @@ void CallRouter::forward(const std::string& id, NodeId to) {
   if (!held_.contains(id) || child == nullptr || !links_.has_session(to)) return;
   auto budget = kAtOnce;
   held_.pass_on(id, budget, [&](CallRequest& request, Time until) {
-    if (links_.queued(to, Lane::data) >= ctx_.config.link_ring_bytes / 2) return false;
+    if (links_.half_full(to)) return false;
     // What this node said itself waits until the way over the child's former node is drained.
     if (request.hops == 0 && !keeps_order(*child, to)) return false;
     send(request, to, until);

@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 #include <utility>
+#include <vector>
 
 #include "core/protocol/wire/frame.hpp"
 #include "transport/sim/checks/quiet_checks.hpp"
@@ -18,6 +19,7 @@ using namespace processhub;
 using namespace processhub::sim;
 using namespace std::chrono_literals;
 namespace effect = processhub::protocol::effect;
+namespace event = processhub::protocol::event;
 
 namespace {
 
@@ -28,6 +30,7 @@ struct Seen final : ClusterObserver {
   std::string warnings{};
   void on_effect(const SimNode&, const protocol::Effect& e) override {
     if (const auto* event = get_if<effect::UserEvent>(&e)) whole += event->body == body ? 1 : 0;
+    if (const auto* news = get_if<effect::TopicDelivery>(&e)) whole += news->message->body == body ? 1 : 0;
     if (const auto* log = get_if<effect::Log>(&e); log != nullptr && log->level >= LogLevel::warn)
       warnings += log->text + "\n";
     if (const auto* post = get_if<effect::Post>(&e)) whole += post->message.body == body ? 1 : 0;
@@ -49,6 +52,43 @@ struct Repeated final : ClusterObserver {
     if (header->seq != 0)
       again += sent.emplace(node.id(), header->session, header->lane, header->seq).second ? 0 : 1;
   }
+};
+
+/// Three nodes at rest, with small rings; a start waits for the word of both others.
+struct Trio {
+  static constexpr std::uint64_t kBandwidth = 400'000;
+  static constexpr std::uint64_t kRing = 4U << 20;
+
+  Trio() {
+    for (const char* name : {"a", "b", "c"}) cluster.add_node(name, {"a", "b"});
+    REQUIRE(quiet.settle(20s));
+    cluster.observe(seen);
+  }
+  static ClusterOptions options() {
+    ClusterOptions options;
+    options.seed = 5;
+    options.config.hub_id = "narrow";
+    options.config.spec_copies = 2;
+    options.config.link_ring_bytes = options.config.max_message_size = kRing;
+    return options;
+  }
+  bool soon(const Operation& op) {
+    return cluster.run_until([&] { return op.done(); }, 2s) && op.ok();
+  }
+  /// Starts so many that each node gets one.
+  std::vector<std::string> start_some(const char* node) {
+    std::vector<std::string> ids;
+    std::vector<ChildSpec> specs;
+    for (char id = 'k'; id <= 'z'; ++id) specs.push_back({.id = ids.emplace_back(1, id), .type = "counter"});
+    REQUIRE(soon(cluster.start(node, specs)));
+    return ids;
+  }
+  bool warned(const char* text) const { return seen.warnings.find(text) != std::string::npos; }
+
+  Seen seen{};
+  SimCluster cluster{options()};
+  SafetyChecks safety{cluster};
+  QuietChecks quiet{cluster, safety};
 };
 
 }  // namespace
@@ -127,32 +167,56 @@ TEST_CASE(
 }
 
 TEST_CASE("large events on narrow lines: no start waits for them, and what finds a link full is logged") {
-  constexpr std::uint64_t kBandwidth = 400'000;
-  ClusterOptions options;
-  options.seed = 5;
-  options.config.hub_id = "narrow";
-  options.config.spec_copies = 2;
-  options.config.link_ring_bytes = options.config.max_message_size = 4U << 20;
-  SimCluster cluster(options);
-  SafetyChecks safety(cluster);
-  QuietChecks quiet(cluster, safety);
-  for (const char* name : {"a", "b", "c"}) cluster.add_node(name, {"a", "b"});
-  REQUIRE(quiet.settle(20s));
-
-  Seen seen;
-  seen.body = std::string(kBandwidth * 8, 'x');  // eight seconds of the line
-  cluster.observe(seen);
-  cluster.faults().bandwidth = kBandwidth;
-  cluster.dispatch("a", "first", seen.body, Scope::global);
+  Trio trio;
+  auto& cluster = trio.cluster;
+  const auto& body = trio.seen.body = std::string(Trio::kBandwidth * 8, 'x');  // eight seconds of the line
+  cluster.faults().bandwidth = Trio::kBandwidth;
+  cluster.dispatch("a", "first", body, Scope::global);
   cluster.run_for(100ms);
-  const auto& started = cluster.start("b", {{.id = "x", .type = "counter"}});
-  CHECK(cluster.run_until([&] { return started.done(); }, 2s));  // a's word does not wait behind the event
-  for (const char* name : {"second", "third"}) cluster.dispatch("a", name, "y" + seen.body, Scope::global);
-  CHECK(cluster.run_until([&] { return seen.whole == 3; }, 60s));
-  CHECK(seen.suspicions == 0);
-  CHECK(seen.warnings.find("the event 'third' does not reach b") != std::string::npos);
-  CHECK(seen.warnings.find("'second'") == std::string::npos);
+  CHECK(trio.soon(cluster.start("b", {{.id = "x", .type = "counter"}})));  // a's word passes the event
+  for (const char* name : {"second", "third"}) cluster.dispatch("a", name, "y" + body, Scope::global);
+  CHECK(cluster.run_until([&] { return trio.seen.whole == 3; }, 60s));
+  CHECK(trio.seen.suspicions == 0);
+  CHECK(trio.warned("the event 'third' does not reach b"));
+  CHECK_FALSE(trio.warned("'second'"));
   CHECK(cluster.violations().empty());
+}
+
+TEST_CASE("a flood of casts that fills the links leaves room for a short event") {
+  Trio trio;
+  auto& cluster = trio.cluster;
+  const auto ids = trio.start_some("a");
+  cluster.faults().bandwidth = Trio::kBandwidth;
+  const auto cast = "1 " + std::string(4'000, 'x');
+  for (std::size_t i = 0; i < 6 * Trio::kRing / cast.size(); ++i)
+    cluster.cast("a", ids[i % ids.size()], "add", cast);
+  trio.seen.body = std::string(2 * cast.size(), 'y');  // what the casts leave of a ring is less
+  cluster.dispatch("a", "short", trio.seen.body, Scope::global);
+  CHECK(cluster.run_until([&] { return trio.seen.whole == 3; }, 5s));
+  CHECK_FALSE(trio.warned("does not reach"));
+}
+
+TEST_CASE("a flood of topics to nodes that PUB does not reach: starts and calls pass it") {
+  for (const std::size_t size : {2'000U, 500'000U}) {
+    CAPTURE(size);
+    Trio trio;
+    auto& cluster = trio.cluster;
+    cluster.faults().pub_loss = 1;
+    cluster.node("b").submit(event::SubscribeTopic{protocol::SubscriberKind::program, 1, "news"});
+    REQUIRE(cluster.run_until([&] { return trio.warned("they come over its session"); }, 20s));
+    REQUIRE(trio.quiet.settle(20s));
+    trio.seen.suspicions = 0;  // heartbeats were missed until the copies came
+
+    trio.seen.body = std::string(size, 'x');
+    cluster.faults().bandwidth = Trio::kBandwidth;
+    for (std::size_t sent = 0; sent < 2 * Trio::kRing; sent += size)
+      cluster.node("a").submit(event::PublishTopic{"news", "m", trio.seen.body, false});
+    cluster.run_for(100ms);
+    for (const auto& id : trio.start_some("a")) CHECK(trio.soon(cluster.call("a", id, "add", "1", 5s)));
+    CHECK(cluster.run_until([&] { return trio.seen.whole * size >= Trio::kRing / 3; }, 60s));
+    CHECK(trio.seen.suspicions == 0);
+    CHECK(cluster.violations().empty());
+  }
 }
 
 }  // namespace narrow_line_test
