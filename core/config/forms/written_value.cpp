@@ -84,7 +84,7 @@ Result<std::string> variable(std::string_view text) {
     return otherwise ? Result(std::string(*otherwise)) : otherwise.error();
   }
   // Shells have this one without exporting it.
-  if (const auto host = host_name(); host && name == "HOSTNAME") return *host;
+  if (const auto host = name == "HOSTNAME" ? host_name() : std::nullopt) return *host;
   return {ErrorCode::invalid,
           "the environment has no " + name + "; ${" + name + ":-default} does without, $${ is a plain ${"};
 }
