@@ -252,15 +252,31 @@ std::optional<DurableLife::SteadyTime> DurableLife::next_save() const {
   return saves_.rests_until;
 }
 
+/// Throws if there is none that can be saved.
+Bytes DurableLife::to_save(const State& state) {
+  auto code = ErrorCode::worker_crashed;
+  const auto note = [&](const std::string& why) {
+    saves_.impossible = std::make_unique<const Error>(Error{code, "nothing was done: " + why});
+  };
+  try {
+    auto present = state();
+    if (present.size() <= max_state_) return present;
+    code = ErrorCode::invalid;
+    throw std::runtime_error("its state would have " + std::to_string(present.size()) +
+                             " bytes, and max_state is " + std::to_string(max_state_));
+  } catch (const std::exception& e) {
+    note(e.what());
+    throw;
+  } catch (...) {
+    note("its state cannot be written down");
+    throw;
+  }
+}
+
 void DurableLife::end_turn(const State& state, SteadyTime now) {
   if (!saves_.changed || saves_.under_way || refusal_ || (now < saves_.rests_until && !closed_)) return;
-  const auto present = state();
-  if (present.size() > max_state_) {
-    saves_.too_large = "its state would have " + std::to_string(present.size()) +
-                       " bytes, and max_state is " + std::to_string(max_state_);
-    throw std::runtime_error(saves_.too_large);
-  }
-  auto bytes = std::make_shared<const Bytes>(encode_record(present, calls_.memory, reminders_, lives_));
+  auto bytes =
+      std::make_shared<const Bytes>(encode_record(to_save(state), calls_.memory, reminders_, lives_));
   saves_.changed = false;
   saves_.under_way = saves_.stored = true;
   ++saves_.revision;
@@ -308,8 +324,8 @@ std::vector<protocol::PostedMessage> DurableLife::undo() {
   std::vector<protocol::PostedMessage> again;
   again.reserve(kept_.size());
   for (auto& kept : kept_) {
-    if (!saves_.too_large.empty() && kept.revision > saves_.revision) {  // it would be so again
-      if (kept.reply) kept.reply->finish({ErrorCode::invalid, "nothing was done: " + saves_.too_large});
+    if (saves_.impossible && kept.revision > saves_.revision) {  // it would be so again
+      if (kept.reply) kept.reply->finish(*saves_.impossible);
       continue;
     }
     if (kept.reply) kept.reply->abandon();

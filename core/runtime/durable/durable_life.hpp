@@ -163,7 +163,7 @@ class DurableLife {
     std::shared_ptr<const Bytes> to_tell{};  ///< the record under way
     store::Bookmark bookmark{};
     SteadyTime rests_until{};
-    std::string too_large{};  ///< why what it did last cannot be saved
+    std::unique_ptr<const Error> impossible{};  ///< why what it did last cannot be saved
   };
   /// What the life before left in the store.
   struct Left {
@@ -180,6 +180,7 @@ class DurableLife {
   static void let_out(const Out& out);
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
+  Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);
   void on_read(const store::Answer& answer);
   void on_saved();

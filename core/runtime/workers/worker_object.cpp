@@ -224,9 +224,13 @@ void WorkerObject::run(const std::function<void()>& code) {
 
 void WorkerObject::save_record() {
   durable_->end_turn([this] { return record(); }, clock());
-  arm_reminders();
-  const auto next = durable_->next_save();
-  if (next && *next != std::exchange(saved_at_, *next)) arm(kStoreTimer, *next);
+  if (const auto save = durable_->next_save()) wake_by(*save);
+  const auto reminder = durable_->next_reminder();
+  if (!reminder) return;
+  using std::chrono::microseconds;
+  constexpr microseconds kLongest = std::chrono::hours(24);  // calendars are set now and then
+  const auto today = std::chrono::duration_cast<microseconds>(now().time_since_epoch());
+  wake_by(clock() + std::clamp(microseconds(*reminder) - today, microseconds(0), kLongest));
 }
 
 void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
@@ -241,31 +245,37 @@ void WorkerObject::forget_reminder(std::string_view name) {
   if (durable_) durable_->forget_reminder(std::string(name));
 }
 
-/// The clock of the timer and the calendar are compared anew each time.
-void WorkerObject::arm_reminders() {
-  const auto next = durable_->next_reminder().value_or(0);
-  if (next == reminded_at_) return;
-  reminded_at_ = next;
-  if (next == 0) return;
-  constexpr std::chrono::microseconds kLongest = std::chrono::hours(24);  // calendars are set now and then
-  const auto due = std::chrono::microseconds(next);
-  const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
-  if (due - today > kLongest) reminded_at_ = 0;
-  arm(kStoreTimer, clock() + std::clamp(due - today, std::chrono::microseconds(0), kLongest));
+/// The timer is never put off, though each call may put off a reminder: the turn of one that comes too early
+/// finds nothing due, and arms it again.
+void WorkerObject::wake_by(SteadyTime due) {
+  constexpr std::chrono::milliseconds kAsGood{1};  // two clocks are not read at once
+  if (due + kAsGood >= store_timer_) return;
+  disarm_store_timer();
+  store_timer_ = due;
+  arm(kStoreTimer, due);
+}
+
+void WorkerObject::disarm_store_timer() {
+  if (store_timer_ != SteadyTime::max()) disarm(kStoreTimer, std::exchange(store_timer_, SteadyTime::max()));
 }
 
 std::vector<protocol::PostedMessage> WorkerObject::take_due_reminders() {
-  reminded_at_ = 0;  // its timer has fired
+  disarm_store_timer();
   const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
   return durable_->take_due_reminders(static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0)));
 }
 
 void WorkerObject::put_away(Bytes state) {
-  destroy();
+  drop_object();
   state_ = std::make_shared<const Bytes>(std::move(state));
 }
 
 void WorkerObject::destroy() {
+  disarm_store_timer();
+  drop_object();
+}
+
+void WorkerObject::drop_object() {
   if (worker_) end_tasks(*worker_);
   worker_.reset();
   if (!own_) return;

@@ -16,6 +16,7 @@
 #include "core/protocol/event.hpp"
 #include "core/runtime/durable/durable_life.hpp"
 #include "core/runtime/workers/mailbox.hpp"
+#include "core/runtime/workers/own_timers.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -82,8 +83,7 @@ class WorkerObject : public WorkerContext {
   void run(const std::function<void()>& code);
   /// The end of a turn of a durable one: what it is now goes to the store.
   void save_record();
-  /// The timer of its reminders and saves, which is there while it sleeps, too.
-  static constexpr TimerId kStoreTimer = ~TimerId{0};
+  /// When kStoreTimer has fired.
   std::vector<protocol::PostedMessage> take_due_reminders();
 
   /// Of the message that is being handled.
@@ -140,7 +140,9 @@ class WorkerObject : public WorkerContext {
     std::unique_ptr<HubAccess> hub{};
   };
   void catch_up();
-  void arm_reminders();
+  void wake_by(SteadyTime due);
+  void disarm_store_timer();
+  void drop_object();
   Own& own();
   TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
                     std::function<void()> action);
@@ -154,8 +156,7 @@ class WorkerObject : public WorkerContext {
   const std::shared_ptr<const protocol::SharedSpec> spec_;
   std::shared_ptr<const Bytes> state_;  ///< to be loaded, or kept while it is passivated
   std::unique_ptr<DurableLife> durable_{};
-  std::uint64_t reminded_at_ = 0;  ///< what the timer is armed for, of its reminders …
-  SteadyTime saved_at_{};          ///< … and saves
+  SteadyTime store_timer_ = SteadyTime::max();  ///< when it is due, if it is armed
 };
 
 }  // namespace processhub::runtime

@@ -12,11 +12,9 @@
 #include <thread>
 #include <vector>
 
-namespace processhub::runtime {
+#include "core/runtime/workers/own_timers.hpp"
 
-// Ids of the runtime's own; those of the workers are counted up from 1.
-inline constexpr std::uint64_t kStopCheck = 0;                  ///< a stop deadline
-inline constexpr std::uint64_t kIdleCheck = ~std::uint64_t{0};  ///< has it idled for long enough?
+namespace processhub::runtime {
 
 class WorkerTimers {
  public:

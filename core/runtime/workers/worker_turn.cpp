@@ -172,7 +172,7 @@ WorkerTurn::Step WorkerTurn::run_batch() {
 
 bool WorkerTurn::run_item(MailItem& item) {
   const auto* fired = std::get_if<TimerFired>(&item.work);
-  if (fired != nullptr && fired->id == WorkerObject::kStoreTimer) return run_reminders();
+  if (fired != nullptr && fired->id == kStoreTimer) return run_reminders();
   if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;

@@ -349,8 +349,7 @@ void HostedWorkers::take_turn(HostedWorker& worker) {
 /// False: the user's code threw.
 bool HostedWorkers::take(HostedWorker& worker, HostedWorker::Item& item, std::string& why) {
   if (auto* message = std::get_if<protocol::PostedMessage>(&item)) return handle(worker, *message, why);
-  if (const auto* timer = std::get_if<runtime::TimerFired>(&item);
-      timer && timer->id == HostedWorker::kStoreTimer)
+  if (const auto* timer = std::get_if<runtime::TimerFired>(&item); timer && timer->id == runtime::kStoreTimer)
     return run_reminders(worker, why);
   if (worker.durable() != nullptr) worker.durable()->change();
   const auto threw = guarded([&] {

@@ -1,0 +1,164 @@
+// Durable workers on real threads, with real timers and a store on disk. The simulator has threads and timers
+// of its own, and shows nothing of these.
+#include <doctest/doctest.h>
+
+#include <atomic>
+#include <optional>
+#include <string>
+#include <vector>
+
+#include "tests/support/temporary_directory.hpp"
+#include "tests/unit/runtime/hub_fixture.hpp"
+
+namespace processhub::hub_test::durable_turns_test {
+namespace {
+
+// clang-format off
+struct Remind { std::int64_t in_ms = 0; std::int64_t by = 0;  PROCESSHUB_FIELDS(in_ms, by) };
+struct Pad    { std::int64_t bytes = 0;                       PROCESSHUB_FIELDS(bytes) };
+struct Spoil  {                                               PROCESSHUB_FIELDS() };
+struct Pass   { std::string to{}; std::int64_t times = 0;     PROCESSHUB_FIELDS(to, times) };
+struct Kept   { std::int64_t total = 0; std::string pad{};    PROCESSHUB_FIELDS(total, pad) };
+// clang-format on
+
+/// Tell what happens without a call, which would wake the worker.
+std::atomic<int> objects{0};
+std::atomic<std::int64_t> added{0};
+
+class Keeper : public Worker {
+ public:
+  static void handlers(Handlers<Keeper>& h) {
+    h.on<&Keeper::add>().on<&Keeper::get>().on<&Keeper::remind>().on<&Keeper::pad>();
+    h.on<&Keeper::spoil>().on<&Keeper::pass>();
+  }
+  Keeper() { ++objects; }
+  Keeper(const Keeper&) = delete;
+  Keeper& operator=(const Keeper&) = delete;
+  ~Keeper() override { --objects; }
+  Kept& state() { return spoilt_ ? throw std::runtime_error("spoilt") : kept_; }
+
+ private:
+  Total add(const Add& m) {
+    added += m.by;
+    return {kept_.total += m.by};
+  }
+  Total get(const Get&) const { return {kept_.total}; }
+  void remind(const Remind& m) {
+    ctx().remind("r", ctx().now() + std::chrono::milliseconds(m.in_ms), Add{m.by});
+  }
+  void pad(const Pad& m) { kept_.pad.assign(static_cast<std::size_t>(m.bytes), 'x'); }
+  void spoil(const Spoil&) {
+    kept_.total = -1;
+    spoilt_ = true;
+  }
+  Task<Result<Total>> pass(const Pass& m) {
+    ++kept_.total;
+    if (m.times == 0) co_return Total{kept_.total};
+    const Pass back{std::string(ctx().id()), m.times - 1};
+    co_return co_await ctx().call<Total>(m.to, back, kPatience);
+  }
+
+  Kept kept_{};
+  bool spoilt_ = false;
+};
+
+struct Node {
+  explicit Node(std::optional<std::chrono::milliseconds> passivate_after = {}) {
+    added = 0;
+    start();
+    for (const char* id : {"k", "other"})
+      REQUIRE(
+          hub->ensure_child({.id = id, .type = "keeper", .passivate_after = passivate_after, .durable = true})
+              .get());
+  }
+  void start() {
+    auto options = config();
+    options.store = "sqlite:" + folder / "books.db";
+    auto started = Hub::start(options, WorkerTypes{}.add<Keeper>("keeper"));
+    REQUIRE_MESSAGE(started.ok(), started.error().message);
+    hub = std::make_unique<Hub>(std::move(*started));
+  }
+  void restart() {
+    hub.reset();
+    start();
+  }
+  template <class R = void, class M>
+  Result<R> call(const M& message) {
+    return hub->call<R>("k", message, {.timeout = kPatience}).get();
+  }
+  std::int64_t total() { return call<Total>(Get{}).value().total; }
+
+  const TemporaryDirectory folder{};
+  std::unique_ptr<Hub> hub{};
+};
+
+constexpr std::int64_t kHour = 3'600'000;
+
+}  // namespace
+
+TEST_CASE(
+    "durable on threads: a reminder comes, also one that takes the place of a later or an earlier one") {
+  Node node;
+  std::int64_t sum = 0;
+  for (const std::int64_t before : {kHour, std::int64_t{200}}) {
+    REQUIRE(node.call(Remind{before, 0}));
+    REQUIRE(node.call(Remind{300, 1}));
+    ++sum;
+    REQUIRE(eventually([&] { return added == sum; }));
+  }
+  REQUIRE(node.call(Remind{-kHour, 1}));
+  REQUIRE(eventually([] { return added == 3; }));
+  CHECK(node.total() == 3);
+  node.restart();
+  CHECK(node.total() == 3);
+}
+
+TEST_CASE("durable on threads: a reminder wakes a passivated child, and outlives its node") {
+  Node node(10ms);
+  REQUIRE(node.call(Remind{300, 1}));
+  REQUIRE(eventually([] { return added == 1 && objects == 0; }));
+  REQUIRE(node.call(Remind{300, 10}));
+  node.restart();
+  REQUIRE(eventually([] { return added == 11; }));
+  CHECK(node.total() == 11);
+}
+
+TEST_CASE("durable on threads: what is done while a large state rests is saved after that") {
+  Node node;
+  REQUIRE(node.call(Pad{2'000'000}));
+  for (int i = 1; i <= 3; ++i) CHECK(node.call<Total>(Add{1}).value().total == i);
+  node.restart();
+  CHECK(node.total() == 3);
+}
+
+TEST_CASE(
+    "durable on threads: a call after which state() throws has done nothing, and is not handled again") {
+  Node node;
+  REQUIRE(node.call<Total>(Add{5}));
+  const auto spoilt = node.call(Spoil{});
+  REQUIRE_FALSE(spoilt);
+  CHECK(spoilt.error() == Error{ErrorCode::worker_crashed, "nothing was done: spoilt"});
+  CHECK(node.total() == 5);
+}
+
+TEST_CASE("durable on threads: two children that wait for each other in coroutines go on") {
+  Node node;
+  CHECK(node.call<Total>(Pass{"other", 20}).value().total == 11);
+  node.restart();
+  CHECK(node.total() == 11);
+}
+
+TEST_CASE("durable on threads: more calls at once than a gate holds are all answered, in order") {
+  constexpr std::int64_t kCalls = 25'000;
+  Node node;
+  std::vector<Future<Total>> calls;
+  calls.reserve(kCalls);
+  for (std::int64_t i = 0; i < kCalls; ++i)
+    calls.push_back(node.hub->call<Total>("k", Add{1}, {.timeout = 2min}));
+  std::int64_t right = 0;
+  for (auto& call : calls)
+    if (const auto answer = call.get(); answer && answer->total == right + 1) ++right;
+  CHECK(right == kCalls);
+}
+
+}  // namespace processhub::hub_test::durable_turns_test
