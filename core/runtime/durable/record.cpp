@@ -1,36 +1,63 @@
 #include "core/runtime/durable/record.hpp"
 
+#include "core/hash.hpp"
 #include "core/runtime/durable/call_memory.hpp"
 
 namespace processhub::runtime {
+namespace {
+
+constexpr std::size_t kUnchecked = 5;  // the fields of Record; the first records had no checksum behind them
+
+/// `put_members` writes the fields of Record. Neither store notices a byte that has changed on the disk.
+template <class Put>
+Bytes with_checksum(std::size_t room, Put put_members) {
+  Bytes out;
+  out.reserve(room);
+  protocol::Writer w(out);
+  w.array(kUnchecked + 1);
+  put_members(w);
+  w.uint(hash64(out));
+  return out;
+}
+
+}  // namespace
 
 Bytes encode_record(const Record& record) {
-  Bytes out;
-  protocol::Writer w(out);
-  put(w, record);
-  return out;
+  return with_checksum(record.state.size(), [&](protocol::Writer& w) {
+    put(w, record.state);
+    put(w, record.callers);
+    put(w, record.forgotten);
+    put(w, record.reminders);
+    put(w, record.lives);
+  });
 }
 
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives) {
   constexpr std::size_t kAllElse = 128;  // mostly
-  Bytes out;
-  out.reserve(state.size() + calls.encoded_size() + kAllElse);
-  protocol::Writer w(out);
-  w.array(5);  // the fields of Record
-  put(w, state);
-  calls.put(w);
-  w.array(reminders.size());
-  for (const auto& [name, reminder] : reminders) put(w, reminder);
-  put(w, lives);
-  return out;
+  return with_checksum(state.size() + calls.encoded_size() + kAllElse, [&](protocol::Writer& w) {
+    put(w, state);
+    calls.put(w);
+    w.array(reminders.size());
+    for (const auto& [name, reminder] : reminders) put(w, reminder);
+    put(w, lives);
+  });
 }
 
 std::optional<Record> decode_record(std::string_view bytes) {
   protocol::Reader r(bytes);
-  std::optional<Record> record(std::in_place);
-  get(r, *record);
-  if (r.bad() || !r.at_end()) record.reset();
+  const auto fields = r.array();
+  if (fields < kUnchecked) return std::nullopt;
+  Record record;
+  get(r, record.state);
+  get(r, record.callers);
+  get(r, record.forgotten);
+  get(r, record.reminders);
+  get(r, record.lives);
+  const auto checked = bytes.substr(0, bytes.size() - r.left());
+  if (fields > kUnchecked && r.uint() != hash64(checked)) return std::nullopt;
+  for (auto field = kUnchecked + 1; field < fields && !r.bad(); ++field) r.skip();
+  if (r.bad() || !r.at_end()) return std::nullopt;
   return record;
 }
 

@@ -52,7 +52,6 @@ struct Record {
   std::uint64_t forgotten = 0;  ///< of the calls up to this number some are not in the list any more
   std::vector<Reminder> reminders{};
   std::vector<KnownLife> lives{};  ///< the last ones, the latest behind
-  PROCESSHUB_FIELDS(state, callers, forgotten, reminders, lives)
 };
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
@@ -62,7 +61,7 @@ Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives);
-/// Nothing: these are no such bytes.
+/// Nothing: these are no such bytes, or not those that were written.
 std::optional<Record> decode_record(std::string_view bytes);
 
 }  // namespace processhub::runtime
