@@ -1,9 +1,13 @@
 """python_client_test.py BUILD: the Python client in threads and with asyncio, at a node of BUILD."""
 import asyncio
+import faulthandler
+import shutil
 import subprocess
 import sys
+import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from pathlib import Path
 
 import processhub
 from processhub_shared import SharedClient
@@ -52,6 +56,38 @@ async def a_slow_child_holds_up_no_other(endpoint):
         await slow
 
 
+def a_key_that_is_removed_ends_in_an_error(build, folder):
+    for name in ('cluster', 'gone'):
+        subprocess.run([f'{build}/hubctl', 'keygen', name, '--dir', folder], check=True, capture_output=True)
+    (folder / 'allow').mkdir()
+    allowed = Path(shutil.copy(folder / 'gone.pub', folder / 'allow'))
+    command = [f'{build}/hubd', '--listen', 'tcp://127.0.0.1:0', '--secret_key_file', folder / 'cluster.key',
+               '--allow_dir', folder / 'allow']
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as node:
+        try:
+            endpoint = node.stdout.readline().split()[-1]
+            clients = [processhub.Client(endpoint, folder / 'gone.key', folder / 'cluster.pub') for _ in 'ab']
+            allowed.unlink()
+            while (code := error_of(clients[0])) == 'no_such_child':
+                pass
+            while code == 'node_down':  # the request that was in flight
+                code = error_of(clients[0])
+            assert code == 'refused', code
+            clients[1]._session._socket.disconnect(endpoint)  # as ZeroMQ does, sooner or later
+            assert error_of(clients[1]) == 'refused'
+            for client in clients:
+                client.close()
+        finally:
+            node.terminate()
+
+
+def error_of(client):
+    try:
+        client.call('nobody', 'get', timeout=2)
+    except processhub.Error as error:
+        return error.code
+
+
 def main():
     build = sys.argv[1]
     began = time.monotonic()
@@ -65,6 +101,9 @@ def main():
         finally:
             node.terminate()
     assert node.returncode == 0
+    faulthandler.dump_traceback_later(60)  # shows where it hangs
+    with tempfile.TemporaryDirectory() as folder:
+        a_key_that_is_removed_ends_in_an_error(build, Path(folder))
     print(f'threads and asyncio work ({time.monotonic() - began:.1f} s)')
 
 

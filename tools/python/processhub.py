@@ -93,6 +93,7 @@ class Client:
         self._session: Any = None
         self._number = 0
         self._caller, self._last_call, self._has_store = random.getrandbits(64), 0, False
+        self._died: set[int] = set()  # incarnations of nodes that were lost with the present call
         self._unanswered: set[str] = set()  # children whose last message was a cast
         self._patterns: set[str] = set()
         self._told: set[str] | None = None  # what our node knows of them; None: it is told all
@@ -124,8 +125,10 @@ class Client:
 
     def call_raw(self, child: str, message: str, body: bytes = b'', timeout: float = 5.0,
                  named: bool = True) -> bytes:
-        """Where a store is, a call whose node is lost is sent again: a durable child handles it once."""
+        """Where a store is, a call whose node is lost is sent again: a durable child handles it once.
+        It may be what ends the nodes, so the second one is the last."""
         deadline, lost = time.monotonic() + timeout, None
+        self._died.clear()
         self._last_call = max(self._last_call + 1, time.time_ns() // 1000)
         while True:
             left = max(0, deadline - time.monotonic())
@@ -137,6 +140,9 @@ class Client:
             except Error as error:
                 if error.answered or error.code not in ('node_down', 'unknown') or not self._has_store:
                     raise lost if lost and error.code == 'refused' else error  # no other child takes it again
+                if len(self._died) > 1:
+                    raise Error('unknown', 'two nodes were lost with the call in flight; it may have ended '
+                                           'them, and goes to no third node') from error
                 lost = error
                 time.sleep(0.01)
 
@@ -303,6 +309,7 @@ class Client:
                 raise Error('overloaded', 'the node takes no requests')
             return self._answer(session, self._number, deadline) if answers else session.pump(0)
         except Broken as why:
+            self._died.add(session.incarnation)
             self._drop()
             raise Error('node_down', f'{why}, with the request in flight') from why
 
@@ -312,6 +319,8 @@ class Client:
                 kind, body = session.replies.popleft()
                 if kind == CALL_REPLY:
                     size, code, token = struct.unpack_from('<BBQ', body)
+                    if token == number and code and size > 10:
+                        self._died.add(struct.unpack_from('<Q', body, 10)[0])
                     if token == number and code:
                         raise Error(_code_name(code & 127), body[size:].decode(errors='replace'), answered=code > 127)
                     if token == number:

@@ -2,6 +2,7 @@
 processhub.py is what programs use."""
 
 import collections
+import contextlib
 import os
 import random
 import struct
@@ -55,6 +56,7 @@ class Session:
         self._socket = context.socket(zmq.DEALER)
         self._socket.setsockopt(zmq.LINGER, 500)
         self._socket.setsockopt(zmq.RECONNECT_IVL, 10)
+        self._socket.setsockopt(zmq.SNDHWM, 0)  # WINDOW is the limit
         if keys:
             public, secret, server = keys
             self._socket.curve_publickey, self._socket.curve_secretkey = public, secret
@@ -77,7 +79,7 @@ class Session:
         self._nonce = random.getrandbits(62) + 1
         self._self = [f'python-{os.getpid()}-{random.getrandbits(32)}', time.time_ns() // 1000]
         hello = [VERSION, VERSION, '', 1, [self._self], '', 0, self._nonce]
-        self._socket.send(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
+        self._put(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
         while not self._id:
             if time.monotonic() >= deadline:
                 raise Broken(f'{self.endpoint} did not answer in time')
@@ -103,7 +105,14 @@ class Session:
         self._owe_ack = False
         self.last_used = time.monotonic()
         head = _header.pack(b'PH', VERSION, SESSION, self._id, lane, flags, number, *self._received)
-        self._socket.send(head + body)
+        self._put(head + body)
+
+    def _put(self, frame: bytes) -> None:
+        """ZeroMQ gives up a node that refuses our key, and would wait for ever for another one."""
+        try:
+            self._socket.send(frame, zmq.NOBLOCK)
+        except zmq.Again as error:
+            raise Broken(f'{self.endpoint}: {self._watch() or "the connection broke"}') from error
 
     def pump(self, deadline: float) -> None:
         """Waits for something to happen, at most until the deadline, and deals with it."""
@@ -146,6 +155,7 @@ class Session:
             raise Broken(f'{self.endpoint} is too old for this client')
         self.longest = dict(enumerate(hello)).get(13) or 64 << 20
         self.has_store = A_STORE in (dict(enumerate(hello[4])).get(10) or ())
+        self.incarnation = hello[4][0][1]
         self._id = hello[9]
 
     def _on_session(self, frame: bytes) -> None:
@@ -179,7 +189,8 @@ class Session:
 
     def close(self) -> None:
         if self._id:
-            self._socket.send(b'PH' + bytes([VERSION, RESET]) + struct.pack('<Q', self._id))
+            with contextlib.suppress(Broken):
+                self._put(b'PH' + bytes([VERSION, RESET]) + struct.pack('<Q', self._id))
         self._socket.disable_monitor()
         self._monitor.close(0)
         self._socket.close()

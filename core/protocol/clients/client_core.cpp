@@ -185,7 +185,8 @@ void ClientCore::on_call_reply(LinkId id, CallReply reply) {
       reply.token, [&](const Open& open) { return open.link == id && !(open.drain && says_nothing); });
   if (!call) return;
   if (call->drain) return end_drain(call->child, call->number);
-  if (reply.code != ErrorCode{}) return fail(*call, Error{reply.code, std::move(reply.body), reply.answered});
+  if (reply.code != ErrorCode{})
+    return fail(*call, Error{reply.code, std::move(reply.body), reply.answered}, reply.at);
   if (auto* way = ways_.find(call->child); way != nullptr && way->link == id)
     way->answered = std::max(way->answered, call->number);
   if (reply.at) follow(id, *call, reply.at);
@@ -216,6 +217,7 @@ void ClientCore::drop(LinkId id, const Error& why) {
   addresses_.failed(found->second.endpoint, why);
   if (found->second.session.state() != ClientSession::State::greeting)
     addresses_.answered(found->second.endpoint);
+  const auto died = why.code == ErrorCode::node_down ? found->second.session.node() : NodeId();
   links_.erase(found);
   if (gateway_ == id) {
     gateway_ = 0;
@@ -226,7 +228,7 @@ void ClientCore::drop(LinkId id, const Error& why) {
     if (call->drain)
       end_drain(call->child, number);
     else
-      fail(*call, Error{why.code, why.message + ", with the request in flight"});
+      fail(*call, Error{why.code, why.message + ", with the request in flight"}, died);
   }
   tell_gateway();
 }
@@ -285,9 +287,13 @@ void ClientCore::finish(const ClientAnswer& answer, Result<Bytes> result) {
   if (answer) port_.finish(answer, std::move(result));
 }
 
-void ClientCore::fail(Open& call, Error error) {
-  if (call.again) return fail(std::move(*call.again), std::move(error));
-  finish(call.answer, std::move(error));
+/// `died`: the node that had the call, if that is why.
+void ClientCore::fail(Open& call, Error error, NodeId died) {
+  if (!call.again) return finish(call.answer, std::move(error));
+  auto last = call.again->number ? call.again->deaths.note(died) : std::nullopt;
+  if (!last) return fail(std::move(*call.again), std::move(error));
+  settle(call.again.get());
+  finish(call.answer, std::move(*last));
 }
 
 /// One that nobody wished to be repeated is so all the same when its node is lost: a durable child does it
@@ -298,7 +304,7 @@ void ClientCore::fail(ClientRequest request, Error error) {
         !error.answered && (error.code == ErrorCode::node_down || error.code == ErrorCode::unknown);
     if (request.lost && error.code == ErrorCode::refused)
       error = *request.lost;
-    else if (lost && now_ < request.deadline && !one_node_) {
+    else if (lost && now_ < request.deadline && !over_) {
       request.lost = std::move(error);
       request.number->again = request.number->strict = true;
       later_.emplace(now_ + std::chrono::milliseconds(10), std::move(request));

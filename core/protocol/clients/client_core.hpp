@@ -103,7 +103,7 @@ class ClientCore {
   /// Nobody asks for its answer any more.
   void settle(const ClientRequest* request);
   /// A call ended so, or could not be sent: it is over, or sent again.
-  void fail(Open& call, Error error);
+  void fail(Open& call, Error error, NodeId died);
   void fail(ClientRequest request, Error error);
   void tell_gateway();
 

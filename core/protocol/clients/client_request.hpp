@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 
+#include "core/protocol/messaging/call_deaths.hpp"
 #include "core/protocol/messaging/call_number.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
 #include "core/protocol/messaging/target.hpp"
@@ -37,6 +38,7 @@ struct ClientRequest {
   /// itself.
   std::optional<CallNumber> number{};
   std::optional<Error> lost{};  ///< how the attempt ended after which it was
+  CallDeaths deaths{};
 };
 
 }  // namespace processhub::protocol

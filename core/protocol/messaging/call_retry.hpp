@@ -13,12 +13,9 @@ namespace processhub::protocol {
 
 class CallRetry {
  public:
-  /// `once`: it is handled once, however often it is sent. Then it may be what ends the nodes that get it,
-  /// and the second one is the last.
-  explicit CallRetry(bool once = false) : once_(once) {}
   /// Ended with `error` at `now`: is it to be sent again, at due()?
   bool again(const Error& error, Time now, Time deadline) {
-    if (error.answered || (once_ && error.code == ErrorCode::node_down && ++nodes_lost_ == 2)) over_ = true;
+    if (error.answered) over_ = true;
     const auto said = delivered(error);
     perhaps_handled_ = perhaps_handled_ || said != Delivered::no;
     const bool hope = said == Delivered::no
@@ -44,8 +41,6 @@ class CallRetry {
            code == ErrorCode::stopped;
   }
 
-  bool once_;
-  std::uint8_t nodes_lost_ = 0;
   Duration pause_ = std::chrono::milliseconds(10);
   Time due_{};
   bool perhaps_handled_ = false;

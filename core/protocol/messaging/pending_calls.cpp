@@ -24,8 +24,7 @@ Token PendingCalls::open_for(std::uint64_t client, Token client_token, Time dead
 }
 
 void PendingCalls::repeat(Token token, const CallRequest& request, bool surely) {
-  pending_.find(token)->again =
-      std::make_unique<Again>(Again{request, CallRetry(request.number != nullptr), surely});
+  pending_.find(token)->again = std::make_unique<Again>(Again{request, {}, surely});
 }
 
 CallNumberPtr PendingCalls::new_number() {
@@ -45,8 +44,8 @@ bool PendingCalls::is_durable(const std::string& id) const {
 bool PendingCalls::goes_on(Token token, Pending& call, const Error& error) {
   auto& retry = call.again->retry;
   if (!call.again->surely && !is_durable(call.id)) return false;
-  call.at = {};
   if (!retry.again(error, ctx_.now, call.due->first)) return false;
+  call.at = {};
   again_.emplace(retry.due(), token);
   return true;
 }
@@ -75,6 +74,8 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   const bool answered = result.ok();
   auto reply = reply_of(call.client_token, std::move(result));
   if (answered) reply.at = call.at ? call.at : ctx_.self();
+  if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
+    reply.at = call.at;
   if (links_.give_client(call.client, reply, Sending::as_answer(reply))) return;
   give_up_answer(reply, "the answer does not fit: the client reads too slowly");
   links_.give_client(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
@@ -97,8 +98,19 @@ void PendingCalls::on_session_end(NodeId peer, ErrorCode code, bool left) {
       call.at = {};  // whoever runs the child now answers
       continue;
     }
-    complete(token, Error{code, "the link to " + peer.str() + " ended with the call in flight"});
+    Error lost{code, "the link to " + peer.str() + " ended with the call in flight"};
+    complete(token, code == ErrorCode::node_down ? after_death(call, std::move(lost)) : std::move(lost));
   }
+}
+
+/// Who has numbered a call counts the nodes that die of it. A client does so at whichever node it asks.
+Error PendingCalls::after_death(Pending& call, Error lost) {
+  if (!call.again || !call.again->request.number) return lost;
+  const bool ours = call.again->request.number->caller == ctx_.self().hash();
+  auto last = ours ? call.again->deaths.note(call.at) : lost;
+  if (!last) return lost;
+  call.again->retry.give_up();
+  return std::move(*last);
 }
 
 void PendingCalls::expire(const std::string& silence) {
@@ -108,7 +120,8 @@ void PendingCalls::expire(const std::string& silence) {
       const auto* call = pending_.find(token);
       if (call == nullptr) continue;
       auto why = "no answer from '" + call->id + "' in time";
-      if (!silence.empty() && is_durable(call->id)) why += ", " + silence;
+      const bool may_be_durable = is_durable(call->id) || registry_.winner(call->id) == nullptr;
+      if (!silence.empty() && may_be_durable) why += ", " + silence;
       complete(token, Error{ErrorCode::timeout, std::move(why)});
     }
   }

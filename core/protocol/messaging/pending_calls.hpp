@@ -12,6 +12,7 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/messaging/call_deaths.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
 #include "core/protocol/messaging/token_table.hpp"
@@ -76,6 +77,7 @@ class PendingCalls {
     CallRequest request{};
     CallRetry retry{};
     bool surely = false;
+    CallDeaths deaths{};
   };
   struct Pending {
     Deadlines::iterator due{};
@@ -88,6 +90,7 @@ class PendingCalls {
   };
 
   bool goes_on(Token token, Pending& call, const Error& error);
+  Error after_death(Pending& call, Error lost);
   void answer_client(const Pending& call, Result<Bytes>&& result);
   std::vector<Token> open_tokens();
 

@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include "core/protocol/messaging/call_deaths.hpp"
+
 namespace call_retry_test {
 
 using namespace processhub;
@@ -55,6 +57,16 @@ TEST_CASE("call retry: the last error does not deny what an earlier attempt may 
   CHECK(retry.truth(gone).message == "no child 'x'; an earlier attempt may have been handled");
   const Error late{ErrorCode::timeout, "no answer"};
   CHECK(retry.truth(late) == late);
+}
+
+TEST_CASE("call retry: the second node that dies with a call is the last, however often one is told of") {
+  protocol::CallDeaths deaths;
+  const auto first = NodeId::of("a", 1);
+  for (const auto node : {NodeId(), first, NodeId(), first}) CHECK_FALSE(deaths.note(node));
+  const auto end = deaths.note(NodeId::of("a", 2)).value_or(Error{});  // restarted, and killed again
+  CHECK(end.code == ErrorCode::unknown);
+  CHECK(delivered(end) == Delivered::unknown);
+  CHECK(end.message.starts_with("a/1 and then a/2 were lost"));
 }
 
 }  // namespace call_retry_test
