@@ -13,6 +13,11 @@ mkdir -p "$work"
 bash "$here/make_repository.sh" "$source" "$work/processhub.git"
 "$python" -m pip install -q --no-index --no-build-isolation --root-user-action=ignore --prefix "$work/installed" \
   "git+file://$work/processhub.git@main#subdirectory=tools/python"
-module=$(find "$work/installed" -name processhub.py)
+module=$(find "$work/installed" -name processhub)
 cd "$work"
-PYTHONPATH=${module%/*} exec "$python" -B "$here/python_client_test.py" "$build"
+export PYTHONPATH=${module%/*}
+if "$python" -c 'import mypy' 2>/dev/null; then
+  "$python" -m mypy -c 'import processhub, processhub_shared; reveal_type(processhub.Client("").call_raw("c", "m"))' |
+    tee /dev/stderr | grep -c 'builtins.bytes\|^Success' | grep -qx 2 || { echo "FAILED: mypy sees no hints"; exit 1; }
+fi
+exec "$python" -B "$here/python_client_test.py" "$build"
