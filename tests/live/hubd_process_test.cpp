@@ -160,12 +160,17 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   CHECK_MESSAGE(same.exit == 0, same.err);
   CHECK(same.out == "no mistake was found\nhub '" + cluster.hub_id() + "' would be let in by a at " +
                         cluster.endpoint("a") + "\n");
+  const auto twin = run_hubd({"--check", good, "--name", "a", "--cluster", cluster.endpoint("a")});
+  CHECK(twin.out.ends_with(" once the node 'a' at " + cluster.endpoint("a") + " has ended\n"));
   CHECK(cluster.log("a").find("is up") == std::string::npos);  // nobody has joined
 
   const auto refused = [&](const std::vector<std::string>& flags, const std::string& why) {
     const auto answer = run_hubd(flags);
     CHECK_MESSAGE((answer.exit == 2 && answer.err.find(why) != std::string::npos), answer.exit, answer.err);
+    CHECK(answer.out.empty());
   };
+  refused({"--check", good, "--pub_listen", cluster.endpoint("a")}, "is also that of listen");
+  refused({"--check", good, "--metrics", cluster.endpoint("a").substr(6)}, "metrics: the port");
   refused({"--check", good, "--redundancy.factor=3", "--cluster=" + cluster.endpoint("a")},
           "redundancy.factor is '3' here, '2' on a/");
   refused({"--check", good, "--hub.id", "other", "--cluster", cluster.endpoint("a")},

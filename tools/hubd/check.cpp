@@ -1,8 +1,10 @@
 #include "tools/hubd/check.hpp"
 
 #include <algorithm>
+#include <cstring>
 #include <nlohmann/json.hpp>
 #include <utility>
+#include <vector>
 
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
@@ -41,6 +43,35 @@ Result<void> try_metrics(const std::string& address) {
   return server ? Result<void>() : server.error();
 }
 
+/// A rehearsal takes free ports, so it does not see that two listeners want the same.
+Result<void> check_ports(const NodeConfig& config) {
+  struct Listener {
+    std::string key, host, port;
+  };
+  std::vector<Listener> all;
+  const auto add = [&](const char* key, std::string_view address) {
+    if (address.starts_with("tcp://")) address.remove_prefix(std::strlen("tcp://"));
+    const auto colon = address.rfind(':');
+    if (colon == std::string_view::npos || address.find("://") != std::string_view::npos) return;
+    all.push_back({key, std::string(address.substr(0, colon)), std::string(address.substr(colon + 1))});
+  };
+  for (const auto& hub : config.hubs) {
+    add("listen", hub.listen);
+    add("pub_listen", hub.pub_listen);
+  }
+  add("metrics", config.metrics);
+  const auto anywhere = [](const Listener& one) { return one.host == "0.0.0.0" || one.host == "*"; };
+  for (auto one = all.begin(); one != all.end(); ++one) {
+    if (one->port == "0" || one->port == "*") continue;
+    const auto before = std::find_if(all.begin(), one, [&](const Listener& other) {
+      return other.port == one->port && (other.host == one->host || anywhere(other) || anywhere(*one));
+    });
+    if (before != one)
+      return {ErrorCode::invalid, one->key + ": the port " + one->port + " is also that of " + before->key};
+  }
+  return {};
+}
+
 /// A mistake counts more than a server that is away.
 Result<void> check_stores(const NodeConfig& config, const config::Places& places) {
   Result<void> found;
@@ -66,9 +97,9 @@ Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string
 
 Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }
 
-Result<Json> ask(Client& client, std::string_view verb) {
-  const auto none = Json::to_msgpack(Json::object());
-  const auto answer = client.ask(verb, Bytes(none.begin(), none.end())).get();
+Result<Json> ask(Client& client, std::string_view verb, const Json& arguments = Json::object()) {
+  const auto bytes = Json::to_msgpack(arguments);
+  const auto answer = client.ask(verb, Bytes(bytes.begin(), bytes.end())).get();
   if (!answer) return answer.error();
   auto value = Json::from_msgpack(answer->body, true, false);
   if (answer->code != ErrorCode{} || !value.is_object())
@@ -99,6 +130,7 @@ Result<void> rehearse(const NodeConfig& config, const config::Places& places) {
     if (const auto started = Hub::start(silent(hub), {}, loaded->strategies); !started)
       return of_hub(hub, places, as_mistake(started.error()));
   }
+  if (auto ok = check_ports(config); !ok) return of_node(places, ok.error());
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
   return check_stores(config, places);
 }
@@ -109,8 +141,7 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
   auto cluster = Client::connect(std::move(client));
   if (!cluster) return cluster.error();
   const auto status = ask(*cluster, "status");
-  const auto inside = status ? ask(*cluster, "inspect") : status;
-  if (!inside) return inside.error();
+  if (!status) return status.error();
   const auto id = status->value("hub", "");
   const auto hub =
       std::find_if(config.hubs.begin(), config.hubs.end(), [&](const auto& h) { return h.hub_id == id; });
@@ -119,11 +150,20 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
     return {ErrorCode::invalid,
             "hub.id: " + address + " is a node of hub '" + id + "', and here it is " + ours};
   }
+  // An earlier version has no such verb, and no keys that are for one node.
+  const auto asked = ask(*cluster, "admits", {{"name", hub->name}});
+  if (!asked && asked.error().code != ErrorCode::refused) return asked.error();
+  const auto admits = asked ? *asked : Json::object();
+  if (admits.contains("refusal")) return {ErrorCode::invalid, admits.value("refusal", "")};
+  const auto inside = ask(*cluster, "inspect");
+  if (!inside) return inside.error();
   if (auto same = compare_stores(*hub, cluster->node(), inside->value("store", "")); !same)
     return same.error();
   auto differs = runtime::refused_options(*hub, cluster->node(), inside->value("options", ""));
   if (!differs.empty() && !hub->adopt_options) return {ErrorCode::invalid, std::move(differs)};
+  const auto namesake = admits.value("namesake", "");
   return "hub '" + id + "' would be let in by " + std::string(cluster->node().name()) + " at " + address +
+         (namesake.empty() ? "" : " once the node '" + hub->name + "' at " + namesake + " has ended") +
          (differs.empty() ? "" : ", and adopt its options: " + differs);
 }
 

@@ -97,11 +97,10 @@ int run(const NodeConfig& config, const config::Places& places, hubd::Signals& s
 
 int check(const NodeConfig& config, const config::Places& places, const std::string& cluster) {
   if (auto usable = hubd::rehearse(config, places); !usable) return complain(usable.error());
-  std::puts("no mistake was found");
-  if (cluster.empty()) return hubd::kOk;
-  const auto same = hubd::compare(config, cluster);
+  const auto same = cluster.empty() ? Result(std::string()) : hubd::compare(config, cluster);
   if (!same) return complain(same.error());
-  std::puts(same->c_str());
+  std::puts("no mistake was found");
+  if (!same->empty()) std::puts(same->c_str());
   return hubd::kOk;
 }
 

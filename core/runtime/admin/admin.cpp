@@ -66,6 +66,16 @@ void digest(AdminAsked& r) {
   r.ok({{"digest", hex16(r.hub.status().digest)}});
 }
 
+void admits(AdminAsked& r) {
+  const auto name = r.args.text_or("name", {});
+  r.args.done();
+  auto out = Json::object();
+  if (const auto no = node_refusal(r.who, name)) out["refusal"] = no->message;
+  for (const auto& node : r.hub.nodes(true, false))
+    if (node.id.name() == name) out["namesake"] = node.endpoint;
+  r.ok(out);
+}
+
 void moves(AdminAsked& r) {
   r.args.done();
   auto out = to_json(r.report.move_totals);
@@ -91,6 +101,9 @@ void explain(AdminAsked& r) {
   if (!child || !r.report.child.known) return r.fail(no_such_child(id));
   auto out = r.with_spec(*child);
   out.update(to_json(r.report.child));
+  const auto trouble =
+      child->spec.durable && r.hub.store() != nullptr ? r.hub.store()->trouble() : std::string();
+  if (!trouble.empty()) out["waits"] = "the store does not answer: " + trouble;
   constexpr std::size_t kMostChildren = 100;
   const auto family = r.hub.children_of(id);
   auto& children = out["children"] = Json::array();
@@ -310,8 +323,9 @@ constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
                            {"dump", many::dump, Deed::look},
                            {"status", status, Deed::look_around},
                            {"digest", digest, Deed::look_around},
+                           {"admits", admits, Deed::look_around},
                            {"start", many::start},
-                           {"stop", many::stop},
+                           {"stop", many::stop, Deed::change_chosen},
                            {"call", call, Deed::send},
                            {"cast", cast, Deed::send},
                            {"metadata", metadata, Deed::look_inside},
@@ -351,7 +365,7 @@ const Verb& verb_of(std::string_view name) {
 
 AdminResult too_long_answer(std::string_view verb) {
   const bool acts = std::any_of(std::begin(kVerbs), std::end(kVerbs), [&](const Verb& known) {
-    return known.name == verb && (known.deed == Deed::change || known.deed == Deed::send);
+    return known.name == verb && (is_change(known.deed) || known.deed == Deed::send);
   });
   // `overloaded` would say that nothing was done.
   const auto error =
@@ -379,14 +393,16 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
       hub.note_refused(*query.who, *no);
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
     }
-    if (asked.deed == Deed::change) hub.note_change(change_of(query.who.get(), asked));
+    auto change = is_change(asked.deed) ? change_of(query.who.get(), asked) : Change();
+    if (asked.deed == Deed::change) hub.note_change(std::exchange(change, {}));
     AdminAsked request{hub,
                        AdminArgs(query.verb, std::move(args)),
                        query.report ? *query.report : kNone,
                        query.connections,
                        query.who.get(),
                        subject,
-                       answer};
+                       answer,
+                       std::move(change)};
     known.run(request);
   } catch (const std::exception& e) {  // BadRequest, or strings in the registry that are no JSON
     refuse(e.what());

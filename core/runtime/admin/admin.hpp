@@ -15,6 +15,8 @@
 //                                             "partitioned","children_local","children_total","digest",
 //                                             "incarnation","time_us","stats":{counter: n}}
 //   digest    -                               {"digest": 16 hex digits}
+//   admits    name=""                         {"refusal"?,"namesake"?}: why the key that asks may not be this
+//                                             node; the address of a node of that name that is up
 //   moves     -                               {"done","under_way","waiting","took_ms","rest_ms","moves"}: how
 //                                             many children came to the asked node since it was last at
 //                                             rest, and [{"id","from","to","phase","age_ms"}] to it and from
@@ -68,7 +70,7 @@
 //   reset     id                              nil; its next life begins from its args
 //
 //   record    {"id","spec","metadata","revision","saved_us","state"?,"state_hex"?,"reminders"?}; state_hex if
-//             it is no JSON
+//             it is no JSON; "damaged": {"spec"?,"record"?} has in hex what cannot be read
 //   child     {"id","type","tag","parent"?,"durable"?,"instances":[instance]}; lookup adds "spec","metadata"
 //   instance  {"node" (its name),"ref","role","state","generation"}
 //   spec      {"id","type","args"?,"tag"?,"restart"?,"executor"?,"metadata"?,"max_restarts"?,

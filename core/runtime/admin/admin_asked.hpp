@@ -15,6 +15,7 @@ struct AdminAsked {
   const Principal* who;
   std::string_view subject;  ///< behind a verb's slash
   std::function<void(AdminResult)> answer;
+  Change change{};  ///< of Deed::change_chosen: still to be written down
 
   void ok(const Json& json) const { answer({0, bytes_of(json)}); }
   void fail(const Error& error) const {

@@ -27,11 +27,19 @@ AdminResult answer_to(const Result<Outcome>& result, const auto&... more) {
   return {static_cast<std::uint8_t>(code), packed(*result, more...)};
 }
 
-/// Nobody has named them: one that has ended meanwhile is no failure.
-void stop_part(AdminAsked& r, std::vector<ChildInfo> children, const StopOptions& options) {
+/// The first of those that a prefix, tag or parent selects.
+std::vector<std::string> selected(const AdminHub& hub, ListFilter page, Select select,
+                                  const std::string& by) {
+  constexpr std::size_t kWrittenDown = 10'000;  // of a stop that does not come in parts
+  (select == Select::prefix ? page.prefix : select == Select::tag ? page.tag : page.parent) = by;
+  if (page.limit == 0) page.limit = kWrittenDown;
   std::vector<std::string> ids;
-  ids.reserve(children.size());
-  for (auto& child : children) ids.push_back(std::move(child.spec.id));
+  for (auto& child : hub.list_some(std::move(page), Scope::global)) ids.push_back(std::move(child.spec.id));
+  return ids;
+}
+
+/// Nobody has named them: one that has ended meanwhile is no failure.
+void stop_part(AdminAsked& r, std::vector<std::string> ids, const StopOptions& options) {
   auto tell = [answer = r.answer, last = ids.back()](Result<StopResult> result) {
     if (result) {
       std::erase_if(result->children, [](const ChildStopped& child) {
@@ -108,16 +116,13 @@ void stop(AdminAsked& r) {
   if (wanted.size() != 1) throw BadRequest("stop: give exactly one of 'ids', 'prefix', 'tag', 'parent'");
   StopOptions options;
   options.timeout = r.timeout(options.timeout);
-  auto page = page_of(r);
+  const auto page = page_of(r);
   r.args.done();
   auto& [select, values] = *wanted.begin();
-  if (select != Select::ids && page.limit > 0) {
-    (select == Select::prefix ? page.prefix
-     : select == Select::tag  ? page.tag
-                              : page.parent) = values.front();
-    auto some = r.hub.list_some(page, Scope::global);
-    if (some.size() == page.limit) return stop_part(r, std::move(some), options);
-  }
+  if (select != Select::ids) r.change.ids = selected(r.hub, page, select, values.front());
+  r.hub.note_change(r.change);
+  if (select != Select::ids && page.limit > 0 && r.change.ids.size() == page.limit)
+    return stop_part(r, std::move(r.change.ids), options);
   r.hub.stop_children(select, std::move(values), options)
       .then([answer = r.answer](const Result<StopResult>& result) { answer(answer_to(result)); });
 }

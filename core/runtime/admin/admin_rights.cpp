@@ -12,19 +12,28 @@ void add_text(const Json& json, std::vector<std::string_view>& to) {
   if (const auto* text = json.get_ptr<const std::string*>()) to.emplace_back(*text);
 }
 
-/// All children that the arguments name, wherever a verb names them. A prefix stands for its children.
-std::vector<std::string_view> ids_in(const AskedDeed& asked, bool with_prefix) {
+/// Of a spec, or of a record that has one.
+void add_parent(const Json& child, std::vector<std::string_view>& to) {
+  const auto& spec = child.contains("spec") ? child["spec"] : child;
+  if (spec.contains("parent") && spec["parent"] != "") add_text(spec["parent"], to);
+}
+
+/// All children that the arguments name, wherever a verb names them. `touched`: also a prefix, which stands
+/// for its children, and the parents that new children would have.
+std::vector<std::string_view> ids_in(const AskedDeed& asked, bool touched) {
   std::vector<std::string_view> ids;
   if (asked.verb == "explain") ids.push_back(asked.subject);
   if (!asked.args.is_object()) return ids;
   for (const auto& [key, value] : asked.args.items()) {
-    if (key == "id" || (with_prefix && key == "prefix")) add_text(value, ids);
+    if (key == "id" || (touched && key == "prefix")) add_text(value, ids);
     if (!value.is_array()) continue;
     if (key == "ids")
       for (const auto& one : value) add_text(one, ids);
     if (key != "specs" && key != "children") continue;
-    for (const auto& one : value)
-      if (one.is_object() && one.contains("id")) add_text(one["id"], ids);
+    for (const auto& one : value) {
+      if (one.contains("id")) add_text(one["id"], ids);
+      if (touched) add_parent(one, ids);
+    }
   }
   return ids;
 }
@@ -38,6 +47,7 @@ Right right_for(Deed deed) {
       return Right::call;
     case Deed::look_inside:
     case Deed::change:
+    case Deed::change_chosen:
       break;
   }
   return Right::operate;

@@ -18,8 +18,11 @@ enum class Deed : std::uint8_t {
   look,
   look_inside,  ///< shows contents of messages, metadata or states
   send,
-  change,  ///< written down
+  change,         ///< written down
+  change_chosen,  ///< written down by its verb, which finds out on which children
 };
+
+constexpr bool is_change(Deed deed) { return deed == Deed::change || deed == Deed::change_chosen; }
 
 struct AskedDeed {
   std::string_view verb{};

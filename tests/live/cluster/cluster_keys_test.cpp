@@ -84,6 +84,11 @@ TEST_CASE("a key may do what its file says, from the next second on, and the log
   CHECK(refused.err.find("the key 'dash' may not do this: stop needs the right 'operate'") !=
         std::string::npos);
   CHECK(cluster.log("a").find("refused a request of dash (127.0.0.1)") != std::string::npos);
+  auto tail = locked.with("dash.key");
+  tail.insert(tail.begin(), {live::program_path("zmq-monitor"), cluster.endpoint("a"), "tail", "--messages"});
+  const auto tapped = live::run_program(tail);
+  CHECK_MESSAGE(tapped.exit == live::nobody_answered, tapped.err);
+  CHECK(tapped.err.find("needs the right 'operate'") != std::string::npos);
 
   processhub::ClientConfig config;
   config.nodes = {cluster.endpoint("a")};
@@ -135,6 +140,10 @@ TEST_CASE(
     command.insert(command.end(), more.begin(), more.end());
     const auto answer = live::run_program(command);
     CHECK(answer.exit == 1);
+    command.insert(command.end(), {"--check", locked.keys.write("empty.ini", ""), "--cluster", command[8]});
+    const auto checked = live::run_program(command);
+    CHECK_MESSAGE((checked.exit == 2 && checked.err.find("the key '" + key) != std::string::npos),
+                  checked.err);
     return answer.err;
   };
   allow("app");

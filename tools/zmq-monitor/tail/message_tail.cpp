@@ -111,8 +111,8 @@ void print_message(std::ostream& out, const Json& message, double since_first_ms
 MessageTail::MessageTail(const hubctl::LookOptions& options, MessageFilter filter)
     : options_(options), filter_(std::move(filter)), number_(runtime::random_number()), lines_(options) {}
 
-bool MessageTail::read(News& news) {
-  if (!lines_.refresh(nodes_)) return false;
+Result<void> MessageTail::read(News& news) {
+  if (!lines_.refresh(nodes_)) return {ErrorCode::node_down, "no node answers"};
   std::erase_if(nodes_, [&](const auto& n) { return !filter_.node.empty() && n.name != filter_.node; });
   if (nodes_.empty()) news.problems.push_back("there is no node '" + filter_.node + "'");
   const hubctl::Question question{"tap",
@@ -122,11 +122,14 @@ bool MessageTail::read(News& news) {
                                    {"kind", filter_.kind},
                                    {"topic", filter_.topic}}};
   std::mutex mutex;
+  Result<void> allowed;
   lines_.each(nodes_, [&](hubctl::NodeLook& node, Client& client) {
     auto answer = hubctl::ask(client, question, options_.patience);
     const std::lock_guard lock(mutex);
     if (!answer) {
       news.problems.push_back(node.name + ": " + answer.error().message);
+      if (answer.error().code == ErrorCode::refused)
+        allowed = Error{ErrorCode::refused, news.problems.back()};
       if (answer.error().code == ErrorCode::timeout || answer.error().code == ErrorCode::node_down)
         node.error = answer.error().message;
       return;
@@ -138,7 +141,7 @@ bool MessageTail::read(News& news) {
   std::stable_sort(news.messages.begin(), news.messages.end(), [](const Json& a, const Json& b) {
     return a.at("time_us").get<std::int64_t>() < b.at("time_us").get<std::int64_t>();
   });
-  return true;
+  return allowed;
 }
 
 }  // namespace processhub::monitor

@@ -53,8 +53,8 @@ class MessageTail {
     std::vector<std::pair<std::string, std::uint64_t>> dropped{};  ///< by node
     std::vector<std::string> problems{};
   };
-  /// Asks every node once. False: nobody answers.
-  bool read(News& news);
+  /// Asks every node once. `node_down`: nobody answers; `refused`: this key may not look into messages.
+  Result<void> read(News& news);
 
  private:
   const hubctl::LookOptions& options_;

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 #include <mutex>
+#include <utility>
 
 #include "core/text/log_levels.hpp"
 #include "core/text/shown_text.hpp"
@@ -35,9 +36,8 @@ class EventTail {
   EventTail(const EventTail&) = delete;
   EventTail& operator=(const EventTail&) = delete;
 
-  /// False: nobody answers.
-  bool follow() {
-    if (!lines_.refresh(nodes_)) return false;
+  Result<void> follow() {
+    if (!lines_.refresh(nodes_)) return {ErrorCode::node_down, "no node answers"};
     std::vector<std::pair<std::string, Json>> journals;
     std::mutex mutex;
     lines_.each(nodes_, [&](hubctl::NodeLook& node, Client& client) {
@@ -54,7 +54,7 @@ class EventTail {
     if (command_.json)
       for (const auto& event : events) std::cout << hubctl::to_line(event) << "\n";
     std::cout << std::flush;
-    return true;
+    return {};
   }
 
  private:
@@ -100,9 +100,9 @@ class MessagePrinter {
         tail_(options, {command.get("node"), command.get("child", subject_of(command)), command.get("kind"),
                         command.get("topic")}) {}
 
-  bool follow() {
+  Result<void> follow() {
     MessageTail::News news;
-    if (!tail_.read(news)) return false;
+    if (auto read = tail_.read(news); !read) return read;
     for (const auto& message : news.messages) {
       const auto since = journeys_.since_first(message);
       if (!json_) {
@@ -117,7 +117,7 @@ class MessagePrinter {
     for (const auto& [node, dropped] : news.dropped)
       std::cerr << "zmq-monitor: " << dropped << " messages of " << shown_text(node) << " were dropped\n";
     for (const auto& problem : news.problems) std::cerr << "zmq-monitor: " << shown_text(problem) << "\n";
-    return true;
+    return {};
   }
 
  private:
@@ -126,11 +126,16 @@ class MessagePrinter {
   MessageTail tail_;
 };
 
+/// A cluster that falls silent may come back. That is told: no news must not look like a quiet cluster.
 template <class Follower>
 Result<void> follow_until(Steady::time_point until, std::chrono::milliseconds every, Follower& follower) {
   const EndSignals ends;
+  bool answered = true;
   for (bool begun = false; Steady::now() < until; begun = true) {
-    if (!follower.follow() && !begun) return {ErrorCode::node_down, "no node answers"};
+    auto followed = follower.follow();
+    if (!followed && (!begun || followed.error().code != ErrorCode::node_down)) return followed;
+    if (std::exchange(answered, followed.ok()) != followed.ok())
+      std::cerr << "zmq-monitor: " << (answered ? "nodes answer again" : "no node answers; waiting") << "\n";
     if (ends.come(every)) break;
   }
   return {};

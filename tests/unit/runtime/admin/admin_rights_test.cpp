@@ -8,6 +8,8 @@ namespace processhub::runtime::admin_rights_test {
 
 using namespace admin_test;
 
+static Json below(const char* parent) { return {{"id", "c2"}, {"type", "counter"}, {"parent", parent}}; }
+
 TEST_CASE("admin: a key may do what its rights say, to the children that it reaches") {
   const auto refused = static_cast<int>(ErrorCode::refused);
   const Json c1{{"id", "c1"}};
@@ -28,6 +30,10 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
       {"metadata", c1, false, false, true, true, false},
       {"cast", {{"id", "c1"}, {"message", "add"}}, false, true, false, false, false},
       {"start", {{"specs", {{{"id", "c1"}, {"type", "counter"}}}}}, false, false, true, true, false},
+      {"start", {{"specs", {below("c1")}}}, false, false, true, true, false},
+      {"start", {{"specs", {below("")}}}, false, false, true, true, false},
+      {"start", {{"specs", {below("x1")}}}, false, false, true, false, false},
+      {"import", {{"children", {{{"id", "c2"}, {"spec", below("x1")}}}}}, false, false, true, false, false},
       {"stop", {{"ids", {"c1", "x1"}}}, false, false, true, false, false},
       {"stop", {{"prefix", "c1"}}, false, false, true, true, false},
       {"stop", {{"prefix", ""}, {"tag", "red"}}, false, false, true, false, false},
@@ -71,7 +77,10 @@ TEST_CASE("admin: changes are noted with who asks, what and which children, and 
   };
   CHECK(noted("stop", {{"ids", {"c1", "c2"}}}) == "a client: stop c1 c2");
   hub.asker = std::make_shared<Principal>(Principal{"ops", "10.0.0.7", {}});
-  CHECK(noted("stop", {{"prefix", "c"}}) == "ops (10.0.0.7): stop prefix=c");
+  CHECK(noted("stop", {{"prefix", "c"}}) == "ops (10.0.0.7): stop prefix=c c1");
+  CHECK(noted("stop", {{"tag", "red"}, {"limit", 1U}}) == "ops (10.0.0.7): stop tag=red c1");
+  CHECK(noted("stop", {{"prefix", "x"}}) == "ops (10.0.0.7): stop prefix=x");
+  CHECK(noted("start", {{"specs", {below("c1")}}}) == "ops (10.0.0.7): start c2");
   CHECK(noted("start", {{"specs", {{{"id", "c3"}, {"type", "counter"}}}}}) == "ops (10.0.0.7): start c3");
   CHECK(noted("migrate", {{"id", "c1"}, {"node", "b"}}) == "ops (10.0.0.7): migrate node=b c1");
   CHECK(noted("metadata", {{"id", "c1"}, {"set", {{"k", "v"}}}}) == "ops (10.0.0.7): metadata c1");
