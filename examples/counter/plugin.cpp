@@ -69,7 +69,7 @@ class Counter : public ph::Worker {
     return total_;
   }
 
-  Total get(const Get&) { return total_; }
+  Total get(const Get&) const { return total_; }
 
   void crash(const Crash&) { throw std::runtime_error("told to crash"); }
 

@@ -6,6 +6,14 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+std::string stranger_text(NodeId node) {
+  return node.str() + " uses this store, and is no member here: each durable child runs on one side only";
+}
+
+}  // namespace
+
 void Durables::list(std::vector<Concern>& out) const {
   if (is_silent())
     out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
@@ -19,6 +27,18 @@ void Durables::list(std::vector<Concern>& out) const {
     out.push_back({"store_unsafe", false,
                    std::string("the store can lose what durable children have answered: ") + risk_,
                    "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
+  const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
+  if (stranger != strangers_.end())
+    out.push_back(
+        {"store_shared", true, stranger_text(stranger->first),
+         "if the network is cut, mend that; else these are two clusters: hubctl join makes them one, "
+         "or give each a store of its own"});
+  if (!unreadable_.empty())
+    out.push_back(
+        {"store_damaged", true,
+         "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
+             *unreadable_.begin() + "'",
+         "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
 }
 
 std::string Durables::silence() const {
@@ -135,11 +155,13 @@ void Durables::on_looked(const store::Answer& news) {
 /// Who removed a child may have ended before the store knew of it: whoever meets it there sees to it.
 void Durables::take(const store::Answer& news) {
   alive_ = news.alive;
+  see_strangers();
   std::vector<std::shared_ptr<const SpecRecord>> fresh;
   for (const auto& row : news.rows) {
     auto* child = registry_.find(row.uid);
     const bool lives = child != nullptr && child->spec;
     if (row.erased) {
+      unreadable_.erase(row.id);
       if (lives) registry_.remove_spec(row.uid);
       if (const auto record = read_ ? nullptr : read_spec(row))
         events_.on_stopped_before(record->spec.whole(), row.uid.origin);
@@ -148,13 +170,25 @@ void Durables::take(const store::Answer& news) {
     } else if (registry_.seen().contains(row.uid)) {
       erase(row.uid, row.id, row.spec);
     } else if (auto record = read_spec(row)) {
+      unreadable_.erase(row.id);
       fresh.push_back(std::move(record));
     } else {
+      unreadable_.insert(row.id);
       ctx_.log(LogPart::children, LogLevel::error,
                "the store has a child that this version cannot read: '" + row.id + "'");
     }
   }
   if (!fresh.empty()) registry_sync_.learn(fresh);
+}
+
+void Durables::see_strangers() {
+  auto before = std::exchange(strangers_, {});
+  for (const auto node : alive_) {
+    if (!node || node == ctx_.self() || membership_.is_up(node)) continue;
+    auto& stranger = strangers_[node] = before.try_emplace(node, Stranger{ctx_.now}).first->second;
+    if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.told, true))
+      ctx_.log(LogPart::children, LogLevel::warn, stranger_text(node));
+  }
 }
 
 void Durables::note_displaced(const Uid& uid, const Generation& latest) {

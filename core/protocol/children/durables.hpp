@@ -79,6 +79,8 @@ class Durables {
  private:
   static constexpr Duration kLookEvery = std::chrono::seconds(1);
   static constexpr Duration kPatience = std::chrono::seconds(3);
+  /// A node that has ended counts as alive in the store for five seconds.
+  static constexpr Duration kStranger = std::chrono::seconds(8);
   static constexpr Duration kSlow = std::chrono::seconds(1);
 
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
@@ -86,6 +88,7 @@ class Durables {
   void look();
   void on_looked(const store::Answer& news);
   void take(const store::Answer& news);
+  void see_strangers();
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
   void erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec);
@@ -107,6 +110,13 @@ class Durables {
   Duration answered_in_{};     ///< the last time
   StoreReach reach_ = StoreReach::unsure;
   std::vector<NodeId> alive_{};
+  /// One that lives by the store's word, and is not up here.
+  struct Stranger {
+    Time since{};
+    bool told = false;
+  };
+  std::map<NodeId, Stranger> strangers_{};
+  std::set<std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};

@@ -16,6 +16,7 @@ std::string Placement::why_waiting(const Child& child) const {
   if (!settled()) return "what other nodes run is not known yet";
   const auto* other = instances(child).other_lister();
   if (is_held(child, other)) return "redistribution is frozen";
+  if (events_.runs_out_of_sight(child)) return "a node that is no member here has claimed it in the store";
   if (reservations_.contains(child.uid)) return "a generation is being reserved";
   if (other != nullptr) return "it is asked for from " + std::string(other->node.name());
   if (instances(child).first_unresolved())

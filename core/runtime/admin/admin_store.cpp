@@ -62,6 +62,13 @@ Bytes take_bytes(AdminArgs& args, const std::string& name) {
   return json ? bytes_of(*json) : Bytes();
 }
 
+/// The bytes are all that is left of it, and somebody may make sense of them.
+void note_damage(Json& out, const char* column, const Bytes* bytes) {
+  std::string hex;
+  if (bytes != nullptr) append_hex(hex, *bytes);
+  out["damaged"][column] = std::move(hex);
+}
+
 Json to_json(const store::Row& row) {
   Json out{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}};
   if (const auto record = protocol::read_spec(row)) {
@@ -69,8 +76,11 @@ Json to_json(const store::Row& row) {
     out["spec"] = spec_json(spec);
     out["metadata"] = spec.metadata;
     if (!spec.args.bytes().empty()) put_bytes(out, "args", spec.args.bytes());
+  } else {
+    note_damage(out, "spec", row.spec.get());
   }
   const auto record = row.record ? decode_record(*row.record) : std::nullopt;
+  if (row.record && !record) note_damage(out, "record", row.record.get());
   if (!record) return out;
   put_bytes(out, "state", record->state);
   for (const auto& reminder : record->reminders) {
@@ -180,13 +190,21 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
   for (std::size_t i = 0; i < imports.size(); ++i) {
     auto& [claim, record] = imports[i];
     const auto id = claim.id;
-    const store::Save save{claim.uid, claim.generation, 1, record};
-    store->ask(std::move(claim), [store, all, i, id, save](const store::Answer& claimed) {
-      if (claimed.outcome != store::Outcome::done)
-        return all->done(i, id, Error{ErrorCode::already_started, "'" + id + "' lives already"});
-      if (!save.record) return all->done(i, id, std::nullopt);
-      store->ask(save, [all, i, id](const store::Answer&) { all->done(i, id, std::nullopt); });
+    store::Save save{claim.uid, claim.generation, 1, record};
+    // Both at once: a node that sees the row without its record starts the child from its args.
+    const auto claimed = std::make_shared<bool>(false);
+    const auto end = [all, i, id, claimed](const store::Answer& last) {
+      if (!*claimed) return all->done(i, id, Error{ErrorCode::already_started, "'" + id + "' lives already"});
+      if (last.outcome == store::Outcome::done) return all->done(i, id, std::nullopt);
+      all->done(i, id,
+                Error{ErrorCode::start_failed,
+                      "'" + id + "' started before its state was there: stop it, and import it again"});
+    };
+    store->ask(std::move(claim), [claimed, end, alone = !record](const store::Answer& first) {
+      *claimed = first.outcome == store::Outcome::done;
+      if (alone) end(first);
     });
+    if (record) store->ask(std::move(save), end);
   }
 }
 

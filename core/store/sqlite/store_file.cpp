@@ -102,7 +102,12 @@ Result<std::string> check_sqlite(const std::string& path, const std::string& hub
   // When it closes, a reader leaves behind the log that it made, and a writer copies one that it found.
   Sqlite db(path, std::filesystem::exists(path + "-wal") ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE);
   db.run("BEGIN");  // a node may make the tables meanwhile
-  return id_in(db, hub_id);
+  auto id = id_in(db, hub_id);
+  // A start does not read all of the file first, and meets such damage later.
+  if (Statement pages(db, "PRAGMA quick_check(1)"); pages.with().step() && pages.text(0) != "ok")
+    throw std::runtime_error("is damaged: " +
+                             std::string(pages.text(0).substr(pages.text(0).rfind('\n') + 1)));
+  return id;
 } catch (const std::exception& e) {
   return {ErrorCode::invalid, "store: " + path + ": " + e.what()};
 }

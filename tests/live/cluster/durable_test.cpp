@@ -183,7 +183,7 @@ TEST_CASE("durable: records move between clusters, and one that is reset begins 
     const auto books = copy.query("x", {"call", "ada", "audit", R"({"from": "me"})"});
     return books.is_object() ? books.at("account").at("runs") : Json();
   };
-  CHECK(eventually([&] { return runs() == Json::parse(R"([{"first": 1, "last": 1}])"); }));
+  CHECK(runs() == Json::parse(R"([{"first": 1, "last": 1}])"));
   REQUIRE(copy.ask("x", {"reset", "ada", "--yes"}).exit == 0);
   CHECK(eventually([&] { return runs() == Json::array(); }));
 }

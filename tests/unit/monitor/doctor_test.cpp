@@ -85,6 +85,13 @@ TEST_CASE("doctor: the reason of a death is the one of this death") {
   CHECK(examine(of).size() == 1);
 }
 
+TEST_CASE("doctor: a refused request is not taken for a node that tries to join") {
+  auto of = well();
+  of.journals = {
+      {"a", {{"events", {event(999, "refused a request of dash (10.0.0.7): stop needs the right")}}}}};
+  CHECK(only(examine(of)).check == "request_refused");
+}
+
 TEST_CASE("doctor: who is refused wakes somebody only if it is one of ours") {
   const auto refused = [](const std::string& text) {
     auto of = well();
@@ -216,7 +223,8 @@ TEST_CASE("doctor: an id is an argument in what it advises, and text where it is
   inside(of.before.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   inside(of.now.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   CHECK(only(examine(of)).advice ==
-        "hubctl lookup 'x;id>out;' tells why; hubctl restart 'x;id>out;' makes it run again");
+        "hubctl lookup 'x;id>out;' tells why; hubctl restart 'x;id>out;' makes it run again, hubctl reset "
+        "'x;id>out;' one whose record cannot be read");
   of = well();
   of.journals = {
       {"a",

@@ -76,4 +76,16 @@ TEST_CASE("store file: a check refuses what a start refuses, in the same words")
   }
 }
 
+TEST_CASE("store file: a check finds a page that was overwritten") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  REQUIRE(open_sqlite(file, "shop").ok());
+  const auto at = Sqlite(file).number(
+      "SELECT (rootpage - 1) * page_size FROM sqlite_master, pragma_page_size WHERE name = 'children'");
+  std::fstream(file).seekp(at) << std::string(100, 'x');
+  const auto checked = check(file);
+  REQUIRE_FALSE(checked);
+  CHECK_MESSAGE(checked.error().message.find("is damaged: ") != std::string::npos, checked.error().message);
+}
+
 }  // namespace store_file_test

@@ -2,7 +2,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <chrono>
 #include <iostream>
+#include <thread>
 
 #include "tools/hubctl/forms/json_items.hpp"
 #include "tools/hubctl/forms/list_printer.hpp"
@@ -24,6 +26,9 @@ Result<Json> records_in(const std::string& path) {
     auto item = items.next();
     if (!item) return item.error();
     if (!*item) break;
+    if ((*item)->value.contains("damaged"))
+      return Error{ErrorCode::invalid,
+                   (*item)->where + ": this child was damaged in its store; mend the line, or take it out"};
     if (!(*item)->value.is_object() || !(*item)->value.contains("id") || !(*item)->value.contains("spec"))
       return Error{ErrorCode::invalid, (*item)->where + ": this is no record, as hubctl export writes them"};
     records.push_back(std::move((*item)->value));
@@ -43,6 +48,18 @@ std::size_t end_of_part(const Json& records, std::size_t at) {
   return std::max(end, at + 1);
 }
 
+/// Nodes learn of rows in their order, at their next look at the store.
+Result<void> await_known(Client& client, const Json& id, std::chrono::milliseconds timeout) {
+  constexpr std::chrono::milliseconds kAgain{50};
+  for (const auto until = std::chrono::steady_clock::now() + timeout;; std::this_thread::sleep_for(kAgain)) {
+    const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
+    if (child) return {};
+    if (child.error().code != ErrorCode::no_such_child) return child.error();
+    if (std::chrono::steady_clock::now() >= until)
+      return {ErrorCode::timeout, "all are in the store, but the node has not read them yet"};
+  }
+}
+
 }  // namespace
 
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress) {
@@ -50,6 +67,7 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
   if (!client) return client.error();
   ListPrinter as_json(std::cout, command);
   std::size_t count = 0;
+  std::vector<std::string> damaged;
   std::string after;
   auto most = kAtOnce;
   for (bool more = true; more;) {
@@ -63,6 +81,8 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
     const auto& records = (*part)["children"];
     more = part->value("more", false);
     if (!records.empty()) after = records.back()["id"];
+    for (const auto& record : records)
+      if (record.contains("damaged")) damaged.push_back(record["id"]);
     if (command.json)
       as_json.add(records);
     else
@@ -72,7 +92,11 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
     count += records.size();
     if (::isatty(STDOUT_FILENO) == 0) progress(0, std::to_string(count) + " children");
   }
-  return Json();
+  if (damaged.empty()) return Json();
+  return Error{ErrorCode::system,
+               std::to_string(damaged.size()) + " of " + std::to_string(count) +
+                   " children are damaged in the store, the first is '" + damaged.front() +
+                   "'; their lines have the bytes under \"damaged\", all others are whole"};
 }
 
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress) {
@@ -95,6 +119,8 @@ Result<Json> run_import(const Command& command, const LookOptions& options, cons
     progress(static_cast<double>(end) / static_cast<double>(records->size()),
              std::to_string(end) + " children");
   }
+  if (out.contains("code")) return out;
+  if (auto known = await_known(*client, records->back()["id"], command.timeout); !known) return known.error();
   return out;
 }
 

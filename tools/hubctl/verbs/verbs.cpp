@@ -366,18 +366,19 @@ Verb start_verb() {
 }
 
 Verb restart_verb() {
-  return {{"restart",
-           "ID...",
-           "lets failed children run again; others start again where they are, without their state",
-           1,
-           kAnyNumber,
-           {{"node", "NAME", "of a child with replicas only the one on this node"}, kYes},
-           {"restart till --yes"}},
-          nullptr,
-          show<print_restarted>,
-          nullptr,
-          run_restart,
-          "Children that run lose their state. Go on?"};
+  return {
+      {"restart",
+       "ID...",
+       "lets failed children run again; others start again where they are, from their args or their record",
+       1,
+       kAnyNumber,
+       {{"node", "NAME", "of a child with replicas only the one on this node"}, kYes},
+       {"restart till --yes"}},
+      nullptr,
+      show<print_restarted>,
+      nullptr,
+      run_restart,
+      "Children that run lose their state. Go on?"};
 }
 
 Verb call_verb() {

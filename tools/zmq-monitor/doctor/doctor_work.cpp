@@ -134,8 +134,10 @@ struct Trouble {
   bool of_each_move;  ///< so it is for a moment with each that moves: what counts is the same child twice
 };
 constexpr std::array kTroubles = {
-    Trouble{"failed_children", "child_failed", "crashed too often",
-            "hubctl lookup ID tells why; hubctl restart ID makes it run again", false},
+    Trouble{"failed_children", "child_failed", "could not start, or crashed too often",
+            "hubctl lookup ID tells why; hubctl restart ID makes it run again, hubctl reset ID one whose "
+            "record cannot be read",
+            false},
     Trouble{"children_nowhere", "runs_nowhere", "without a node",
             "zmq-monitor explain ID tells what it waits for", false},
     Trouble{"children_twice", "runs_twice", "on more than one node at once",
