@@ -114,7 +114,7 @@ def paste_blocks(root, pages, build, work):
             for sample in samples:
                 sample.write_text(with_other_ports(sample.read_text(encoding="utf-8"), ports), encoding="utf-8")
             script = with_other_ports(text, ports).replace("cd build/release\n", f"cd {build}\n")
-            script = script.replace("../../", f"{tree}/")
+            script = script.replace("../../", f"{tree}/").replace("sqlite:", f"sqlite:{tree}/")
             body = f"set -e\ntrap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT\n{script}"
             yield f"{page}:{line}", run(["bash", "-c", body], timeout=60)
 
