@@ -14,7 +14,7 @@ namespace processhub::detail {
 
 namespace {
 
-constexpr std::size_t kMaxDepth = 63;  // lists inside each other
+constexpr std::size_t kMaxDepth = 64;  // lists inside each other
 
 /// Makes the objects of a msgpack text in one pass; strings and binaries point into the text. A few bytes can
 /// claim billions of elements: every element still owed must have at least one byte left to come from, so

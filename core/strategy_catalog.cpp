@@ -6,6 +6,7 @@
 
 #include "core/strategy_names.hpp"
 #include "core/text/listed.hpp"
+#include "core/text/shortened.hpp"
 
 namespace processhub {
 namespace {
@@ -16,7 +17,7 @@ Result<void> build_one(std::string_view kind, const std::map<std::string, Strate
   if (!rows.contains(choice.name) || choice.name == "replication") choice = in_own_words(std::move(choice));
   const auto row = rows.find(choice.name);
   if (row == rows.end()) {
-    return {ErrorCode::invalid, std::string(kind) + ": there is no strategy '" + choice.name +
+    return {ErrorCode::invalid, std::string(kind) + ": there is no strategy '" + shortened(choice.name) +
                                     "'; there are: " + listed(rows, [](const auto& r) { return r.first; })};
   }
   auto made = row->second(choice.options);

@@ -1,5 +1,7 @@
 #include "processhub/topic.hpp"
 
+#include "core/text/shortened.hpp"
+
 namespace processhub {
 
 namespace {
@@ -39,8 +41,14 @@ Result<void> check_topic_pattern(std::string_view pattern) { return check(patter
 
 Result<void> check_publication(std::string_view topic, std::string_view body) {
   if (body.size() <= kMaxTopicBody) return check_topic(topic);
+  return {ErrorCode::invalid, "topic '" + shortened(topic) + "': a body of more than 1 MiB is not published"};
+}
+
+Result<void> check_publication(std::string_view topic, std::string_view message, std::string_view body) {
+  constexpr std::size_t kLongestName = 64U << 10;
+  if (message.size() <= kLongestName) return check_publication(topic, body);
   return {ErrorCode::invalid,
-          "topic '" + std::string(topic) + "': a body of more than 1 MiB is not published"};
+          "topic '" + shortened(topic) + "': the name of the message is longer than 64 KiB"};
 }
 
 bool topic_matches(std::string_view pattern, std::string_view topic) {

@@ -142,6 +142,7 @@ struct Report {
   std::uint64_t table_digest = 0;
   bool agreed = false;
   bool settled = false;
+  bool loading = false;                ///< children of its file or its store may not be known yet
   std::vector<std::string> counted{};  ///< for a quorum: names, or lives as "name/incarnation"
   bool votes = false;                  ///< that is to change, by a vote
   bool moves_held = false;             ///< by hand

@@ -146,7 +146,7 @@ Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, B
 
 Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                               PublishOptions options) {
-  if (auto good = check_publication(topic, body); !good) return good;
+  if (auto good = check_publication(topic, message, body); !good) return good;
   return impl_->node().tell(
       event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
 }

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <array>
 
+#include "core/text/shortened.hpp"
+
 namespace processhub {
 
 namespace {
@@ -19,7 +21,7 @@ std::string listed(const Names& names) {
 }
 
 Error expected(const std::string& what, std::string_view text) {
-  return {ErrorCode::invalid, "expected " + what + ", not '" + std::string(text) + "'"};
+  return {ErrorCode::invalid, "expected " + what + ", not '" + shortened(text) + "'"};
 }
 
 /// The lowest level that is logged; there is nothing below debug.

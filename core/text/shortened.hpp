@@ -9,6 +9,9 @@
 
 namespace processhub {
 
+/// What a program prints of an error at most, whatever that repeats.
+inline constexpr std::size_t kLongestError = 16U << 10;
+
 inline std::string shortened(std::string_view text, std::size_t most = 200) {
   if (text.size() <= most) return std::string(text);
   auto end = most;

@@ -93,14 +93,23 @@ void start_children(ph::Hub& hub, int count) {
   good(hub.start_children(std::move(specs)).get());
 }
 
+void read_sections(ph::Hub& /*hub*/, int count) {
+  std::string text;
+  for (int i = 0; i < count; ++i) text += "[child.order-" + std::to_string(i) + "]\ntype = counter\n";
+  good(ph::HubConfig::from_text(text));
+}
+
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
-      {"call", call_one_by_one}, {"calls", call_many_at_once}, {"cast", cast}, {"start", start_children}};
+  const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {{"call", call_one_by_one},
+                                                                                {"calls", call_many_at_once},
+                                                                                {"cast", cast},
+                                                                                {"start", start_children},
+                                                                                {"section", read_sections}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode))
-    return std::fputs("call_costs local|remote call|calls|cast|start COUNT\n", stderr), 2;
+    return std::fputs("call_costs local|remote call|calls|cast|start|section COUNT\n", stderr), 2;
   auto owner = start("owner", 1);
   auto other = start("other", 0);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)

@@ -1,4 +1,4 @@
-"""costs.py PROGRAM: what one more call, cast and start costs, in counts that no load on the machine changes.
+"""costs.py PROGRAM: what one more call, cast, start and section costs, in counts that no load changes.
 
 PROGRAM (costs.cpp) does the same thing a few times and many times; the difference is what one more costs.
 Instructions are counted by valgrind, system calls by strace, both for the two nodes together. A limit is
@@ -18,6 +18,8 @@ LIMITS = {
     ("remote", "calls"): (4, 13_500, 2),
     ("remote", "cast"): (1, 7_400, 1),
     ("local", "start"): (20.5, 54_000, 3),
+    # Of a node's file. A comparison with each earlier one would take 7,000 times its instructions.
+    ("local", "section"): (1, 1, 1),
 }
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("remote", "call"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}

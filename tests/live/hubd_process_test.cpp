@@ -184,6 +184,25 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   CHECK(run_hubd({"--check", good, "--cluster", "tcp://127.0.0.1:1"}).exit == 1);
 }
 
+TEST_CASE("a value of megabytes is not printed whole, whichever option has it") {
+  const live::TempDir folder;
+  for (const std::string key : {"distribution = ", "log_level = ", "plugin = ", "store = ", "store = sqlite:",
+                                "log_file = ", "secret_key_file = ", "metrics = ", "seed = "}) {
+    CAPTURE(key);
+    const auto ini =
+        folder.write("a.ini", "listen = tcp://127.0.0.1:0\n" + key + std::string(1'000'000, 'x'));
+    CHECK(run_hubd({"--check", ini}).err.size() < 17'000);
+  }
+}
+
+TEST_CASE("wait --stable waits for all children of the file") {
+  ProcessCluster cluster;
+  cluster.start(
+      "a", {"--config", cluster.directory().write("a.ini", "[children.s]\ntype = counter\ncount = 50000\n")});
+  REQUIRE(cluster.ask("a", {"--timeout", "50s", "wait", "--stable"}).exit == live::done);
+  CHECK(cluster.query("a", {"status"}).at("children_total") == 50'000);
+}
+
 TEST_CASE("--check reads the store, and compares it with that of the cluster") {
   ProcessCluster cluster;
   const auto file = cluster.directory().path() / "shop.db";

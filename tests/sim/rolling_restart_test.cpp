@@ -152,4 +152,20 @@ TEST_CASE("rolling restart on a network that loses, repeats, delays and reorders
     restart_all(seed, "loss=0.01 duplicate=0.02 reorder=0.02 delay_max=4ms pub_loss=0.02");
 }
 
+TEST_CASE("a client that asks nothing costs a request every two seconds, and still learns of new nodes") {
+  ph::testing::Cluster cluster({.types = ph::WorkerTypes{}.add<Keeper>("keeper")});
+  cluster.add_nodes({"a"});
+  cluster.add_client("x");
+  REQUIRE(cluster.call<Booked>("x", "nobody", Entry{}).error().code == ph::ErrorCode::no_such_child);
+  cluster.run_for(5s);
+  const auto before = cluster.stats("a").messages_in;
+  cluster.run_for(60s);
+  CHECK(cluster.stats("a").messages_in - before == 30);
+  cluster.add_nodes({"b"});
+  cluster.run_for(3s);
+  cluster.crash("a");
+  cluster.run_for(5s);
+  CHECK(cluster.call<Booked>("x", "nobody", Entry{}).error().code == ph::ErrorCode::no_such_child);
+}
+
 }  // namespace rolling_restart_test

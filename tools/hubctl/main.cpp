@@ -7,6 +7,7 @@
 #include <iostream>
 #include <sstream>
 
+#include "core/text/shortened.hpp"
 #include "core/text/shown_text.hpp"
 #include "tools/hubctl/ask/child_pages.hpp"
 #include "tools/hubctl/ask/in_parts.hpp"
@@ -35,13 +36,15 @@ enum ExitCode : int {
 };
 
 void complain(const std::string& code, const std::string& text) {
-  std::cerr << "hubctl: " << code << (code.empty() ? "" : ": ") << shown_text(text) << std::endl;
+  std::cerr << "hubctl: " << code << (code.empty() ? "" : ": ") << shown_text(shortened(text, kLongestError))
+            << std::endl;
 }
 
 /// Errors have one shape, whether the cluster made them or we did.
 int fail(const Error& error, ExitCode exit, bool json) {
   const std::string code(to_string(error.code));
-  if (json) std::cout << to_line({{"code", code}, {"error", error.message}}) << std::endl;
+  if (json)
+    std::cout << to_line({{"code", code}, {"error", shortened(error.message, kLongestError)}}) << std::endl;
   complain(exit == kUsage ? "" : code, error.message);
   return exit;
 }
@@ -246,7 +249,7 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   auto client = connect_to(command.endpoints, command.timeout, *security, request->of_node);
   if (!client) return fail(client.error(), kNobody, command.json);
   if (request->verb == "call") return show_call(*client, *request, command, verb);
-  if (request->verb == "tag" || (request->verb == "list" && !command.has("tree")))
+  if (request->verb == "tag" || request->verb == "list")
     return show_list(*client, *request, command, verb, *security);
   if (request->verb == "dump") return show_dump(*client, *request, command, verb);
   if (request->verb == "start" || request->verb == "stop")

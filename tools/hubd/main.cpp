@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/config/describe.hpp"
+#include "core/text/shortened.hpp"
 #include "processhub/config.hpp"
 #include "tools/hubd/arguments.hpp"
 #include "tools/hubd/check.hpp"
@@ -67,7 +68,7 @@ std::string information(int argc, const char* const* argv) {
 }
 
 int complain(const Error& error, int exit) {
-  std::fprintf(stderr, "hubd: %s\n", error.c_str());
+  std::fprintf(stderr, "hubd: %s\n", shortened(error.message, kLongestError).c_str());
   return exit;
 }
 

@@ -192,7 +192,7 @@ Result<void> Client::broadcast_raw(std::string_view tag, std::string_view messag
 
 Result<void> Client::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                                  PublishOptions options) {
-  if (auto good = check_publication(topic, body); !good) return good;
+  if (auto good = check_publication(topic, message, body); !good) return good;
   const protocol::PublishArgs args{std::string(topic), std::string(message), std::move(body),
                                    options.reliable};
   return impl_->tell("publish", encode(args));

@@ -46,6 +46,8 @@ Result<void> ClientEngine::submit(ClientRequest request) {
   {
     std::lock_guard lock(mutex_);
     if (closing_) return {ErrorCode::stopped, "the client is closed"};
+    // Of a cast nobody would hear later.
+    if (auto fits = protocol::check_size(request, last_gateway_); !fits) return fits;
     if (submitted_.size() + taken_ >= config_.max_waiting)
       return {ErrorCode::overloaded, "too many requests of this client wait for an answer"};
     submitted_.push_back(std::move(request));
@@ -134,10 +136,11 @@ void ClientEngine::finish(const protocol::ClientAnswer& answer, Result<Bytes> re
   runtime::OpenAnswers::end_call(callbacks_, answer, std::move(result));
 }
 
-void ClientEngine::on_gateway(NodeId gateway) {
+void ClientEngine::on_gateway(protocol::Gateway gateway) {
   {
     std::lock_guard lock(mutex_);
-    shown_gateway_ = gateway;
+    shown_gateway_ = gateway.node;
+    if (gateway.node) last_gateway_ = gateway;
     failure_ = core_.failure();
   }
   connected_.notify_all();

@@ -63,7 +63,7 @@ class ClientEngine : private protocol::ClientPort {
   std::uint64_t fresh_nonce() override;
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& answer) override;
   void finish(const protocol::ClientAnswer& answer, Result<Bytes> result) override;
-  void on_gateway(NodeId gateway) override;
+  void on_gateway(protocol::Gateway gateway) override;
   protocol::SubscribeArgs subscriptions(bool changes) override;
   void on_news(protocol::TopicNews news) override;
 
@@ -84,6 +84,7 @@ class ClientEngine : private protocol::ClientPort {
   std::size_t taken_ = 0;  ///< requests without an answer that the thread holds
   bool closing_ = false;
   NodeId shown_gateway_{};
+  protocol::Gateway last_gateway_{};  ///< also while there is none
   std::map<SubscriptionId, Subscription> subscriptions_{};
   std::map<std::string, std::uint32_t> patterns_{};  ///< of how many subscriptions
   std::set<std::string> changed_patterns_{};         ///< since the node was told of them

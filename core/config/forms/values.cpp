@@ -115,8 +115,10 @@ Result<std::string> json_to_msgpack(std::string_view text) {
   using nlohmann::json;
   bool too_deep = false;
   // Parsing keeps its own stack, but everything after it recurses: depth is cut off here.
-  const auto limit_depth = [&](int depth, json::parse_event_t, json&) {
-    too_deep = too_deep || depth > kMaxJsonDepth;
+  const auto limit_depth = [&](int depth, json::parse_event_t event, json&) {
+    const bool opens =
+        event == json::parse_event_t::array_start || event == json::parse_event_t::object_start;
+    too_deep = too_deep || (opens && depth >= kMaxJsonDepth);
     return !too_deep;
   };
   try {

@@ -51,6 +51,8 @@ PROCESSHUB_API Result<void> check_topic(std::string_view topic);
 PROCESSHUB_API Result<void> check_topic_pattern(std::string_view pattern);
 /// Whether it can be published.
 PROCESSHUB_API Result<void> check_publication(std::string_view topic, std::string_view body);
+PROCESSHUB_API Result<void> check_publication(std::string_view topic, std::string_view message,
+                                              std::string_view body);
 /// Both well-formed.
 PROCESSHUB_API bool topic_matches(std::string_view pattern, std::string_view topic);
 

@@ -40,6 +40,7 @@ class StaticChildren {
   /// Looks at the next ones and starts those that are missing, while the cluster is agreed and tables are
   /// current. True: there are more to look at.
   bool work(std::size_t count);
+  bool looking() const { return looking_; }
   /// What runs otherwise than the files say.
   FileChanges changes() const;
   std::size_t differing() const { return differing_; }

@@ -12,11 +12,20 @@ namespace {
 constexpr Duration kNoConnection = std::chrono::seconds(2);  // until that address is tried again
 }  // namespace
 
+Result<void> check_size(const ClientRequest& request, const Gateway& to) {
+  constexpr std::uint64_t kHeader = 512;
+  const auto size = kHeader + request.child.size() + request.name.size() + request.body.size();
+  if (size <= to.longest) return {};
+  return {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " + to.node.str() +
+                                  " takes " + std::to_string(to.longest) + " (max_message_size)"};
+}
+
 ClientCore::ClientCore(NodeId self, std::vector<std::string> nodes, ClientPort& port, bool one_node)
     : self_(self), port_(port), one_node_(one_node), addresses_(std::move(nodes)) {}
 
 void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   now_ = now;
+  if (!fresh.empty()) last_used_ = now;
   expire();
   keep_connected();
   choose_gateway();
@@ -49,13 +58,8 @@ void ClientCore::route(ClientRequest request) {
 }
 
 void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
-  constexpr std::uint64_t kHeader = 512;
-  const auto size = kHeader + request.child.size() + request.name.size() + request.body.size();
-  if (size > link.session.longest())
-    return fail(std::move(request),
-                {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " +
-                                         link.session.node().str() + " takes " +
-                                         std::to_string(link.session.longest()) + " (max_message_size)"});
+  if (auto fits = check_size(request, {link.session.node(), link.session.longest()}); !fits)
+    return fail(std::move(request), fits.error());
   const auto number = ++last_number_;
   if (request.kind == ClientRequest::Kind::call && link.session.has_store() && !request.to)
     this->number(request);

@@ -22,6 +22,13 @@
 
 namespace processhub::protocol {
 
+/// A node that a client talks to.
+struct Gateway {
+  NodeId node{};
+  std::uint64_t longest = ~std::uint64_t{0};  ///< bytes of a request
+};
+Result<void> check_size(const ClientRequest& request, const Gateway& to);
+
 /// What a client needs of its surroundings.
 class ClientPort {
  public:
@@ -36,7 +43,7 @@ class ClientPort {
   virtual std::optional<std::map<NodeId, ClientMember>> read_members(const Bytes& answer) = 0;
   virtual void finish(const ClientAnswer& answer, Result<Bytes> result) = 0;
   /// The node that is asked for what any node can do; none: nobody answers, see failure().
-  virtual void on_gateway(NodeId gateway) = 0;
+  virtual void on_gateway(Gateway gateway) = 0;
   /// What is subscribed to; or only what has changed since this was asked last.
   virtual SubscribeArgs subscriptions(bool changes) = 0;
   virtual void on_news(TopicNews news) = 0;
@@ -120,6 +127,7 @@ class ClientCore {
   std::map<NodeId, ClientMember> members_{};
   std::uint64_t members_request_ = 0;  ///< the open one
   Time members_due_{};
+  Time last_used_{};  ///< when a request came last
   ChildRoutes ways_{};
   ClientCalls calls_{};
   std::deque<ClientRequest> waiting_{};         ///< for a node

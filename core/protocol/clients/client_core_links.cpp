@@ -12,6 +12,8 @@ constexpr Duration kNextAddressAfter =
 constexpr Duration kSweepPatience = std::chrono::seconds(2);
 constexpr Duration kNothingUnderWay = std::chrono::seconds(10);     // of what was sent so long ago
 constexpr Duration kMembersAgain = std::chrono::milliseconds(250);  // sees a node that begins to leave
+// Who asks nothing only has to know addresses, for the day when its node goes. There may be hundreds.
+constexpr Duration kMembersWhileIdle = std::chrono::seconds(2);
 }  // namespace
 
 bool ClientCore::usable(LinkId id) const {
@@ -43,7 +45,9 @@ void ClientCore::choose_gateway() {
 }
 
 void ClientCore::tell_gateway() {
-  port_.on_gateway(gateway_ == 0 ? NodeId() : links_.at(gateway_).session.node());
+  if (gateway_ == 0) return port_.on_gateway({});
+  const auto& session = links_.at(gateway_).session;
+  port_.on_gateway({session.node(), session.longest()});
 }
 
 /// Without a node to talk to, one address after the other is tried, and those before go on for a while.
@@ -64,8 +68,10 @@ void ClientCore::try_next() {
 }
 
 void ClientCore::ask_for_members() {
+  const bool idle = now_ - last_used_ >= kMembersWhileIdle;
+  if (!idle) members_due_ = std::min(members_due_, now_ + kMembersAgain);
   if (gateway_ == 0 || one_node_ || now_ < members_due_) return;
-  members_due_ = now_ + kMembersAgain;
+  members_due_ = now_ + (idle ? kMembersWhileIdle : kMembersAgain);
   members_request_ = ++last_number_;
   links_.at(gateway_).session.request({members_request_, "nodes", {}});
 }

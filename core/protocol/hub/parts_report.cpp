@@ -109,6 +109,7 @@ std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child, T
   out->table_digest = registry_sync.own_digest();
   out->agreed = membership.agreed();
   out->settled = own.settlement.settled();
+  out->loading = statics.looking() || !durables.knows_all();
   out->counted = quorum.counted();
   out->votes = quorum.votes();
   own.maintenance.list(*out);

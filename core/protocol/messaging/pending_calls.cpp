@@ -77,7 +77,9 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
     reply.at = call.at;
   if (links_.give_client(call.client, reply, Sending::as_answer(reply))) return;
-  give_up_answer(reply, "the answer does not fit: the client reads too slowly");
+  const bool too_long = reply.body.size() > ctx_.config.max_message_size;
+  give_up_answer(reply, too_long ? "the answer is larger than max_message_size"
+                                 : "the answer does not fit: the client reads too slowly");
   links_.give_client(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
 }
 

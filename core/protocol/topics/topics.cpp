@@ -41,7 +41,7 @@ void Topics::on(event::PublishTopic&& e) {
 }
 
 Result<void> Topics::publish(event::PublishTopic&& e) {
-  if (auto good = check_publication(e.topic, e.body); !good) return good;
+  if (auto good = check_publication(e.topic, e.message, e.body); !good) return good;
   if (numbers_.size() >= kMaxNames) numbers_.clear();  // they begin anew
   TopicNews news;
   news.number = ++numbers_[{e.reliable, e.topic}];

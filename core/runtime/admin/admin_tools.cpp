@@ -151,6 +151,7 @@ Json to_json(const protocol::Report& report) {
       {"table_digest", hex16(report.table_digest)},
       {"agreed", report.agreed},
       {"settled", report.settled},
+      {"loading", report.loading},
       {"counted", report.counted},
       {"votes", report.votes},
       {"frozen", report.moves_held},

@@ -5,10 +5,13 @@
 
 #include <array>
 #include <cerrno>
+#include <climits>
 #include <cstring>
 #include <exception>
 #include <fstream>
 #include <string_view>
+
+#include "core/text/shortened.hpp"
 
 namespace processhub::runtime {
 namespace {
@@ -17,7 +20,7 @@ constexpr std::string_view kElf = "\177ELF";  // the first bytes of every shared
 constexpr const char* kSymbol = "processhub_plugin";
 
 Error broken(const std::string& path, const std::string& what) {
-  return {ErrorCode::invalid, "plugin '" + path + "': " + what};
+  return {ErrorCode::invalid, "plugin '" + shortened(path, PATH_MAX) + "': " + what};
 }
 
 /// dlopen's own texts for these cases differ between systems and name no remedy.

@@ -113,7 +113,7 @@ void WorkerObject::unmonitor(MonitorId monitor) {
 void WorkerObject::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                                PublishOptions options) {
   if (!is_heard()) return;
-  if (const auto good = check_publication(topic, body); !good)
+  if (const auto good = check_publication(topic, message, body); !good)
     throw std::invalid_argument(good.error().message);
   protocol::event::PublishTopic event{std::string(topic), std::string(message), std::move(body),
                                       options.reliable};

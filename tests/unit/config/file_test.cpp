@@ -1,7 +1,6 @@
 // Node files that are right.
 #include <doctest/doctest.h>
 
-#include <ctime>
 #include <filesystem>
 #include <string>
 
@@ -172,18 +171,6 @@ TEST_CASE("HubConfig::from_file takes a file with one hub and without plugins") 
   const TemporaryFile plugin("plugin = ./x.so\n");
   CHECK(HubConfig::from_file(plugin.path()).error().message.find("plugin: hubd loads plugins") !=
         std::string::npos);
-}
-
-TEST_CASE("the time to read a file grows with its sections, not with their square") {
-  const auto seconds_for = [](int sections) {
-    std::string text = "listen = tcp://127.0.0.1:0\n";
-    for (int i = 0; i < sections; ++i) text += "[child.order-" + std::to_string(i) + "]\ntype = counter\n";
-    const auto began = std::clock();  // of the processor: others may want it, too
-    CHECK(HubConfig::from_text(text).value().static_children.size() == static_cast<std::size_t>(sections));
-    return static_cast<double>(std::clock() - began) / CLOCKS_PER_SEC;
-  };
-  const auto few = seconds_for(5'000);
-  CHECK(seconds_for(40'000) < 24 * few);  // 8 would be in proportion, 64 with the square
 }
 
 TEST_CASE("every configuration file of the examples reads") {

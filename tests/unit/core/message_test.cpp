@@ -163,8 +163,8 @@ TEST_CASE(
 }
 
 TEST_CASE("bounded decoding: 64 levels pass and 65 do not") {
-  CHECK_NOTHROW(detail::Unpacked(Bytes(63, '\x91') + "\x01"));
-  CHECK_THROWS(detail::Unpacked(Bytes(64, '\x91') + "\x01"));
+  CHECK_NOTHROW(detail::Unpacked(Bytes(64, '\x91') + "\x01"));
+  CHECK_THROWS(detail::Unpacked(Bytes(65, '\x91') + "\x01"));
   CHECK_THROWS(detail::Unpacked(Bytes(1'000'000, '\x91')));
 }
 

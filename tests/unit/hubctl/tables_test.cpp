@@ -20,6 +20,11 @@ std::string printed(Print print, const Json& value) {
 }
 
 void print_list(std::ostream& out, const Json& children) { print_children(out, children); }
+void print_tree(std::ostream& out, const Json& children) {
+  ChildrenTree tree;
+  for (const auto& child : children) tree.add(Json::array({child}));  // a page each
+  tree.print(out);
+}
 void print_wide(std::ostream& out, const Json& children) { print_children(out, children, true); }
 
 }  // namespace

@@ -51,7 +51,8 @@ Error of_full_mailbox() {
 
 /// Keeps the last text, and says it again.
 struct Note : Worker {
-  static void handlers(Handlers<Note>& h) { h.on<&Note::write>(); }
+  static void handlers(Handlers<Note>& h) { h.on<&Note::write>().on<&Note::add>(); }
+  AskFor add(const Add& m) const { return {text(static_cast<std::size_t>(m.by))}; }
   AskFor& state() { return last; }
   AskFor write(const AskFor& m) { return last = m; }
   AskFor last{};
@@ -74,6 +75,8 @@ Error of_large_message() {
   const auto by_name = error_of(node.client->call_raw("note", text(65U << 20), "").get());
   auto by_body = error_of(node.client->call_raw("note", "write", text(65U << 20)).get());
   CHECK(by_name.code == by_body.code);
+  CHECK(error_of(node.client->cast_raw("note", "write", text(65U << 20))).code == by_body.code);
+  CHECK(error_of(node.client->broadcast_raw("tag", "write", text(65U << 20))).code == by_body.code);
   return by_body;
 }
 
@@ -120,6 +123,11 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
       {"patterns that one client subscribes to", [](Hub&) { return of_many_patterns(); }},
       {"messages waiting at one child", [](Hub&) { return of_full_mailbox(); }},
       {"topic", [](Hub& hub) { return error_of(hub.publish(text(256), Add{1})); }},
+      {"name of such a message",
+       [](Hub& hub) {
+         CHECK_FALSE(Served().client->publish_raw("t", text((64U << 10) + 1), ""));
+         return error_of(hub.publish_raw("t", text((64U << 10) + 1), ""));
+       }},
       {"message of a topic",
        [](Hub& hub) { return error_of(hub.publish_raw("t", "add", text((1U << 20) + 1))); }},
       {"event's name in `dispatch`", [](Hub& hub) { return error_of(hub.dispatch(text(256), Bytes())); }},
@@ -137,7 +145,7 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
        [](Hub&) { return of_file("[children.x]\ntype = counter\ncount = 1000001"); }},
       {"lists and maps inside each other, in JSON",
        [](Hub&) {
-         return of_file("[child.x]\ntype = counter\nargs = " + std::string(66, '[') + std::string(66, ']'));
+         return of_file("[child.x]\ntype = counter\nargs = " + std::string(65, '[') + std::string(65, ']'));
        }},
   };
   return all;
@@ -185,6 +193,19 @@ TEST_CASE("limits: a larger max_message_size and max_state count for typed messa
   CHECK(said->other.size() == large.other.size());
   CHECK(node.hub->restart_child("note").get());  // from its record
   CHECK(node.client->call<AskFor>("note", AskFor{"short"}, 100s).get().ok());
+}
+
+TEST_CASE("limits: an answer that is too long for a client names the limit") {
+  Served node;
+  const auto error = error_of(node.client->call<AskFor>("note", Add{65 << 20}, kPatience).get());
+  CHECK(error == Error{ErrorCode::no_reply, "the answer is larger than max_message_size"});
+}
+
+TEST_CASE("limits: JSON as deep as it may be in a file can be read by a worker") {
+  const auto deep = std::string(64, '[') + "1" + std::string(64, ']');
+  const auto config = HubConfig::from_text("[child.x]\ntype = counter\nargs = " + deep + "\n");
+  REQUIRE_MESSAGE(config.ok(), config.error().message);
+  CHECK_NOTHROW(detail::Unpacked(config->static_children.at(0).args.bytes()));
 }
 
 TEST_CASE("limits: a long id or name of a message is not repeated in the error") {

@@ -1,6 +1,7 @@
 // Prints a list of children while it comes, as if it had come as a whole.
 #pragma once
 
+#include <optional>
 #include <ostream>
 
 #include "tools/hubctl/forms/tables.hpp"
@@ -20,6 +21,7 @@ class ListPrinter {
   std::ostream& out_;
   bool json_;
   ChildrenTable table_;
+  std::optional<ChildrenTree> tree_{};
   bool any_ = false;
 };
 

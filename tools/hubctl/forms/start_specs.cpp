@@ -12,6 +12,7 @@
 
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
+#include "core/text/shortened.hpp"
 #include "tools/hubctl/forms/json_items.hpp"
 
 namespace processhub::hubctl {
@@ -124,7 +125,8 @@ Result<void> check_spec(Json& spec, const std::string& where) {
     for (const auto& f : kFields) {
       if (f.name == item.key()) field = &f;
     }
-    if (field == nullptr) return {ErrorCode::invalid, where + ": unknown key '" + item.key() + "'"};
+    if (field == nullptr)
+      return {ErrorCode::invalid, where + ": unknown key '" + shortened(item.key()) + "'"};
     if (!fits(item.value(), field->kind)) {
       return {ErrorCode::invalid, where + ": " + item.key() + " must be " + std::string(field->wanted)};
     }

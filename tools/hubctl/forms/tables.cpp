@@ -195,17 +195,25 @@ void print_children(std::ostream& out, const Json& children, bool wide) {
   table.print(out);
 }
 
-void print_tree(std::ostream& out, const Json& children) {
-  std::map<std::string, std::vector<const Json*>> below;
-  std::set<std::string> known;
-  for (const auto& child : children) known.insert(child.value("id", ""));
+void ChildrenTree::add(const Json& children) {
   for (const auto& child : children) {
-    const auto parent = child.value("parent", "");
-    below[known.contains(parent) ? parent : ""].push_back(&child);  // one that is not shown is no parent here
+    auto instances = child.value("instances", Json::array());
+    if (instances.empty()) instances.push_back(Json::object());
+    for (const auto& i : instances)
+      lines_.push_back(
+          {field(child, "id"), field(child, "parent"), field(child, "type"), field(i, "node"), state_of(i)});
   }
+}
+
+void ChildrenTree::print(std::ostream& out) const {
+  std::set<std::string_view> known;
+  for (const auto& line : lines_) known.insert(line.id);
+  std::map<std::string_view, std::vector<const Line*>> below;
+  for (const auto& line : lines_)  // one that is not shown is no parent here
+    below[known.contains(line.parent) ? line.parent : std::string_view()].push_back(&line);
   auto table = TextTable({"ID", "TYPE", "NODE", "STATE"});
-  std::vector<std::pair<const Json*, std::size_t>> todo;  // with its depth
-  const auto add_all = [&](const std::string& parent, std::size_t depth) {
+  std::vector<std::pair<const Line*, std::size_t>> todo;  // with its depth
+  const auto add_all = [&](std::string_view parent, std::size_t depth) {
     const auto found = below.find(parent);
     if (found == below.end()) return;
     for (auto it = found->second.rbegin(); it != found->second.rend(); ++it) todo.emplace_back(*it, depth);
@@ -213,14 +221,10 @@ void print_tree(std::ostream& out, const Json& children) {
   };
   add_all("", 0);
   while (!todo.empty()) {
-    const auto [child, depth] = todo.back();
+    const auto [line, depth] = todo.back();
     todo.pop_back();
-    auto instances = child->value("instances", Json::array());
-    if (instances.empty()) instances.push_back(Json::object());
-    for (const auto& i : instances)
-      table.add({std::string(2 * depth, ' ') + field(*child, "id"), field(*child, "type"), field(i, "node"),
-                 state_of(i)});
-    add_all(child->value("id", ""), depth + 1);
+    table.add({std::string(2 * depth, ' ') + line->id, line->type, line->node, line->state});
+    if (todo.empty() || todo.back().first->id != line->id) add_all(line->id, depth + 1);
   }
   table.print(out);
 }

@@ -36,12 +36,23 @@ class ChildrenTable {
   TextTable table_;
 };
 
+/// Each child under its parent, which may come after it: so all lines are kept until the last has come.
+class ChildrenTree {
+ public:
+  void add(const Json& children);
+  void print(std::ostream& out) const;
+
+ private:
+  struct Line {
+    std::string id, parent, type, node, state;
+  };
+  std::vector<Line> lines_{};  ///< those of one child side by side
+};
+
 // One per shape of answer. A field that is missing shows as "-": a newer or older node is no reason to fail.
 void print_moves(std::ostream& out, const Json& moves);
 void print_nodes(std::ostream& out, const Json& nodes);
 void print_children(std::ostream& out, const Json& children, bool wide = false);
-/// Each child under its parent.
-void print_tree(std::ostream& out, const Json& children);
 void print_child(std::ostream& out, const Json& child);
 void print_fields(std::ostream& out, const Json& object);
 void print_status(std::ostream& out, const Json& status);

@@ -65,7 +65,6 @@ Json narrow_list(Json children, const Command& c) {
 }
 
 void print_list(std::ostream& out, const Json& children, const Command& c) {
-  if (c.has("tree")) return print_tree(out, children);
   print_children(out, children, c.has("wide"));
 }
 

@@ -41,7 +41,7 @@ class SimClient : private protocol::ClientPort {
   std::uint64_t fresh_nonce() override { return rng_.next() >> 1; }
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& answer) override;
   void finish(const protocol::ClientAnswer& answer, Result<Bytes> result) override;
-  void on_gateway(NodeId) override {}
+  void on_gateway(protocol::Gateway) override {}
   protocol::SubscribeArgs subscriptions(bool) override { return {}; }
   void on_news(protocol::TopicNews) override {}
 
