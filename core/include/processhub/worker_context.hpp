@@ -358,7 +358,7 @@ class PROCESSHUB_API WorkerContext {
   /// The clock of this node; in the test kit the simulated one.
   virtual std::chrono::system_clock::time_point now() const;
   // -- of durable children
-  /// This life began with the state that an earlier one left in the store.
+  /// This object began with the state that an earlier one left: in the store, or when it was passivated.
   virtual bool recovered() const { return false; }
   /// The same whenever the call that is being handled is handled again, as after the loss of a node: for
   /// systems that do each thing once by its name. Empty outside of calls, and in children that are not

@@ -89,6 +89,9 @@ class Topics {
     Had back{};           ///< all before the first that came back
     Time until = kNever;  ///< then it is not told any more what it had elsewhere
     NodeId to{};          ///< its child goes on there
+    /// What a durable worker had handled, and perhaps not saved, when it ended. `had` is behind these, and
+    /// behind one that has thrown; their numbers tell the next life which of them its record has.
+    std::vector<PostedMessage> undone{};
   };
   /// Of a child without a worker here.
   struct Parted {
@@ -96,6 +99,7 @@ class Topics {
     Time until{};
     NodeId to{};
     bool placed = true;  ///< false: it moved on before it was told here what it had; that follows it
+    std::vector<PostedMessage> undone{};
   };
 
   Result<void> publish(event::PublishTopic&& publish);
@@ -113,6 +117,7 @@ class Topics {
   void post(std::uint64_t serial, const Uid& uid, const std::shared_ptr<const NumberedTopic>& news);
   std::uint64_t come_here(NodeId publisher) const;
   Had had_by_now(Had more) const;
+  static Had place_before(const std::vector<PostedMessage>& undone, Had had);
   static void take_back(Had& had, const NumberedTopic& news);
   void end(Listener& listener, std::vector<PostedMessage>& leftovers);
   void begin(std::uint64_t serial, Listener& listener);

@@ -55,6 +55,7 @@ void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
   auto before = parted_.extract(child->uid);
   if (!before.empty() && ctx_.now < before.mapped().until) {
     listener.had = std::move(before.mapped().had);
+    listener.undone = std::move(before.mapped().undone);
     listener.placed = before.mapped().placed;
   } else {
     listener.had = had_by_now({});
@@ -76,6 +77,8 @@ void Topics::on_worker_up(std::uint64_t serial) {
 void Topics::begin(std::uint64_t serial, Listener& listener) {
   listener.begun = true;
   listener.to = {};
+  for (auto& message : std::exchange(listener.undone, {}))
+    ctx_.emit(effect::Post{serial, std::move(message), listener.uid});
   const auto found = tree_.patterns().find({SubscriberKind::worker, serial});
   if (found == tree_.patterns().end()) return;
   const auto hand_out = [&](const TopicLog& log, NodeId publisher) {
@@ -124,9 +127,18 @@ void Topics::end(Listener& listener, std::vector<PostedMessage>& leftovers) {
   listener.up = false;
   std::erase_if(leftovers, [&](const PostedMessage& m) {
     if (!m.topic || !m.topic->reliable) return false;
-    take_back(listener.had, static_cast<const NumberedTopic&>(*m.topic));
+    if (m.number)
+      listener.undone.push_back(m);
+    else
+      take_back(listener.had, static_cast<const NumberedTopic&>(*m.topic));
     return true;
   });
+}
+
+/// Another node is told no more than a place.
+Topics::Had Topics::place_before(const std::vector<PostedMessage>& undone, Had had) {
+  for (const auto& message : undone) take_back(had, static_cast<const NumberedTopic&>(*message.topic));
+  return had;
 }
 
 void Topics::on_worker_frozen(std::uint64_t serial, std::vector<PostedMessage>& leftovers) {
@@ -142,7 +154,8 @@ void Topics::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& le
   unplaced_.erase({listener.until, serial});
   end(listener, leftovers);
   if (listener.to && listener.placed) return;  // told
-  parted_[listener.uid] = {std::move(listener.had), ctx_.now + kKept, listener.to, listener.placed};
+  parted_[listener.uid] = {std::move(listener.had), ctx_.now + kKept, listener.to, listener.placed,
+                           std::move(listener.undone)};
 }
 
 void Topics::on_undelivered(const event::Undelivered& back) {
@@ -174,7 +187,7 @@ void Topics::hand_over(const LocalChild& child, NodeId to) {
   const auto at = listeners_.find(child.serial);
   if (at == listeners_.end() || at->second.begun) return;
   at->second.to = to;
-  if (at->second.placed) tell_place(child.uid, at->second.had, to);
+  if (at->second.placed) tell_place(child.uid, place_before(at->second.undone, at->second.had), to);
 }
 
 void Topics::on_gone(const Uid& uid, NodeId to) {
@@ -222,7 +235,7 @@ void Topics::look_at_listeners() {
   for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
     const auto parted = parted_.find(uid);
     if (parted == parted_.end() || !parted->second.placed || !parted->second.to) continue;
-    tell_place(uid, parted->second.had, parted->second.to);
+    tell_place(uid, place_before(parted->second.undone, parted->second.had), parted->second.to);
     parted_.erase(parted);
   }
   while (!unplaced_.empty() && unplaced_.begin()->first <= ctx_.now) {

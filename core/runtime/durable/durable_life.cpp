@@ -114,6 +114,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   const auto known = static_cast<std::ptrdiff_t>(std::min(lives.size(), kLives - 1));
   lives_.insert(lives_.begin(), lives.end() - known, lives.end());
   for (auto& reminder : record->reminders) reminders_[reminder.name] = reminder;
+  if (!reminders_.empty()) saves_.last = answer.record;
   left_.state = std::make_shared<const Bytes>(std::move(record->state));
 }
 
@@ -170,10 +171,10 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
   if (passive_) return reply;
   if (reads || message.number->of_a_life)
     return std::make_shared<HeldReply>(*this, nullptr, std::move(reply));
-  calls_.present = message.number;
   const auto& number = *message.number;
   switch (calls_.memory.meet(number)) {
     case CallMemory::Seen::never:
+      calls_.present = message.number;
       return std::make_shared<HeldReply>(*this, message.number, std::move(reply));
     case CallMemory::Seen::open:
       calls_.waiting[{number.caller, number.number}].push_back(std::move(reply));
@@ -182,7 +183,8 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
       say([reply, answer = calls_.memory.answer_to(number)] { reply->finish(answer); });
       break;
     case CallMemory::Seen::lost:
-      reply->finish(Error{ErrorCode::unknown, "the call was begun before its node was lost", true});
+      reply->finish(Error{ErrorCode::unknown,
+                          "the call was begun, and its worker moved or ended before it answered", true});
       break;
   }
   return nullptr;
@@ -201,8 +203,10 @@ void DurableLife::answer(const protocol::CallNumberPtr& number, const std::share
 }
 
 void DurableLife::keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply) {
-  calls_.present = nullptr;
-  if (due() > saves_.done) kept_.push_back({due(), std::move(message), std::move(reply)});
+  const bool handled = std::exchange(calls_.present, nullptr) != nullptr;
+  const bool changed = handled || (message.number && message.number->of_a_life);
+  if (reminding_) return;  // until it is saved the record has it, and the next life finds it there
+  if (due() > saves_.done) kept_.push_back({due(), std::move(message), std::move(reply), changed});
 }
 
 std::string DurableLife::call_id() const {
@@ -231,18 +235,38 @@ std::optional<std::uint64_t> DurableLife::next_reminder() const {
       ->second.due;
 }
 
-/// They go with the save that has what came of them.
-std::vector<protocol::PostedMessage> DurableLife::take_due_reminders(std::uint64_t now) {
-  std::vector<protocol::PostedMessage> due;
-  std::erase_if(reminders_, [&](auto& entry) {
-    if (entry.second.due > now) return false;
-    auto& message = due.emplace_back();
-    message.message = std::move(entry.second.message);
-    message.body = std::move(entry.second.body);
-    return true;
-  });
-  if (!due.empty()) change();
-  return due;
+/// Each goes with the save that has what came of it. One may take back or put off those behind it.
+bool DurableLife::run_reminders(std::uint64_t now, const Handle& handle) {
+  std::vector<Due> all;
+  for (const auto& [name, reminder] : reminders_)
+    if (reminder.due <= now) all.emplace_back(reminder.due, name);
+  std::sort(all.begin(), all.end());
+  for (auto& due : all) {
+    const auto found = reminders_.find(due.second);
+    if (found == reminders_.end() || found->second.due != due.first) continue;
+    protocol::PostedMessage message{std::move(found->second.message), std::move(found->second.body)};
+    reminders_.erase(found);
+    reminded_.push_back(std::move(due));
+    change();
+    reminding_ = true;
+    if (!handle(message)) return false;
+    reminding_ = false;
+  }
+  return true;
+}
+
+/// The last save once more, but for reminders that would end each life that finds them. The store takes it
+/// before the claim of the next life.
+void DurableLife::save_without(std::span<const Due> reminders) {
+  auto record = saves_.last ? decode_record(*saves_.last) : std::nullopt;
+  if (!record) return;
+  const auto is_one = [&](const Reminder& stored) {
+    return std::find(reminders.begin(), reminders.end(), Due{stored.due, stored.name}) != reminders.end();
+  };
+  if (std::erase_if(record->reminders, is_one) == 0) return;
+  store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision + 1,
+                          std::make_shared<const Bytes>(encode_record(*record)), saves_.bookmark},
+              [](const store::Answer& /*refused, if another life has come*/) {});
 }
 
 // -- saves
@@ -282,7 +306,8 @@ void DurableLife::end_turn(const State& state, SteadyTime now) {
   ++saves_.revision;
   if (bytes->size() > kSmall)
     saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * bytes->size());
-  if (tell_save_) saves_.to_tell = bytes;
+  saves_.last = tell_save_ || !reminders_.empty() ? bytes : nullptr;
+  reminded_.clear();
   store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes), saves_.bookmark},
               [this, tasks = tasks_](store::Answer answer) {
                 if (answer.outcome == store::Outcome::done) return tasks->post([this] { on_saved(); });
@@ -307,7 +332,8 @@ void DurableLife::on_claimed_again(const store::Answer& answer) {
 void DurableLife::on_saved() {
   saves_.under_way = false;
   saves_.done = saves_.revision;  // one save is under way at a time
-  if (tell_save_) tell_save_({claim_.uid, claim_.generation, saves_.done, std::move(saves_.to_tell)});
+  if (tell_save_) tell_save_({claim_.uid, claim_.generation, saves_.done, saves_.last});
+  if (tell_save_ && reminders_.empty() && reminded_.empty()) saves_.last = nullptr;
   const auto is_safe = [this](const auto& one) { return one.revision <= saves_.done; };
   kept_.erase(kept_.begin(), std::partition_point(kept_.begin(), kept_.end(), is_safe));
   const auto safe = std::partition_point(outbox_.begin(), outbox_.end(), is_safe) - outbox_.begin();
@@ -320,11 +346,15 @@ void DurableLife::on_saved() {
 }
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {
+  if (saves_.impossible)
+    save_without(reminded_);
+  else if (reminding_)
+    save_without(std::span(reminded_).last(1));
   outbox_.clear();
   std::vector<protocol::PostedMessage> again;
   again.reserve(kept_.size());
   for (auto& kept : kept_) {
-    if (saves_.impossible && kept.revision > saves_.revision) {  // it would be so again
+    if (saves_.impossible && kept.changed && kept.revision > saves_.revision) {  // it would be so again
       if (kept.reply) kept.reply->finish(*saves_.impossible);
       continue;
     }

@@ -17,6 +17,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <utility>
 #include <vector>
@@ -85,6 +86,8 @@ class DurableLife {
   /// Of the last record that is known to be in the store.
   std::uint64_t revision() const { return saves_.done; }
   bool recovered() const { return left_.recovered; }
+  /// Its next object begins from the state of this one.
+  void put_away() { left_.recovered = true; }
 
   // -- while the worker's code runs
   /// What it does from here on has to be saved.
@@ -100,7 +103,8 @@ class DurableLife {
   /// there is.
   std::shared_ptr<ReplySink> meet(const protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply,
                                   bool reads);
-  /// Its handler has returned; `reply`: null for what nobody waits for.
+  /// Its handler has returned, or meet() has found nothing to be handled; `reply`: null for what nobody waits
+  /// for.
   void keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply);
   /// Of the call that is being handled; empty: there is none.
   std::string call_id() const;
@@ -110,7 +114,10 @@ class DurableLife {
   void forget_reminder(const std::string& name);
   /// By the calendar, in µs.
   std::optional<std::uint64_t> next_reminder() const;
-  std::vector<protocol::PostedMessage> take_due_reminders(std::uint64_t now);
+  /// False: its handler has thrown.
+  using Handle = std::function<bool(protocol::PostedMessage&)>;
+  /// Those that are due, the earliest first, until one throws; false then.
+  bool run_reminders(std::uint64_t now, const Handle& handle);
 
   /// The end of a turn: saves what has changed, unless a save is under way, or the last one was so large that
   /// its worker would do little else.
@@ -152,15 +159,16 @@ class DurableLife {
     std::uint64_t revision = 0;
     protocol::PostedMessage message{};
     std::shared_ptr<OpenReply> reply{};
+    bool changed = true;  ///< false: a read, or a call that had been handled
   };
   /// How far what it does has been saved.
   struct Saves {
     bool stored = false;   ///< the store has a record of it, or will have one
     bool changed = false;  ///< since the last one
     bool under_way = false;
-    std::uint64_t revision = 0;              ///< of the last one that was asked for
-    std::uint64_t done = 0;                  ///< that the store has
-    std::shared_ptr<const Bytes> to_tell{};  ///< the record under way
+    std::uint64_t revision = 0;           ///< of the last one that was asked for
+    std::uint64_t done = 0;               ///< that the store has
+    std::shared_ptr<const Bytes> last{};  ///< the record, while it is to be told or has reminders
     store::Bookmark bookmark{};
     SteadyTime rests_until{};
     std::unique_ptr<const Error> impossible{};  ///< why what it did last cannot be saved
@@ -177,9 +185,12 @@ class DurableLife {
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<std::shared_ptr<OpenReply>>> waiting{};
     protocol::CallNumberPtr present{};  ///< in its handler
   };
+  /// When it is due, and its name.
+  using Due = std::pair<std::uint64_t, std::string>;
   static void let_out(const Out& out);
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
+  void save_without(std::span<const Due> reminders);
   Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);
   void on_read(const store::Answer& answer);
@@ -203,7 +214,8 @@ class DurableLife {
   std::atomic<bool> given_up_{false};
 
   bool closed_ = false;
-  bool starting_ = false;  ///< its code runs without a message
+  bool reminding_ = false;  ///< the last of reminded_ is in its handler
+  bool starting_ = false;   ///< its code runs without a message
   Saves saves_{};
   Left left_{};
   std::unique_ptr<const store::Answer> refusal_{};
@@ -212,6 +224,7 @@ class DurableLife {
   Calls calls_{};
   std::vector<KnownLife> lives_{};  ///< this one is the last
   Reminders reminders_{};
+  std::vector<Due> reminded_{};  ///< since the last save
 };
 
 }  // namespace processhub::runtime

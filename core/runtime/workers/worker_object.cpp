@@ -259,14 +259,16 @@ void WorkerObject::disarm_store_timer() {
   if (store_timer_ != SteadyTime::max()) disarm(kStoreTimer, std::exchange(store_timer_, SteadyTime::max()));
 }
 
-std::vector<protocol::PostedMessage> WorkerObject::take_due_reminders() {
+bool WorkerObject::run_reminders(const DurableLife::Handle& handle) {
   disarm_store_timer();
   const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
-  return durable_->take_due_reminders(static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0)));
+  return durable_->run_reminders(static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0)),
+                                 handle);
 }
 
 void WorkerObject::put_away(Bytes state) {
   drop_object();
+  if (durable_) durable_->put_away();
   state_ = std::make_shared<const Bytes>(std::move(state));
 }
 

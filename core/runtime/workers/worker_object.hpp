@@ -83,8 +83,8 @@ class WorkerObject : public WorkerContext {
   void run(const std::function<void()>& code);
   /// The end of a turn of a durable one: what it is now goes to the store.
   void save_record();
-  /// When kStoreTimer has fired.
-  std::vector<protocol::PostedMessage> take_due_reminders();
+  /// When kStoreTimer has fired. False: a handler has thrown.
+  bool run_reminders(const DurableLife::Handle& handle);
 
   /// Of the message that is being handled.
   void set_topic(std::shared_ptr<const TopicMessage> topic) { own().topic = std::move(topic); }

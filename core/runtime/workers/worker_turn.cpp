@@ -197,9 +197,8 @@ bool WorkerTurn::run_item(MailItem& item) {
 }
 
 bool WorkerTurn::run_reminders() {
-  for (auto& reminder : cell_->take_due_reminders())
-    if (!handle(reminder, nullptr)) return false;
-  return true;
+  return cell_->run_reminders(
+      [this](protocol::PostedMessage& reminder) { return handle(reminder, nullptr); });
 }
 
 /// In user code. `known`: the handler, if the caller has looked it up.
@@ -249,8 +248,9 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   delivery.reply = answer;
   if (durable != nullptr) delivery.reply = durable->meet(message, answer, reads);
-  if (!delivery.reply) {
+  if (!delivery.reply) {  // it was handled before; if this life ends first, the next one gives the answer
     cell_->answered();
+    if (!answer->done()) durable->keep(std::move(message), answer);
     return true;
   }
   const bool returned = guarded([&] { invoke(cell_->up_to_date(), delivery); });

@@ -90,9 +90,8 @@ void HostedWorkers::close(HostedWorker& worker, WorkerExit exit) {
 }
 
 bool HostedWorkers::run_reminders(HostedWorker& worker, std::string& why) {
-  for (auto& reminder : worker.take_due_reminders())
-    if (!handle(worker, reminder, why)) return false;
-  return true;
+  return worker.run_reminders(
+      [&](protocol::PostedMessage& reminder) { return handle(worker, reminder, why); });
 }
 
 }  // namespace processhub::sim

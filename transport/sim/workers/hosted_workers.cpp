@@ -400,7 +400,10 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
   if (message.reply) delivery.reply = answer = std::make_shared<HostedReply>(port_, message.reply);
   if (answer) worker.open_answers.push_back(answer);
   if (answer && durable != nullptr) delivery.reply = durable->meet(message, answer, reads);
-  if (answer && !delivery.reply) return true;  // it has been handled
+  if (answer && !delivery.reply) {  // it has been handled
+    if (!answer->done()) durable->keep(std::move(message), std::move(answer));
+    return true;
+  }
   worker.set_topic(message.topic);
   const auto threw = guarded([&] { invoke(worker.up_to_date(), delivery); });
   worker.set_topic(nullptr);

@@ -29,7 +29,7 @@ class Keeper : public Worker {
  public:
   static void handlers(Handlers<Keeper>& h) {
     h.on<&Keeper::add>().on<&Keeper::get>().on<&Keeper::remind>().on<&Keeper::pad>();
-    h.on<&Keeper::spoil>().on<&Keeper::pass>();
+    h.on<&Keeper::spoil>().on<&Keeper::pass>().on<&Keeper::crash>();
   }
   Keeper() { ++objects; }
   Keeper(const Keeper&) = delete;
@@ -47,6 +47,7 @@ class Keeper : public Worker {
     ctx().remind("r", ctx().now() + std::chrono::milliseconds(m.in_ms), Add{m.by});
   }
   void pad(const Pad& m) { kept_.pad.assign(static_cast<std::size_t>(m.bytes), 'x'); }
+  void crash(const Crash&) { throw std::runtime_error("told to"); }
   void spoil(const Spoil&) {
     kept_.total = -1;
     spoilt_ = true;
@@ -139,6 +140,17 @@ TEST_CASE(
   REQUIRE_FALSE(spoilt);
   CHECK(spoilt.error() == Error{ErrorCode::worker_crashed, "nothing was done: spoilt"});
   CHECK(node.total() == 5);
+}
+
+TEST_CASE("durable on threads: a call is answered, however many behind it throw") {
+  Node node;
+  REQUIRE(node.call(Pad{1'000'000}));  // a save takes longer than a turn
+  const auto good = node.hub->call<Total>("k", Add{1}, {.timeout = kPatience});
+  std::vector<Future<void>> bad(3);
+  for (auto& call : bad) call = node.hub->call<void>("k", Crash{}, {.timeout = kPatience});
+  for (auto& call : bad) CHECK(call.get().error().code == ErrorCode::worker_crashed);
+  CHECK(good.get().value().total == 1);
+  CHECK(node.total() == 1);
 }
 
 TEST_CASE("durable on threads: two children that wait for each other in coroutines go on") {
