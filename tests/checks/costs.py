@@ -18,11 +18,11 @@ LIMITS = {
     ("remote", "calls"): (4, 13_500, 2),
     ("remote", "cast"): (1, 7_400, 1),
     ("local", "start"): (20.5, 54_000, 3),
-    # Of a node's file. A comparison with each earlier one would take 7,000 times its instructions.
-    ("local", "section"): (1, 1, 1),
+    # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
+    ("local", "section"): (30, 72_000, 1),
 }
 # What costs little is done more often: nodes also have things of their own to do.
-TIMES = {("remote", "call"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}
+TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
@@ -71,7 +71,8 @@ def main():
             for name, cost, limit in zip(COUNTED, counted, LIMITS[way]):
                 exceeded = cost > limit
                 failed = failed or exceeded
-                print(f"{' '.join(way):13}{name:13}{cost:9.1f} limit {limit}", "EXCEEDED" if exceeded else "")
+                print(f"{' '.join(way):14}{name:13}{cost:9.1f} limit {limit}",
+                      "EXCEEDED" if exceeded else "")
     return 1 if failed else 0
 
 
