@@ -1,4 +1,4 @@
-"""costs.py PROGRAM: what one more call, cast, start and section costs, in counts that no load changes.
+"""costs.py PROGRAM: what one more call, cast, start and section costs, in counts and not in time.
 
 PROGRAM (costs.cpp) does the same thing a few times and many times; the difference is what one more costs.
 Instructions are counted by valgrind, system calls by strace, both for the two nodes together. A limit is
