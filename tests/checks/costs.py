@@ -22,7 +22,8 @@ LIMITS = {
     ("local", "section"): (30, 72_000, 1),
 }
 # What costs little is done more often: nodes also have things of their own to do.
-TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}
+TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
+         ("local", "start"): (1_000, 3_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77

@@ -15,7 +15,8 @@ void add_text(const Json& json, std::vector<std::string_view>& to) {
 /// Of a spec, or of a record that has one.
 void add_parent(const Json& child, std::vector<std::string_view>& to) {
   const auto& spec = child.contains("spec") ? child["spec"] : child;
-  if (spec.contains("parent") && spec["parent"] != "") add_text(spec["parent"], to);
+  const auto* parent = spec.contains("parent") ? spec["parent"].get_ptr<const std::string*>() : nullptr;
+  if (parent != nullptr && !parent->empty()) to.emplace_back(*parent);
 }
 
 /// All children that the arguments name, wherever a verb names them. `touched`: also a prefix, which stands

@@ -27,7 +27,7 @@ struct Sleep {
 bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
 std::string use_store(ProcessCluster& cluster) {
-  const std::string file = cluster.directory().path() / "tills.db";
+  std::string file = cluster.directory().path() / "tills.db";
   cluster.set_flags({"--store", "sqlite:" + file}, {});
   return file;
 }
