@@ -5,18 +5,20 @@
 
 namespace processhub::protocol {
 
+/// The last frames of a killed node may be read after its address has refused. So they clear it only when no
+/// other member has confirmed the refusal in time.
 void Suspicions::on_heard(NodeId node) {
   auto* m = members_.find(node);
   if (m == nullptr) return;
   m->last_heard = ctx_.now;
-  if (m->liveness == Liveness::suspect) clear(*m);
+  if (m->liveness == Liveness::suspect && !m->refused) clear(*m);
 }
 
 void Suspicions::on_published(NodeId node) {
   auto* m = members_.find(node);
   if (m == nullptr) return;
   m->last_heard = ctx_.now;
-  if (m->liveness == Liveness::suspect && !m->indirect && !blocked(node)) clear(*m);
+  if (m->liveness == Liveness::suspect && !m->refused && !m->indirect && !blocked(node)) clear(*m);
 }
 
 bool Suspicions::blocked(NodeId node) const {
@@ -166,7 +168,10 @@ void Suspicions::check_silence() {
     auto& m = members_.all().at(id);
     if (m.liveness == Liveness::up && silent(m)) suspect(m, false);
     if (m.liveness != Liveness::suspect) continue;
-    if (ctx_.now >= m.suspect_until) {
+    const bool heard_since_refusal = m.refused && m.last_heard + ctx_.config.probe_timeout > m.suspect_until;
+    if (ctx_.now >= m.suspect_until && heard_since_refusal) {
+      clear(m);
+    } else if (ctx_.now >= m.suspect_until) {
       dead.push_back(id);
     } else if (ctx_.now >= m.probe_due) {
       probe(m);
