@@ -9,7 +9,8 @@
 namespace processhub::protocol {
 
 namespace {
-constexpr Duration kNoConnection = std::chrono::seconds(2);  // until that address is tried again
+constexpr Duration kNoConnection = std::chrono::seconds(2);      // until that address is tried again
+constexpr Duration kDrainAgain = std::chrono::milliseconds(50);  // after its question has failed
 }  // namespace
 
 Result<void> check_size(const ClientRequest& request, const Gateway& to) {
@@ -183,12 +184,9 @@ void ClientCore::take_replies(LinkId id) {
 }
 
 void ClientCore::on_call_reply(LinkId id, CallReply reply) {
-  const bool no_child = reply.code == ErrorCode::no_such_child || reply.code == ErrorCode::stopped;
-  const bool says_nothing = reply.code != ErrorCode{} && !no_child;  // of what was sent before
-  auto call = calls_.take_if(
-      reply.token, [&](const Open& open) { return open.link == id && !(open.drain && says_nothing); });
+  auto call = calls_.take_if(reply.token, [&](const Open& open) { return open.link == id; });
   if (!call) return;
-  if (call->drain) return end_drain(call->child, call->number);
+  if (call->drain) return on_drain_reply(std::move(*call), reply.code);
   if (reply.code != ErrorCode{})
     return fail(*call, Error{reply.code, std::move(reply.body), reply.answered}, reply.at);
   if (auto* way = ways_.find(call->child); way != nullptr && way->link == id)
@@ -196,6 +194,14 @@ void ClientCore::on_call_reply(LinkId id, CallReply reply) {
   if (reply.at) follow(id, *call, reply.at);
   settle(call->again.get());
   finish(call->answer, std::move(reply.body));
+}
+
+/// Other errors say nothing of what was sent before.
+void ClientCore::on_drain_reply(Open question, ErrorCode code) {
+  if (code == ErrorCode{} || code == ErrorCode::no_such_child || code == ErrorCode::stopped)
+    return end_drain(question.child, question.number);
+  question.deadline = std::min(question.deadline, now_ + kDrainAgain);
+  calls_.add(std::move(question));
 }
 
 /// The answer keeps its code as first byte: a start that was done in part has both a code and a value.

@@ -99,6 +99,7 @@ class ClientCore {
   void retire_links();
   void take_replies(LinkId id);
   void on_call_reply(LinkId id, CallReply reply);
+  void on_drain_reply(Open question, ErrorCode code);
   void on_admin_reply(AdminReply reply);
   void follow(LinkId from, const Open& call, NodeId at);
   void drop(LinkId id, const Error& why);

@@ -12,9 +12,7 @@ void CallEnds::end(const ReplyRef& to, Result<Bytes>&& result) {
   auto reply = reply_of(to.token, std::move(result));
   if (links_.give(to.origin, reply, Sending::as_answer(reply))) return;
   // That node reads too slowly. Whoever waits there is told at least that much, at once.
-  const bool too_long = reply.body.size() > ctx_.config.max_message_size;
-  give_up_answer(reply, too_long ? "the answer is larger than max_message_size"
-                                 : "the answer does not fit into the link, which is full");
+  give_up_answer(reply, ctx_.config.max_message_size, "the answer does not fit into the link, which is full");
   if (links_.give(to.origin, reply, Sending::as_answer(reply, Sending::kSpare))) return;
   ctx_.count_dead_letter(links_.has_session(to.origin) ? ErrorCode::overloaded : ErrorCode::node_down);
 }

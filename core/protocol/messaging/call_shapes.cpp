@@ -74,10 +74,11 @@ Result<Bytes> answer_of(CallReply&& reply) {
   return Error{reply.code, std::move(reply.body), reply.answered};
 }
 
-void give_up_answer(CallReply& reply, std::string why) {
+void give_up_answer(CallReply& reply, std::uint64_t max_message_size, const char* why_else) {
   if (reply.code == ErrorCode{}) {
     reply.code = ErrorCode::no_reply;
-    reply.body = std::move(why);
+    reply.body =
+        reply.body.size() > max_message_size ? "the answer is larger than max_message_size" : why_else;
   }
   reply.body.resize(std::min(reply.body.size(), kLongestReason));
 }

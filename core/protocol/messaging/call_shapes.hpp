@@ -30,6 +30,6 @@ PostedMessage posted(CallRequest&& request, Time until);
 CallReply reply_of(Token token, Result<Bytes>&& answer);
 Result<Bytes> answer_of(CallReply&& reply);
 /// There is no room for it: an error goes in its place, shortened, and if it was none yet, why.
-void give_up_answer(CallReply& reply, std::string why);
+void give_up_answer(CallReply& reply, std::uint64_t max_message_size, const char* why_else);
 
 }  // namespace processhub::protocol

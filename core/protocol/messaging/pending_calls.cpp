@@ -77,9 +77,7 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
     reply.at = call.at;
   if (links_.give_client(call.client, reply, Sending::as_answer(reply))) return;
-  const bool too_long = reply.body.size() > ctx_.config.max_message_size;
-  give_up_answer(reply, too_long ? "the answer is larger than max_message_size"
-                                 : "the answer does not fit: the client reads too slowly");
+  give_up_answer(reply, ctx_.config.max_message_size, "the answer does not fit: the client reads too slowly");
   links_.give_client(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
 }
 
@@ -93,16 +91,24 @@ std::vector<Token> PendingCalls::open_tokens() {
 }
 
 void PendingCalls::on_session_end(NodeId peer, ErrorCode code, bool left) {
+  const Error lost{code, "the link to " + peer.str() + " ended with the call in flight"};
   for (auto token : open_tokens()) {
     auto& call = *pending_.find(token);
-    if (call.at != peer) continue;
-    if (left) {
+    if (call.at == peer && !left) {
+      complete(token, code == ErrorCode::node_down ? after_death(call, lost) : lost);
+    } else if (call.at == peer) {
       call.at = {};  // whoever runs the child now answers
-      continue;
+      find_again(token, call, lost);
+    } else if (call.at && !left) {
+      find_again(token, call, lost);
     }
-    Error lost{code, "the link to " + peer.str() + " ended with the call in flight"};
-    complete(token, code == ErrorCode::node_down ? after_death(call, std::move(lost)) : std::move(lost));
   }
+}
+
+/// The node that it went to may have passed it on, and nobody tells when it is lost there. A second copy does
+/// a durable child no harm.
+void PendingCalls::find_again(Token token, Pending& call, const Error& lost) {
+  if (call.again && call.again->request.number && is_durable(call.id)) goes_on(token, call, lost);
 }
 
 /// Who has numbered a call counts the nodes that die of it. A client does so at whichever node it asks.

@@ -37,7 +37,8 @@ class PendingCalls {
   void sent(Token token, NodeId to);
   void complete(Token token, Result<Bytes>&& result);
 
-  /// The calls at `peer` end with that code; not if it `left`: then it has passed on what it had.
+  /// The calls at `peer` end with that code; not if it `left`: then it has passed on what it had. Those to
+  /// durable children that may have been passed on, by it or to it, are sent again.
   void on_session_end(NodeId peer, ErrorCode code, bool left);
   /// Ends those whose time is over. `silence`: what is known of the store; empty: it answers.
   void expire(const std::string& silence);
@@ -90,6 +91,7 @@ class PendingCalls {
   };
 
   bool goes_on(Token token, Pending& call, const Error& error);
+  void find_again(Token token, Pending& call, const Error& lost);
   Error after_death(Pending& call, Error lost);
   void answer_client(const Pending& call, Result<Bytes>&& result);
   std::vector<Token> open_tokens();

@@ -12,7 +12,8 @@ namespace processhub::protocol {
 
 namespace {
 constexpr Duration kAnswerPatience = std::chrono::seconds(2);
-constexpr Duration kTrailCold = std::chrono::seconds(10);  // nothing is on its way any more
+constexpr Duration kAllHaveNoticed = std::chrono::milliseconds(200);  // that a node has died
+constexpr Duration kTrailCold = std::chrono::seconds(10);             // nothing is on its way any more
 }  // namespace
 
 bool RouteDrains::keeps_order(const Child& child, NodeId to) {
@@ -55,9 +56,11 @@ void RouteDrains::on_answer(Token token) {
   if (drain != drains_.end()) end(drain);
 }
 
+/// Any question may have been passed on to that node.
 void RouteDrains::on_session_end(NodeId peer) {
   for (auto it = drains_.begin(); it != drains_.end();) {
     const auto drain = it++;
+    drain->second.until = std::min(drain->second.until, ctx_.now + kAllHaveNoticed);
     if (drain->second.via == peer) end(drain);
   }
 }
