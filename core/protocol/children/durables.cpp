@@ -37,7 +37,7 @@ void Durables::list(std::vector<Concern>& out) const {
     out.push_back(
         {"store_damaged", true,
          "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
-             *unreadable_.begin() + "'",
+             unreadable_.begin()->second + "'",
          "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
 }
 
@@ -160,8 +160,8 @@ void Durables::take(const store::Answer& news) {
   for (const auto& row : news.rows) {
     auto* child = registry_.find(row.uid);
     const bool lives = child != nullptr && child->spec;
+    unreadable_.erase(row.uid);
     if (row.erased) {
-      unreadable_.erase(row.id);
       if (lives) registry_.remove_spec(row.uid);
       if (const auto record = read_ ? nullptr : read_spec(row))
         events_.on_stopped_before(record->spec.whole(), row.uid.origin);
@@ -170,10 +170,9 @@ void Durables::take(const store::Answer& news) {
     } else if (registry_.seen().contains(row.uid)) {
       erase(row.uid, row.id, row.spec);
     } else if (auto record = read_spec(row)) {
-      unreadable_.erase(row.id);
       fresh.push_back(std::move(record));
     } else {
-      unreadable_.insert(row.id);
+      unreadable_.emplace(row.uid, row.id);
       ctx_.log(LogPart::children, LogLevel::error,
                "the store has a child that this version cannot read: '" + row.id + "'");
     }

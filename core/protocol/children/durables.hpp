@@ -116,7 +116,7 @@ class Durables {
     bool told = false;
   };
   std::map<NodeId, Stranger> strangers_{};
-  std::set<std::string> unreadable_{};  ///< ids of living rows
+  std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};

@@ -123,6 +123,9 @@ TEST_CASE("durable: a changed byte is not served, and neither doctor nor export 
   for (const auto* id : {"byte", "spec", "whole"}) start_till(cluster, id);
   cluster.kill("a");
   processhub::store::Sqlite(file).run(
+      // The mark of an earlier child of that id, which comes later among the news.
+      "INSERT INTO children SELECT uid || '0', id, spec, 0, 0, '', 0, 0, NULL, NULL, changed + 100, 1 "
+      "FROM children WHERE id = 'spec';"
       "UPDATE children SET spec = x'c1' WHERE id = 'spec';"
       "UPDATE children SET record = CAST(substr(record, 1, instr(record, CAST('total' AS BLOB)) + 4) || "
       "x'07' || "
