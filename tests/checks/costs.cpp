@@ -11,6 +11,7 @@
 #include <string_view>
 #include <vector>
 
+#include "processhub/client.hpp"
 #include "processhub/processhub.hpp"
 
 namespace {
@@ -19,14 +20,14 @@ std::atomic<std::uint64_t> allocations{0};
 
 }  // namespace
 
-// For the libraries, too.
-void* operator new(std::size_t size) {
+// For the libraries, too. Inlined, g++ takes malloc and delete for a wrong pair.
+[[gnu::noinline]] void* operator new(std::size_t size) {
   allocations.fetch_add(1, std::memory_order_relaxed);
   if (void* memory = std::malloc(size)) return memory;
   throw std::bad_alloc();
 }
-void operator delete(void* memory) noexcept { std::free(memory); }
-void operator delete(void* memory, std::size_t) noexcept { std::free(memory); }
+[[gnu::noinline]] void operator delete(void* memory) noexcept { std::free(memory); }
+[[gnu::noinline]] void operator delete(void* memory, std::size_t) noexcept { std::free(memory); }
 
 namespace {
 
@@ -93,6 +94,17 @@ void start_children(ph::Hub& hub, int count) {
   good(hub.start_children(std::move(specs)).get());
 }
 
+/// To children on five nodes in turn, so that the client has a connection to each.
+void call_as_a_client(ph::Hub& hub, int count) {
+  constexpr int kChildren = 50;
+  std::vector<ph::Hub> others;
+  for (const auto* name : {"c", "d", "e", "f"})
+    if (!others.emplace_back(start(name, 1)).join(hub.endpoint()).get()) std::exit(1);
+  start_children(hub, kChildren);
+  auto client = good(ph::Client::connect({.nodes = {hub.endpoint()}}));
+  for (int i = 0; i < count; ++i) good(client.call<Total>("x-" + std::to_string(i % kChildren), Add{}).get());
+}
+
 void read_sections(ph::Hub& /*hub*/, int count) {
   std::string text;
   for (int i = 0; i < count; ++i) text += "[child.order-" + std::to_string(i) + "]\ntype = counter\n";
@@ -102,14 +114,12 @@ void read_sections(ph::Hub& /*hub*/, int count) {
 }  // namespace
 
 int main(int argc, char** argv) {
-  const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {{"call", call_one_by_one},
-                                                                                {"calls", call_many_at_once},
-                                                                                {"cast", cast},
-                                                                                {"start", start_children},
-                                                                                {"section", read_sections}};
+  const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
+      {"call", call_one_by_one},    {"calls", call_many_at_once}, {"cast", cast},
+      {"client", call_as_a_client}, {"start", start_children},    {"section", read_sections}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode))
-    return std::fputs("call_costs local|remote call|calls|cast|start|section COUNT\n", stderr), 2;
+    return std::fputs("call_costs local|remote call|calls|cast|client|start|section COUNT\n", stderr), 2;
   auto owner = start("owner", 1);
   auto other = start("other", 0);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)

@@ -17,13 +17,14 @@ LIMITS = {
     ("remote", "call"): (23, 68_000, 80),
     ("remote", "calls"): (4, 13_500, 2),
     ("remote", "cast"): (1, 7_400, 1),
+    ("local", "client"): (39, 72_000, 100),  # a call, with connections to five nodes
     ("local", "start"): (20.5, 54_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),
 }
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
-         ("local", "start"): (1_000, 3_000)}
+         ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77

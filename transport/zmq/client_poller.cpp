@@ -24,11 +24,18 @@ constexpr int kFramesInARow = 256;                  // of one node, before the o
 constexpr std::chrono::milliseconds kNameAgain{5};  // between two looks whether a name has an address
 constexpr std::size_t kMostUnsent = 16;             // frames for a node whose name has none yet: hellos
 
+/// What a descriptor is known by in the epoll set.
+constexpr std::uint64_t kWakeTag = ~std::uint64_t{0};
+constexpr std::uint64_t data_tag(ClientPoller::LinkId link) { return 2 * link; }
+constexpr std::uint64_t monitor_tag(ClientPoller::LinkId link) { return 2 * link + 1; }
+
 }  // namespace
 
 class ClientPoller::Impl {
  public:
-  explicit Impl(const ClientOptions& options) : setup_(client_setup(options)), context_(1) {}
+  explicit Impl(const ClientOptions& options) : setup_(client_setup(options)), context_(1) {
+    watch(wake_.fd(), kWakeTag);
+  }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
   ~Impl() {
@@ -50,6 +57,8 @@ class ClientPoller::Impl {
     if (found == links_.end()) return;
     auto& link = found->second;
     if (link.socket) {
+      poll_.remove(link.socket.get(zmq::sockopt::fd));
+      if (link.monitor.pair()) poll_.remove(link.monitor.fd());
       link.monitor.detach(link.socket);
       if (!link.up) link.socket.set(zmq::sockopt::linger, 0);  // nobody waits for a farewell
       link.socket.close();
@@ -61,6 +70,7 @@ class ClientPoller::Impl {
     const auto found = links_.find(id);
     if (found == links_.end()) return false;
     auto& link = found->second;
+    link.data_ready = true;  // a send may hide the signal
     if (link.socket) return send_frame(link.socket, frame) == SendStatus::ok;
     if (link.unsent.size() < kMostUnsent) link.unsent.emplace_back(frame);
     return true;
@@ -69,22 +79,10 @@ class ClientPoller::Impl {
   void wait(std::chrono::microseconds timeout, std::vector<Event>& events) {
     if (open_named(events)) timeout = std::min<std::chrono::microseconds>(timeout, kNameAgain);
     if (take(events)) timeout = {};
-    std::vector<zmq_pollitem_t> items{{nullptr, wake_.fd(), ZMQ_POLLIN, 0}};
-    for (auto& [id, link] : links_) {
-      if (!link.socket) continue;
-      items.push_back({link.socket.handle(), 0, ZMQ_POLLIN, 0});
-      items.push_back({link.monitor.pair().handle(), 0, ZMQ_POLLIN, 0});
-    }
-    const auto limit = std::clamp<std::chrono::microseconds>(timeout, std::chrono::microseconds(0),
-                                                             std::chrono::seconds(60));
-    const auto whole = std::chrono::ceil<std::chrono::milliseconds>(limit);
-    if (!wake_.fall_asleep()) {
-      wake_.woke_up();
-    } else {
-      zmq_poll(items.data(), static_cast<int>(items.size()), static_cast<long>(whole.count()));
-      wake_.woke_up();
-      if ((items.front().revents & ZMQ_POLLIN) != 0) wake_.drain();
-    }
+    if (timeout > timeout.zero() && !wake_.fall_asleep()) timeout = {};
+    const auto ready = poll_.wait(timeout);
+    wake_.woke_up();
+    for (const auto& one : ready) on_ready(one.data.u64);
     take(events);
   }
 
@@ -97,7 +95,22 @@ class ClientPoller::Impl {
     SocketMonitor monitor{};
     bool up = false;
     std::vector<std::string> unsent{};
+    /// Only these are read: a look at a socket costs two system calls, and there is one for each node.
+    bool data_ready = true;
+    bool monitor_ready = true;
   };
+
+  void watch(int fd, std::uint64_t tag) {
+    if (!poll_.add(fd, tag)) throw zmq::error_t();
+  }
+
+  void on_ready(std::uint64_t tag) {
+    if (tag == kWakeTag) return wake_.drain();
+    const auto link = links_.find(tag / 2);
+    if (link == links_.end()) return;
+    link->second.data_ready = true;
+    if (tag == monitor_tag(link->first)) link->second.monitor_ready = true;
+  }
 
   /// As soon as it is known where its name leads.
   Result<void> open(LinkId id, Link& link) {
@@ -109,6 +122,8 @@ class ClientPoller::Impl {
       link.socket = open_dealer(context_, setup_, keys_tried_[link.address.str()]);
       link.socket.set(zmq::sockopt::ipv6, target.is_ipv6());
       link.monitor.attach(context_, link.socket, "client-" + std::to_string(id), kConnectionEvents);
+      watch(link.socket.get(zmq::sockopt::fd), data_tag(id));
+      watch(link.monitor.fd(), monitor_tag(id));
       link.socket.connect(target.str());
       for (const auto& frame : std::exchange(link.unsent, {})) send_frame(link.socket, frame);
       return {};
@@ -137,37 +152,55 @@ class ClientPoller::Impl {
            "; is it a hub's address, and are the keys right?";
   }
 
+  /// True: there is something, or there may be more.
   bool take(std::vector<Event>& events) {
     const auto before = events.size();
+    bool more = false;
     for (auto& [id, link] : links_) {
-      if (!link.socket) continue;
+      if (!link.socket || !link.data_ready) continue;
       // What the monitor tells is read first and told last: what came before the end is in the socket by now.
-      std::vector<Event> changes;
-      while (const auto event = link.monitor.next()) {
-        if (event->what == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
-          link.up = true;
-          events.push_back({id, What::up, {}});
-        } else if (event->what == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
-          changes.push_back({id, What::down, "does not accept our key", ErrorCode::refused});
-        } else {
-          if (!link.up) ++keys_tried_[link.address.str()];
-          changes.push_back({id, What::down, end_of(link, *event)});
-        }
-      }
-      zmq::message_t frame;
-      for (int i = 0; i < kFramesInARow && receive_part(link.socket, frame); ++i) {
-        if (frame.more())
-          skip_parts(link.socket, frame);
-        else
-          events.push_back({id, What::frame, std::string(view_of(frame))});
-      }
-      for (auto& change : changes) events.push_back(std::move(change));
+      auto ends =
+          std::exchange(link.monitor_ready, false) ? read_monitor(id, link, events) : std::vector<Event>();
+      link.data_ready = read_frames(id, link, events);
+      more = more || link.data_ready;
+      for (auto& end : ends) events.push_back(std::move(end));
     }
-    return events.size() > before;
+    return more || events.size() > before;
+  }
+
+  /// Returns what says that the link is down.
+  std::vector<Event> read_monitor(LinkId id, Link& link, std::vector<Event>& events) {
+    std::vector<Event> ends;
+    while (const auto event = link.monitor.next()) {
+      if (event->what == ZMQ_EVENT_HANDSHAKE_SUCCEEDED) {
+        link.up = true;
+        events.push_back({id, What::up, {}});
+      } else if (event->what == ZMQ_EVENT_HANDSHAKE_FAILED_AUTH) {
+        ends.push_back({id, What::down, "does not accept our key", ErrorCode::refused});
+      } else {
+        if (!link.up) ++keys_tried_[link.address.str()];
+        ends.push_back({id, What::down, end_of(link, *event)});
+      }
+    }
+    return ends;
+  }
+
+  /// True: there may be more.
+  static bool read_frames(LinkId id, Link& link, std::vector<Event>& events) {
+    zmq::message_t frame;
+    for (int i = 0; i < kFramesInARow; ++i) {
+      if (!receive_part(link.socket, frame)) return false;
+      if (frame.more())
+        skip_parts(link.socket, frame);
+      else
+        events.push_back({id, What::frame, std::string(view_of(frame))});
+    }
+    return true;
   }
 
   const SocketSetup setup_;
   zmq::context_t context_;
+  EventPoll poll_{};
   WakeUp wake_{};
   HostNames names_{};
   std::map<std::string, std::size_t> keys_tried_{};  ///< by address: which of the expected keys is its turn
