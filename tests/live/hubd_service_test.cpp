@@ -8,6 +8,7 @@
 #include <array>
 #include <csignal>
 #include <cstdlib>
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -21,10 +22,13 @@ using live::ProcessCluster;
 
 namespace {
 
-/// Nodes that are started while it lives know it.
+/// Nodes that are started while it lives know it. `stop_timeout`: as its busctl prints that.
 class Manager {
  public:
-  explicit Manager(const live::TempDir& directory) {
+  explicit Manager(const live::TempDir& directory, const std::string& stop_timeout = "t 90000000") {
+    const auto busctl = directory.write("busctl", "#!/bin/sh\necho " + stop_timeout + "\n");
+    std::filesystem::permissions(busctl, std::filesystem::perms::owner_all);
+    ::setenv("PATH", (directory.path().string() + ":" + path_).c_str(), 1);
     const auto path = (directory.path() / "notify").string();
     sockaddr_un address{};
     address.sun_family = AF_UNIX;
@@ -37,6 +41,7 @@ class Manager {
   Manager(const Manager&) = delete;
   Manager& operator=(const Manager&) = delete;
   ~Manager() {
+    ::setenv("PATH", path_.c_str(), 1);
     ::unsetenv("NOTIFY_SOCKET");
     ::unsetenv("WATCHDOG_USEC");
   }
@@ -58,6 +63,7 @@ class Manager {
   }
 
  private:
+  const std::string path_ = std::getenv("PATH") != nullptr ? std::getenv("PATH") : "/usr/bin:/bin";
   live::Fd socket_{::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0)};
   std::vector<std::string> told_{};
 };
@@ -89,6 +95,22 @@ TEST_CASE("systemd: a node says when it has joined, how it is, that it reloads a
   CHECK(cluster.terminate("a") == 0);
   // 7 s to drain, 5 s for the workers, 10 s for the rest.
   CHECK(systemd.count("STOPPING=1\nEXTEND_TIMEOUT_USEC=22000000") == 1);
+}
+
+TEST_CASE("systemd: a stop timeout that is shorter than drain_timeout is warned of") {
+  const auto log_with = [](const std::string& stop_timeout) {
+    ProcessCluster cluster;
+    const Manager systemd(cluster.directory(), stop_timeout);
+    cluster.start("a", {"--drain_timeout", "7s"});
+    CHECK(cluster.terminate("a") == 0);
+    return cluster.log("a");
+  };
+  const auto log = log_with("t 5000000");
+  CHECK_MESSAGE(log.find("TimeoutStopSec (5s) is shorter than drain_timeout (7s)") != std::string::npos, log);
+  for (const std::string enough : {"t 7000000", "t 18446744073709551615", ""}) {  // …, infinity, no bus
+    CAPTURE(enough);
+    CHECK(log_with(enough).find("TimeoutStopSec") == std::string::npos);
+  }
 }
 
 TEST_CASE("systemd: the watchdog hears from the loop, and not while that is stuck") {

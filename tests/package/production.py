@@ -54,7 +54,7 @@ def prepare(packages, plugin, debian):
     must('unshare', '-m', '-p', '--fork', f'--mount-proc={debian}/proc', 'chroot', debian, 'sh', '-ec',
          '''export DEBIAN_FRONTEND=noninteractive LC_ALL=C
             apt-get -qq update
-            apt-get -qq install --no-install-recommends systemd-sysv adduser curl >/dev/null
+            apt-get -qq install --no-install-recommends systemd-sysv dbus adduser curl >/dev/null
             apt-get -qq install --no-install-recommends --download-only prometheus
             apt-get -qq install --download-only /root/*.deb
             : >/etc/machine-id''')
@@ -131,10 +131,14 @@ def later(page, node, desk):
     eventually('the log, which tells in batches, has it', lambda: who.search(desk.attempt(timeline).stdout))
     desk.run(ASKS + page.command('zmq-monitor doctor'))  # it may still tell of the restarts: not critical
 
-    print('-- the watchdog replaces a node that stands still', flush=True)
+    print('-- the watchdog replaces a node that stands still; the next one warns of its unit', flush=True)
+    assert 'TimeoutStopSec' not in log()
+    node.write(f'/etc/systemd/system/{UNIT}.service.d/short.conf', '[Service]\nTimeoutStopSec=3\n')
+    node.run('systemctl daemon-reload')
     node.run(f'kill -STOP {before}')
     eventually('another process', lambda: pid() not in (before, '0'), 150)
     node.run(f'systemctl start {UNIT}')
+    eventually('the warning', lambda: 'TimeoutStopSec (3s) is shorter than drain_timeout' in log())
     desk.run(ASKS + 'hubctl --timeout 2m wait --stable')
 
 

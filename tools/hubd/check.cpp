@@ -1,11 +1,11 @@
 #include "tools/hubd/check.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <nlohmann/json.hpp>
 #include <utility>
 #include <vector>
 
+#include "core/config/forms/values.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
 #include "core/text/listed.hpp"
@@ -46,28 +46,27 @@ Result<void> try_metrics(const std::string& address) {
 /// A rehearsal takes free ports, so it does not see that two listeners want the same.
 Result<void> check_ports(const NodeConfig& config) {
   struct Listener {
-    std::string key, host, port;
+    std::string key;
+    config::Endpoint at;
   };
   std::vector<Listener> all;
-  const auto add = [&](const char* key, std::string_view address) {
-    if (address.starts_with("tcp://")) address.remove_prefix(std::strlen("tcp://"));
-    const auto colon = address.rfind(':');
-    if (colon == std::string_view::npos || address.find("://") != std::string_view::npos) return;
-    all.push_back({key, std::string(address.substr(0, colon)), std::string(address.substr(colon + 1))});
+  const auto add = [&](const char* key, const std::string& address) {
+    if (const auto at = config::parse_endpoint(address); at && at->port != 0) all.push_back({key, *at});
   };
   for (const auto& hub : config.hubs) {
     add("listen", hub.listen);
     add("pub_listen", hub.pub_listen);
   }
-  add("metrics", config.metrics);
-  const auto anywhere = [](const Listener& one) { return one.host == "0.0.0.0" || one.host == "*"; };
+  add("metrics", "tcp://" + config.metrics);
   for (auto one = all.begin(); one != all.end(); ++one) {
-    if (one->port == "0" || one->port == "*") continue;
+    const auto& at = one->at;
     const auto before = std::find_if(all.begin(), one, [&](const Listener& other) {
-      return other.port == one->port && (other.host == one->host || anywhere(other) || anywhere(*one));
+      return other.at.port == at.port &&
+             (other.at.host == at.host || other.at.is_wildcard() || at.is_wildcard());
     });
     if (before != one)
-      return {ErrorCode::invalid, one->key + ": the port " + one->port + " is also that of " + before->key};
+      return {ErrorCode::invalid,
+              one->key + ": the port " + std::to_string(at.port) + " is also that of " + before->key};
   }
   return {};
 }

@@ -8,6 +8,7 @@
 #include <thread>
 #include <utility>
 
+#include "core/config/forms/values.hpp"
 #include "core/text/listed.hpp"
 #include "tools/hubd/exit_code.hpp"
 #include "tools/hubd/preparation.hpp"
@@ -41,8 +42,10 @@ Result<Daemon> Daemon::start(const NodeConfig& config, const config::Places& pla
     hubs->push_back(std::move(*started));
   }
   Daemon daemon(hubs, std::move(log));
-  for (const auto& hub : config.hubs)
+  for (const auto& hub : config.hubs) {
+    daemon.longest_drain_ = std::max(daemon.longest_drain_, hub.drain_timeout);
     daemon.longest_end_ = std::max(daemon.longest_end_, hub.drain_timeout + hub.shutdown_timeout + kEndTakes);
+  }
   if (!config.metrics.empty()) {
     if (auto ok = daemon.offer_metrics(config.metrics); !ok) return of_node(places, ok.error());
   }
@@ -74,6 +77,7 @@ std::vector<std::string> Daemon::addresses() const {
 }
 
 int Daemon::run(Signals& signals, ServiceManager& manager, const std::function<void()>& reload) {
+  check_stop_timeout(manager);
   bool terminated = false;
   while (!terminated) {
     manager.look(*hubs_);
@@ -90,6 +94,17 @@ int Daemon::run(Signals& signals, ServiceManager& manager, const std::function<v
   manager.end_begins(longest_end_);
   const bool stopped = stop_all(signals, manager);
   return stopped && !terminated ? kOk : kRuntimeError;
+}
+
+void Daemon::check_stop_timeout(const ServiceManager& manager) const {
+  const auto allowed = manager.stop_timeout();
+  if (!allowed || *allowed >= longest_drain_) return;
+  using config::format_duration;
+  log_.warn(LogPart::hub, "the unit's TimeoutStopSec (" +
+                              format_duration(std::chrono::ceil<std::chrono::milliseconds>(*allowed)) +
+                              ") is shorter than drain_timeout (" + format_duration(longest_drain_) +
+                              "): a stop will ask systemd for more, and may take " +
+                              format_duration(longest_end_) + "; raise the one or lower the other");
 }
 
 /// True if a hub ended by itself; says why.

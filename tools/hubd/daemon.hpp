@@ -38,12 +38,14 @@ class Daemon {
   Daemon(std::shared_ptr<std::vector<Hub>> hubs, runtime::Logger log)
       : hubs_(std::move(hubs)), log_(std::move(log)) {}
   Result<void> offer_metrics(const std::string& address);
+  void check_stop_timeout(const ServiceManager& manager) const;
   bool report_terminated() const;
   bool leave(Hub& hub) const;
   bool stop_all(Signals& signals, ServiceManager& manager);
 
   std::shared_ptr<std::vector<Hub>> hubs_;
   runtime::Logger log_;
+  std::chrono::milliseconds longest_drain_{};
   std::chrono::milliseconds longest_end_{};
   std::optional<MetricsServer> metrics_{};
 };

@@ -7,8 +7,11 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <cstdio>
 #include <cstdlib>
 
 #include "core/text/shown_text.hpp"
@@ -31,6 +34,21 @@ std::string in_us(std::chrono::nanoseconds time) {
   return std::to_string(duration_cast<microseconds>(time).count());
 }
 
+/// systemd puts it into no variable. Where there is no bus it is not to be had.
+std::optional<microseconds> ask_for_stop_timeout(bool of_a_user) {
+  const auto command = std::string("busctl --timeout=1 ") + (of_a_user ? "--user" : "--system") +
+                       " get-property org.freedesktop.systemd1 /org/freedesktop/systemd1/unit/self"
+                       " org.freedesktop.systemd1.Service TimeoutStopUSec 2>/dev/null";
+  std::FILE* answer = ::popen(command.c_str(), "re");
+  if (answer == nullptr) return std::nullopt;
+  std::array<char, 64> text{};  // "t 90000000"
+  const auto size = std::fread(text.data(), 1, text.size(), answer);
+  ::pclose(answer);
+  microseconds::rep time = 0;  // "infinity" is too large for it
+  if (size < 2 || std::from_chars(&text[2], text.data() + size, time).ec != std::errc()) return std::nullopt;
+  return microseconds(time);
+}
+
 }  // namespace
 
 ServiceManager::ServiceManager() : address_(take_variable("NOTIFY_SOCKET")) {
@@ -38,6 +56,7 @@ ServiceManager::ServiceManager() : address_(take_variable("NOTIFY_SOCKET")) {
   const auto process = take_variable("WATCHDOG_PID");
   if (address_.empty()) return;
   socket_ = ::socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+  stop_timeout_ = ask_for_stop_timeout(address_.starts_with("/run/user/"));
   const bool for_us = process.empty() || process == std::to_string(::getpid());
   const auto wanted = microseconds(std::strtoll(interval.c_str(), nullptr, 10));
   if (for_us && wanted.count() > 0) watchdog_ = wanted / 2;

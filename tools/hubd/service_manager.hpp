@@ -20,6 +20,8 @@ class ServiceManager {
   ServiceManager& operator=(const ServiceManager&) = delete;
   ~ServiceManager();
 
+  /// How long its unit lets it take to end, as it was when this process began. Nothing: for ever, or unknown.
+  std::optional<std::chrono::microseconds> stop_timeout() const { return stop_timeout_; }
   /// To be called several times a second.
   void look(std::vector<Hub>& hubs);
   void reload_begins();
@@ -35,6 +37,7 @@ class ServiceManager {
   std::string address_{};  ///< a path, or @NAME; empty: nobody is to be told
   int socket_ = -1;
   std::optional<Clock::duration> watchdog_{};  ///< how often it wants to hear
+  std::optional<std::chrono::microseconds> stop_timeout_{};
   Clock::time_point proof_due_{};
   std::optional<Pulse> asked_{};
   std::string status_{};

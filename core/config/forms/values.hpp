@@ -8,6 +8,7 @@
 #include <string_view>
 #include <vector>
 
+#include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::config {
@@ -21,7 +22,7 @@ Error expected(std::string_view what, std::string_view text);
 /// units.
 Result<milliseconds> parse_duration(std::string_view text);
 /// In the largest unit that gives a whole number.
-std::string format_duration(milliseconds value);
+PROCESSHUB_API std::string format_duration(milliseconds value);
 
 /// Bytes: 65536, or 64KiB, 64MiB, 1GiB. KB, MB and GB, or K, M and G, are the same: all count by 1024.
 Result<std::uint64_t> parse_size(std::string_view text);
@@ -39,14 +40,14 @@ Result<std::string> parse_json_to_msgpack(std::string_view text);
 std::string msgpack_to_json(std::string_view bytes);
 
 /// tcp://HOST:PORT, HOST in brackets if it is an IPv6 address.
-struct Endpoint {
+struct PROCESSHUB_API Endpoint {
   std::string host{};
   std::uint16_t port = 0;
 
   bool is_wildcard() const;
   bool is_loopback() const;
 };
-Result<Endpoint> parse_endpoint(std::string_view text);
+PROCESSHUB_API Result<Endpoint> parse_endpoint(std::string_view text);
 
 /// The one of `known` that `name` is most likely a slip of; empty if none is near.
 std::string nearest(std::string_view name, const std::vector<std::string>& known);
