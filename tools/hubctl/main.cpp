@@ -260,12 +260,6 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   if (!reply) return fail(reply.error(), kNobody, command.json);
   auto& answer = reply->body;
   const bool said_no = reply->code != ErrorCode{};
-  if (verb.narrow != nullptr && !said_no) {
-    answer = verb.narrow(std::move(answer), command);
-    if (answer.empty())
-      if (const auto known = check_asked_node(command, *security); !known)
-        return fail(known.error(), kUsage, command.json);
-  }
   if (verb.complete != nullptr && !said_no) verb.complete(*client, command, answer);
   return show(answer, said_no, command, verb);
 }

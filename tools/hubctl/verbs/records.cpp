@@ -50,8 +50,8 @@ std::size_t end_of_part(const Json& records, std::size_t at) {
 
 /// Nodes learn of rows in their order, at their next look at the store.
 Result<void> await_known(Client& client, const Json& id, std::chrono::milliseconds timeout) {
-  constexpr std::chrono::milliseconds kAgain{50};
-  for (const auto until = std::chrono::steady_clock::now() + timeout;; std::this_thread::sleep_for(kAgain)) {
+  for (const auto until = std::chrono::steady_clock::now() + timeout;;
+       std::this_thread::sleep_for(kLookAgain)) {
     const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
     if (child) return {};
     if (child.error().code != ErrorCode::no_such_child) return child.error();
