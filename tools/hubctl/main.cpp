@@ -166,6 +166,39 @@ int show_list(Client& client, const Question& list, const Command& command, cons
   return std::cout ? kDone : fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
 }
 
+/// The node walks the tree, so it comes in pages as a list does.
+int show_tree(Client& client, const Question& list, const Command& command, const Verb& verb,
+              const SecurityConfig& security) {
+  ChildrenTree tree;
+  const auto ask_behind_path = [&](Question page) {
+    page.args.erase("after");
+    page.args["path"] = tree.path();
+    return ask_once(client, page, command.timeout);
+  };
+  const auto is_here = [&](const Json& instance) {
+    return instance.value("node", "") == client.node().name();
+  };
+  ChildPages pages(ask_behind_path, {"tree", {{"parent", command.get("parent")}}});
+  bool any = false;
+  while (!pages.done() && std::cout) {
+    const auto page = pages.next();
+    if (!page) return fail(page.error(), kNobody, false);
+    // A node that does not know the verb knows no parents either.
+    if (page->code == ErrorCode::invalid && !any) return show_list(client, list, command, verb, security);
+    if (page->code != ErrorCode{}) return show(page->body, true, command, verb);
+    for (const auto& child : page->body) {
+      const bool shown = !verb.narrow(Json::array({child}), command).empty() &&
+                         (!command.has("local") || std::ranges::any_of(child.at("instances"), is_here));
+      tree.add(child, shown);
+      any = any || shown;
+    }
+    if (any) tree.print(std::cout);
+    std::cout.flush();
+  }
+  if (!any) return show_list(client, list, command, verb, security);  // which knows what to say of nothing
+  return std::cout ? kDone : fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
+}
+
 /// In pages, too. As JSON it is one string.
 int show_dump(Client& client, const Question& dump, const Command& command, const Verb& verb) {
   ChildPages pages([&](const Question& page) { return ask_once(client, page, command.timeout); }, dump);
@@ -249,6 +282,7 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   auto client = connect_to(command.endpoints, command.timeout, *security, request->of_node);
   if (!client) return fail(client.error(), kNobody, command.json);
   if (request->verb == "call") return show_call(*client, *request, command, verb);
+  if (command.has("tree") && !command.json) return show_tree(*client, *request, command, verb, *security);
   if (request->verb == "tag" || request->verb == "list")
     return show_list(*client, *request, command, verb, *security);
   if (request->verb == "dump") return show_dump(*client, *request, command, verb);

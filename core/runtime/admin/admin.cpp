@@ -318,6 +318,7 @@ struct Verb {
 
 constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
                            {"list", many::list, Deed::look_around},
+                           {"tree", many::tree, Deed::look_around},
                            {"tag", many::tag, Deed::look_around},
                            {"lookup", lookup, Deed::look},
                            {"dump", many::dump, Deed::look},

@@ -8,6 +8,8 @@
 //   list      local=false, contains="",       [child] by id, those whose id contains the text, at most
 //             limit=0, specs=false,           so many (0: all); with specs as lookup has them; only those
 //             parent="", after=""             that belong to this child; only those behind this id
+//   tree      limit=0, parent="", path=[]     [child], each followed by those that belong to it; only those
+//                                             behind this one, named with all that are above it
 //   tag       tag, limit=0, after=""          [child]
 //   lookup    id                              child with "spec" and "metadata"; no_such_child
 //   dump      limit=0, after=""               text, one line per instance; with a limit [{"id","text"}]

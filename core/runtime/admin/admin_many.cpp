@@ -5,6 +5,7 @@
 
 #include "core/call_status.hpp"
 #include "core/runtime/admin/admin_children.hpp"
+#include "core/runtime/admin/tree_page.hpp"
 
 namespace processhub::runtime::many {
 namespace {
@@ -66,6 +67,16 @@ void list(AdminAsked& r) {
   Json out = Json::array();
   for (const auto& child : children) out.push_back(r.with_spec(child));
   r.ok(out);
+}
+
+void tree(AdminAsked& r) {
+  const auto path = r.args.texts("path").value_or(std::vector<std::string>());
+  ListFilter top{.parent = r.args.text_or("parent", {}), .limit = r.args.count("limit").value_or(0)};
+  if (r.who != nullptr) top.reach.ids = r.who->rights.ids;
+  r.args.done();
+  const TreeSource source{[&](const ListFilter& filter) { return r.hub.list_some(filter, Scope::global); },
+                          [&](const std::string& id) { return r.hub.lookup(id).has_value(); }};
+  r.answer({0, packed(tree_page(source, top, path))});
 }
 
 void tag(AdminAsked& r) {

@@ -6,6 +6,7 @@
 namespace processhub::runtime::many {
 
 void list(AdminAsked& r);
+void tree(AdminAsked& r);
 void tag(AdminAsked& r);
 void dump(AdminAsked& r);
 void start(AdminAsked& r);

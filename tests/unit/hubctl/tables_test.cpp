@@ -22,7 +22,7 @@ std::string printed(Print print, const Json& value) {
 void print_list(std::ostream& out, const Json& children) { print_children(out, children); }
 void print_tree(std::ostream& out, const Json& children) {
   ChildrenTree tree;
-  for (const auto& child : children) tree.add(Json::array({child}));  // a page each
+  for (const auto& child : children) tree.add(child, child.at("type") == "t");
   tree.print(out);
 }
 void print_wide(std::ostream& out, const Json& children) { print_children(out, children, true); }
@@ -44,18 +44,20 @@ TEST_CASE("a child without an instance still has a row") {
         "ID  TYPE  TAG  NODE  ROLE  STATE\nc   t     -    -     -     waiting\n");
 }
 
-TEST_CASE("a tree shows each child under its parent, and those of parents that are not shown at the top") {
+TEST_CASE("a tree shows each child under the nearest one above it that is shown") {
   const auto children = Json::parse(R"([
-    {"id":"b","type":"t","tag":"","parent":"a","instances":[]},
     {"id":"a","type":"t","tag":"","instances":[]},
+    {"id":"b","type":"t","tag":"","parent":"a","instances":[]},
     {"id":"c","type":"t","tag":"","parent":"b","instances":[]},
+    {"id":"hidden","type":"other","tag":"","parent":"a","instances":[]},
+    {"id":"e","type":"t","tag":"","parent":"hidden","instances":[]},
     {"id":"d","type":"t","tag":"","parent":"elsewhere","instances":[]}])");
   const auto text = printed(print_tree, children);
   std::istringstream lines(text.substr(text.find('\n') + 1));
   std::vector<std::string> ids;
   for (std::string line; std::getline(lines, line);)
     ids.push_back(line.substr(0, line.find_last_not_of(' ', line.find(" t ")) + 1));
-  CHECK(ids == std::vector<std::string>{"a", "  b", "    c", "d"});
+  CHECK(ids == std::vector<std::string>{"a", "  b", "    c", "  e", "d"});
 }
 
 TEST_CASE("every instance has a row") {

@@ -1,7 +1,6 @@
 // Prints a list of children while it comes, as if it had come as a whole.
 #pragma once
 
-#include <optional>
 #include <ostream>
 
 #include "tools/hubctl/forms/tables.hpp"
@@ -21,7 +20,6 @@ class ListPrinter {
   std::ostream& out_;
   bool json_;
   ChildrenTable table_;
-  std::optional<ChildrenTree> tree_{};
   bool any_ = false;
 };
 

@@ -1,7 +1,6 @@
 #include "tools/hubctl/forms/tables.hpp"
 
 #include <algorithm>
-#include <map>
 #include <set>
 #include <utility>
 
@@ -195,38 +194,19 @@ void print_children(std::ostream& out, const Json& children, bool wide) {
   table.print(out);
 }
 
-void ChildrenTree::add(const Json& children) {
-  for (const auto& child : children) {
-    auto instances = child.value("instances", Json::array());
-    if (instances.empty()) instances.push_back(Json::object());
-    for (const auto& i : instances)
-      lines_.push_back(
-          {field(child, "id"), field(child, "parent"), field(child, "type"), field(i, "node"), state_of(i)});
-  }
-}
-
-void ChildrenTree::print(std::ostream& out) const {
-  std::set<std::string_view> known;
-  for (const auto& line : lines_) known.insert(line.id);
-  std::map<std::string_view, std::vector<const Line*>> below;
-  for (const auto& line : lines_)  // one that is not shown is no parent here
-    below[known.contains(line.parent) ? line.parent : std::string_view()].push_back(&line);
-  auto table = TextTable({"ID", "TYPE", "NODE", "STATE"});
-  std::vector<std::pair<const Line*, std::size_t>> todo;  // with its depth
-  const auto add_all = [&](std::string_view parent, std::size_t depth) {
-    const auto found = below.find(parent);
-    if (found == below.end()) return;
-    for (auto it = found->second.rbegin(); it != found->second.rend(); ++it) todo.emplace_back(*it, depth);
-    below.erase(found);
-  };
-  add_all("", 0);
-  while (!todo.empty()) {
-    const auto [line, depth] = todo.back();
-    todo.pop_back();
-    table.add({std::string(2 * depth, ' ') + line->id, line->type, line->node, line->state});
-    if (todo.empty() || todo.back().first->id != line->id) add_all(line->id, depth + 1);
-  }
-  table.print(out);
+void ChildrenTree::add(const Json& child, bool shown) {
+  const auto parent = child.value("parent", "");
+  while (!path_.empty() && path_.back() != parent) path_.pop_back();
+  indents_.resize(path_.size());
+  const auto indent = indents_.empty() ? 0 : indents_.back();
+  path_.push_back(child.value("id", ""));
+  indents_.push_back(shown ? indent + 2 : indent);
+  if (!shown) return;
+  auto instances = child.value("instances", Json::array());
+  if (instances.empty()) instances.push_back(Json::object());
+  for (const auto& i : instances)
+    table_.add(
+        {std::string(indent, ' ') + field(child, "id"), field(child, "type"), field(i, "node"), state_of(i)});
 }
 
 namespace {

@@ -36,17 +36,19 @@ class ChildrenTable {
   TextTable table_;
 };
 
-/// Each child under its parent, which may come after it: so all lines are kept until the last has come.
+/// Children that come in the order of their tree, each under the nearest one above it that is shown.
 class ChildrenTree {
  public:
-  void add(const Json& children);
-  void print(std::ostream& out) const;
+  /// All have to come, also those that are not `shown`.
+  void add(const Json& child, bool shown);
+  void print(std::ostream& out) { table_.print(out); }
+  /// The ids from the top down to the last one.
+  const std::vector<std::string>& path() const { return path_; }
 
  private:
-  struct Line {
-    std::string id, parent, type, node, state;
-  };
-  std::vector<Line> lines_{};  ///< those of one child side by side
+  TextTable table_{{"ID", "TYPE", "NODE", "STATE"}};
+  std::vector<std::string> path_{};
+  std::vector<std::size_t> indents_{};  ///< of the children of each of them
 };
 
 // One per shape of answer. A field that is missing shows as "-": a newer or older node is no reason to fail.

@@ -69,8 +69,9 @@ class FakeHub final : public AdminHub {
   std::vector<ChildInfo> list(Scope scope) const override { return list_some({}, scope); }
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override {
     const auto& id = child.spec.id;
-    const bool fits =
-        id > filter.after && filter.wants(id) && (filter.tag.empty() || filter.tag == child.spec.tag);
+    const bool fits = id > filter.after && filter.wants(id) &&
+                      (filter.tag.empty() || filter.tag == child.spec.tag) &&
+                      (filter.parent.empty() || filter.parent == child.spec.parent);
     return scope == Scope::global && fits ? std::vector{child} : std::vector<ChildInfo>{};
   }
   std::vector<ChildInfo> by_tag(std::string_view tag) const override {

@@ -22,6 +22,7 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
   const std::vector<Row> rows{
       {"nodes", none, true, true, true, true, true},
       {"list", none, true, true, true, true, true},
+      {"tree", none, true, true, true, true, true},
       {"lookup", c1, true, true, true, true, false},
       {"explain/c1", none, true, true, true, true, false},
       {"inspect", none, true, true, true, false, false},
