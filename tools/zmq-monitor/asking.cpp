@@ -59,7 +59,9 @@ std::vector<Listing> listings_of(const ClusterLook& look, const LookOptions& opt
 }
 
 std::vector<Question> explain_questions(const std::string& id) {
-  return {{"explain/" + id}, journal_question(id)};
+  auto journal = journal_question(id);
+  journal.dispensable = true;
+  return {{"explain/" + id}, journal};
 }
 
 Json explanation_of(const std::string& id, const ClusterLook& look, std::size_t first) {

@@ -126,7 +126,7 @@ TEST_CASE(
                                     "--server_key_file", locked.file("cluster.key"),
                                     "--allow_dir",       locked.file("allow")};
   };
-  const auto refusal = [&](const std::string& name, const std::string& key) {
+  const auto refusal = [&](const std::string& name, const std::string& key, const std::string& seed = "a") {
     std::vector<std::string> command = {live::program_path("hubd"),
                                         "--name",
                                         name,
@@ -135,7 +135,7 @@ TEST_CASE(
                                         "--listen",
                                         "tcp://127.0.0.1:0",
                                         "--seed",
-                                        locked.cluster.endpoint("a")};
+                                        locked.cluster.endpoint(seed)};
     const auto more = flags(key);
     command.insert(command.end(), more.begin(), more.end());
     const auto answer = live::run_program(command);
@@ -156,6 +156,28 @@ TEST_CASE(
   locked.cluster.set_flags(flags("c"), locked.with("ops.key"));
   locked.cluster.start("c");
   CHECK(live::eventually([&] { return locked.cluster.all_see({"a", "b", "c"}); }));
+  // Nor does the node whose key it is make an exception.
+  CHECK(refusal("d", "c", "c").find("the key 'c' is for the node of that name") != std::string::npos);
+}
+
+TEST_CASE("zmq-monitor tells a key that is narrowed what it lacks, and finds no fault in the cluster") {
+  LockedCluster locked;
+  const auto& cluster = locked.cluster;
+  REQUIRE(live::run_hubctl({"keygen", "app", "--dir", locked.keys.path().string()}).exit == live::done);
+  std::ofstream(locked.file("allow/app.pub"))
+      << std::ifstream(locked.file("app.pub")).rdbuf() << "rights = read\nids = shop-*\n";
+  REQUIRE(cluster.ask("a", {"start", "shop-1", "--type", "counter"}).exit == live::done);
+  const auto monitor_as_app = [&](std::vector<std::string> words) {
+    words.insert(words.begin(), {live::program_path("zmq-monitor"), cluster.endpoint("a")});
+    for (const auto& flag : locked.with("app.key")) words.push_back(flag);
+    return live::run_program(words);
+  };
+  for (const auto* verb : {"doctor", "timeline"}) {
+    const auto told = monitor_as_app({verb});
+    CHECK_MESSAGE(told.err.find("the key 'app' reaches shop-* only") != std::string::npos, told.out,
+                  told.err);
+  }
+  CHECK(monitor_as_app({"explain", "shop-1"}).exit == live::done);
 }
 
 TEST_CASE("a node without the key does not get in and disturbs nobody") {

@@ -112,7 +112,7 @@ Result<Json> ask(Client& client, const Question& question, std::chrono::millisec
   if (!reply) return reply.error();
   auto answer = from_msgpack(reply->body);
   if (!answer || reply->code == ErrorCode{}) return answer;
-  return Error{reply->code, answer->is_object() ? answer->value("error", "refused") : "refused"};
+  return Error{reply->code, answer->is_object() ? answer->value("error", "refused") : "refused", true};
 }
 
 void ask_node(Client& client, NodeLook& node, const LookOptions& options,
@@ -127,6 +127,8 @@ void ask_node(Client& client, NodeLook& node, const LookOptions& options,
       node.error = "connected, but it does not answer";
       return;
     }
+    const bool refused = !answer && answer.error().code == ErrorCode::refused && answer.error().answered;
+    if (refused && !question.dispensable && !node.refusal) node.refusal = answer.error();
     node.answers.push_back(answer ? std::move(*answer) : Json());
   }
 }
@@ -205,6 +207,9 @@ Result<ClusterLook> look_at(const LookOptions& options, const std::vector<Questi
   ask_all(look.others, options, questions);
   take_members_out(look);
   ask_all(look.nodes, options, questions);
+  // What is missing in the answers would be taken for a fault of the cluster.
+  for (const auto& node : look.nodes)
+    if (node.refusal) return Error{ErrorCode::refused, node.name + ": " + node.refusal->message};
   return look;
 }
 

@@ -4,6 +4,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -26,8 +27,9 @@ struct LookOptions {
 struct Question {
   std::string verb{};
   Json args = Json::object();
-  bool of_node = false;  ///< it concerns the node that is asked: no other may answer instead
-  Specs specs{};         ///< of a start that is asked in parts, beside its args
+  bool of_node = false;      ///< it concerns the node that is asked: no other may answer instead
+  Specs specs{};             ///< of a start that is asked in parts, beside its args
+  bool dispensable = false;  ///< a look goes on if the key lacks the right to it
 };
 
 /// The address that answers first. `one_node` as in ClientConfig. Where nobody listens it gives up soon,
@@ -43,7 +45,8 @@ struct NodeLook {
   std::string error{};          ///< why it has not answered; empty: it has
   std::vector<Json> answers{};  ///< one for each question; null where the node refused it
   std::chrono::microseconds round_trip{};
-  std::int64_t clock_us = 0;  ///< of this program, in the middle of the first question
+  std::int64_t clock_us = 0;       ///< of this program, in the middle of the first question
+  std::optional<Error> refusal{};  ///< the key may not ask one of them
 
   bool answered() const { return error.empty(); }
   /// The answer to the question of this index, an empty object if there is none.
@@ -59,7 +62,7 @@ struct ClusterLook {
 std::int64_t wall_us();
 
 /// Asks all members that are not known to be gone. Takes a few times the patience at most, however many are
-/// silent. Error: nobody answered at all.
+/// silent. Errors: nobody answered at all; `refused`: the key lacks a right.
 Result<ClusterLook> look_at(const LookOptions& options, const std::vector<Question>& questions);
 
 /// The members in the answer to "nodes", by name; those that are gone have an error that says so.

@@ -52,7 +52,10 @@ bool AllowList::allows(std::string_view public_key) {
 
 Principal AllowList::owner_of(std::string_view public_key) const {
   const auto owner = owners_.find(public_key);
-  return owner == owners_.end() || fixed_.contains(std::string(public_key)) ? Principal() : owner->second;
+  if (owner == owners_.end()) return {};
+  const auto& rights = owner->second.rights;
+  const bool of_one_node = !rights.listed.empty() && rights.has(Right::node);
+  return of_one_node || !fixed_.contains(std::string(public_key)) ? owner->second : Principal();
 }
 
 AllowList::News AllowList::take_news() { return std::exchange(news_, {}); }

@@ -27,7 +27,7 @@ class AllowList {
   /// `public_key` in Z85. Looks first.
   bool allows(std::string_view public_key);
   /// Of a key that is allowed: the name of its file, and the rights there. The fixed ones have no name and
-  /// all rights.
+  /// all rights, unless a file makes them one node's.
   Principal owner_of(std::string_view public_key) const;
 
   struct News {
