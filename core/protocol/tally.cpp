@@ -14,6 +14,7 @@ namespace {
 constexpr Duration kGather = std::chrono::milliseconds(300);
 constexpr std::size_t kNamed = 5;     // in the text
 constexpr std::size_t kListed = 200;  // beside it
+constexpr std::size_t kEarly = 10;    // lines in the time of gathering
 }  // namespace
 
 void Tally::note(Time now, LogPart part, LogLevel level, std::string what, const std::string& id) {
@@ -40,16 +41,34 @@ std::string Tally::whom(const Group& group) {
   return children == group.count ? out : out + ", " + std::to_string(group.count) + " times";
 }
 
+effect::Log Tally::line_of(const std::string& what, Group&& group, Time now) {
+  return {group.part,
+          group.level,
+          what + ": " + whom(group),
+          std::move(group.some),
+          std::move(group.others),
+          now - group.since};
+}
+
+std::optional<effect::Log> Tally::take_early(Time now, const std::string& what) {
+  if (now - early_since_ >= kGather) {
+    early_since_ = now;
+    early_ = 0;
+  }
+  if (early_ == kEarly) return std::nullopt;
+  auto group = groups_.extract(what);
+  if (!group) return std::nullopt;
+  ++early_;
+  return line_of(what, std::move(group.mapped()), now);
+}
+
 std::vector<effect::Log> Tally::take_due(Time now) {
   return now < due_ ? std::vector<effect::Log>() : take_all(now);
 }
 
 std::vector<effect::Log> Tally::take_all(Time now) {
   std::vector<effect::Log> lines;
-  for (auto& [what, group] : groups_) {
-    lines.push_back({group.part, group.level, what + ": " + whom(group), std::move(group.some),
-                     std::move(group.others), now - group.since});
-  }
+  for (auto& [what, group] : groups_) lines.push_back(line_of(what, std::move(group), now));
   std::stable_sort(lines.begin(), lines.end(),
                    [](const effect::Log& a, const effect::Log& b) { return b.ago < a.ago; });
   groups_.clear();

@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -19,6 +20,9 @@ class Tally {
   /// Lines that are due: "took over from b/1: 7 children (x1 x2 x3 …)", in the order in which it happened.
   std::vector<effect::Log> take_due(Time now);
   std::vector<effect::Log> take_all(Time now);
+  /// The line of `what` before it is due, so that it is there if the node dies. Nothing: too many were so
+  /// lately.
+  std::optional<effect::Log> take_early(Time now, const std::string& what);
   Time next_deadline() const { return due_; }
 
  private:
@@ -31,7 +35,10 @@ class Tally {
     std::vector<std::uint64_t> others{};
   };
   static std::string whom(const Group& group);
+  static effect::Log line_of(const std::string& what, Group&& group, Time now);
   std::map<std::string, Group> groups_{};
+  std::size_t early_ = 0;  ///< lines, since …
+  Time early_since_{};
   Time due_{kNever};
 };
 

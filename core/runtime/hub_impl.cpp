@@ -95,7 +95,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
        [this] { stopped_.ring(); }, *this});
 }
 
-/// Many changes of one client are told together, as all that happens to children.
+/// A flood of changes is told together, as all that happens to children.
 void Hub::Impl::note_change(runtime::Change change) {
   if (change.ids.empty()) return log_.info(LogPart::clients, change.text);
   [[maybe_unused]] const auto told =

@@ -118,6 +118,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(event::AdminAnswered& e);
   void on(event::ClientChange& e) {
     for (const auto& id : e.ids) ctx.note(LogPart::clients, LogLevel::info, e.what, id);
+    if (auto line = ctx.tally.take_early(ctx.now, e.what)) ctx.emit(std::move(*line));
   }
 
   // -- messages; a type without an overload does not compile

@@ -47,5 +47,17 @@ TEST_CASE("a child to which the same happened several times is one child") {
   CHECK(tally.take_all(Time(0)).at(0).text == "crashed: 1 child (x), 3 times");
 }
 
+TEST_CASE("a line may be taken before it is due, but a flood is gathered") {
+  Tally tally;
+  const auto comes_early = [&](milliseconds now) {
+    tally.note(now, LogPart::clients, LogLevel::info, "stop", "x");
+    return tally.take_early(now, "stop").has_value();
+  };
+  for (int i = 0; i < 30; ++i) CHECK(comes_early(milliseconds(i)) == (i < 10));
+  CHECK(tally.take_due(milliseconds(300)).at(0).text == "stop: 1 child (x), 20 times");
+  CHECK(comes_early(milliseconds(301)));
+  CHECK(tally.take_all(milliseconds(302)).empty());
+}
+
 }  // namespace
 }  // namespace processhub::protocol::tally_test
