@@ -169,7 +169,7 @@ int show_list(Client& client, const Question& list, const Command& command, cons
 /// The node walks the tree, so it comes in pages as a list does.
 int show_tree(Client& client, const Question& list, const Command& command, const Verb& verb,
               const SecurityConfig& security) {
-  ChildrenTree tree;
+  ChildrenTree tree(command.has("wide"));
   const auto ask_behind_path = [&](Question page) {
     page.args.erase("after");
     page.args["path"] = tree.path();
@@ -195,7 +195,10 @@ int show_tree(Client& client, const Question& list, const Command& command, cons
     if (any) tree.print(std::cout);
     std::cout.flush();
   }
-  if (!any) return show_list(client, list, command, verb, security);  // which knows what to say of nothing
+  if (!any)
+    if (const auto known = check_asked_node(command, security); !known)
+      return fail(known.error(), kUsage, false);
+  tree.print(std::cout);
   return std::cout ? kDone : fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
 }
 

@@ -74,8 +74,7 @@ void tree(AdminAsked& r) {
   ListFilter top{.parent = r.args.text_or("parent", {}), .limit = r.args.count("limit").value_or(0)};
   if (r.who != nullptr) top.reach.ids = r.who->rights.ids;
   r.args.done();
-  const TreeSource source{[&](const ListFilter& filter) { return r.hub.list_some(filter, Scope::global); },
-                          [&](const std::string& id) { return r.hub.lookup(id).has_value(); }};
+  const auto source = [&](const ListFilter& filter) { return r.hub.list_some(filter, Scope::global); };
   r.answer({0, packed(tree_page(source, top, path))});
 }
 

@@ -11,12 +11,13 @@ class Siblings {
  public:
   Siblings(ListFilter filter, const std::string& parent) : filter_(std::move(filter)) {
     filter_.parent = parent;
+    filter_.on_top = parent.empty();
   }
   void skip_to(const std::string& id) { filter_.after = id; }
 
   std::optional<ChildInfo> next(const TreeSource& source) {
     if (at_ == some_.size() && more_) {
-      some_ = source.list(filter_);
+      some_ = source(filter_);
       at_ = 0;
       more_ = filter_.limit != 0 && some_.size() == filter_.limit;
       if (more_) skip_to(some_.back().spec.id);
@@ -36,9 +37,6 @@ class Siblings {
 
 std::vector<ChildInfo> tree_page(const TreeSource& source, const ListFilter& top,
                                  const std::vector<std::string>& path) {
-  const auto is_on_top = [&](const std::string& parent) {
-    return parent == top.parent || !top.reach.reaches(parent) || !source.has(parent);
-  };
   std::vector<Siblings> levels{{top, top.parent}};
   for (const auto& id : path) {
     levels.back().skip_to(id);
@@ -51,8 +49,7 @@ std::vector<ChildInfo> tree_page(const TreeSource& source, const ListFilter& top
       levels.pop_back();
       continue;
     }
-    // Sections of files can name each other as parent.
-    if (child->spec.id == top.parent || (levels.size() == 1 && !is_on_top(child->spec.parent))) continue;
+    if (child->spec.id == top.parent) continue;  // two sides of a cut may have made each other's parent
     levels.emplace_back(top, child->spec.id);
     page.push_back(std::move(*child));
   }

@@ -9,14 +9,10 @@
 
 namespace processhub::runtime {
 
-struct TreeSource {
-  std::function<std::vector<ChildInfo>(const ListFilter& filter)> list{};
-  std::function<bool(const std::string& id)> has{};
-};
+using TreeSource = std::function<std::vector<ChildInfo>(const ListFilter& filter)>;
 
-/// `top`: how many, whose family, and who asks. Without a family it begins with those whose parent is none,
-/// gone, or out of reach. `path`: the ids from the top down to the last child of the page before, which may
-/// have ended.
+/// `top`: how many, who asks, and whose family if not all. `path`: the ids from the top down to the last
+/// child of the page before, which may have ended.
 std::vector<ChildInfo> tree_page(const TreeSource& source, const ListFilter& top,
                                  const std::vector<std::string>& path);
 

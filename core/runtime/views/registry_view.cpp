@@ -365,9 +365,13 @@ std::vector<ChildInfo> RegistryView::list(NodeId only_on) const {
 
 std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
   if (!filter.parent.empty()) return family(filter);
+  const auto is_on_top = [&](const std::string& parent) {
+    return parent.empty() || !filter.reach.reaches(parent) || find(parent, hash_of(parent)) == nullptr;
+  };
   const auto fits = [&](const Entry& entry) {
     const auto id = entry.id();
-    return id > filter.after && filter.wants(id) && runs_on(entry.rows(), filter.only_on) &&
+    return id > filter.after && (!filter.on_top || is_on_top(entry.spec->kind->parent)) && filter.wants(id) &&
+           runs_on(entry.rows(), filter.only_on) &&
            (filter.tag.empty() || entry.spec->kind->tag == filter.tag);
   };
   std::vector<std::string> out;

@@ -49,6 +49,7 @@ struct ListFilter {
   std::size_t limit = 0;   ///< the first so many; 0: all
   std::string prefix{};    ///< of the id
   std::string tag{};       ///< those that have it; not with `parent`
+  bool on_top = false;     ///< those whose parent is none, gone, or out of reach; not with `parent`
   bool operator==(const ListFilter&) const = default;
   bool wants(std::string_view id) const {
     return id.starts_with(prefix) && id.find(contains) != std::string_view::npos && reach.reaches(id);

@@ -21,7 +21,7 @@ std::string printed(Print print, const Json& value) {
 
 void print_list(std::ostream& out, const Json& children) { print_children(out, children); }
 void print_tree(std::ostream& out, const Json& children) {
-  ChildrenTree tree;
+  ChildrenTree tree(false);
   for (const auto& child : children) tree.add(child, child.at("type") == "t");
   tree.print(out);
 }

@@ -54,8 +54,7 @@ void add_instances(TextTable& table, const Json& child, bool wide) {
   }
 }
 
-std::vector<std::string> head_of_children(bool wide) {
-  std::vector<std::string> head = {"ID", "TYPE", "TAG", "NODE", "ROLE", "STATE"};
+std::vector<std::string> head_of_children(std::vector<std::string> head, bool wide) {
   if (wide) head.insert(head.end(), {"GENERATION", "REF"});
   return head;
 }
@@ -139,7 +138,8 @@ void TextTable::print(std::ostream& out) {
   rows_.clear();
 }
 
-ChildrenTable::ChildrenTable(bool wide) : wide_(wide), table_(head_of_children(wide)) {}
+ChildrenTable::ChildrenTable(bool wide)
+    : wide_(wide), table_(head_of_children({"ID", "TYPE", "TAG", "NODE", "ROLE", "STATE"}, wide)) {}
 
 void ChildrenTable::add(const Json& children) {
   for (const auto& child : children) add_instances(table_, child, wide_);
@@ -194,6 +194,9 @@ void print_children(std::ostream& out, const Json& children, bool wide) {
   table.print(out);
 }
 
+ChildrenTree::ChildrenTree(bool wide)
+    : wide_(wide), table_(head_of_children({"ID", "TYPE", "NODE", "STATE"}, wide)) {}
+
 void ChildrenTree::add(const Json& child, bool shown) {
   const auto parent = child.value("parent", "");
   while (!path_.empty() && path_.back() != parent) path_.pop_back();
@@ -204,9 +207,12 @@ void ChildrenTree::add(const Json& child, bool shown) {
   if (!shown) return;
   auto instances = child.value("instances", Json::array());
   if (instances.empty()) instances.push_back(Json::object());
-  for (const auto& i : instances)
-    table_.add(
-        {std::string(indent, ' ') + field(child, "id"), field(child, "type"), field(i, "node"), state_of(i)});
+  for (const auto& i : instances) {
+    std::vector<std::string> row{std::string(indent, ' ') + field(child, "id"), field(child, "type"),
+                                 field(i, "node"), state_of(i)};
+    if (wide_) row.insert(row.end(), {field(i, "generation"), field(i, "ref")});
+    table_.add(std::move(row));
+  }
 }
 
 namespace {

@@ -39,6 +39,8 @@ class ChildrenTable {
 /// Children that come in the order of their tree, each under the nearest one above it that is shown.
 class ChildrenTree {
  public:
+  /// `wide`: with generation and ref.
+  explicit ChildrenTree(bool wide);
   /// All have to come, also those that are not `shown`.
   void add(const Json& child, bool shown);
   void print(std::ostream& out) { table_.print(out); }
@@ -46,7 +48,8 @@ class ChildrenTree {
   const std::vector<std::string>& path() const { return path_; }
 
  private:
-  TextTable table_{{"ID", "TYPE", "NODE", "STATE"}};
+  bool wide_;
+  TextTable table_;
   std::vector<std::string> path_{};
   std::vector<std::size_t> indents_{};  ///< of the children of each of them
 };

@@ -1,11 +1,13 @@
 // The order of a tree, whatever the pages' size and whatever ends between them.
+#include "core/runtime/admin/tree_page.hpp"
+
 #include <doctest/doctest.h>
 
-#include <map>
+#include <memory>
 #include <string>
 #include <vector>
 
-#include "core/runtime/admin/tree_page.hpp"
+#include "core/runtime/views/list_pages.hpp"
 
 namespace tree_page_test {
 
@@ -15,30 +17,30 @@ using Ids = std::vector<std::string>;
 
 namespace {
 
-struct Family {
-  std::map<std::string, std::string> parents{{"a", "z"}, {"b", ""}, {"c", "a"},   {"d", "z"},
-                                             {"e", "a"}, {"z", ""}, {"o", "gone"}};
-
-  TreeSource source() const {
-    return {[this](const ListFilter& filter) {
-              std::vector<ChildInfo> some;
-              for (const auto& [id, parent] : parents) {
-                const bool fits = id > filter.after && filter.wants(id) &&
-                                  (filter.parent.empty() || filter.parent == parent);
-                if (!fits || (filter.limit != 0 && some.size() == filter.limit)) continue;
-                auto& spec = some.emplace_back().spec;
-                spec.id = id;
-                spec.parent = parent;
-              }
-              return some;
-            },
-            [this](const std::string& id) { return parents.contains(id); }};
+class Family {
+ public:
+  Family() {
+    for (const auto* id : {"b", "z"}) put(id, "");
+    for (const auto* id : {"a", "d"}) put(id, "z");
+    for (const auto* id : {"c", "e"}) put(id, "a");
+    put("o", "gone");
   }
+
+  void put(const std::string& id, const std::string& parent) {
+    ChildSpec spec{.id = id, .type = "counter"};
+    spec.parent = parent;
+    protocol::ChildRecord record;
+    record.spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
+    view_.apply({{id, record}});
+  }
+  void remove(const std::string& id) { view_.apply({{id, {}}}); }
 
   /// As a client does it.
   Ids walk(const ListFilter& top, Ids path = {}) const {
+    const ListPages pages(view_);
+    const auto source = [&](const ListFilter& filter) { return pages.next(filter); };
     Ids all;
-    for (auto page = tree_page(source(), top, path); !page.empty(); page = tree_page(source(), top, path)) {
+    for (auto page = tree_page(source, top, path); !page.empty(); page = tree_page(source, top, path)) {
       CHECK((top.limit == 0 || page.size() <= top.limit));
       for (const auto& child : page) {
         while (!path.empty() && path.back() != child.spec.parent) path.pop_back();
@@ -47,6 +49,9 @@ struct Family {
     }
     return all;
   }
+
+ private:
+  RegistryView view_{};
 };
 
 }  // namespace
@@ -62,7 +67,7 @@ TEST_CASE("tree: each child follows its parent, in pages of any size") {
 
 TEST_CASE("tree: it goes on behind a child that has ended") {
   Family family;
-  for (const auto* id : {"a", "c", "e"}) family.parents.erase(id);
+  for (const auto* id : {"a", "c", "e"}) family.remove(id);
   CHECK(family.walk({.limit = 1}, {"z", "a", "c"}) == Ids{"d"});
 }
 
@@ -74,7 +79,7 @@ TEST_CASE("tree: a parent out of reach hides none that is within") {
 
 TEST_CASE("tree: a family that belongs to itself has an end") {
   Family family;
-  family.parents["z"] = "c";
+  family.put("z", "c");
   CHECK(family.walk({.parent = "z", .limit = 1}) == Ids{"a", "c", "e", "d"});
 }
 
