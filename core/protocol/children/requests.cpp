@@ -349,7 +349,7 @@ void Requests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) {
       auto* child = registry_.at(slot);
       const bool met = op.index.contains(child->uid);
       const auto below = add_stop(id, op, *child);
-      if (op.items[below].done || family.above.contains(below) || is_above(op, below, at)) continue;
+      if (op.items[below].done || family.above.contains(below) || (met && is_above(op, below, at))) continue;
       family.above[below] = at;
       ++family.below[at];
       if (met || op.items[below].followed) continue;
