@@ -5,7 +5,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/config/forms/values.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
 #include "core/text/listed.hpp"
@@ -14,6 +13,7 @@
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/preparation.hpp"
 #include "transport/assembly/hub_check.hpp"
+#include "transport/zmq/addresses/host_names.hpp"
 
 namespace processhub::hubd {
 namespace {
@@ -46,27 +46,19 @@ Result<void> try_metrics(const std::string& address) {
 /// A rehearsal takes free ports, so it does not see that two listeners want the same.
 Result<void> check_ports(const NodeConfig& config) {
   struct Listener {
-    std::string key;
-    config::Endpoint at;
+    std::string key, address;
   };
   std::vector<Listener> all;
-  const auto add = [&](const char* key, const std::string& address) {
-    if (const auto at = config::parse_endpoint(address); at && at->port != 0) all.push_back({key, *at});
-  };
-  for (const auto& hub : config.hubs) {
-    add("listen", hub.listen);
-    add("pub_listen", hub.pub_listen);
-  }
-  add("metrics", "tcp://" + config.metrics);
+  for (const auto& hub : config.hubs)
+    all.insert(all.end(), {{"listen", hub.listen}, {"pub_listen", hub.pub_listen}});
+  all.push_back({"metrics", "tcp://" + config.metrics});
   for (auto one = all.begin(); one != all.end(); ++one) {
-    const auto& at = one->at;
     const auto before = std::find_if(all.begin(), one, [&](const Listener& other) {
-      return other.at.port == at.port &&
-             (other.at.host == at.host || other.at.is_wildcard() || at.is_wildcard());
+      return zmq_detail::want_one_port(one->address, other.address);
     });
     if (before != one)
       return {ErrorCode::invalid,
-              one->key + ": the port " + std::to_string(at.port) + " is also that of " + before->key};
+              one->key + ": the port of " + one->address + " is also that of " + before->key};
   }
   return {};
 }

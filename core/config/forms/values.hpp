@@ -40,14 +40,14 @@ Result<std::string> parse_json_to_msgpack(std::string_view text);
 std::string msgpack_to_json(std::string_view bytes);
 
 /// tcp://HOST:PORT, HOST in brackets if it is an IPv6 address.
-struct PROCESSHUB_API Endpoint {
+struct Endpoint {
   std::string host{};
   std::uint16_t port = 0;
 
   bool is_wildcard() const;
   bool is_loopback() const;
 };
-PROCESSHUB_API Result<Endpoint> parse_endpoint(std::string_view text);
+Result<Endpoint> parse_endpoint(std::string_view text);
 
 /// The one of `known` that `name` is most likely a slip of; empty if none is near.
 std::string nearest(std::string_view name, const std::vector<std::string>& known);

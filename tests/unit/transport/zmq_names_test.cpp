@@ -161,4 +161,19 @@ TEST_CASE("addresses are read as they are written, or refused with the reason") 
   }
 }
 
+TEST_CASE("two addresses want one port, however they are spelled") {
+  const auto clash = [](const std::string& one, const std::string& other) {
+    return zmq_detail::want_one_port("tcp://" + one, "tcp://" + other);
+  };
+  CHECK(clash("localhost:7001", "127.0.0.1:7001"));
+  CHECK(clash("[::1]:7001", "[0:0::1]:7001"));
+  CHECK(clash("127.0.0.1:7001", "*:7001"));
+  CHECK(clash("[::]:7001", "127.0.0.1:7001"));
+  CHECK_FALSE(clash("0.0.0.0:7001", "[::1]:7001"));
+  CHECK_FALSE(clash("127.0.0.1:7001", "127.0.0.2:7001"));
+  CHECK_FALSE(clash("127.0.0.1:7001", "127.0.0.1:7002"));
+  CHECK_FALSE(clash("127.0.0.1:0", "127.0.0.1:0"));
+  CHECK_FALSE(clash("", ""));
+}
+
 }  // namespace processhub::zmq_test::zmq_names_test

@@ -116,4 +116,22 @@ Result<TcpAddress> numeric_bind_address(TcpAddress address) {
   return address;
 }
 
+bool want_one_port(std::string_view one, std::string_view other) {
+  const auto a = parse_bind_address(one);
+  const auto b = parse_bind_address(other);
+  if (!a || !b || a->port == 0 || a->port != b->port) return false;
+  const auto in_one_spelling = [](TcpAddress address) {
+    if (address.host == "*") address.host = "0.0.0.0";
+    const auto numeric = numeric_bind_address(address);
+    const auto bytes = numeric ? socket_address(*numeric) : std::nullopt;
+    return bytes ? tcp_address(*bytes).value_or(address) : address;
+  };
+  const auto covers = [](const TcpAddress& x, const TcpAddress& y) {
+    return x == y || x.host == "::" || (x.host == "0.0.0.0" && !y.is_ipv6());
+  };
+  const auto x = in_one_spelling(*a);
+  const auto y = in_one_spelling(*b);
+  return covers(x, y) || covers(y, x);
+}
+
 }  // namespace processhub::zmq_detail

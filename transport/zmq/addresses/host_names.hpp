@@ -7,6 +7,7 @@
 #include <memory>
 #include <string>
 
+#include "processhub/export.hpp"
 #include "processhub/result.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 
@@ -34,5 +35,7 @@ class HostNames {
 /// The numeric address to listen on, for a host name. Waits for the name server; a wildcard, and the name of
 /// a network device, which ZeroMQ knows, stay as they are.
 Result<TcpAddress> numeric_bind_address(TcpAddress address);
+/// Only one of the two addresses (tcp://HOST:PORT) can be listened on. Waits for the name server.
+PROCESSHUB_API bool want_one_port(std::string_view one, std::string_view other);
 
 }  // namespace processhub::zmq_detail
