@@ -111,11 +111,16 @@ bool StaticChildren::is_first_node() const {
 }
 
 bool StaticChildren::runs_otherwise(std::size_t index) const {
-  const auto& id = ctx_.config.static_children[index].id;
-  const auto known = values_.find(id);
+  const auto& spec = ctx_.config.static_children[index];
+  const auto* child = registry_.winner(spec.id);
+  if (child == nullptr) return false;
+  const auto known = values_.find(spec.id);
   const bool same =
       known == values_.end() || known->second.stopped || known->second.spec_hash == spec_hashes_[index];
-  return !same && registry_.winner(id) != nullptr && ours_to_start(id);
+  // One that has outlived all nodes has no value that would tell.
+  const bool of_another_kind =
+      child->durable() && (!spec.durable || child->spec->spec.kind->type != spec.type);
+  return (!same || of_another_kind) && ours_to_start(spec.id);
 }
 
 /// Only once the node whose file had it is back without it: one that is away may still have it.

@@ -142,6 +142,26 @@ TEST_CASE("durable: a child of a file goes on from its state, with the args that
   CHECK(start_of_till(cluster) == 50);
 }
 
+TEST_CASE("durable: a file that gives it another type, or makes it plain, is followed with apply") {
+  for (const std::string section : {"type = ledger\ndurable = true\n", "type = counter\n"}) {
+    CAPTURE(section);
+    ProcessCluster cluster;
+    use_store(cluster);
+    cluster.start("a", {"--config", file_of_till(cluster, 5)});
+    REQUIRE(eventually([&] { return total_of_till(cluster) == 5; }));
+    cluster.kill("a");
+    cluster.start("a", {"--config", cluster.directory().write("edited.ini", "[child.till]\n" + section)});
+    REQUIRE(
+        eventually([&] { return cluster.log("a").find("run otherwise than it says") != std::string::npos; }));
+    const auto applied = cluster.ask("a", {"apply", "--yes"});
+    REQUIRE_MESSAGE(applied.exit == 0, applied.err);
+    CHECK(eventually([&] {
+      const auto till = cluster.query("a", {"lookup", "till"});
+      return till.is_object() && (till.value("type", "") == "ledger" || !till.value("durable", false));
+    }));
+  }
+}
+
 TEST_CASE("durable: its file is edited during a rolling restart, and it gets the new args with apply") {
   ProcessCluster cluster;
   use_store(cluster);
