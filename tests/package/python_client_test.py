@@ -1,6 +1,7 @@
 """python_client_test.py BUILD: the Python client in threads and with asyncio, at a node of BUILD."""
 import asyncio
 import faulthandler
+import gc
 import shutil
 import subprocess
 import sys
@@ -88,6 +89,13 @@ def error_of(client):
         return error.code
 
 
+def one_that_is_never_closed_is_collected(endpoint):
+    cycle = [processhub.Client(endpoint)]
+    cycle.append(cycle)
+    del cycle
+    assert gc.collect() > 0
+
+
 def main():
     build = sys.argv[1]
     began = time.monotonic()
@@ -98,10 +106,11 @@ def main():
             in_threads(endpoint)
             asyncio.run(in_asyncio(endpoint))
             asyncio.run(a_slow_child_holds_up_no_other(endpoint))
+            faulthandler.dump_traceback_later(60)  # shows where it hangs
+            one_that_is_never_closed_is_collected(endpoint)
         finally:
             node.terminate()
     assert node.returncode == 0
-    faulthandler.dump_traceback_later(60)  # shows where it hangs
     with tempfile.TemporaryDirectory() as folder:
         a_key_that_is_removed_ends_in_an_error(build, Path(folder))
     print(f'threads and asyncio work ({time.monotonic() - began:.1f} s)')

@@ -7,6 +7,7 @@ import os
 import random
 import struct
 import time
+import weakref
 from typing import Any
 
 import msgpack
@@ -41,6 +42,13 @@ class Broken(Exception):
     """The connection ended; the text says why."""
 
 
+def _close_sockets(socket: Any, monitor: Any, process: int) -> None:
+    if os.getpid() == process:
+        socket.disable_monitor()
+        monitor.close(0)
+        socket.close()
+
+
 class Session:
     """As long as the connection lasts: nothing that we send is lost before that."""
 
@@ -62,6 +70,9 @@ class Session:
             self._socket.curve_publickey, self._socket.curve_secretkey = public, secret
             self._socket.curve_serverkey = server
         self._monitor = self._socket.get_monitor_socket()
+        # Before its context is collected, which would wait for ever for sockets that are garbage, too.
+        self._finalizer = weakref.finalize(self, _close_sockets, self._socket, self._monitor, os.getpid())
+        self._finalizer.atexit = False  # another thread may still use them
         self._poller = zmq.Poller()
         self._poller.register(self._socket, zmq.POLLIN)
         self._poller.register(self._monitor, zmq.POLLIN)
@@ -191,6 +202,5 @@ class Session:
         if self._id:
             with contextlib.suppress(Broken):
                 self._put(b'PH' + bytes([VERSION, RESET]) + struct.pack('<Q', self._id))
-        self._socket.disable_monitor()
-        self._monitor.close(0)
-        self._socket.close()
+        if self._finalizer.detach():
+            _close_sockets(self._socket, self._monitor, os.getpid())
