@@ -62,10 +62,7 @@ elseif(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   # No build type: quick to build, and not slow. Larger units take a third less, and the compiler inlines less in them.
   target_compile_options(ph_build_options INTERFACE -O1)
   target_compile_definitions(ph_build_options INTERFACE NDEBUG)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 90)
-  # g++ collects its garbage more seldom, and leaves out the analyses of memory that cost most.
-  target_compile_options(ph_build_options INTERFACE
-    "$<$<CXX_COMPILER_ID:GNU>:--param=ggc-min-heapsize=1048576;-fno-ipa-modref;-fno-tree-pta;-fno-lifetime-dse>")
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 42)
 endif()
 if(PROCESSHUB_WERROR)
   target_compile_options(ph_build_options INTERFACE -Werror)
