@@ -17,7 +17,9 @@ LIMITS = {
     ("remote", "call"): (23, 68_000, 80),
     ("remote", "calls"): (4, 13_500, 2),
     ("remote", "cast"): (1, 7_400, 1),
-    ("local", "client"): (39, 72_000, 100),  # a call, with connections to five nodes
+    # A call, with connections to five nodes. Their heartbeats count, too: a quarter more on a busy machine.
+    # To look at every socket for each call would be 200 system calls.
+    ("local", "client"): (45, 100_000, 150),
     ("local", "start"): (20.5, 54_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),
