@@ -36,6 +36,9 @@ struct LockedCluster {
   std::vector<std::string> with(const std::string& key) const {
     return {"--key", file(key), "--server-key", file("cluster.pub")};
   }
+  void allow(const std::string& key, const std::string& rights) const {
+    std::ofstream(file("allow/" + key + ".pub")) << std::ifstream(file(key + ".pub")).rdbuf() << rights;
+  }
   int exit_with(std::vector<std::string> flags) const {
     flags.insert(flags.end(), {"--connect", cluster.endpoint("a"), "--timeout", "2s", "--json", "nodes"});
     return live::run_hubctl(std::move(flags)).exit;
@@ -64,14 +67,10 @@ TEST_CASE("a key may do what its file says, from the next second on, and the log
     flags.insert(flags.end(), what.begin(), what.end());
     return live::run_hubctl(std::move(flags));
   };
-  const auto allow = [&](const std::string& key, const std::string& rights) {
-    std::ofstream(locked.file("allow/" + key + ".pub"))
-        << std::ifstream(locked.file(key + ".pub")).rdbuf() << rights;
-  };
   for (const std::string name : {"dash", "app"})
     REQUIRE(live::run_hubctl({"keygen", name, "--dir", locked.keys.path().string()}).exit == live::done);
-  allow("dash", "rights = read\n");
-  allow("app", "rights = call\nids = shop-*\n");
+  locked.allow("dash", "rights = read\n");
+  locked.allow("app", "rights = call\nids = shop-*\n");
   REQUIRE(as("ops", {"start", "shop-1", "--type", "counter"}).exit == live::done);
   CHECK(live::eventually([&] {
     return cluster.log("a").find("ops (127.0.0.1): start: 1 child (shop-1)") != std::string::npos;
@@ -107,7 +106,7 @@ TEST_CASE("a key may do what its file says, from the next second on, and the log
            std::string::npos;
   }));
 
-  allow("dash", "rights = operate\n");
+  locked.allow("dash", "rights = operate\n");
   CHECK(live::eventually([&] { return as("dash", {"stop", "shop-1"}).exit == live::done; }));
 }
 
@@ -116,9 +115,7 @@ TEST_CASE(
   LockedCluster locked;
   const auto allow = [&](const std::string& key) {
     REQUIRE(live::run_hubctl({"keygen", key, "--dir", locked.keys.path().string()}).exit == live::done);
-    std::ofstream(locked.file("allow/" + key + ".pub"))
-        << std::ifstream(locked.file(key + ".pub")).rdbuf() << "rights = " << (key == "app" ? "call" : "node")
-        << "\n";
+    locked.allow(key, key == "app" ? "rights = call\n" : "rights = node\n");
   };
   const auto flags = [&](const std::string& key) {
     return std::vector<std::string>{"--migration",       "hot_swap",
@@ -164,8 +161,7 @@ TEST_CASE("zmq-monitor tells a key that is narrowed what it lacks, and finds no 
   LockedCluster locked;
   const auto& cluster = locked.cluster;
   REQUIRE(live::run_hubctl({"keygen", "app", "--dir", locked.keys.path().string()}).exit == live::done);
-  std::ofstream(locked.file("allow/app.pub"))
-      << std::ifstream(locked.file("app.pub")).rdbuf() << "rights = read\nids = shop-*\n";
+  locked.allow("app", "rights = read\nids = shop-*\n");
   REQUIRE(cluster.ask("a", {"start", "shop-1", "--type", "counter"}).exit == live::done);
   const auto monitor_as_app = [&](std::vector<std::string> words) {
     words.insert(words.begin(), {live::program_path("zmq-monitor"), cluster.endpoint("a")});
