@@ -145,6 +145,7 @@ TEST_CASE("durable: a child of a file goes on from its state, with the args that
 TEST_CASE("durable: a file that gives it another type, or makes it plain, is followed with apply") {
   for (const std::string section : {"type = ledger\ndurable = true\n", "type = counter\n"}) {
     CAPTURE(section);
+    const bool stays_durable = section.find("durable") != std::string::npos;
     ProcessCluster cluster;
     use_store(cluster);
     cluster.start("a", {"--config", file_of_till(cluster, 5)});
@@ -157,7 +158,8 @@ TEST_CASE("durable: a file that gives it another type, or makes it plain, is fol
     REQUIRE_MESSAGE(applied.exit == 0, applied.err);
     CHECK(eventually([&] {
       const auto till = cluster.query("a", {"lookup", "till"});
-      return till.is_object() && (till.value("type", "") == "ledger" || !till.value("durable", false));
+      return till.is_object() && till.value("type", "") == (stays_durable ? "ledger" : "counter") &&
+             till.value("durable", false) == stays_durable;
     }));
   }
 }

@@ -172,7 +172,7 @@ TEST_CASE("kills: a call that is in flight at two deaths goes to no third node")
       };
       REQUIRE(cluster.run_until(has_it, 5s));
       REQUIRE(!call.ready());
-      cluster.crash(cluster.runs_on("ada").at(0));  // before its save
+      cluster.crash(cluster.runs_on("ada").at(0));  // before its answer has left
     }
     REQUIRE(cluster.run_until([&] { return call.ready(); }, 5s));
     CHECK(call.result().error().code == ph::ErrorCode::unknown);
