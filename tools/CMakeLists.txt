@@ -1,15 +1,11 @@
 # Every folder with sources is one program named like the folder, but those that have a CMakeLists.txt.
 # hubd and hub-bench stand on the shared library, because plugins must find the same symbols in it;
 # the others link the parts they need.
-# The server behind prometheus-cpp, which answers probes, too.
-find_library(ph_civetweb civetweb REQUIRED)
-find_library(ph_civetweb_cpp civetweb-cpp REQUIRED)
-mark_as_advanced(ph_civetweb ph_civetweb_cpp)
 set(ph_tool_libs fmt::fmt Boost::program_options nlohmann_json::nlohmann_json)
-set(ph_tool_libs_hubd processhub ph_dep_prometheus ${ph_civetweb_cpp} ${ph_civetweb})
+set(ph_tool_libs_hubd processhub ph_dep_prometheus ph_http)
 set(ph_tool_libs_hub-bench processhub ph_dep_zmq ph_dep_sqlite ph_dep_postgresql)
 set(ph_tool_libs_hub-sim ph_sim ph_strategies ph_core)
-set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_dep_httplib ph_assembly ph_zmq ph_strategies ph_core)
+set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_http ph_assembly ph_zmq ph_strategies ph_core)
 set(ph_tool_libs_default ph_assembly ph_zmq ph_strategies ph_core)
 
 # The page of zmq-monitor is part of the program.

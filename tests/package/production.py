@@ -128,7 +128,7 @@ def later(page, node, desk):
     desk.run(ASKS + 'hubctl stop till-7')
     timeline = ASKS + page.command('zmq-monitor timeline').replace('ID', 'till-7')
     who = re.compile(rf'ops.*{desk.address}.*stop')
-    eventually('the log, which tells in batches, has it', lambda: who.search(desk.attempt(timeline).stdout))
+    eventually('the log has it', lambda: who.search(desk.attempt(timeline).stdout))
     desk.run(ASKS + page.command('zmq-monitor doctor'))  # it may still tell of the restarts: not critical
 
     print('-- the watchdog replaces a node that stands still; the next one warns of its unit', flush=True)

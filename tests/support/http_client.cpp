@@ -21,20 +21,26 @@ bool has_host(const std::vector<std::string>& headers) {
 
 }  // namespace
 
-Exchange::Exchange(std::uint16_t port, const std::string& request_line, std::vector<std::string> headers,
-                   const std::string& body)
-    : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
+Exchange::Exchange(std::uint16_t port) : socket_(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) {
   sockaddr_in address{};
   address.sin_family = AF_INET;
   address.sin_port = htons(port);
   address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
   if (::connect(socket_, reinterpret_cast<const sockaddr*>(&address), sizeof address) != 0)
     throw std::runtime_error("nobody listens at port " + std::to_string(port));
+}
+
+Exchange::Exchange(std::uint16_t port, const std::string& request_line, std::vector<std::string> headers,
+                   const std::string& body)
+    : Exchange(port) {
   if (!has_host(headers)) headers.emplace_back("Host: 127.0.0.1");
   if (!body.empty()) headers.push_back("Content-Length: " + std::to_string(body.size()));
   auto text = request_line + " HTTP/1.1\r\n";
   for (const auto& header : headers) text += header + "\r\n";
-  text += "\r\n" + body;
+  send(text + "\r\n" + body);
+}
+
+void Exchange::send(const std::string& text) const {
   if (::send(socket_, text.data(), text.size(), MSG_NOSIGNAL) != static_cast<ssize_t>(text.size()))
     throw std::runtime_error("a request was not taken");
 }
@@ -75,6 +81,12 @@ std::optional<std::string> Exchange::next(const std::string& kind, std::chrono::
     }
     if (!read_more(deadline)) return std::nullopt;
   }
+}
+
+std::deque<Exchange> half_requests(std::uint16_t port, std::size_t count) {
+  std::deque<Exchange> halves;
+  while (halves.size() < count) halves.emplace_back(port).send("GET /metrics HTTP/1.1\r\nHost");
+  return halves;
 }
 
 int status_of(const std::string& answer) {

@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <deque>
 #include <optional>
 #include <string>
 #include <vector>
@@ -12,6 +13,8 @@ namespace http_client {
 /// A connection with one request; what comes back is read until the server closes, or as a stream.
 class Exchange {
  public:
+  /// Says nothing yet.
+  explicit Exchange(std::uint16_t port);
   /// `headers`: lines without line ends; "Host: 127.0.0.1" is added unless there is one.
   Exchange(std::uint16_t port, const std::string& request_line, std::vector<std::string> headers = {},
            const std::string& body = {});
@@ -19,6 +22,7 @@ class Exchange {
   Exchange& operator=(const Exchange&) = delete;
   ~Exchange();
 
+  void send(const std::string& text) const;
   /// Everything up to the end; what came so far if that takes longer than `limit`.
   std::string all(std::chrono::milliseconds limit = std::chrono::seconds(20));
   /// The next server-sent event of this kind, its data; nothing at the end or after `limit`.
@@ -34,6 +38,8 @@ class Exchange {
   std::string buffer_{};
 };
 
+/// Each ends in the middle of the header "Host".
+std::deque<Exchange> half_requests(std::uint16_t port, std::size_t count);
 /// The number in the first line of an answer; 0 if it is none.
 int status_of(const std::string& answer);
 /// GET of a path; the whole answer.

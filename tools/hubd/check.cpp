@@ -39,7 +39,7 @@ HubConfig silent(HubConfig hub) {
 
 Result<void> try_metrics(const std::string& address) {
   if (address.empty()) return {};
-  const auto server = MetricsServer::start(on_free_port(address), [] { return std::vector<Metrics>(); }, {});
+  const auto server = serve_metrics(on_free_port(address), {});
   return server ? Result<void>() : server.error();
 }
 

@@ -62,7 +62,7 @@ Result<void> Daemon::offer_metrics(const std::string& address) {
     return std::string(Pulse(*hubs).answered(kLoopAnswers) ? "" : "a hub's loop does not answer");
   };
   const auto ready = [hubs = hubs_] { return why_not_ready(*hubs); };
-  auto server = MetricsServer::start(address, metrics, {live, ready});
+  auto server = serve_metrics(address, {metrics, live, ready});
   if (!server) return server.error();
   metrics_ = std::move(*server);
   const auto host = address.substr(0, address.rfind(':'));

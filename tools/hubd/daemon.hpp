@@ -47,7 +47,7 @@ class Daemon {
   runtime::Logger log_;
   std::chrono::milliseconds longest_drain_{};
   std::chrono::milliseconds longest_end_{};
-  std::optional<MetricsServer> metrics_{};
+  std::optional<http::Server> metrics_{};
 };
 
 }  // namespace processhub::hubd

@@ -1,15 +1,11 @@
 // What a hubd process tells of itself: metrics over HTTP, and its log as JSON.
-#include <arpa/inet.h>
 #include <doctest/doctest.h>
-#include <sys/socket.h>
 
-#include <algorithm>
-#include <cerrno>
-#include <memory>
 #include <sstream>
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/live/support/scrape.hpp"
+#include "tools/http/server.hpp"
 
 namespace metrics_test {
 
@@ -30,21 +26,6 @@ std::string complaints(const ProcessCluster& cluster, const std::string& answer)
     return {};
   }
   return checked.exit == 0 ? "" : checked.out + checked.err;
-}
-
-std::vector<std::unique_ptr<live::Fd>> half_requests(std::uint16_t port, int count) {
-  std::vector<std::unique_ptr<live::Fd>> halves;
-  for (int i = 0; i < count; ++i) {
-    halves.push_back(std::make_unique<live::Fd>(::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)));
-    sockaddr_in address{};
-    address.sin_family = AF_INET;
-    address.sin_port = htons(port);
-    address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    REQUIRE(::connect(halves.back()->get(), reinterpret_cast<sockaddr*>(&address), sizeof address) == 0);
-    const std::string half = "GET /metrics HTTP/1.1\r\nHost";
-    REQUIRE(::send(halves.back()->get(), half.data(), half.size(), 0) == static_cast<ssize_t>(half.size()));
-  }
-  return halves;
 }
 
 }  // namespace
@@ -76,29 +57,18 @@ TEST_CASE("metrics: hubd answers Prometheus with what its hub counts") {
             .exit == 2);
 }
 
-TEST_CASE("metrics: who sends half a request holds up nobody else") {
+TEST_CASE("metrics: of too many half requests the oldest go, and nobody else waits") {
   ProcessCluster cluster;
   cluster.start("a", {"--metrics", "127.0.0.1:0"});
   const auto port = metrics_port(cluster, "a");
-  const auto halves = half_requests(port, 10);
-  for (int i = 0; i < 3; ++i) CHECK(scrape(port).rfind("HTTP/1.1 200", 0) == 0);
-  // Nobody was served because the server had given up the others: they are still connected.
-  for (const auto& half : halves) {
-    char byte = 0;
-    CHECK(::recv(half->get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK) == -1);
-  }
-}
-
-TEST_CASE("metrics: a 17th request waits until one of 16 half ones is given up") {
-  ProcessCluster cluster;
-  cluster.start("a", {"--metrics", "127.0.0.1:0"});
-  const auto port = metrics_port(cluster, "a");
-  const auto halves = half_requests(port, 16);
-  CHECK(scrape(port).rfind("HTTP/1.1 200", 0) == 0);
-  CHECK(std::any_of(halves.begin(), halves.end(), [](const auto& half) {
-    char byte = 0;
-    return ::recv(half->get(), &byte, 1, MSG_DONTWAIT | MSG_PEEK) >= 0 || errno != EAGAIN;
-  }));
+  auto halves = http_client::half_requests(port, 2 * processhub::http::kMostWaiting);
+  for (const char* path : {"/metrics", "/live"})
+    CHECK(http_client::status_of(http_client::get(port, path)) == 200);
+  CHECK(halves.front().all().empty());
+  CHECK(halves.front().ended());
+  // Nobody was served because the server had given up all others.
+  halves.back().send(": 127.0.0.1\r\n\r\n");
+  CHECK(http_client::status_of(halves.back().all()) == 200);
 }
 
 TEST_CASE("logs: each line is a JSON object with hub, node and component, and levels are by component") {

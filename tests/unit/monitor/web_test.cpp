@@ -117,7 +117,7 @@ TEST_CASE("web: on loopback the page is there for addresses and its names, and n
   for (const char* nothing : {"/api/other", "/api", "/x", "/../etc/passwd", "//"})
     CHECK(status_of(get(port, nothing)) == 404);
   for (const char* verb : {"POST /", "PUT /", "DELETE /api/children", "POST /events"})
-    CHECK(status_of(Exchange(port, verb).all()) == 405);  // at once: nobody knows whether a body follows
+    CHECK(status_of(Exchange(port, verb).all()) == 405);
 }
 
 TEST_CASE("web: with a token only who shows it reads, and the cookie is not the token") {

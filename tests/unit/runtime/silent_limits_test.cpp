@@ -117,8 +117,8 @@ TEST_CASE("limits: what cannot be refused is let go as the page says") {
   const std::map<std::string, std::function<void()>> tries{
       {"clients of one node", too_many_clients},
       {"open files", tried_in("faults/bad_input_wire_test.cpp", "a node that has used up its open files")},
-      {"requests to the `metrics` port that are being read",
-       tried_in("monitor/metrics_test.cpp", "metrics: a 17th request waits")},
+      {"unfinished requests at the `metrics` port or the web page",
+       tried_in("monitor/metrics_test.cpp", "metrics: of too many half requests the oldest go")},
       {"events and messages that wait for a program's slow hooks or subscribers", too_many_events},
       {"lines that the log cannot write so fast", too_many_lines},
       {"text of a line in the log", too_long_line}};

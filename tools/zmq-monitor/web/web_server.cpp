@@ -1,40 +1,27 @@
 #include "tools/zmq-monitor/web/web_server.hpp"
 
-#include <httplib.h>
-#include <netinet/tcp.h>
-
 #include <atomic>
 #include <iostream>
 #include <mutex>
 #include <random>
-#include <thread>
 #include <utility>
 
+#include "tools/http/server.hpp"
 #include "tools/hubctl/forms/json_payload.hpp"
 
 namespace processhub::monitor {
 
 namespace {
 
-using Handled = httplib::Server::HandlerResponse;
+using http::field;
+using http::plain;
+using http::Request;
+using http::Response;
 
-constexpr std::size_t kQuestions = 3;     // under way at once: each asks all nodes
-constexpr std::size_t kSpareThreads = 5;  // for what is answered at once, beside streams and questions
-constexpr std::size_t kLargestBody = 4'096;
-constexpr time_t kPatience_s = 5;  // with a slow reader or writer
-constexpr time_t kSilence_s = 1;   // with who connects and says nothing
+constexpr std::size_t kQuestions = 3;  // under way at once: each asks all nodes
 constexpr std::chrono::milliseconds kHeartbeat{5'000};
 constexpr std::string_view kBearer = "Bearer ";
-
-enum Status : int {
-  kUnauthorized = 401,
-  kForbidden = 403,
-  kNotFound = 404,
-  kNotAllowed = 405,
-  kMisdirected = 421,
-  kTooMany = 429,
-  kBusy = 503
-};
+constexpr std::string_view kApi = "/api/";
 
 std::string random_hex() {
   static constexpr std::string_view kDigits = "0123456789abcdef";
@@ -64,8 +51,16 @@ form{display:flex;gap:.5rem}input,button{font:inherit;padding:.5rem .75rem;borde
 autocomplete="current-password" autofocus aria-label="Token"><button>Open</button></form></html>
 )";
 
-/// The connection must not live on as somebody's who has not shown a token, nor hold a thread.
-constexpr std::size_t kRequestsOfAConnection = 1;
+Response show(http::Status status, std::string_view page) {
+  const auto nonce = random_hex();
+  return Response{status, "text/html; charset=utf-8", with_nonce(page, nonce)}.with(
+      "Content-Security-Policy",
+      "default-src 'none'; connect-src 'self'; form-action 'self'; base-uri 'none'; "
+      "frame-ancestors 'none'; img-src data:; style-src 'nonce-" +
+          nonce + "'; script-src 'nonce-" + nonce + "'");
+}
+
+bool logs_in(const Request& request) { return request.method == "POST" && request.path == "/session"; }
 
 }  // namespace
 
@@ -73,132 +68,71 @@ class WebServer::Impl {
  public:
   Impl(WebOptions options, WebFeed& feed, Answer answer)
       : options_(std::move(options)), feed_(feed), answer_(std::move(answer)) {}
-  ~Impl() {
-    feed_.close();
-    server_.stop();
-    if (thread_.joinable()) thread_.join();
-  }
+  ~Impl() { feed_.close(); }
   Impl(const Impl&) = delete;
   Impl& operator=(const Impl&) = delete;
 
   Result<void> start() {
-    set_limits();
-    set_routes();
-    const auto& listen = options_.listen;
-    if (listen.port == 0) {
-      const int bound = server_.bind_to_any_port(listen.host);
-      port_ = static_cast<std::uint16_t>(std::max(bound, 0));
-    } else if (server_.bind_to_port(listen.host, listen.port)) {
-      port_ = listen.port;
-    }
-    if (port_ == 0)
-      return {ErrorCode::system, "web: cannot listen on " + listen.host + ":" + std::to_string(listen.port)};
-    thread_ = std::thread([this] {
-      server_.listen_after_bind();
-      ended_ = true;
-    });
-    // stop() before the loop runs would be forgotten.
-    while (!server_.is_running() && !ended_) std::this_thread::yield();
+    auto server =
+        http::Server::start(options_.listen.host, options_.listen.port, [this](const auto& request) {
+          return route(request)
+              .with("X-Content-Type-Options", "nosniff")
+              .with("X-Frame-Options", "DENY")
+              .with("Cross-Origin-Resource-Policy", "same-origin")
+              .with("Referrer-Policy", "no-referrer");
+        });
+    if (!server) return {server.error().code, "web: " + server.error().message};
+    port_ = server->port();
+    server_ = std::move(*server);
     return {};
   }
   std::uint16_t port() const { return port_; }
 
  private:
-  void set_limits() {
-    server_.new_task_queue = [] { return new httplib::ThreadPool(kWebStreams + kQuestions + kSpareThreads); };
-    server_.set_keep_alive_max_count(kRequestsOfAConnection);
-    server_.set_keep_alive_timeout(kSilence_s);
-    server_.set_read_timeout(kPatience_s);
-    server_.set_write_timeout(kPatience_s);
-    server_.set_payload_max_length(kLargestBody);
-    server_.set_socket_options([](int socket) {  // the library's own would let a second program listen, too
-      const int yes = 1;
-      ::setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
-      // Connections that say nothing take no thread.
-      const int seconds = kPatience_s;
-      ::setsockopt(socket, IPPROTO_TCP, TCP_DEFER_ACCEPT, &seconds, sizeof seconds);
-    });
-    server_.set_default_headers({{"Cache-Control", "no-store"},
-                                 {"X-Content-Type-Options", "nosniff"},
-                                 {"X-Frame-Options", "DENY"},
-                                 {"Cross-Origin-Resource-Policy", "same-origin"},
-                                 {"Referrer-Policy", "no-referrer"}});
+  Response route(const Request& request) {
+    if (auto refused = refusal(request)) return std::move(*refused);
+    if (logs_in(request)) return log_in(request);
+    if (request.path == "/") return show(http::kOk, web_page());
+    if (request.path == "/events") return stream();
+    if (request.path.starts_with(kApi)) return ask(request);
+    return plain(http::kNotFound, "there is nothing of this name");
   }
 
-  void set_routes() {
-    server_.set_pre_routing_handler([this](const auto& request, auto& response) {
-      return may_read(request, response) ? Handled::Unhandled : Handled::Handled;
-    });
-    server_.Get("/", [](const auto&, auto& response) { show(response, web_page()); });
-    server_.Get("/events", [this](const auto&, auto& response) { stream(response); });
-    server_.Get(R"(/api/([a-z]+))", [this](const auto& request, auto& response) { ask(request, response); });
-    server_.Post("/session", [this](const auto& request, auto& response) { log_in(request, response); });
-  }
-
-  static void show(httplib::Response& response, std::string_view page) {
-    const auto nonce = random_hex();
-    response.set_header("Content-Security-Policy",
-                        "default-src 'none'; connect-src 'self'; form-action 'self'; base-uri 'none'; "
-                        "frame-ancestors 'none'; img-src data:; style-src 'nonce-" +
-                            nonce + "'; script-src 'nonce-" + nonce + "'");
-    response.set_content(with_nonce(page, nonce), "text/html; charset=utf-8");
-  }
-
-  static void refuse(httplib::Response& response, int status, const std::string& why) {
-    response.status = status;
-    response.set_content(why + "\n", "text/plain; charset=utf-8");
-  }
-
-  /// Decided by the head of the request: what may follow it is not waited for.
-  bool may_read(const httplib::Request& request, httplib::Response& response) {
-    const bool logs_in = request.method == "POST" && request.path == "/session";
-    if (request.method != "GET" && request.method != "HEAD" && !logs_in) {
-      response.set_header("Allow", "GET, HEAD");
-      refuse(response, kNotAllowed, "this page changes nothing");
-      return false;
-    }
-    if (request.get_header_value_count("Host") != 1 ||
-        !host_allowed(request.get_header_value("Host"), options_.names)) {
-      refuse(response, kMisdirected, "this name is not one of this page's: see --name");
-      return false;
-    }
-    if (request.get_header_value("Sec-Fetch-Site") == "cross-site" && request.path != "/") {
-      refuse(response, kForbidden, "not for pages of others");
-      return false;
-    }
-    if (options_.token.empty() || has_session(request)) return true;
-    const auto header = request.get_header_value("Authorization");
-    const bool shows_token = header.rfind(kBearer, 0) == 0;
-    if ((logs_in || shows_token) && !may_try(request, response)) return false;
-    if (logs_in || (shows_token && is_token(request, header.substr(kBearer.size())))) return true;
-    response.status = kUnauthorized;
-    response.set_header("WWW-Authenticate", "Bearer");
-    if (request.path == "/")
-      show(response, kLogin);
-    else
-      refuse(response, kUnauthorized, "a token is needed");
-    return false;
-  }
-
-  bool has_session(const httplib::Request& request) const {
-    return same_secret(cookie(request.get_header_value("Cookie"), cookie_name()), session_);
+  std::optional<Response> refusal(const Request& request) {
+    const auto& headers = request.headers;
+    if (!request.only_reads() && !logs_in(request))
+      return plain(http::kNotAllowed, "this page changes nothing").with("Allow", "GET, HEAD");
+    if (headers.count("host") != 1 || !host_allowed(field(headers, "host"), options_.names))
+      return plain(http::kMisdirected, "this name is not one of this page's: see --name");
+    if (field(headers, "sec-fetch-site") == "cross-site" && request.path != "/")
+      return plain(http::kForbidden, "not for pages of others");
+    if (options_.token.empty() || same_secret(cookie(field(headers, "cookie"), cookie_name()), session_))
+      return std::nullopt;
+    const auto header = field(headers, "authorization");
+    const bool shows_token = header.starts_with(kBearer);
+    if (auto wait = logs_in(request) || shows_token ? has_to_wait(request) : std::nullopt) return wait;
+    if (logs_in(request) || (shows_token && is_token(request, header.substr(kBearer.size()))))
+      return std::nullopt;
+    return (request.path == "/" ? show(http::kUnauthorized, kLogin)
+                                : plain(http::kUnauthorized, "a token is needed"))
+        .with("WWW-Authenticate", "Bearer");
   }
 
   /// While somebody there guesses, nothing is compared.
-  bool may_try(const httplib::Request& request, httplib::Response& response) {
+  std::optional<Response> has_to_wait(const Request& request) {
     const std::lock_guard lock(wrong_mutex_);
-    const auto wait = wrong_.wait(request.remote_addr, std::chrono::steady_clock::now());
-    if (wait.count() == 0) return true;
-    response.set_header("Retry-After", std::to_string(wait.count()));
-    refuse(response, kTooMany, "too many wrong tokens; try again in " + std::to_string(wait.count()) + " s");
-    return false;
+    const auto wait = wrong_.wait(request.peer, std::chrono::steady_clock::now());
+    if (wait.count() == 0) return std::nullopt;
+    const auto seconds = std::to_string(wait.count());
+    return plain(http::kTooMany, "too many wrong tokens; try again in " + seconds + " s")
+        .with("Retry-After", seconds);
   }
 
-  bool is_token(const httplib::Request& request, const std::string& given) {
+  bool is_token(const Request& request, const std::string& given) {
     if (options_.token.empty() || same_secret(given, options_.token)) return !options_.token.empty();
     const std::lock_guard lock(wrong_mutex_);
-    const auto mistakes = wrong_.note(request.remote_addr, std::chrono::steady_clock::now());
-    std::cerr << "zmq-monitor: a wrong token from " + request.remote_addr + ", " + std::to_string(mistakes) +
+    const auto mistakes = wrong_.note(request.peer, std::chrono::steady_clock::now());
+    std::cerr << "zmq-monitor: a wrong token from " + request.peer + ", " + std::to_string(mistakes) +
                      " so far\n";
     return false;
   }
@@ -206,29 +140,23 @@ class WebServer::Impl {
   /// A cookie goes to all ports of its host: each port has its own.
   std::string cookie_name() const { return "zmq_monitor_" + std::to_string(port_); }
 
-  void log_in(const httplib::Request& request, httplib::Response& response) {
-    if (!is_token(request, request.get_param_value("token"))) {
-      response.status = kUnauthorized;
-      return show(response, kLogin);
-    }
+  Response log_in(const Request& request) {
+    if (!is_token(request, field(request.parameters, "token"))) return show(http::kUnauthorized, kLogin);
     // Not the token itself: what a browser keeps is worth nothing once this program ends.
-    response.set_header("Set-Cookie", cookie_name() + "=" + session_ + "; HttpOnly; SameSite=Strict; Path=/");
-    response.set_redirect("/", 303);
+    return Response{http::kSeeOther}
+        .with("Set-Cookie", cookie_name() + "=" + session_ + "; HttpOnly; SameSite=Strict; Path=/")
+        .with("Location", "/");
   }
 
-  void stream(httplib::Response& response) {
-    if (!feed_.join()) return refuse(response, kBusy, "as many pages are open as may be");
-    response.set_chunked_content_provider(
-        "text/event-stream",
-        [this, cursor = WebFeed::Cursor{}](std::size_t, httplib::DataSink& sink) mutable {
-          const auto news = feed_.next(cursor, kHeartbeat);
-          if (!news) return false;
-          return sink.write(news->data(), news->size());
-        },
-        [this](bool) { feed_.leave(); });
+  Response stream() {
+    if (!feed_.join()) return plain(http::kUnavailable, "as many pages are open as may be");
+    const std::shared_ptr<WebFeed> joined(&feed_, [](WebFeed* feed) { feed->leave(); });
+    return {.type = "text/event-stream", .stream = [joined, cursor = WebFeed::Cursor{}]() mutable {
+              return joined->next(cursor, kHeartbeat);
+            }};
   }
 
-  void ask(const httplib::Request& request, httplib::Response& response) {
+  Response ask(const Request& request) {
     struct Turn {
       explicit Turn(std::atomic<std::size_t>& open) : open(open), first(open.fetch_add(1) < kQuestions) {}
       Turn(const Turn&) = delete;
@@ -238,12 +166,11 @@ class WebServer::Impl {
       const bool first;
     };
     const Turn turn(questions_);
-    if (!turn.first) return refuse(response, kBusy, "too many questions at once");
-    Query query;
-    for (const auto& [name, value] : request.params) query.emplace(name, value);
-    const auto answer = answer_(request.matches[1], query);
-    if (!answer) return refuse(response, kNotFound, answer.error().message);
-    response.set_content(hubctl::to_line(*answer), "application/json");
+    if (!turn.first) return plain(http::kUnavailable, "too many questions at once");
+    const auto answer =
+        answer_(request.path.substr(kApi.size()), {request.parameters.begin(), request.parameters.end()});
+    if (!answer) return plain(http::kNotFound, answer.error().message);
+    return {http::kOk, "application/json", hubctl::to_line(*answer)};
   }
 
   const WebOptions options_;
@@ -251,12 +178,10 @@ class WebServer::Impl {
   const Answer answer_;
   const std::string session_ = random_hex();
   std::atomic<std::size_t> questions_{0};
-  std::atomic<bool> ended_{false};
   std::mutex wrong_mutex_{};
   WrongTokens wrong_{};
-  httplib::Server server_{};
-  std::uint16_t port_ = 0;
-  std::thread thread_{};
+  std::atomic<std::uint16_t> port_{0};
+  std::optional<http::Server> server_{};  // ends before what it asks
 };
 
 Result<std::unique_ptr<WebServer>> WebServer::start(const WebOptions& options, WebFeed& feed, Answer answer) {

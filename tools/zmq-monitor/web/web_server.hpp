@@ -1,5 +1,5 @@
 // WebServer: the page over HTTP. It serves one page, the stream that fills it, and two questions; nothing
-// changes the cluster. cpp-httplib stands behind it.
+// changes the cluster.
 #pragma once
 
 #include <functional>

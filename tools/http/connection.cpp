@@ -1,0 +1,115 @@
+#include "tools/http/connection.hpp"
+
+#include <netdb.h>
+#include <netinet/in.h>
+
+#include <algorithm>
+#include <array>
+#include <cctype>
+#include <memory>
+
+namespace processhub::http {
+
+namespace {
+
+constexpr std::size_t kStreamBuffer = 65'536;
+
+MHD_Result add_parameter(void* fields, MHD_ValueKind, const char* name, const char* value) {
+  static_cast<Fields*>(fields)->emplace(name, value == nullptr ? "" : value);
+  return MHD_YES;
+}
+
+MHD_Result add_header(void* fields, MHD_ValueKind kind, const char* name, const char* value) {
+  std::string lower = name;
+  for (auto& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
+  return add_parameter(fields, kind, lower.c_str(), value);
+}
+
+/// A value may come in parts.
+MHD_Result add_posted(void* fields, MHD_ValueKind, const char* name, const char*, const char*, const char*,
+                      const char* part, std::uint64_t at, std::size_t size) {
+  auto& form = *static_cast<Fields*>(fields);
+  if (name == nullptr) return MHD_NO;
+  if (at == 0 || !form.contains(name)) form.emplace(name, "");
+  std::prev(form.upper_bound(name))->second.append(part, size);
+  return MHD_YES;
+}
+
+void add_form(MHD_Connection* connection, std::string_view body, Fields& fields) {
+  auto* form = MHD_create_post_processor(connection, body.size() + 256, add_posted, &fields);  // its least
+  if (form == nullptr) return;
+  MHD_post_process(form, body.data(), body.size());
+  MHD_destroy_post_processor(form);
+}
+
+std::string peer_of(MHD_Connection* connection) {
+  const auto* address = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+  const socklen_t size = address->sa_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
+  std::array<char, NI_MAXHOST> text{};
+  ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
+  return text.data();
+}
+
+/// The pieces of a stream, cut to the room that the library has.
+class Pieces {
+ public:
+  explicit Pieces(Response::Stream next) : next_(std::move(next)) {}
+
+  static ssize_t read(void* pieces, std::uint64_t, char* into, std::size_t room) {
+    auto& self = *static_cast<Pieces*>(pieces);
+    while (self.sent_ == self.piece_.size()) {
+      auto piece = self.next_();
+      if (!piece) return MHD_CONTENT_READER_END_OF_STREAM;
+      self.piece_ = std::move(*piece);
+      self.sent_ = 0;
+    }
+    const auto size = self.piece_.copy(into, room, self.sent_);
+    self.sent_ += size;
+    return static_cast<ssize_t>(size);
+  }
+  static void end(void* pieces) { delete static_cast<Pieces*>(pieces); }
+
+ private:
+  const Response::Stream next_;
+  std::string piece_{};
+  std::size_t sent_ = 0;
+};
+
+MHD_Response* content_of(Response& response) {
+  if (!response.stream)
+    return MHD_create_response_from_buffer(response.body.size(), response.body.data(), MHD_RESPMEM_MUST_COPY);
+  auto* pieces = new Pieces(std::move(response.stream));
+  auto* made =
+      MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, Pieces::read, pieces, Pieces::end);
+  if (made == nullptr) Pieces::end(pieces);
+  return made;
+}
+
+}  // namespace
+
+int socket_of(MHD_Connection* connection) {
+  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+}
+
+Request request_of(MHD_Connection* connection, const char* method, const char* path, std::string_view body) {
+  Request request{method, path, peer_of(connection)};
+  MHD_get_connection_values(connection, MHD_HEADER_KIND, add_header, &request.headers);
+  MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request.parameters);
+  if (!body.empty()) add_form(connection, body, request.parameters);
+  return request;
+}
+
+MHD_Result respond(MHD_Connection* connection, Response response) {
+  const std::unique_ptr<MHD_Response, void (*)(MHD_Response*)> made(content_of(response),
+                                                                    MHD_destroy_response);
+  if (!made) return MHD_NO;
+  // The connection ends with it: it must not live on as somebody's who has not shown a token.
+  MHD_set_response_options(made.get(), MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+  MHD_add_response_header(made.get(), "Cache-Control", "no-store");
+  if (!response.type.empty()) MHD_add_response_header(made.get(), "Content-Type", response.type.c_str());
+  for (const auto& [name, value] : response.headers)
+    MHD_add_response_header(made.get(), name.c_str(), value.c_str());
+  return MHD_queue_response(connection, response.status, made.get());
+}
+
+}  // namespace processhub::http

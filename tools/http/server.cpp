@@ -1,0 +1,106 @@
+#include "tools/http/server.hpp"
+
+#include <cstdlib>
+#include <exception>
+#include <utility>
+
+#include "tools/http/connection.hpp"
+#include "tools/http/listener.hpp"
+#include "tools/http/waiting_room.hpp"
+
+namespace processhub::http {
+
+namespace {
+
+constexpr unsigned kSilence_s = 30;
+constexpr unsigned kMostConnections = 4'096;  // with those that are being answered, or cut off
+
+bool announces_too_much(MHD_Connection* connection) {
+  const char* length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
+  return length != nullptr && std::strtoull(length, nullptr, 10) > kLargestBody;
+}
+
+}  // namespace
+
+class Server::Impl {
+ public:
+  explicit Impl(Handler handler) : handler_(std::move(handler)) {}
+
+  /// The library's own way to accept takes a core when the process has no descriptors left.
+  Result<void> start(const std::string& host, std::uint16_t port) {
+    constexpr unsigned kFlags =
+        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_NO_LISTEN_SOCKET;
+    daemon_.reset(MHD_start_daemon(kFlags, 0, nullptr, nullptr, on_input, this,        //
+                                   MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,  //
+                                   MHD_OPTION_NOTIFY_COMPLETED, on_completed, this,    //
+                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
+                                   MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
+    if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
+    auto listener = Listener::start(host, port, [this](int socket, const sockaddr* peer, socklen_t size) {
+      MHD_add_connection(daemon_.get(), socket, peer, size);
+    });
+    if (!listener) return listener.error();
+    listener_ = std::move(*listener);
+    return {};
+  }
+  std::uint16_t port() const { return listener_->port(); }
+
+ private:
+  static void on_connection(void* self, MHD_Connection* connection, void**,
+                            MHD_ConnectionNotificationCode what) {
+    auto& waiting = static_cast<Impl*>(self)->waiting_;
+    if (what == MHD_CONNECTION_NOTIFY_STARTED)
+      waiting.enter(socket_of(connection));
+    else
+      waiting.leave(socket_of(connection));
+  }
+
+  /// Called with the head, with each part of the body, and at the end. `kept` is the body so far.
+  static MHD_Result on_input(void* self, MHD_Connection* connection, const char* path, const char* method,
+                             const char*, const char* part, std::size_t* size, void** kept) try {
+    auto* body = static_cast<std::string*>(*kept);
+    if (body == nullptr) {
+      *kept = new std::string;
+      if (!announces_too_much(connection)) return MHD_YES;
+      return respond(connection,
+                     plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most"));
+    }
+    if (*size == 0)
+      return static_cast<Impl*>(self)->answer(connection, request_of(connection, method, path, *body));
+    body->append(part, std::exchange(*size, 0));
+    return body->size() > kLargestBody ? MHD_NO : MHD_YES;
+  } catch (const std::exception& failure) {  // it must not pass through C
+    return respond(connection, plain(kFailed, failure.what()));
+  }
+
+  static void on_completed(void*, MHD_Connection*, void** kept, MHD_RequestTerminationCode) {
+    delete static_cast<std::string*>(std::exchange(*kept, nullptr));
+  }
+
+  MHD_Result answer(MHD_Connection* connection, const Request& request) {
+    waiting_.leave(socket_of(connection));
+    auto response = handler_(request);
+    if (!response.stream) waiting_.enter(socket_of(connection));
+    return respond(connection, std::move(response));
+  }
+
+  const Handler handler_;
+  WaitingRoom waiting_{kMostWaiting};
+  std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, MHD_stop_daemon};
+  std::unique_ptr<Listener> listener_{};  // ends first
+};
+
+Result<Server> Server::start(const std::string& host, std::uint16_t port, Handler handler) {
+  auto impl = std::make_unique<Impl>(std::move(handler));
+  if (auto started = impl->start(host, port); !started) return started.error();
+  return Server(std::move(impl));
+}
+
+Server::Server(std::unique_ptr<Impl> impl) : impl_(std::move(impl)) {}
+Server::Server(Server&&) noexcept = default;
+Server& Server::operator=(Server&&) noexcept = default;
+Server::~Server() = default;
+
+std::uint16_t Server::port() const { return impl_->port(); }
+
+}  // namespace processhub::http
