@@ -53,7 +53,7 @@ function(ph_compile_for_size name regex)
     set_target_properties(${name}_fast ${name}_small PROPERTIES ${property} "$<TARGET_PROPERTY:${name},${property}>")
   endforeach()
   if(NOT PROCESSHUB_SANITIZE)
-    target_compile_options(${name}_small PRIVATE $<$<CONFIG:Release>:-Os> $<$<CONFIG:>:-Og>)  # no build type: quick to build
+    target_compile_options(${name}_small PRIVATE $<$<CONFIG:Release>:-Os>)
   endif()
   # In this order: of an inline function the linker keeps the first copy for all, and a small one is slow.
   set_target_properties(${name} PROPERTIES SOURCES "$<TARGET_OBJECTS:${name}_fast>;$<TARGET_OBJECTS:${name}_small>")
