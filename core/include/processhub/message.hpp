@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <exception>
@@ -32,14 +33,36 @@
 
 namespace processhub {
 
+namespace detail {
+/// msgpack writes a few bytes at a time. They are gathered, so that a small message is allocated once.
+class Gathering {
+ public:
+  void write(const char* data, std::size_t size) {
+    if (size > small_.size() - used_) return spill(data, size);
+    std::copy_n(data, size, small_.data() + used_);
+    used_ += size;
+  }
+  Bytes take() {
+    if (large_.empty()) return {small_.data(), used_};
+    return std::move(large_.append(small_.data(), used_));
+  }
+
+ private:
+  void spill(const char* data, std::size_t size) {
+    large_.reserve(large_.size() + used_ + size + small_.size());
+    large_.append(small_.data(), std::exchange(used_, 0)).append(data, size);
+  }
+  std::array<char, 256> small_;  // filled as far as used_
+  std::size_t used_ = 0;
+  Bytes large_{};  ///< comes before
+};
+}  // namespace detail
+
 template <class T>
 Bytes encode(const T& value) {
-  struct Sink {
-    Bytes out{};
-    void write(const char* data, std::size_t size) { out.append(data, size); }
-  } sink;
+  detail::Gathering sink;
   if constexpr (detail::travels<T>()) msgpack::pack(sink, value);
-  return std::move(sink.out);
+  return sink.take();
 }
 
 namespace detail {
@@ -257,11 +280,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
 namespace processhub {
 
 namespace detail {
-struct NamedSink {
-  Bytes out{};
-  void write(const char* data, std::size_t size) { out.append(data, size); }
-};
-using NamedPacker = msgpack::packer<NamedSink>;
+using NamedPacker = msgpack::packer<Gathering>;
 
 template <class T>
 void pack_named(NamedPacker& out, const T& value);
@@ -338,10 +357,10 @@ void pack_named(NamedPacker& out, const std::variant<A...>& value) {
 
 template <class T>
 Bytes encode_named(const T& value) {
-  detail::NamedSink sink;
+  detail::Gathering sink;
   detail::NamedPacker out(sink);
   if constexpr (detail::travels<T>()) detail::pack_named(out, value);
-  return std::move(sink.out);
+  return sink.take();
 }
 
 }  // namespace processhub

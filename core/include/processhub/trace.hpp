@@ -7,6 +7,7 @@
 #pragma once
 
 #include <array>
+#include <bit>
 #include <chrono>
 #include <cstdint>
 #include <memory>
@@ -24,7 +25,10 @@ struct PROCESSHUB_API Trace {
   std::array<std::uint8_t, 8> span{};  ///< of the caller, within it
   std::uint8_t flags = 1;              ///< 1: sampled
 
-  explicit operator bool() const { return id != std::array<std::uint8_t, 16>{}; }
+  explicit operator bool() const {
+    const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);  // asked for each message
+    return (halves[0] | halves[1]) != 0;
+  }
   bool operator==(const Trace&) const = default;
 
   /// A new one, with random numbers.

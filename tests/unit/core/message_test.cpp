@@ -50,6 +50,16 @@ TEST_CASE("messages: a value survives the way there and back, as an array and as
   CHECK(encode_named(sent).front() == bytes({0x82}).front());
 }
 
+TEST_CASE("messages: of any size they have the bytes that msgpack writes") {
+  for (std::size_t size = 0; size < 600; ++size) {
+    const std::tuple<int, std::string, std::vector<int>, std::string> value(
+        1, std::string(size, 'x'), std::vector<int>(size, 300), "end");
+    msgpack::sbuffer plain;
+    msgpack::pack(plain, value);
+    REQUIRE(encode(value) == std::string(plain.data(), plain.size()));
+  }
+}
+
 TEST_CASE("messages: a struct inside a function may be a message, too") {
   struct Local {
     std::int64_t a = 0;
