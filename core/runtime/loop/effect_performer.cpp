@@ -11,6 +11,7 @@ namespace effect = protocol::effect;
 /// True: carried out. False: one for settle().
 struct EffectPerformer::Now {
   EffectPerformer& to;
+  EffectsLeft& left;
 
   bool operator()(effect::Connect& e) const { return to.transport_.connect(e.link, e.endpoint), true; }
   bool operator()(effect::Disconnect& e) const { return to.transport_.disconnect(e.link), true; }
@@ -32,7 +33,7 @@ struct EffectPerformer::Now {
   bool operator()(effect::CancelFreeze& e) const { return to.host_.cancel_freeze(e.serial), true; }
   bool operator()(effect::ResumeWorker& e) const { return to.host_.resume(e), true; }
   bool operator()(effect::Post& e) const {
-    if (!to.host_.post(e.serial, e.message))
+    if (!to.host_.post(e.serial, e.message, left))
       to.undelivered_.push_back({e.serial, e.child, std::move(e.message)});
     return true;
   }
@@ -87,8 +88,9 @@ struct EffectPerformer::Later {
 };
 
 void EffectPerformer::perform(protocol::Effects& effects) {
-  for (auto& e : effects) {
-    if (!visit(Now{*this}, e)) later_.push_back(std::move(e));
+  for (EffectsLeft left(effects); !left.empty();) {
+    auto& e = left.take();
+    if (!visit(Now{*this, left}, e)) later_.push_back(std::move(e));
   }
   effects.clear();
 }

@@ -110,6 +110,7 @@ void HubLoop::take_commands() {
   const auto limit = now_ + kCommandTime;
   while (!taken_.done() && now_ < limit) {
     auto& batch = taken_.first();
+    batch.prefetch();
     step(std::move(batch.items[batch.next++]));
     if (batch.next % kClockEvery == 0) see_time();
   }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/runtime/loop/command.hpp"
+#include "core/runtime/loop/prefetch.hpp"
 
 namespace processhub::runtime {
 
@@ -16,6 +17,15 @@ class TakenCommands {
     std::size_t next = 0;
 
     bool done() const { return next == items.size(); }
+    /// Commands first: only they say where their bodies are.
+    void prefetch() {
+      constexpr std::size_t kAhead = 4;
+      if (next + 2 * kAhead >= items.size()) return;
+      runtime::prefetch(&items[next + 2 * kAhead]);
+      const auto& event = items[next + kAhead].event;
+      if (const auto* cast = get_if<protocol::event::CastChild>(&event)) runtime::prefetch(cast->body.data());
+      if (const auto* call = get_if<protocol::event::CallChild>(&event)) runtime::prefetch(call->body.data());
+    }
     void clear() {
       items.clear();
       next = 0;

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
+#include "core/runtime/loop/prefetch.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -49,6 +50,7 @@ struct MailItem {
   std::variant<TimerFired, protocol::PostedMessage, CallAnswered, RoleChange, StateToMerge, MonitorNews>
       work{};
   std::unique_ptr<MailItem> next{};
+  const char* next_body = nullptr;  ///< to be prefetched with it, and never read
 
   bool is_message() const { return std::holds_alternative<protocol::PostedMessage>(work); }
 };
@@ -85,6 +87,7 @@ class MailQueue {
     if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
       ++messages_;
       weight_ += weight_of(*message);
+      if (head_) tail_->next_body = message->body.data();
     }
     MailItem* last = item.get();
     (head_ ? tail_->next : head_) = std::move(item);
@@ -94,6 +97,8 @@ class MailQueue {
     auto item = std::move(head_);
     if (!item) return item;
     head_ = std::move(item->next);
+    prefetch(head_.get());
+    __builtin_prefetch(item->next_body);
     --size_;
     if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
       --messages_;
@@ -181,11 +186,11 @@ class MailQueue {
 /// slowest at. A small body stays in its item too, so that it goes back to the thread that sent it.
 class MailStock {
  public:
-  /// The item for `message`, which gets whatever the item still held.
+  /// The item for `message`, which gets the memory that the item still held.
   std::unique_ptr<MailItem> take(protocol::PostedMessage& message) {
     auto item = take();
     if (auto* old = std::get_if<protocol::PostedMessage>(&item->work)) {
-      std::swap(*old, message);
+      *old = std::move(message);  // its strings change places
     } else {
       item->work = std::move(message);
     }

@@ -2,14 +2,13 @@
 // up to which the loop vouched for itself. Workers that are due meanwhile are parked here.
 #pragma once
 
-#include <time.h>
-
 #include <atomic>
 #include <memory>
 #include <mutex>
 #include <utility>
 #include <vector>
 
+#include "core/runtime/loop/clock.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
@@ -24,12 +23,7 @@ class TurnGate {
   bool closed() const {
     return closed_.load(std::memory_order_relaxed) || alive_until_.load() == kNothingRuns;
   }
-  /// Reads the clock if a deadline was ever set.
-  bool may_run() const {
-    if (closed_.load()) return false;
-    const auto deadline = alive_until_.load();
-    return deadline == kNever.count() || boot_time() < deadline;
-  }
+  bool may_run(Time now = boot_now()) const { return !closed_.load() && now.count() < alive_until_.load(); }
 
   /// Differs from an earlier one: who has looked at the clock since then looks again.
   std::int64_t deadline() const { return alive_until_.load(std::memory_order_relaxed); }
@@ -71,11 +65,6 @@ class TurnGate {
  private:
   static constexpr auto kNothingRuns = Time::min().count();
 
-  static std::int64_t boot_time() {
-    timespec t{};
-    clock_gettime(CLOCK_BOOTTIME, &t);
-    return static_cast<std::int64_t>(t.tv_sec) * 1'000'000 + t.tv_nsec / 1'000;
-  }
   Cells take() {
     std::lock_guard lock(mutex_);
     parked_.fetch_sub(cells_.size());

@@ -41,13 +41,13 @@ std::unique_ptr<Passivation> passivation_of(const ChildSpec& spec) {
 WorkerCell::WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::effect::StartWorker& start,
                        const WorkerClass* worker_class)
     : WorkerObject(start, worker_class),
-      passivation(passivation_of(*start.spec->kind)),
-      has_inline_handlers_(worker_class &&
-                           std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
-                                       [](const HandlerEntry& h) { return h.run_inline; })),
+      engine_(std::move(engine)),
       life_{start.role, start.reason, start.generation.restarts, start.generation.epoch,
             start.shutdown_timeout},
-      engine_(std::move(engine)) {
+      passivation(passivation_of(*start.spec->kind)),
+      has_inline_handlers(worker_class &&
+                          std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
+                                      [](const HandlerEntry& h) { return h.run_inline; })) {
   begun.only_prepared = start.prepare;
 }
 

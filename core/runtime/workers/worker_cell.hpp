@@ -138,7 +138,6 @@ class WorkerCell final : public WorkerObject {
   void stop_self() override;
 
   bool dedicated() const { return WorkerObject::spec().executor == Executor::dedicated; }
-  bool has_inline_handlers() const { return has_inline_handlers_; }
   StartReason start_reason() const { return life_.reason; }
   Duration shutdown_timeout() const { return life_.shutdown_timeout; }
   /// A request is under way. Call what is returned, once and on any thread, when its answer is there: `then`
@@ -181,27 +180,8 @@ class WorkerCell final : public WorkerObject {
   std::uint32_t batch_messages() const { return batch_.messages.load(std::memory_order_relaxed); }
   std::uint32_t batch_weight() const { return batch_.weight.load(std::memory_order_relaxed); }
 
-  // A node may run a hundred thousand cells: small members stand together, so that none is padded.
-  // -- shard lock
-  MailQueue inbox{};
-  const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
-  std::chrono::steady_clock::time_point stop_deadline{};
-  std::unique_ptr<DedicatedSignal> signal{};       ///< set once
-  const std::unique_ptr<Passivation> passivation;  ///< null: it never sleeps
-  CellState state = CellState::queued;
-  StopReason stop_reason = StopReason::user;
-  StartProgress begun{};
-  bool with_mail = false;  ///< in that list of its shard
-  InlineRecord inlines{};  ///< changed in turns, read while idle
-  bool asleep() const { return passivation && passivation->asleep; }
+  bool asleep() const { return passivation && passivation->asleep; }  ///< shard lock, as the next one
   bool gone() const { return state == CellState::gone; }
-
-  // -- written under the shard lock, read by any thread
-  std::atomic<bool> stopping{false};
-  FreezeOrder freeze{};
-  std::atomic<std::uint16_t> merges_waiting{0};
-  std::atomic<bool> has_thread{false};    ///< `signal` is set
-  std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
 
  private:
   /// Who waits for an answer; few workers have any at a given time.
@@ -247,17 +227,42 @@ class WorkerCell final : public WorkerObject {
                  const CallOptions& options) override;
   void show_batch();  ///< turn lock
 
-  const bool has_inline_handlers_;
-  Life life_;
-  const std::shared_ptr<WorkerEngine> engine_;
-  std::unique_ptr<Ending> ending_{};                    // turn
-  std::unique_ptr<const Result<ChildSpec>> altered_{};  // turn; null: as it is
-
-  // The turn lock, and what it guards. The turn writes here for each message: what those read who send one
-  // stands far from it.
-  UserCode user_{};
+  // A node may run a hundred thousand cells: small members stand together, so that none is padded. What a
+  // turn touches for each message comes first, what senders touch last, and a cache line of others between.
+  UserCode user_{};  // the turn lock; it guards the next two
   Batch batch_{};
   std::unique_ptr<Callers> callers_{};
+  std::unique_ptr<Ending> ending_{};  // turn
+  const std::shared_ptr<WorkerEngine> engine_;
+
+ public:
+  // -- written under the shard lock, read by any thread
+  std::atomic<bool> stopping{false};
+  FreezeOrder freeze{};
+  std::atomic<std::uint16_t> merges_waiting{0};
+  std::atomic<bool> has_thread{false};    ///< `signal` is set
+  std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
+
+ private:
+  Life life_;
+  std::unique_ptr<const Result<ChildSpec>> altered_{};  // turn; null: as it is
+
+ public:
+  // -- shard lock
+  const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
+  std::chrono::steady_clock::time_point stop_deadline{};
+  std::unique_ptr<DedicatedSignal> signal{};       ///< set once
+  const std::unique_ptr<Passivation> passivation;  ///< null: it never sleeps
+  MailQueue inbox{};
+  CellState state = CellState::queued;
+  StopReason stop_reason = StopReason::user;
+  StartProgress begun{};
+  bool with_mail = false;    ///< in that list of its shard
+  bool large_batch = false;  ///< its last turn took half a mailbox or more
+  /// It takes messages from any thread: it is up, does not stop, and needs no numbers, which the core gives.
+  bool direct = false;
+  const bool has_inline_handlers;
+  InlineRecord inlines{};  ///< changed in turns, read while idle
 };
 
 }  // namespace processhub::runtime

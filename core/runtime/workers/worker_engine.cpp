@@ -120,6 +120,7 @@ void WorkerEngine::stop(std::uint64_t serial, StopReason reason) {
   CellPtr cell = it->second;
   cell->stop_reason = reason;
   cell->stopping = true;
+  cell->direct = false;
   shard.tell_waiting_senders();
   if (cell->state == CellState::running) {
     lock.unlock();
@@ -180,14 +181,15 @@ void WorkerEngine::note_handled(const WorkerCell& cell, const protocol::PostedMe
 
 // -- admission
 
-bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& message, Path path) {
+bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& message, Path path,
+                           EffectsLeft& left) {
   auto& shard = table_.shard(serial);
   Lock lock(shard.mutex);
   for (;;) {
     auto it = shard.cells.find(serial);
     if (it == shard.cells.end() || !admits(*it->second, path)) return false;
     if (!full(*it->second, message)) {
-      admit(lock, shard, it->second, message);
+      admit(lock, shard, it->second, message, left);
       return true;
     }
     if (limits_.policy == MailboxPolicy::block && may_wait(path)) {
@@ -204,7 +206,7 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
         if (!oldest) break;  // the running turn has it
         dropped.push_back(std::move(oldest));
       }
-      admit(lock, shard, cell, message);
+      admit(lock, shard, cell, message, left);
       while (auto item = dropped.pop_front())
         discard(*cell, std::get<protocol::PostedMessage>(item->work), limits_.full);
     } else {
@@ -218,17 +220,21 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
 bool WorkerEngine::admits(const WorkerCell& cell, Path path) const {
   if (closing()) return false;
   if (cell.state == CellState::frozen) return false;
-  if (path == Path::loop) return true;
-  if (cell.durable() != nullptr) return false;  // its calls have numbers, which the core gives
-  return cell.begun.up && !cell.stopping.load(std::memory_order_relaxed) && !gate_.closed();
+  return path == Path::loop || (cell.direct && !gate_.closed());
 }
 
 /// The last one may exceed the bytes; small ones have some room behind large ones.
 bool WorkerEngine::full(const WorkerCell& cell, const protocol::PostedMessage& message) const {
+  if (!cell.large_batch && !half_full(cell.inbox)) return false;  // without a look at what the turn writes
   if (cell.inbox.messages() + cell.batch_messages() >= limits_.mailbox_limit) return true;
   const auto waiting = (std::uint64_t{cell.inbox.weight()} + cell.batch_weight()) * 64;
   return waiting >=
          limits_.mailbox_bytes + (message.body.size() <= kSmallBody ? limits_.mailbox_bytes / 8 : 0);
+}
+
+bool WorkerEngine::half_full(const MailQueue& queue) const {
+  return queue.messages() >= limits_.mailbox_limit / 2 ||
+         std::uint64_t{queue.weight()} * 64 >= limits_.mailbox_bytes / 2;
 }
 
 bool WorkerEngine::may_wait(Path path) const {
@@ -242,15 +248,23 @@ std::unique_ptr<MailItem> WorkerEngine::drop_oldest(WorkerCell& cell) {
 }
 
 /// Ends with the lock released.
-void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message) {
+void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message,
+                         EffectsLeft& left) {
   if (const auto* handler = inline_handler(*cell, message)) {
-    cell->state = CellState::running;
-    cell->runner = nullptr;
-    WorkerTurn turn(*this, cell, nullptr);
-    lock.unlock();
-    return turn.run_inline(message, *handler);
+    if (const auto now = boot_now(); gate_.may_run(now)) {
+      cell->state = CellState::running;
+      cell->runner = nullptr;
+      WorkerTurn turn(*this, cell, nullptr);
+      lock.unlock();
+      return turn.run_inline(message, *handler, now, left);
+    }
   }
   cell->inbox.push_back(shard.stock.take(message));
+  for (auto taken = 1U; taken < turn_batch() && !left.empty(); ++taken, left.take()) {
+    auto* next = left.next_to(cell->serial());
+    if (next == nullptr || full(*cell, *next)) break;
+    cell->inbox.push_back(shard.stock.take(*next));
+  }
   shard.note_mail(*cell);
   if (cell->state != CellState::idle) {
     const bool held_up = cell->state == CellState::queued && cell->inbox.size() == kHeldUp;
@@ -264,15 +278,15 @@ void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol
   schedule(std::move(due));
 }
 
-/// The handler to run right here, if that is allowed now.
+/// The handler to run right here, if the gate allows it.
 const HandlerEntry* WorkerEngine::inline_handler(const WorkerCell& cell,
                                                  const protocol::PostedMessage& message) const {
-  if (!cell.has_inline_handlers() || cell.durable() != nullptr || cell.state != CellState::idle ||
+  if (!cell.has_inline_handlers || cell.state != CellState::idle || cell.durable() != nullptr ||
       !cell.begun.up || cell.asleep())
     return nullptr;
   if (!cell.inlines.allowed()) return nullptr;
   const auto* handler = cell.worker_class()->find(message.message);
-  if (!handler || !handler->run_inline || turn_depth() >= kMaxInlineDepth || !gate_.may_run()) return nullptr;
+  if (!handler || !handler->run_inline || turn_depth() >= kMaxInlineDepth) return nullptr;
   return handler;
 }
 
@@ -332,9 +346,14 @@ bool WorkerEngine::claim_for_end(const CellPtr& cell, const Runner& runner) {
   return true;
 }
 
-void WorkerEngine::take_over(WorkerCell& cell, const Runner& runner) {
+void WorkerEngine::take_over(WorkerCell& cell, const Runner& runner) const {
   cell.state = CellState::running;
   cell.runner = &runner;
+  load_batch(cell);
+}
+
+void WorkerEngine::load_batch(WorkerCell& cell) const {
+  cell.large_batch = half_full(cell.inbox);
   cell.load_batch(std::exchange(cell.inbox, {}));
 }
 
@@ -344,7 +363,7 @@ bool WorkerEngine::take_more(WorkerCell& cell, MailQueue& used) {
   const std::lock_guard lock(shard.mutex);
   if (cell.inbox.empty() || cell.freeze.hold) return false;
   shard.stock.put(used);
-  cell.load_batch(std::exchange(cell.inbox, {}));
+  load_batch(cell);
   shard.tell_waiting_senders();
   return true;
 }
@@ -353,7 +372,7 @@ void WorkerEngine::release(const CellPtr& cell, MailQueue used) {
   auto& shard = table_.shard(cell->serial());
   Lock lock(shard.mutex);
   const Runner* runner = std::exchange(cell->runner, nullptr);
-  cell->inbox.prepend(cell->unload_batch());
+  if (runner != nullptr) cell->inbox.prepend(cell->unload_batch());  // an inline turn has none
   shard.stock.put(used);
   shard.tell_waiting_senders();
   const bool freezes =
@@ -377,11 +396,12 @@ void WorkerEngine::mark_up(WorkerCell& cell) {
   {
     std::lock_guard lock(table_.shard(cell.serial()).mutex);
     cell.begun.up = true;
+    cell.direct = !cell.stopping && cell.durable() == nullptr;
   }
   if (cell.passivation) mark_awake(cell);
 }
 
-bool WorkerEngine::judge_inline(WorkerCell& cell, std::chrono::steady_clock::duration took) {
+bool WorkerEngine::judge_inline(WorkerCell& cell, Duration took) {
   if (took <= limits_.inline_limit) {
     cell.inlines.ran_in_time();
     return false;

@@ -47,7 +47,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void merge(const protocol::effect::MergeState& merge);
   void cancel_freeze(std::uint64_t serial);
   void resume(const protocol::effect::ResumeWorker& resume);
-  bool deliver(std::uint64_t serial, protocol::PostedMessage& message, Path path);
+  bool deliver(std::uint64_t serial, protocol::PostedMessage& message, Path path, EffectsLeft& left);
   void close_gates();
   void open_gates() { reschedule(gate_.open()); }
   void set_alive_until(Time deadline);
@@ -92,7 +92,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen);
   /// An inline handler took `took`; true if that was once too slow, and this worker's messages queue from now
   /// on.
-  bool judge_inline(WorkerCell& cell, std::chrono::steady_clock::duration took);
+  bool judge_inline(WorkerCell& cell, Duration took);
   /// on_stop begins: it has the shutdown_timeout from now on.
   void arm_stop_deadline(WorkerCell& cell);
   /// Takes the worker out of the table and tells what it did not handle, after what is to be handled `again`.
@@ -121,8 +121,10 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   // Admission.
   bool admits(const WorkerCell& cell, Path path) const;
   bool full(const WorkerCell& cell, const protocol::PostedMessage& message) const;
+  bool half_full(const MailQueue& queue) const;
   bool may_wait(Path path) const;
-  void admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message);
+  void admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message,
+             EffectsLeft& left);
   const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::PostedMessage& message) const;
   std::unique_ptr<MailItem> drop_oldest(WorkerCell& cell);
 
@@ -132,7 +134,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void schedule(CellPtr cell);
   void reschedule(TurnGate::Cells cells);
 
-  static void take_over(WorkerCell& cell, const Runner& runner);
+  void take_over(WorkerCell& cell, const Runner& runner) const;
+  void load_batch(WorkerCell& cell) const;
   std::vector<protocol::PostedMessage> remove(WorkerCell& cell);
 
   // Threads.

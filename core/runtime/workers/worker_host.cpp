@@ -46,14 +46,15 @@ void WorkerHost::cancel_freeze(std::uint64_t serial) { impl_->engine().cancel_fr
 void WorkerHost::resume(const protocol::effect::ResumeWorker& resume) { impl_->engine().resume(resume); }
 
 void WorkerHost::set_role(const protocol::effect::SetRole& change) { impl_->engine().set_role(change); }
-bool WorkerHost::post(std::uint64_t serial, protocol::PostedMessage& message) {
-  return impl_->engine().deliver(serial, message, Path::loop);
+bool WorkerHost::post(std::uint64_t serial, protocol::PostedMessage& message, EffectsLeft& left) {
+  return impl_->engine().deliver(serial, message, Path::loop, left);
 }
 void WorkerHost::close_gates() { impl_->engine().close_gates(); }
 void WorkerHost::open_gates() { impl_->engine().open_gates(); }
 void WorkerHost::set_alive_until(Time deadline) { impl_->engine().set_alive_until(deadline); }
 bool WorkerHost::deliver(std::uint64_t serial, protocol::PostedMessage&& message) {
-  return impl_->engine().deliver(serial, message, Path::direct);
+  EffectsLeft none;
+  return impl_->engine().deliver(serial, message, Path::direct, none);
 }
 void WorkerHost::child_news(std::uint64_t serial, MonitorId monitor, ChildNews news) {
   auto& engine = impl_->engine();

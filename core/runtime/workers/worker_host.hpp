@@ -13,6 +13,7 @@
 
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
+#include "core/runtime/workers/effects_left.hpp"
 #include "processhub/config.hpp"
 #include "processhub/worker.hpp"
 
@@ -75,8 +76,8 @@ class WorkerHost {
   void merge(const protocol::effect::MergeState& merge);
   void cancel_freeze(std::uint64_t serial);
   void resume(const protocol::effect::ResumeWorker& resume);
-  /// False (message untouched): that worker is frozen or has ended.
-  bool post(std::uint64_t serial, protocol::PostedMessage& message);
+  /// False (message untouched): that worker is frozen or has ended. Else it may take more from `left`.
+  bool post(std::uint64_t serial, protocol::PostedMessage& message, EffectsLeft& left);
   void close_gates();
   void open_gates();
   /// The loop lives until `deadline` (CLOCK_BOOTTIME, µs): no turn starts later than that. Loop thread, every

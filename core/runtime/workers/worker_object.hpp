@@ -148,7 +148,6 @@ class WorkerObject : public WorkerContext {
                     std::function<void()> action);
   MonitorId add_monitor(std::function<void(const ChildNews&)> then);
 
-  // What each message reads comes first, away from the mailbox behind this, to which other threads write.
   const WorkerClass* const class_;  ///< null: unknown type
   std::unique_ptr<Worker> worker_{};
   std::unique_ptr<Own> own_{};

@@ -261,27 +261,34 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   return returned;
 }
 
-void WorkerTurn::run_inline(protocol::PostedMessage& message, const HandlerEntry& handler) {
+void WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,
+                            EffectsLeft& left) {
   const TurnScope scope;
-  const auto begin = std::chrono::steady_clock::now();
-  cell_->enter_user();
-  const bool fine = handle(message, &handler);
-  if (!cell_->leave_user()) {
-    come_back_late();
-    return;
+  for (auto* message = &first;; left.take()) {
+    cell_->enter_user();
+    const bool fine = handle(*message, &handler);
+    if (!cell_->leave_user()) return static_cast<void>(come_back_late());
+    ++handled_;
+    const auto began = std::exchange(now, boot_now());
+    if (engine_.judge_inline(*cell_, now - began)) report_slow_inline(now - began, handler);
+    // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
+    if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
+    message = left.next_to(cell_->serial());
+    if (message == nullptr || message->message != first.message || !may_go_on_inline(now)) break;
   }
-  engine_.counters().turn(1);
-  const auto took = std::chrono::steady_clock::now() - begin;
-  if (engine_.judge_inline(*cell_, took)) report_slow_inline(took, handler);
-  // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
-  if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
+  engine_.counters().turn(handled_);
   engine_.release(cell_, {});
 }
 
-void WorkerTurn::report_slow_inline(std::chrono::steady_clock::duration took, const HandlerEntry& handler) {
-  const auto us = std::chrono::duration_cast<std::chrono::microseconds>(took).count();
+bool WorkerTurn::may_go_on_inline(Time now) {
+  return handled_ < engine_.turn_batch() && cell_->inlines.allowed() && !cell_->ending() &&
+         !cell_->stopping.load(std::memory_order_relaxed) && !engine_.closing() &&
+         engine_.gate().may_run(now);
+}
+
+void WorkerTurn::report_slow_inline(Duration took, const HandlerEntry& handler) {
   engine_.report(protocol::LogLevel::warn, cell_->describe() + ": inline handler '" + handler.name +
-                                               "' took " + std::to_string(us) +
+                                               "' took " + std::to_string(took.count()) +
                                                " us; from now on this child's messages queue");
 }
 

@@ -33,8 +33,9 @@ class WorkerTurn {
   TurnEnd run();
   /// The worker cannot even have its thread.
   TurnEnd fail_start(const std::string& why);
-  /// One message in the inline handler of a worker that the caller has claimed.
-  void run_inline(protocol::PostedMessage& message, const HandlerEntry& handler);
+  /// A message in the inline handler of a worker that the caller has claimed, and those for the same handler
+  /// that follow it.
+  void run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now, EffectsLeft& left);
 
  private:
   enum class Step : std::uint8_t { done, crashed, given_up };
@@ -52,11 +53,12 @@ class WorkerTurn {
   Step wake_worker();
   Step run_batch();
   bool may_go_on(std::uint32_t items);
+  bool may_go_on_inline(Time now);
   bool took_long();
   bool run_item(MailItem& item);
   bool run_reminders();
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler);
-  void report_slow_inline(std::chrono::steady_clock::duration took, const HandlerEntry& handler);
+  void report_slow_inline(Duration took, const HandlerEntry& handler);
   std::optional<TurnEnd> end_durable_turn(DurableLife& durable);
   TurnEnd finish_turn();
   TurnEnd end_life(Ending ending, bool call_on_stop);

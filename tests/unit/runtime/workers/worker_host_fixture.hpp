@@ -340,7 +340,8 @@ struct Hosted {
   template <class M>
   bool post(std::uint64_t serial, const M& message, protocol::Token token = 0) {
     PostedMessage posted{std::string(message_name<M>()), encode(message), false, {node(), token}, {}};
-    return host->post(serial, posted);
+    EffectsLeft none;
+    return host->post(serial, posted, none);
   }
 };
 
