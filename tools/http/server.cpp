@@ -1,5 +1,8 @@
 #include "tools/http/server.hpp"
 
+#include <sys/resource.h>
+
+#include <algorithm>
 #include <cstdlib>
 #include <exception>
 #include <utility>
@@ -14,6 +17,13 @@ namespace {
 
 constexpr unsigned kSilence_s = 30;
 constexpr unsigned kMostConnections = 4'096;  // with those that are being answered, or cut off
+
+/// Most descriptors are for the work of the process.
+std::size_t places_to_wait() {
+  rlimit files{};
+  ::getrlimit(RLIMIT_NOFILE, &files);
+  return std::clamp<std::size_t>(files.rlim_cur / 4, 1, kMostWaiting);
+}
 
 bool announces_too_much(MHD_Connection* connection) {
   const char* length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
@@ -85,7 +95,7 @@ class Server::Impl {
   }
 
   const Handler handler_;
-  WaitingRoom waiting_{kMostWaiting};
+  WaitingRoom waiting_{places_to_wait()};
   std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, MHD_stop_daemon};
   std::unique_ptr<Listener> listener_{};  // ends first
 };

@@ -2,6 +2,7 @@
 #include "tools/http/server.hpp"
 
 #include <doctest/doctest.h>
+#include <sys/resource.h>
 
 #include <future>
 #include <stdexcept>
@@ -49,6 +50,19 @@ TEST_CASE("http: a port that is taken is refused, with the reason") {
   const auto first = serve(echo);
   CHECK(Server::start("127.0.0.1", first.port(), echo).error().message ==
         "cannot listen on 127.0.0.1:" + std::to_string(first.port()) + ": Address already in use");
+}
+
+TEST_CASE("http: half requests get a quarter of the open files at most") {
+  rlimit before{};
+  REQUIRE(::getrlimit(RLIMIT_NOFILE, &before) == 0);
+  const rlimit few{128, before.rlim_max};
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &few) == 0);
+  auto server = Server::start("127.0.0.1", 0, echo);
+  REQUIRE(::setrlimit(RLIMIT_NOFILE, &before) == 0);
+  REQUIRE(server.ok());
+  auto halves = http_client::half_requests(server->port(), 100);
+  CHECK(halves.front().all().empty());
+  CHECK(halves.front().ended());
 }
 
 TEST_CASE("http: half requests push out neither who is being answered nor a stream") {

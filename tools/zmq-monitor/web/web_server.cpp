@@ -149,7 +149,8 @@ class WebServer::Impl {
   }
 
   Response stream() {
-    if (!feed_.join()) return plain(http::kUnavailable, "as many pages are open as may be");
+    if (!feed_.join())
+      return plain(http::kUnavailable, "no more than " + std::to_string(kWebStreams) + " pages may be open");
     const std::shared_ptr<WebFeed> joined(&feed_, [](WebFeed* feed) { feed->leave(); });
     return {.type = "text/event-stream", .stream = [joined, cursor = WebFeed::Cursor{}]() mutable {
               return joined->next(cursor, kHeartbeat);
