@@ -3,6 +3,8 @@
 #include <chrono>
 #include <utility>
 
+#include "core/text/shortened.hpp"
+
 namespace processhub::runtime {
 
 namespace {
@@ -45,8 +47,8 @@ std::optional<std::string> DeadLetters::line(Time now) {
   logged_ = now;
   const auto last = take(unlogged_);
   const auto many = last.count == 1 ? std::string("a message") : std::to_string(last.count) + " messages";
-  return many + " without a taker, " + (last.count == 1 ? "" : "the last: ") + "'" + last.message +
-         "' for '" + last.id + "': " + last.why;
+  return many + " without a taker, " + (last.count == 1 ? "" : "the last: ") + "'" + shortened(last.message) +
+         "' for '" + shortened(last.id) + "': " + last.why;
 }
 
 }  // namespace processhub::runtime

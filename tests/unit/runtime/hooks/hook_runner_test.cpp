@@ -86,6 +86,16 @@ TEST_CASE(
   CHECK(reports.lines == std::vector<std::string>{"a message without a taker, 'one' for 'c': full"});
 }
 
+TEST_CASE("hooks: the line of a dead letter says why, however long its names are") {
+  Reports reports;
+  HookRunner runner(reports.sink());
+  runner.dead_letter(std::string(20'000, 'c'), std::string(20'000, 'm'), "full");
+  runner.stop();
+  REQUIRE(reports.lines.size() == 1);
+  CHECK(reports.lines.front().size() < 500);
+  CHECK(reports.lines.front().ends_with(": full"));
+}
+
 TEST_CASE("hooks: a repeated id replaces, cancel removes, and the list shows what is left") {
   Reports reports;
   HookRunner hooks(reports.sink());
