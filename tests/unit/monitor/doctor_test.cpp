@@ -86,10 +86,12 @@ TEST_CASE("doctor: the reason of a death is the one of this death") {
 }
 
 TEST_CASE("doctor: a refused request is not taken for a node that tries to join") {
-  auto of = well();
-  of.journals = {
-      {"a", {{"events", {event(999, "refused a request of dash (10.0.0.7): stop needs the right")}}}}};
-  CHECK(only(examine(of)).check == "request_refused");
+  for (const char* line : {"refused a request of dash (10.0.0.7): stop needs the right",
+                           "refused a message of dash (10.0.0.7): a call needs the right (1 so far)"}) {
+    auto of = well();
+    of.journals = {{"a", {{"events", {event(999, line)}}}}};
+    CHECK(only(examine(of)).check == "request_refused");
+  }
 }
 
 TEST_CASE("doctor: who is refused wakes somebody only if it is one of ours") {

@@ -134,7 +134,7 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
       out.happened(ago_us, {of_refused(text, of), "duplicate_name", node, text,
                             "two machines are set up with one name: give the second another one and start it "
                             "again"});
-    } else if (text.rfind("refused a request of ", 0) == 0) {
+    } else if (text.starts_with("refused a request of ") || text.starts_with("refused a message of ")) {
       out.happened(ago_us, {Severity::warning, "request_refused", node, text,
                             "if that key is meant to do this, add the right to its file in allow_dir"});
     } else if (text.rfind("refused ", 0) == 0) {
