@@ -160,6 +160,8 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   CHECK_MESSAGE(same.exit == 0, same.err);
   CHECK(same.out == "no mistake was found\nhub '" + cluster.hub_id() + "' would be let in by a at " +
                         cluster.endpoint("a") + "\n");
+  CHECK(same.err.find("listen: " + cluster.endpoint("a") + " is in use") != std::string::npos);
+  CHECK(run_hubd({"--check", good, "--listen", "tcp://127.0.0.1:0"}).err.empty());
   const auto twin = run_hubd({"--check", good, "--name", "a", "--cluster", cluster.endpoint("a")});
   CHECK(twin.out.ends_with(" once the node 'a' at " + cluster.endpoint("a") + " has ended\n"));
   CHECK(cluster.log("a").find("is up") == std::string::npos);  // nobody has joined
@@ -224,6 +226,29 @@ TEST_CASE("--check reads the store, and compares it with that of the cluster") {
   CHECK(!std::filesystem::exists(other));
   ends(check("mysql://db/shop", cluster.hub_id()), 2, "none that this program knows");
   ends(check("postgresql:///shop?colour=red", cluster.hub_id()), 2, "colour");
+}
+
+TEST_CASE("--check --cluster names the children of the file that run otherwise, or not at all") {
+  ProcessCluster cluster;
+  const auto file = [&](const std::string& name, int start, int count) {
+    return cluster.directory().write(
+        name, "plugin = " + live::program_path("libcounter.so") + "\n[child.till]\ntype = counter\n" +
+                  "args = {\"start\": " + std::to_string(start) + "}\n" +
+                  "[children.shelf]\ntype = counter\ncount = " + std::to_string(count) + "\n");
+  };
+  const auto told_of = [&](const std::string& path) {
+    const auto out = run_hubd({"--check", path, "--listen", "tcp://127.0.0.1:0", "--hub.id", cluster.hub_id(),
+                               "--cluster", cluster.endpoint("a")})
+                         .out;
+    return out.substr(out.find('\n', out.find("would be let in")));
+  };
+  const auto running = file("running.ini", 5, 150);
+  cluster.start("a", {"--config", running});
+  REQUIRE(live::eventually([&] { return cluster.each_runs_once(151); }));
+  CHECK(told_of(running) == "\n");
+  CHECK(told_of(file("edited.ini", 6, 153)) ==
+        "\nchildren of the file that the cluster does not have: 'shelf-150' and 2 more\n"
+        "children that run otherwise than the file says, until hubctl apply: 'till'\n");
 }
 
 TEST_CASE("a database that is away is no mistake of the configuration, so systemd tries again") {

@@ -2,9 +2,11 @@
 
 #include <algorithm>
 #include <nlohmann/json.hpp>
+#include <span>
 #include <utility>
 #include <vector>
 
+#include "core/runtime/admin/spec_check.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
 #include "core/text/listed.hpp"
@@ -43,15 +45,21 @@ Result<void> try_metrics(const std::string& address) {
   return server ? Result<void>() : server.error();
 }
 
-/// A rehearsal takes free ports, so it does not see that two listeners want the same.
-Result<void> check_ports(const NodeConfig& config) {
-  struct Listener {
-    std::string key, address;
-  };
+struct Listener {
+  std::string key, address;
+};
+
+std::vector<Listener> listeners_of(const NodeConfig& config) {
   std::vector<Listener> all;
   for (const auto& hub : config.hubs)
     all.insert(all.end(), {{"listen", hub.listen}, {"pub_listen", hub.pub_listen}});
   all.push_back({"metrics", "tcp://" + config.metrics});
+  return all;
+}
+
+/// A rehearsal takes free ports, so it does not see that two listeners want the same.
+Result<void> check_ports(const NodeConfig& config) {
+  const auto all = listeners_of(config);
   for (auto one = all.begin(); one != all.end(); ++one) {
     const auto before = std::find_if(all.begin(), one, [&](const Listener& other) {
       return zmq_detail::want_one_port(one->address, other.address);
@@ -88,9 +96,13 @@ Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string
 
 Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }
 
-Result<Json> ask(Client& client, std::string_view verb, const Json& arguments = Json::object()) {
+Future<AdminAnswer> begin_to_ask(Client& client, std::string_view verb, const Json& arguments) {
   const auto bytes = Json::to_msgpack(arguments);
-  const auto answer = client.ask(verb, Bytes(bytes.begin(), bytes.end())).get();
+  return client.ask(verb, Bytes(bytes.begin(), bytes.end()));
+}
+
+Result<Json> ask(Client& client, std::string_view verb, const Json& arguments = Json::object()) {
+  const auto answer = begin_to_ask(client, verb, arguments).get();
   if (!answer) return answer.error();
   auto value = Json::from_msgpack(answer->body, true, false);
   if (answer->code != ErrorCode{} || !value.is_object())
@@ -98,7 +110,46 @@ Result<Json> ask(Client& client, std::string_view verb, const Json& arguments = 
   return value;
 }
 
+/// A line that names the first of them; none for none.
+std::string line_of(const std::vector<std::string>& ids, const std::string& what) {
+  if (ids.empty()) return {};
+  const auto more = ids.size() == 1 ? std::string() : " and " + std::to_string(ids.size() - 1) + " more";
+  return "\n" + what + ": '" + ids.front() + "'" + more;
+}
+
+Result<std::string> compare_children(Client& cluster, std::span<const ChildSpec> specs) {
+  constexpr std::size_t kAtOnce = 100;
+  std::vector<std::string> missing;
+  std::vector<std::string> changed;
+  for (std::size_t at = 0; at < specs.size(); at += kAtOnce) {
+    const auto some = specs.subspan(at, std::min(kAtOnce, specs.size() - at));
+    std::vector<Future<AdminAnswer>> asked;
+    for (const auto& spec : some) asked.push_back(begin_to_ask(cluster, "lookup", {{"id", spec.id}}));
+    for (std::size_t i = 0; i < some.size(); ++i) {
+      const auto answer = asked[i].get();
+      if (!answer) return answer.error();
+      if (answer->code == ErrorCode::no_such_child)
+        missing.push_back(some[i].id);
+      else if (answer->code != ErrorCode{})
+        return {ErrorCode::refused, "no answer to 'lookup' of '" + some[i].id + "'"};
+      else if (!runtime::runs_as(some[i], answer->body))
+        changed.push_back(some[i].id);
+    }
+  }
+  return line_of(missing, "children of the file that the cluster does not have") +
+         line_of(changed, "children that run otherwise than the file says, until hubctl apply");
+}
+
 }  // namespace
+
+std::vector<std::string> ports_in_use(const NodeConfig& config) {
+  std::vector<std::string> lines;
+  for (const auto& one : listeners_of(config))
+    if (zmq_detail::is_in_use(one.address))
+      lines.push_back(one.key + ": " + one.address +
+                      " is in use; if that is not by this node, it cannot start");
+  return lines;
+}
 
 Result<void> verify(const NodeConfig& config, const config::Places& places) {
   auto listening = config;
@@ -152,10 +203,12 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
     return same.error();
   auto differs = runtime::refused_options(*hub, cluster->node(), inside->value("options", ""));
   if (!differs.empty() && !hub->adopt_options) return {ErrorCode::invalid, std::move(differs)};
+  const auto children = compare_children(*cluster, hub->static_children);
+  if (!children) return children.error();
   const auto namesake = admits.value("namesake", "");
   return "hub '" + id + "' would be let in by " + std::string(cluster->node().name()) + " at " + address +
          (namesake.empty() ? "" : " once the node '" + hub->name + "' at " + namesake + " has ended") +
-         (differs.empty() ? "" : ", and adopt its options: " + differs);
+         (differs.empty() ? "" : ", and adopt its options: " + differs) + *children;
 }
 
 }  // namespace processhub::hubd

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "core/config/places.hpp"
 #include "processhub/config.hpp"
@@ -15,8 +16,10 @@ Result<void> verify(const NodeConfig& config, const config::Places& places);
 /// free port and with nothing that a cluster would notice. Their stores are read, and not changed. A mistake
 /// is `invalid`; a store that is away is none.
 Result<void> rehearse(const NodeConfig& config, const config::Places& places);
+/// A line for each. They are no mistakes: the node may be running.
+std::vector<std::string> ports_in_use(const NodeConfig& config);
 /// Whether the cluster behind this address would let the node in. What it says for people: of which hub and
-/// node.
+/// node, and which children of the file it lacks or runs otherwise.
 Result<std::string> compare(const NodeConfig& config, const std::string& address);
 
 }  // namespace processhub::hubd

@@ -100,6 +100,7 @@ int check(const NodeConfig& config, const config::Places& places, const std::str
   if (auto usable = hubd::rehearse(config, places); !usable) return complain(usable.error());
   const auto same = cluster.empty() ? Result(std::string()) : hubd::compare(config, cluster);
   if (!same) return complain(same.error());
+  for (const auto& line : hubd::ports_in_use(config)) std::fprintf(stderr, "hubd: %s\n", line.c_str());
   std::puts("no mistake was found");
   if (!same->empty()) std::puts(same->c_str());
   return hubd::kOk;

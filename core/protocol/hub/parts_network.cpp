@@ -58,7 +58,7 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
   // "explain/ID": the core does not look into arguments.
   constexpr std::string_view kExplain = "explain/";
   const bool explains = query.verb.starts_with(kExplain);
-  if (explains || query.verb == "moves")
+  if (explains || query.verb == "moves" || query.verb == "apply-files")
     query.report = report(explains ? query.verb.substr(kExplain.size()) : std::string());
   ctx.emit(std::move(query));
 }

@@ -223,6 +223,22 @@ void operate(AdminAsked& r) {
   r.hub.operate(kWhat).then(answer_nil(r));
 }
 
+void drain(AdminAsked& r) {
+  for (auto& child : r.hub.list_some({.limit = Change::kMostChosen}, Scope::local))
+    r.change.ids.push_back(std::move(child.spec.id));
+  r.hub.note_change(std::move(r.change));
+  operate<protocol::event::OperatorAction::drain>(r);
+}
+
+void apply_files(AdminAsked& r) {
+  auto& ids = r.change.ids;
+  for (const auto* some : {&r.report.file_changes.changed, &r.report.file_changes.removed})
+    ids.insert(ids.end(), some->begin(), some->end());
+  ids.resize(std::min(ids.size(), Change::kMostChosen));
+  r.hub.note_change(std::move(r.change));
+  operate<protocol::event::OperatorAction::apply_files>(r);
+}
+
 void lock(AdminAsked& r) {
   auto reason = r.args.text_or("reason", "an operator");
   const auto level = r.args.count("level").value_or(10);
@@ -349,9 +365,9 @@ constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
                            {"reset", reset},
                            {"freeze", operate<protocol::event::OperatorAction::freeze>},
                            {"unfreeze", operate<protocol::event::OperatorAction::unfreeze>},
-                           {"drain", operate<protocol::event::OperatorAction::drain>},
+                           {"drain", drain, Deed::change_chosen},
                            {"undrain", operate<protocol::event::OperatorAction::undrain>},
-                           {"apply-files", operate<protocol::event::OperatorAction::apply_files>}};
+                           {"apply-files", apply_files, Deed::change_chosen}};
 
 const Verb& verb_of(std::string_view name) {
   std::string known;

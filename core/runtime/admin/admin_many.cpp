@@ -31,9 +31,8 @@ AdminResult answer_to(const Result<Outcome>& result, const auto&... more) {
 /// The first of those that a prefix, tag or parent selects.
 std::vector<std::string> selected(const AdminHub& hub, ListFilter page, Select select,
                                   const std::string& by) {
-  constexpr std::size_t kWrittenDown = 10'000;  // of a stop that does not come in parts
   (select == Select::prefix ? page.prefix : select == Select::tag ? page.tag : page.parent) = by;
-  if (page.limit == 0) page.limit = kWrittenDown;
+  if (page.limit == 0) page.limit = Change::kMostChosen;
   std::vector<std::string> ids;
   for (auto& child : hub.list_some(std::move(page), Scope::global)) ids.push_back(std::move(child.spec.id));
   return ids;

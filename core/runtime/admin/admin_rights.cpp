@@ -77,7 +77,7 @@ void mask(Json& json, const std::vector<std::string>& names) {
   if (names.empty() || !json.is_structured()) return;
   for (auto& [key, value] : json.items()) {
     if (json.is_object() && std::find(names.begin(), names.end(), key) != names.end())
-      value = "***";
+      value = kMasked;
     else
       mask(value, names);
   }

@@ -36,12 +36,15 @@ std::optional<Error> refusal(const Principal* who, const AskedDeed& asked);
 
 /// A change, as it is written down: "ops (10.0.0.7): stop prefix=shop-", and the children that it names.
 struct Change {
+  static constexpr std::size_t kMostChosen = 10'000;  ///< of the children that a node chooses in one piece
+
   std::string text{};
   std::vector<std::string> ids{};
 };
 Change change_of(const Principal* who, const AskedDeed& asked);
 
-/// `***` in place of what has one of these names, at any depth.
+inline constexpr const char* kMasked = "***";
+/// That in place of what has one of these names, at any depth.
 void mask(Json& json, const std::vector<std::string>& names);
 
 }  // namespace processhub::runtime

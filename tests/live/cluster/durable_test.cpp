@@ -181,6 +181,8 @@ TEST_CASE("durable: its file is edited during a rolling restart, and it gets the
   CHECK(start_of_till(cluster) == 5);
   const auto applied = cluster.ask("a", {"apply", "--yes"});
   REQUIRE_MESSAGE(applied.exit == 0, applied.err);
+  CHECK(eventually(
+      [&] { return cluster.log("a").find("): apply-files: 1 child (till)") != std::string::npos; }));
   REQUIRE(eventually([&] { return cluster.each_runs_once(1) && start_of_till(cluster) == 50; }));
   CHECK(total_of_till(cluster) == 7);
 }

@@ -36,7 +36,9 @@ TEST_CASE("operations: a drained node gives its children away and stays, until i
   CHECK(three.exit_of({"drain", "b"}) == live::usage);  // nobody can be asked here
   CHECK(three.exit_of({"drain", "z", "--yes"}) == live::usage);
   REQUIRE(three.children_on("b") > 0);
+  const auto noted = "): drain: " + std::to_string(three.children_on("b")) + " child";
   CHECK(three.exit_of({"drain", "b", "--yes"}) == live::done);
+  CHECK(eventually([&] { return three.cluster.log("b").find(noted) != std::string::npos; }));
   CHECK(eventually([&] { return three.children_on("b") == 0 && three.cluster.each_runs_once(kChildren); }));
   CHECK(three.exit_of({"wait", "--stable"}) == live::done);
   live::start_counters(three.cluster, "b", "y", 10);

@@ -4,6 +4,7 @@
 #include <netdb.h>
 
 #include <algorithm>
+#include <cerrno>
 #include <chrono>
 #include <map>
 #include <mutex>
@@ -13,6 +14,7 @@
 #include <vector>
 
 #include "transport/zmq/sockets/signals_blocked.hpp"
+#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_detail {
 
@@ -116,14 +118,32 @@ Result<TcpAddress> numeric_bind_address(TcpAddress address) {
   return address;
 }
 
+namespace {
+
+std::optional<SocketAddress> to_bind(TcpAddress address) {
+  if (address.host == "*") address.host = "0.0.0.0";
+  const auto numeric = numeric_bind_address(std::move(address));
+  return numeric ? socket_address(*numeric) : std::nullopt;
+}
+
+}  // namespace
+
+bool is_in_use(std::string_view endpoint) {
+  const auto parsed = parse_bind_address(endpoint);
+  const auto address = parsed ? to_bind(*parsed) : std::nullopt;
+  if (!address) return false;
+  const UniqueFd socket(::socket(address->storage.ss_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const int yes = 1;
+  ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes);
+  return ::bind(socket.get(), address->data(), address->size) != 0 && errno == EADDRINUSE;
+}
+
 bool want_one_port(std::string_view one, std::string_view other) {
   const auto a = parse_bind_address(one);
   const auto b = parse_bind_address(other);
   if (!a || !b || a->port == 0 || a->port != b->port) return false;
-  const auto in_one_spelling = [](TcpAddress address) {
-    if (address.host == "*") address.host = "0.0.0.0";
-    const auto numeric = numeric_bind_address(address);
-    const auto bytes = numeric ? socket_address(*numeric) : std::nullopt;
+  const auto in_one_spelling = [](const TcpAddress& address) {
+    const auto bytes = to_bind(address);
     return bytes ? tcp_address(*bytes).value_or(address) : address;
   };
   const auto covers = [](const TcpAddress& x, const TcpAddress& y) {

@@ -37,5 +37,7 @@ class HostNames {
 Result<TcpAddress> numeric_bind_address(TcpAddress address);
 /// Only one of the two addresses (tcp://HOST:PORT) can be listened on. Waits for the name server.
 PROCESSHUB_API bool want_one_port(std::string_view one, std::string_view other);
+/// Somebody listens there. To ask keeps nobody from doing so. Waits for the name server.
+PROCESSHUB_API bool is_in_use(std::string_view endpoint);
 
 }  // namespace processhub::zmq_detail

@@ -2,6 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/config/rights_text.hpp"
+#include "core/runtime/admin/spec_check.hpp"
 #include "tests/unit/runtime/admin/admin_fixture.hpp"
 
 namespace processhub::runtime::admin_rights_test {
@@ -105,6 +106,28 @@ TEST_CASE("admin: what is masked is shown by no tool, at any depth") {
   CHECK(ask(hub, "metadata", {{"id", "c1"}}).body.at("password") == "x");  // to be changed and set again
   hub.hidden = {"args"};
   CHECK(ask(hub, "lookup", {{"id", "c1"}}).body.at("spec").at("args") == "***");
+}
+
+TEST_CASE("admin: a spec is compared with what lookup shows of it") {
+  using Args = std::map<std::string, std::vector<int>>;
+  FakeHub hub;
+  hub.child.spec.args = Payload(Args{{"password", {1}}, {"ports", {2, 3}}});
+  hub.child.spec.metadata = {{"k", "v"}};
+  hub.hidden = {"password"};
+  const auto shown = bytes_of(ask(hub, "lookup", {{"id", "c1"}}).body);
+  const auto runs_with = [&](const auto& edit) {
+    auto spec = hub.child.spec;
+    edit(spec);
+    return runs_as(spec, shown);
+  };
+  CHECK(runs_with([](ChildSpec&) {}));
+  CHECK(runs_with([](ChildSpec& s) { s.metadata.clear(); }));
+  CHECK(runs_with([](ChildSpec& s) { s.args = Payload(Args{{"password", {9}}, {"ports", {2, 3}}}); }));
+  CHECK_FALSE(runs_with([](ChildSpec& s) { s.args = Payload(Args{{"password", {1}}, {"ports", {2}}}); }));
+  CHECK_FALSE(runs_with([](ChildSpec& s) { s.args = Payload(Args{{"ports", {2, 3}}}); }));
+  CHECK_FALSE(runs_with([](ChildSpec& s) { s.metadata = {{"k", "w"}}; }));
+  CHECK_FALSE(runs_with([](ChildSpec& s) { s.type = "other"; }));
+  CHECK_FALSE(runs_with([](ChildSpec& s) { s.durable = true; }));
 }
 
 }  // namespace processhub::runtime::admin_rights_test
