@@ -28,7 +28,9 @@ if(NOT PROCESSHUB_SANITIZE)
   if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(NAME package/the_soname_changes_with_the_interface
       COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/abi.sh" "${PROJECT_BINARY_DIR}")
-    set_tests_properties(package/the_soname_changes_with_the_interface PROPERTIES LABELS package TIMEOUT 60
-      SKIP_RETURN_CODE 77)
+    add_test(NAME package/the_soname_changes_with_the_layout
+      COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/layout.py" "${PROJECT_SOURCE_DIR}" "${CMAKE_CXX_COMPILER}")
+    set_tests_properties(package/the_soname_changes_with_the_interface package/the_soname_changes_with_the_layout
+      PROPERTIES LABELS package TIMEOUT 180 SKIP_RETURN_CODE 77)
   endif()
 endif()

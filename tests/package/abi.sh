@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # abi.sh BUILD: programs that were built with the library of libprocesshub.abi start with that of BUILD, or the sonames
 # differ. Compares the functions that are exported, whose names hold the types of their arguments. The layout of
-# classes is not seen here; for plugins the loader checks it. PH_REWRITE=1 writes libprocesshub.abi anew.
+# classes is layout.py's. PH_REWRITE=1 writes libprocesshub.abi anew.
 set -euo pipefail
 build=$1
 released=$(dirname "${BASH_SOURCE[0]}")/libprocesshub.abi now=$build/package/libprocesshub.abi
