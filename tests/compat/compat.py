@@ -4,14 +4,17 @@
 The cluster is rolled from OLD to NEW and back, node by node, while its children are called: no call fails,
 and no sum is wrong. On the way both versions of hubctl ask nodes of both: no field of the old one's JSON is
 missing. The ledger program of OLD writes all the time, and finds each entry once and in order.
-If OLD has a store, NEW goes on from what it has stored.
+The Python client of OLD asks each node. The demo of OLD runs on new nodes, with its files and its program.
+NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 """
 import collections
+import contextlib
 import json
 import os
 import shutil
 import signal
 import socket
+import sqlite3
 import subprocess
 import sys
 import tempfile
@@ -145,6 +148,51 @@ def go_on_from_store(cluster, old, new):
     print('the new version goes on from what the old one has stored')
 
 
+def open_each_format(cluster, new):
+    """Each file is the dump of a store with two counters; a third one was stopped."""
+    node = cluster.endpoints['a']
+    for dump in sorted(Path(__file__).parent.glob('format-*.sql')):
+        store = cluster.folder / f'{dump.stem}.db'
+        with contextlib.closing(sqlite3.connect(store)) as database:
+            database.executescript(dump.read_text())
+        cluster.start('a', new, '--store', f'sqlite:{store}')
+        totals = {child['id']: ask(new, node, ['call', child['id'], 'add', '{"by": 1}'])
+                  for child in ask(new, node, ['list'])}
+        check(f'{dump.name} has {totals}', totals == {'till': {'total': 8}, 'shelf': {'total': 1}})
+        cluster.stop('a')
+        print(f'the new version goes on from {dump.name}')
+
+
+def sources_of(programs):
+    return programs.parents[1]
+
+
+def ask_with_old_python(old, endpoint):
+    script = f"""
+import processhub
+with processhub.Client(['{endpoint}']) as client:
+    client.start({{'id': 'of-python', 'type': 'counter', 'args': {{'start': 5}}}})
+    assert client.call('of-python', 'add', {{'by': 2}}) == {{'total': 7}}
+    assert client.lookup('of-python')['type'] == 'counter' and len(client.nodes()) == {len(NAMES)}
+    client.stop('of-python')
+"""
+    done = subprocess.run([sys.executable, '-B', '-c', script], cwd=sources_of(old) / 'tools' / 'python',
+                          capture_output=True, text=True, check=False)
+    check(f'the old Python client: {done.stderr}', done.returncode == 0)
+
+
+def run_old_demo(folder, old, new):
+    """Its script reads the tables of the new hubctl."""
+    mixed = folder / 'mixed'
+    mixed.mkdir()
+    for program in (new / 'hubd', new / 'hubctl', new / 'libwordcount.so', old / 'example_wordcount'):
+        (mixed / program.name).symlink_to(program)
+    done = subprocess.run(['bash', sources_of(old) / 'examples' / 'wordcount' / 'demo.sh', mixed],
+                          capture_output=True, text=True, check=False)
+    check(f'the old demo: {done.stderr}', done.returncode == 0)
+    print('the old demo passes on new nodes')
+
+
 def shape(value, at=''):
     """The names of all fields, with the kinds of their values."""
     if isinstance(value, dict):
@@ -171,6 +219,8 @@ def main():
     load = Load(list(cluster.endpoints.values()))
     ledger = None
     try:
+        run_old_demo(cluster.folder, old, new)
+        open_each_format(cluster, new)
         go_on_from_store(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
@@ -186,6 +236,7 @@ def main():
                     cluster.stop(name)
                     cluster.start(name, programs)
                     compare_answers(old, new, first, of_old)
+                    ask_with_old_python(old, cluster.endpoints[name])
                 print(f'round {number + 1}, rolled to {programs}: {sum(load.sums.values())} calls, '
                       f'{len(load.failed)} failed', flush=True)
         load.ending = True
