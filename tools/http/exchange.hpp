@@ -12,8 +12,8 @@ namespace processhub::http {
 
 using Fields = std::multimap<std::string, std::string>;
 
-/// The first of this name; empty if there is none.
-inline std::string field(const Fields& fields, const std::string& name) {
+/// Empty if there is none of this name.
+inline std::string first_of(const Fields& fields, const std::string& name) {
   const auto found = fields.lower_bound(name);
   return found == fields.end() || found->first != name ? std::string() : found->second;
 }

@@ -28,7 +28,7 @@ Server serve(Server::Handler handler) {
 Response echo(const Request& request) {
   if (request.path == "/throws") throw std::runtime_error("no memory");
   return plain(kOk, request.method + " " + request.path + " " + request.peer + " " +
-                        field(request.headers, "x-name") + " " + field(request.parameters, "q"));
+                        first_of(request.headers, "x-name") + " " + first_of(request.parameters, "q"));
 }
 
 }  // namespace

@@ -13,7 +13,7 @@ namespace processhub::monitor {
 
 namespace {
 
-using http::field;
+using http::first_of;
 using http::plain;
 using http::Request;
 using http::Response;
@@ -102,13 +102,13 @@ class WebServer::Impl {
     const auto& headers = request.headers;
     if (!request.only_reads() && !logs_in(request))
       return plain(http::kNotAllowed, "this page changes nothing").with("Allow", "GET, HEAD");
-    if (headers.count("host") != 1 || !host_allowed(field(headers, "host"), options_.names))
+    if (headers.count("host") != 1 || !host_allowed(first_of(headers, "host"), options_.names))
       return plain(http::kMisdirected, "this name is not one of this page's: see --name");
-    if (field(headers, "sec-fetch-site") == "cross-site" && request.path != "/")
+    if (first_of(headers, "sec-fetch-site") == "cross-site" && request.path != "/")
       return plain(http::kForbidden, "not for pages of others");
-    if (options_.token.empty() || same_secret(cookie(field(headers, "cookie"), cookie_name()), session_))
+    if (options_.token.empty() || same_secret(cookie(first_of(headers, "cookie"), cookie_name()), session_))
       return std::nullopt;
-    const auto header = field(headers, "authorization");
+    const auto header = first_of(headers, "authorization");
     const bool shows_token = header.starts_with(kBearer);
     if (auto wait = logs_in(request) || shows_token ? has_to_wait(request) : std::nullopt) return wait;
     if (logs_in(request) || (shows_token && is_token(request, header.substr(kBearer.size()))))
@@ -141,7 +141,7 @@ class WebServer::Impl {
   std::string cookie_name() const { return "zmq_monitor_" + std::to_string(port_); }
 
   Response log_in(const Request& request) {
-    if (!is_token(request, field(request.parameters, "token"))) return show(http::kUnauthorized, kLogin);
+    if (!is_token(request, first_of(request.parameters, "token"))) return show(http::kUnauthorized, kLogin);
     // Not the token itself: what a browser keeps is worth nothing once this program ends.
     return Response{http::kSeeOther}
         .with("Set-Cookie", cookie_name() + "=" + session_ + "; HttpOnly; SameSite=Strict; Path=/")
