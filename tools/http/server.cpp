@@ -3,8 +3,11 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <chrono>
+#include <condition_variable>
 #include <cstdlib>
 #include <exception>
+#include <mutex>
 #include <utility>
 
 #include "tools/http/connection.hpp"
@@ -16,6 +19,7 @@ namespace processhub::http {
 namespace {
 
 constexpr unsigned kSilence_s = 30;
+constexpr std::chrono::seconds kToTake{1};    // the library does not tell of one that it has no memory for
 constexpr unsigned kMostConnections = 4'096;  // with those that are being answered, or cut off
 
 /// Most descriptors are for the work of the process.
@@ -46,9 +50,7 @@ class Server::Impl {
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
                                    MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
     if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
-    auto listener = Listener::start(host, port, [this](int socket, const sockaddr* peer, socklen_t size) {
-      MHD_add_connection(daemon_.get(), socket, peer, size);
-    });
+    auto listener = Listener::start(host, port, [this](auto... connection) { hand_over(connection...); });
     if (!listener) return listener.error();
     listener_ = std::move(*listener);
     return {};
@@ -56,13 +58,21 @@ class Server::Impl {
   std::uint16_t port() const { return listener_->port(); }
 
  private:
-  static void on_connection(void* self, MHD_Connection* connection, void**,
+  /// One at a time: what waits for the library has a descriptor, and no place in the waiting room yet.
+  void hand_over(int socket, const sockaddr* peer, socklen_t size) {
+    std::unique_lock lock(mutex_);
+    handed_over_ = MHD_add_connection(daemon_.get(), socket, peer, size) == MHD_YES;
+    taken_.wait_for(lock, kToTake, [this] { return !handed_over_; });
+  }
+
+  static void on_connection(void* impl, MHD_Connection* connection, void**,
                             MHD_ConnectionNotificationCode what) {
-    auto& waiting = static_cast<Impl*>(self)->waiting_;
-    if (what == MHD_CONNECTION_NOTIFY_STARTED)
-      waiting.enter(socket_of(connection));
-    else
-      waiting.leave(socket_of(connection));
+    auto& self = *static_cast<Impl*>(impl);
+    if (what != MHD_CONNECTION_NOTIFY_STARTED) return self.waiting_.leave(socket_of(connection));
+    self.waiting_.enter(socket_of(connection));
+    const std::lock_guard lock(self.mutex_);
+    self.handed_over_ = false;
+    self.taken_.notify_one();
   }
 
   /// Called with the head, with each part of the body, and at the end. `kept` is the body so far.
@@ -96,6 +106,9 @@ class Server::Impl {
 
   const Handler handler_;
   WaitingRoom waiting_{places_to_wait()};
+  std::mutex mutex_{};
+  std::condition_variable taken_{};
+  bool handed_over_ = false;  ///< and not taken
   std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, MHD_stop_daemon};
   std::unique_ptr<Listener> listener_{};  // ends first
 };
