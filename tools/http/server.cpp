@@ -50,7 +50,8 @@ class Server::Impl {
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
                                    MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
     if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
-    auto listener = Listener::start(host, port, [this](auto... connection) { hand_over(connection...); });
+    auto listener =
+        Listener::start(host, port, [this](int socket, const auto& peer) { hand_over(socket, peer); });
     if (!listener) return listener.error();
     listener_ = std::move(*listener);
     return {};
@@ -59,9 +60,9 @@ class Server::Impl {
 
  private:
   /// One at a time: what waits for the library has a descriptor, and no place in the waiting room yet.
-  void hand_over(int socket, const sockaddr* peer, socklen_t size) {
+  void hand_over(int socket, const zmq_detail::SocketAddress& peer) {
     std::unique_lock lock(mutex_);
-    handed_over_ = MHD_add_connection(daemon_.get(), socket, peer, size) == MHD_YES;
+    handed_over_ = MHD_add_connection(daemon_.get(), socket, peer.data(), peer.size) == MHD_YES;
     taken_.wait_for(lock, kToTake, [this] { return !handed_over_; });
   }
 
