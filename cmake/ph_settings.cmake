@@ -59,7 +59,7 @@ add_library(ph_build_options INTERFACE)
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(ph_build_options INTERFACE -Wall -Wextra)
 elseif(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
-  # No build type: quick to build. -Og takes a third less than -O1, and no more than -O0.
+  # No build type: quick to build. -Og takes a third less than -O1.
   target_compile_options(ph_build_options INTERFACE -Og)
   target_compile_definitions(ph_build_options INTERFACE NDEBUG)
   set(CMAKE_UNITY_BUILD_BATCH_SIZE 100)
