@@ -5,8 +5,9 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 #include <memory>
+
+#include "core/text/lower.hpp"
 
 namespace processhub::http {
 
@@ -20,9 +21,7 @@ MHD_Result add_parameter(void* fields, MHD_ValueKind, const char* name, const ch
 }
 
 MHD_Result add_header(void* fields, MHD_ValueKind kind, const char* name, const char* value) {
-  std::string lower = name;
-  for (auto& c : lower) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
-  return add_parameter(fields, kind, lower.c_str(), value);
+  return add_parameter(fields, kind, lower(name).c_str(), value);
 }
 
 /// A value may come in parts.

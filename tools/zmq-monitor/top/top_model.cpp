@@ -5,17 +5,12 @@
 #include <cctype>
 #include <sstream>
 
+#include "core/text/lower.hpp"
 #include "tools/zmq-monitor/top/top_rows.hpp"
 
 namespace processhub::monitor {
 
 namespace {
-
-std::string lower(std::string text) {
-  std::transform(text.begin(), text.end(), text.begin(),
-                 [](unsigned char c) { return static_cast<char>(std::tolower(c)); });
-  return text;
-}
 
 std::string text_of(const Row& row) {
   std::string out;

@@ -4,8 +4,8 @@
 
 #include <algorithm>
 #include <array>
-#include <cctype>
 
+#include "core/text/lower.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 
 namespace processhub::monitor {
@@ -19,12 +19,6 @@ constexpr std::chrono::seconds kLongestWait{60};
 
 bool is_address(const std::string& host, int family, std::array<unsigned char, kAddressSize>& out) {
   return ::inet_pton(family, host.c_str(), out.data()) == 1;
-}
-
-std::string lower(std::string_view text) {
-  std::string out(text);
-  std::transform(out.begin(), out.end(), out.begin(), [](unsigned char c) { return std::tolower(c); });
-  return out;
 }
 
 /// Without the port and the brackets of IPv6.
