@@ -5,8 +5,6 @@
 #include <sstream>
 #include <utility>
 
-#include "messages.hpp"
-
 namespace ledger {
 
 namespace ph = processhub;
@@ -34,7 +32,24 @@ bool Bookkeeper::start_children(bool durable) {
   }
   const auto run = client_.ensure_children(std::move(specs)).get();
   if (!run) std::fprintf(stderr, "%s\n", run.error().c_str());
-  return run.ok();
+  return run.ok() && learn_lives();
+}
+
+bool Bookkeeper::learn_lives() {
+  auto asked = ask_for_books();
+  for (std::size_t i = 0; i < children_.size(); ++i) {
+    const auto books = asked[i].get();
+    if (!books) return std::fprintf(stderr, "%s\n", books.error().c_str()), false;
+    children_[i].life = books->life;
+  }
+  return true;
+}
+
+std::vector<ph::Future<Books>> Bookkeeper::ask_for_books() {
+  std::vector<ph::Future<Books>> asked;
+  asked.reserve(children_.size());
+  for (const auto& child : children_) asked.push_back(client_.call<Books>(child.id, Audit{name_}, 30s));
+  return asked;
 }
 
 void Bookkeeper::write_one() {
@@ -44,8 +59,8 @@ void Bookkeeper::write_one() {
   {
     std::unique_lock lock(mutex_);
     room_.wait(lock, [&] { return open_calls_ < window_; });
-    is_cast = ++written_ % 3 == 0;
     auto& entries = children_[at].entries;
+    is_cast = (at + entries.size()) % 3 == 2;  // each child gets both, whatever their number is
     entries.push_back(is_cast ? cast : open);
     number = static_cast<std::int64_t>(entries.size());
     (is_cast ? phase_.casts : phase_.calls) += 1;
@@ -79,7 +94,6 @@ void Bookkeeper::on_answer(std::size_t child, std::int64_t number, Clock::time_p
   if (took > deadline_ + kGrace) ++phase_.late;
   if (answer) {
     fate = answered;
-    if (c.life.empty()) c.life = answer->life;
     if (answer->number != number) ++phase_.wrong_answers;
   } else {
     fate = failed + static_cast<std::uint8_t>(answer.error().code);
@@ -146,8 +160,7 @@ void Bookkeeper::compare(const Child& child, const std::vector<bool>& booked, Fi
 
 std::string Bookkeeper::audit(bool& exact) {
   Findings f;
-  std::vector<ph::Future<Books>> asked;
-  for (const auto& child : children_) asked.push_back(client_.call<Books>(child.id, Audit{name_}, 30s));
+  auto asked = ask_for_books();
   for (std::size_t i = 0; i < children_.size(); ++i) {
     const auto& child = children_[i];
     f.entries += child.entries.size();
@@ -158,7 +171,7 @@ std::string Bookkeeper::audit(bool& exact) {
     }
     f.repeated += static_cast<std::uint64_t>(books->account.repeated);
     f.overtaken += static_cast<std::uint64_t>(books->account.overtaken);
-    if (books->life != child.life && !child.life.empty()) {
+    if (books->life != child.life) {
       ++f.new_lives;
       continue;
     }

@@ -12,6 +12,8 @@
 #include <string>
 #include <vector>
 
+#include "messages.hpp"
+
 namespace ledger {
 
 class Bookkeeper {
@@ -40,7 +42,7 @@ class Bookkeeper {
   enum Fate : std::uint8_t { open, cast, answered, failed };
   struct Child {
     std::string id{};
-    std::string life{};  ///< as its first answer said
+    std::string life{};  ///< before the first entry
     std::vector<std::uint8_t> entries{};
   };
   struct Findings {
@@ -58,6 +60,8 @@ class Bookkeeper {
     Clock::time_point last_error{};
   };
 
+  bool learn_lives();
+  std::vector<processhub::Future<Books>> ask_for_books();
   void call(std::size_t child, std::int64_t number);
   template <class Answer>
   void on_answer(std::size_t child, std::int64_t number, Clock::time_point sent, const Answer& answer);
@@ -74,7 +78,6 @@ class Bookkeeper {
   std::condition_variable room_{};
   std::vector<Child> children_{};
   std::size_t open_calls_ = 0;
-  std::uint64_t written_ = 0;
   Phase phase_{};
 };
 
