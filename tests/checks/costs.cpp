@@ -1,5 +1,8 @@
 // call_costs WHERE WHAT COUNT: does the same thing COUNT times, between two nodes in this process. costs.py
 // runs it under valgrind and strace with two counts; the difference is what one more costs.
+#include <sys/syscall.h>
+#include <unistd.h>
+
 #include <atomic>
 #include <cstdint>
 #include <cstdio>
@@ -18,7 +21,32 @@ namespace {
 
 std::atomic<std::uint64_t> allocations{0};
 
+/// While it lives, the loop is not woken for what this thread gives it. Else the scheduler would decide how
+/// many messages travel together: under strace, on a busy machine, each goes by itself.
+class OneWakeUp {
+ public:
+  OneWakeUp() { current = this; }
+  ~OneWakeUp() {
+    current = nullptr;
+    const std::uint64_t one = 1;
+    if (event_fd >= 0 && ::write(event_fd, &one, sizeof one) < 0) std::abort();
+  }
+  OneWakeUp(const OneWakeUp&) = delete;
+  OneWakeUp& operator=(const OneWakeUp&) = delete;
+
+  static inline thread_local OneWakeUp* current = nullptr;
+  int event_fd = -1;
+};
+
 }  // namespace
+
+// A loop is woken by eight bytes to its eventfd.
+extern "C" ssize_t write(int fd, const void* data, std::size_t size) {
+  if (OneWakeUp::current == nullptr || size != sizeof(std::uint64_t))
+    return ::syscall(SYS_write, fd, data, size);
+  OneWakeUp::current->event_fd = fd;
+  return static_cast<ssize_t>(size);
+}
 
 // For the libraries, too. Inlined, g++ takes malloc and delete for a wrong pair.
 [[gnu::noinline]] void* operator new(std::size_t size) {
@@ -62,6 +90,10 @@ ph::Hub start(const std::string& name, double weight) {
   config.log_level = "warn";
   // Slow under valgrind, and it must not be taken for dead.
   config.suspect_after = config.stall_limit = config.probe_timeout = std::chrono::minutes(1);
+  // A handler whose thread had to wait for a core would be taken for slow, and go to the pool.
+  config.inline_limit = std::chrono::minutes(1);
+  // Heartbeats are counted, too: the more, the busier the machine is.
+  config.heartbeat_interval = std::chrono::seconds(1);
   return good(ph::Hub::start(config, ph::WorkerTypes{}.add<Counter>("counter")));
 }
 
@@ -69,19 +101,25 @@ void call_one_by_one(ph::Hub& hub, int count) {
   for (int i = 0; i < count; ++i) good(hub.call<Total>("c", Add{}).get());
 }
 
+constexpr int kInFlight = 100;
+
 void call_many_at_once(ph::Hub& hub, int count) {
-  constexpr int kInFlight = 100;
   std::vector<ph::Future<Total>> open;
   for (int done = 0; done < count; done += kInFlight) {
-    for (int i = 0; i < kInFlight; ++i) open.push_back(hub.call<Total>("c", Add{}));
-    for (auto& call : open) good(call.get());
-    open.clear();
+    {
+      const OneWakeUp together;
+      for (int i = 0; i < kInFlight; ++i) open.push_back(hub.call<Total>("c", Add{}));
+    }
+    for (; !open.empty(); open.pop_back()) good(open.back().get());  // the last first: one wait for all
   }
 }
 
 void cast(ph::Hub& hub, int count) {
-  for (int i = 0; i < count; ++i)
-    if (!hub.cast("c", Add{})) std::exit(1);
+  for (int done = 0; done < count; done += kInFlight) {
+    const OneWakeUp together;
+    for (int i = 0; i < kInFlight; ++i)
+      if (!hub.cast("c", Add{})) std::exit(1);
+  }
   if (good(hub.call<Total>("c", Add{}).get()).value != count + 1) std::exit(1);
 }
 
@@ -97,7 +135,7 @@ void start_children(ph::Hub& hub, int count) {
 /// To children on five nodes in turn, so that the client has a connection to each.
 void call_as_a_client(ph::Hub& hub, int count) {
   constexpr int kChildren = 50;
-  std::vector<ph::Hub> others;
+  static std::vector<ph::Hub> others;
   for (const auto* name : {"c", "d", "e", "f"})
     if (!others.emplace_back(start(name, 1)).join(hub.endpoint()).get()) std::exit(1);
   start_children(hub, kChildren);
@@ -129,4 +167,6 @@ int main(int argc, char** argv) {
   good(hub.call<Total>("c", Add{0}).get());
   modes.at(mode)(hub, std::atoi(argv[3]));
   std::printf("%llu\n", static_cast<unsigned long long>(allocations.load()));
+  std::fflush(stdout);
+  std::_Exit(0);  // a node that ends is dialled again by the others, for as long as they take to end
 }

@@ -2,7 +2,7 @@
 
 PROGRAM (costs.cpp) does the same thing a few times and many times; the difference is what one more costs.
 Instructions are counted by valgrind, system calls by strace, both for the two nodes together. A limit is
-about a fifth above what was counted when it was set: who makes a way longer has to say so here.
+at least a fifth above what was counted on a busy machine: who makes a way longer has to say so here.
 """
 import re
 import shutil
@@ -15,18 +15,17 @@ COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
     ("local", "call"): (3.6, 5_400, 1),
     ("remote", "call"): (23, 68_000, 80),
-    ("remote", "calls"): (4, 13_500, 2),
-    ("remote", "cast"): (1, 7_400, 1),
-    # A call, with connections to five nodes. Their heartbeats count, too: a quarter more on a busy machine.
-    # To look at every socket for each call would be 200 system calls.
-    ("local", "client"): (45, 100_000, 150),
-    ("local", "start"): (20.5, 54_000, 3),
+    ("remote", "calls"): (4, 13_600, 2),
+    ("remote", "cast"): (1, 7_600, 1),
+    # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
+    ("local", "client"): (40, 80_000, 120),
+    ("local", "start"): (12, 48_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),
 }
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
-         ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 3_000)}
+         ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
 SKIPPED = 77
