@@ -128,10 +128,12 @@ class Growth {
   std::vector<Row> rows_{};
 };
 
-/// Small clusters are done in a moment, and one run says little. That of a million takes minutes.
+/// A cluster of a million takes minutes: three of them are enough for a median.
 void measure_growth(Bench& bench, std::uint64_t count) {
   auto rows = Growth(count).run();
-  for (std::uint64_t run = 1; count < kMost && run < bench.options().runs; ++run) {
+  std::uint64_t runs = bench.options().runs;
+  if (count == kMost) runs = std::min<std::uint64_t>(runs, 3);
+  for (std::uint64_t run = 1; run < runs; ++run) {
     const auto again = Growth(count).run();
     for (std::size_t i = 0; i < rows.size(); ++i) rows[i].samples.push_back(again[i].samples.front());
   }
