@@ -66,6 +66,7 @@ struct Meters {
   std::uint64_t moved_here = 0;
   std::uint64_t taken_over = 0;
   std::uint64_t judged = 0;        ///< times that placement looked for the next step of a child
+  std::uint64_t served = 0;        ///< times that a child was looked at for a node that pulls specs
   std::uint64_t moves_undone = 0;  ///< this node kept what it was to hand over
   std::uint64_t displaced = 0;     ///< durable children here that the store let another node go on with
   std::uint64_t members_up = 0;

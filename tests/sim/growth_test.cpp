@@ -110,6 +110,28 @@ TEST_CASE("growth: children that wait for their turn to move are judged a bounde
   many.comes_to_rest(8'000);
 }
 
+TEST_CASE("growth: to repair one lost start, nobody looks at the thousands that all have") {
+  ClusterOptions options;
+  SUBCASE("pubsub") {}
+  SUBCASE("gossip") { options.config.synchronization.name = "gossip"; }
+  Phases many(8'000, options);
+  many.start();
+  auto& cluster = many.cluster();
+  const auto served = [&] {
+    std::uint64_t sum = 0;
+    for (const auto* name : {"a", "b", "c"}) sum += cluster.node(name).meters().served;
+    return sum;
+  };
+  const auto before = served();
+  cluster.faults().pub_loss = 1;
+  cluster.start("a", {{.id = "late", .type = "counter"}});
+  cluster.run_for(300ms);
+  cluster.faults().pub_loss = 0;
+  many.comes_to_rest(8'001);
+  CHECK(served() - before >= 2);
+  CHECK(served() - before < 20);
+}
+
 TEST_CASE("growth: a node that missed the stop of thousands catches up in slices, on a network that loses") {
   ClusterOptions options;
   SUBCASE("pubsub") {}

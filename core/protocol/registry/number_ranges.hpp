@@ -27,17 +27,20 @@ class NumberRanges {
   CompactMap<std::uint64_t, std::uint64_t> last_by_first_{};
 };
 
-/// Calls f(number) for each that is in `these` and not in `others`, whatever `others` are.
+/// Calls f(first, last) for each range that is in `these` and not in `others`, whatever `others` are.
 template <class F>
 void for_each_missing(const NumberRanges::Pairs& these, const NumberRanges::Pairs& others, const F& f) {
   std::size_t other = 0;
   for (std::size_t at = 0; at + 1 < these.size(); at += 2) {
-    for (auto number = these[at]; number <= these[at + 1]; ++number) {
-      while (other + 1 < others.size() && others[other + 1] < number) other += 2;
-      if (other + 1 < others.size() && others[other] <= number)
-        number = std::min(others[other + 1], these[at + 1]);
-      else
-        f(number);
+    const auto end = these[at + 1];
+    for (auto first = these[at];;) {
+      while (other + 1 < others.size() && others[other + 1] < first) other += 2;
+      const bool more = other + 1 < others.size();
+      const bool theirs = more && others[other] <= first;
+      const auto last = !more ? end : std::min(theirs ? others[other + 1] : others[other] - 1, end);
+      if (!theirs) f(first, last);
+      if (last == end) break;
+      first = last + 1;
     }
   }
 }

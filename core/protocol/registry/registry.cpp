@@ -236,6 +236,7 @@ void Registry::remove_spec(const Uid& uid) {
     unindex(by_parent_, child->spec->spec.kind->parent, child->slot);
     unindex(by_tag_, child->spec->spec.kind->tag, child->slot);
     spec_sum_ -= spec_hash(*child);
+    if (child->value->is_set()) with_value_.erase(child->slot);
     child->spec.reset();
     const auto dots = live_dots_.find(uid.origin);
     dots->second.erase(uid.counter);
@@ -264,9 +265,15 @@ bool Registry::merge_value(const Uid& uid, const SpecValue& value) {
   // The distribution may go by the metadata, too.
   child->placed_anew = child->placed_anew || placed || noted || merged.placement != known.placement;
   child->value = std::move(merged);
+  if (child->value->is_set()) with_value_.insert(child->slot);
   spec_sum_ += spec_hash(*child);
   touch(*child);
   return true;
+}
+
+const Child* Registry::next_with_value(Slot from) const {
+  const auto next = with_value_.lower_bound(from);
+  return next == with_value_.end() ? nullptr : &slots_[*next];
 }
 
 std::vector<LiveDots> Registry::live_dots() const {

@@ -136,6 +136,8 @@ class Registry {
   void remove_spec(const Uid& uid);
   /// True if `value` is newer than what is known.
   bool merge_value(const Uid& uid, const SpecValue& value);
+  /// The first live child that has a value, from a slot on; null if none has.
+  const Child* next_with_value(Slot from) const;
   std::uint64_t spec_digest() const { return spec_sum_ + seen_.digest(); }
   /// The uids of all live children.
   std::vector<LiveDots> live_dots() const;
@@ -207,6 +209,7 @@ class Registry {
   NumberIndex<std::string_view, ById> by_id_{ById{&slots_}};  ///< the winner of each id
   SlotsByName by_parent_{};
   SlotsByName by_tag_{};
+  CompactSet<Slot> with_value_{};
   SeenSet seen_{};
   std::map<NodeId, NumberRanges> live_dots_{};
   NodeMap<Table> tables_{};

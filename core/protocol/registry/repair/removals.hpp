@@ -3,11 +3,9 @@
 #pragma once
 
 #include <cstddef>
-#include <cstdint>
-#include <vector>
 
-#include "core/protocol/containers.hpp"
 #include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/repair/missing_dots.hpp"
 #include "core/protocol/registry/seen_set.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -21,15 +19,9 @@ class Removals {
   bool work(std::size_t budget);
 
  private:
-  /// Children that live here, and not there.
-  struct Range {
-    Uid next{};
-    std::uint64_t last = 0;
-  };
-
   Registry& registry_;
   SeenSet theirs_{};
-  Fifo<Range> missing_{};
+  MissingDots missing_{};  ///< they live here, and not there
 };
 
 }  // namespace processhub::protocol

@@ -15,6 +15,16 @@ constexpr std::size_t kChunkBytes = 256 * 1024;
 constexpr std::uint64_t kServeWindow = 8ULL << 20;  // of a snapshot, on its way to one peer
 constexpr Duration kServeAgain = std::chrono::milliseconds(5);
 constexpr std::size_t kRowsPerChunk = 300;
+
+std::size_t entries_of(const PullChunk& chunk) { return chunk.specs.size() + chunk.values.size(); }
+
+std::shared_ptr<const SpecRecord> with_highest_epoch(const Child& child) {
+  const auto highest = child.highest_epoch();
+  if (highest <= child.spec->epoch_floor) return child.spec;
+  auto raised = std::make_shared<SpecRecord>(*child.spec);
+  raised->epoch_floor = highest;
+  return raised;
+}
 }  // namespace
 
 bool Snapshots::serves_table_of(NodeId owner, const Pull& p) const {
@@ -29,14 +39,13 @@ void Snapshots::on(NodeId from, const Pull& p) {
   job.peer = from;
   job.nonce = p.nonce;
   job.as_of = pubs_.last_seq();
-  if (p.spec_digest == events_.spec_digest()) {
-    job.cursor = registry_.slot_end();  // after a cut, mostly: only tables differ
-  } else {
+  if (p.spec_digest != events_.spec_digest()) {  // after a cut, mostly only tables differ
     job.seen = registry_.seen().snapshot();
     job.live = registry_.live_dots();
     job.theirs.merge(p.seen);
+    job.lacking = MissingDots(job.live, p.seen);
+    if (p.all_values) job.value_cursor = 0;
   }
-  job.all_values = p.all_values;
   std::map<NodeId, std::uint64_t> have;
   for (const auto& t : p.tables) have[t.node] = t.version;
   for (const auto& [node, table] : registry_.tables()) {
@@ -88,35 +97,39 @@ bool Snapshots::serve(Serving& job, std::size_t budget) {
 }
 
 bool Snapshots::serve_specs(Serving& job, std::size_t budget) {
-  PullChunk chunk;
-  chunk.nonce = job.nonce;
+  if (entries_of(job.unsent) == 0) fill_chunk(job, budget);
+  job.unsent.nonce = job.nonce;
+  if (entries_of(job.unsent) > 0 && !links_.send(job.peer, Lane::control, job.unsent)) return false;
+  job.unsent = {};
+  return job.lacking.empty() && job.value_cursor == kNoSlot;
+}
+
+/// Digests also differ while changes are on their way, and a cluster that keeps changing keeps pulling. So
+/// this looks only at what the peer lacks and at what has a value, never at all children.
+void Snapshots::fill_chunk(Serving& job, std::size_t budget) {
+  auto& chunk = job.unsent;
   std::size_t bytes = 0;
-  auto cursor = job.cursor;
-  for (std::size_t n = 0; cursor < registry_.slot_end(); ++cursor) {
-    if (n++ >= budget || chunk.specs.size() + chunk.values.size() >= kSpecsPerChunk || bytes > kChunkBytes)
-      break;
-    auto* child = registry_.at(cursor);
+  std::size_t looks = 0;
+  const auto fits = [&] {
+    return looks < budget && entries_of(chunk) < kSpecsPerChunk && bytes <= kChunkBytes;
+  };
+  const auto add_value = [&](const Child& child) {
+    bytes += size_guess(*child.spec);  // metadata may have grown as long as the first
+    chunk.values.push_back({child.uid, *child.value});
+  };
+  for (; fits() && !job.lacking.empty(); ++looks) {
+    const auto* child = registry_.find(job.lacking.take());
     if (child == nullptr || !child->spec) continue;
-    bool lacks = !job.theirs.contains(child->uid);
-    if (lacks) {
-      auto record = child->spec;
-      if (const auto highest = child->highest_epoch(); highest > record->epoch_floor) {
-        auto raised = std::make_shared<SpecRecord>(*record);
-        raised->epoch_floor = highest;
-        record = std::move(raised);
-      }
-      bytes += size_guess(*record);
-      chunk.specs.push_back(std::move(record));
-    }
-    if (child->value->is_set() && (lacks || job.all_values)) {
-      bytes += size_guess(*child->spec);  // metadata may have grown as long as the first
-      chunk.values.push_back({child->uid, *child->value});
-    }
+    bytes += size_guess(*child->spec);
+    chunk.specs.push_back(with_highest_epoch(*child));
+    if (child->value->is_set()) add_value(*child);
   }
-  const bool empty = chunk.specs.empty() && chunk.values.empty();
-  if (!empty && !links_.send(job.peer, Lane::control, chunk)) return false;
-  job.cursor = cursor;
-  return job.cursor >= registry_.slot_end();
+  for (; fits() && job.value_cursor != kNoSlot; ++looks) {
+    const auto* child = registry_.next_with_value(job.value_cursor);
+    job.value_cursor = child == nullptr ? kNoSlot : child->slot + 1;
+    if (child != nullptr && job.theirs.contains(child->uid)) add_value(*child);
+  }
+  ctx_.meters.served += looks;
 }
 
 /// All that the peer lacks of a table is in its log.

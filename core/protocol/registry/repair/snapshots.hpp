@@ -10,6 +10,7 @@
 #include "core/protocol/links/publications.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/registry_sync_events.hpp"
+#include "core/protocol/registry/repair/missing_dots.hpp"
 #include "core/protocol/registry/repair/own_changes.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -43,8 +44,9 @@ class Snapshots {
     std::vector<SeenDots> seen{};
     std::vector<LiveDots> live{};
     SeenSet theirs{};
-    bool all_values = false;
-    Slot cursor = 0;
+    MissingDots lacking{};            ///< of those that lived here when it was asked for
+    Slot value_cursor = kNoSlot;      ///< where the values of what they have go on; kNoSlot: none are left
+    PullChunk unsent{};               ///< specs and values that the session has not taken
     std::vector<TableHave> tables{};  ///< to serve, with what they have
     std::size_t table = 0;
     bool table_open = false;
@@ -58,6 +60,7 @@ class Snapshots {
   bool has_room(NodeId peer) const;
   bool serve(Serving& job, std::size_t budget);
   bool serve_specs(Serving& job, std::size_t budget);
+  void fill_chunk(Serving& job, std::size_t budget);
   bool serve_tables(Serving& job, std::size_t budget);
   void begin_table(Serving& job);
   bool has_changes(const TableHave& have) const;

@@ -21,7 +21,9 @@ Pairs ranges_of(const std::set<std::uint64_t>& numbers) {
 
 std::vector<std::uint64_t> missing(const Pairs& these, const Pairs& others) {
   std::vector<std::uint64_t> out;
-  for_each_missing(these, others, [&](std::uint64_t number) { out.push_back(number); });
+  for_each_missing(these, others, [&](std::uint64_t first, std::uint64_t last) {
+    for (auto number = first; number <= last; ++number) out.push_back(number);
+  });
   return out;
 }
 
@@ -53,6 +55,21 @@ TEST_CASE("what others lack is found range by range") {
   CHECK(missing({5, 6}, {9, 1, 7}) == std::vector<std::uint64_t>{5, 6});  // of no use, and without harm
   CHECK(missing({5, 6}, {6, ~std::uint64_t{0}}) ==
         std::vector<std::uint64_t>{5});  // up to the last number there is
+}
+
+TEST_CASE("what others lack is what a look at each number finds") {
+  for (std::uint32_t seed = 1; seed <= 200; ++seed) {
+    std::mt19937 random(seed);
+    std::set<std::uint64_t> mine;
+    std::set<std::uint64_t> theirs;
+    std::vector<std::uint64_t> expected;
+    for (std::uint64_t number = 0; number < 30; ++number) {
+      if (random() % 4 != 0) mine.insert(number);
+      if (random() % 2 != 0) theirs.insert(number);
+      if (mine.contains(number) && !theirs.contains(number)) expected.push_back(number);
+    }
+    REQUIRE(missing(ranges_of(mine), ranges_of(theirs)) == expected);
+  }
 }
 
 }  // namespace
