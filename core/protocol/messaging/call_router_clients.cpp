@@ -10,10 +10,14 @@ namespace processhub::protocol {
 
 namespace {
 constexpr Duration kLongestCall = std::chrono::hours(24);  // what a client says is only a wish
+constexpr Duration kWayBack = std::chrono::milliseconds(50);
 }  // namespace
 
 void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
-  const auto until = ctx_.now + std::min(request.timeout, kLongestCall);
+  auto until = ctx_.now + std::min(request.timeout, kLongestCall);
+  // Only this node knows that a call waits for the store. It must say so before the client gives up.
+  if (durables_.on() && calls_.may_be_durable(request.id))
+    until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
   request.origin = ctx_.self();
   request.hops = 0;
   if (request.token != 0) {

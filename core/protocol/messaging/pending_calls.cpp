@@ -40,6 +40,11 @@ bool PendingCalls::is_durable(const std::string& id) const {
   return child != nullptr && child->durable();
 }
 
+bool PendingCalls::may_be_durable(const std::string& id) const {
+  const auto* child = registry_.winner(id);
+  return child == nullptr || child->durable();
+}
+
 /// A call that failed is sent again, if it may be and there is time.
 bool PendingCalls::goes_on(Token token, Pending& call, const Error& error) {
   auto& retry = call.again->retry;
@@ -128,8 +133,7 @@ void PendingCalls::expire(const std::string& silence) {
       const auto* call = pending_.find(token);
       if (call == nullptr) continue;
       auto why = "no answer from '" + call->id + "' in time";
-      const bool may_be_durable = is_durable(call->id) || registry_.winner(call->id) == nullptr;
-      if (!silence.empty() && may_be_durable) why += ", " + silence;
+      if (!silence.empty() && may_be_durable(call->id)) why += ", " + silence;
       complete(token, Error{ErrorCode::timeout, std::move(why)});
     }
   }

@@ -43,6 +43,8 @@ class PendingCalls {
   /// Ends those whose time is over. `silence`: what is known of the store; empty: it answers.
   void expire(const std::string& silence);
   bool is_durable(const std::string& id) const;
+  /// While the store is away, a node may not know the children that are in it.
+  bool may_be_durable(const std::string& id) const;
   /// Calls route(request, until) for each that is to be sent again now.
   template <class Route>
   void send_again(Route route) {
