@@ -14,6 +14,7 @@
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/live/support/scrape.hpp"
+#include "tests/support/http_client.hpp"
 
 namespace hubd_service_test {
 
@@ -160,6 +161,7 @@ TEST_CASE("probes: a node is ready while it takes part in its cluster") {
   CHECK(ready(a, hub + "joins its cluster\n"));
   CHECK(ready(a, hub + "runs alone: none of its seeds has led to another node\n"));
   CHECK(probe(a, "/live") == "200 ok\n");
+  CHECK(http_client::status_of(http_client::Exchange(a, "POST /live").all()) == 405);
 
   cluster.start("b", {"--metrics", "127.0.0.1:0"});
   const auto b = live::metrics_port(cluster, "b");

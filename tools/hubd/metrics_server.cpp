@@ -66,6 +66,8 @@ http::Response verdict(const std::string& wrong) {
 }
 
 http::Response answer(const Reports& reports, const http::Request& request) {
+  if (!request.only_reads())
+    return http::plain(http::kNotAllowed, "this port changes nothing").with("Allow", "GET, HEAD");
   if (request.path == "/live") return verdict(reports.live());
   if (request.path == "/ready") return verdict(reports.ready());
   if (request.path != "/metrics" && !request.path.starts_with("/metrics/"))
