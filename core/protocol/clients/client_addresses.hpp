@@ -30,13 +30,15 @@ class ClientAddresses {
   const std::string* next(Time now, Linked linked) {
     for (std::size_t i = 0; i < known_.size(); ++i) {
       const auto& endpoint = known_[next_++ % known_.size()];
-      const auto barred = not_before_.find(endpoint);
-      if (linked(endpoint) || (barred != not_before_.end() && barred->second > now)) continue;
-      return &endpoint;
+      if (!linked(endpoint) && !barred(endpoint, now)) return &endpoint;
     }
     return nullptr;
   }
   void bar(const std::string& endpoint, Time until) { not_before_[endpoint] = until; }
+  bool barred(const std::string& endpoint, Time now) const {
+    const auto until = not_before_.find(endpoint);
+    return until != not_before_.end() && until->second > now;
+  }
   void failed(const std::string& endpoint, Error why) { failures_[endpoint] = std::move(why); }
   /// How long it may be silent this time: who was silent may be behind a slow line, and has longer the next
   /// time.

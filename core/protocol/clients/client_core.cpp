@@ -18,7 +18,8 @@ Result<void> check_size(const ClientRequest& request, const Gateway& to) {
   const auto size = kHeader + request.child.size() + request.name.size() + request.body.size();
   if (size <= to.longest) return {};
   return {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " + to.node.str() +
-                                  " takes " + std::to_string(to.longest) + " (max_message_size)"};
+                                  " takes " + std::to_string(to.longest) +
+                                  " (max_message_size, and room for its head)"};
 }
 
 ClientCore::ClientCore(NodeId self, std::vector<std::string> nodes, ClientPort& port, bool one_node)
@@ -142,7 +143,8 @@ void ClientCore::follow(LinkId from, const Open& call, NodeId at) {
   const auto member = members_.find(at);
   if (member == members_.end()) {
     members_due_ = {};
-  } else if (member->second.stays && !linked(member->second.endpoint)) {
+  } else if (member->second.stays && !linked(member->second.endpoint) &&
+             !addresses_.barred(member->second.endpoint, now_)) {
     connect(member->second.endpoint);
   }
 }
@@ -342,7 +344,7 @@ void ClientCore::connect(const std::string& endpoint) {
     return tell_gateway();
   }
   const auto give_up = now_ + addresses_.patience(endpoint);
-  links_.emplace(id, Link{endpoint, ClientSession(self_, port_.fresh_nonce()), give_up});
+  links_.emplace(id, Link{endpoint, ClientSession(self_, port_.fresh_nonce(), one_node_), give_up});
 }
 
 void ClientCore::subscribe_at_gateway() {

@@ -29,6 +29,7 @@ Bytes ClientSession::hello() const {
   h.role = PeerRole::client;
   h.self.id = self_;
   h.nonce = nonce_;
+  h.one_node = one_node_;
   Bytes frame;
   put_preamble(frame, FrameType::hello);
   Writer writer(frame);

@@ -24,7 +24,8 @@ class ClientSession {
   };
 
   /// `nonce` and the identity must be fresh for every session.
-  ClientSession(NodeId self, std::uint64_t nonce) : self_(self), nonce_(nonce) {}
+  ClientSession(NodeId self, std::uint64_t nonce, bool one_node = false)
+      : self_(self), nonce_(nonce), one_node_(one_node) {}
 
   State state() const { return state_; }
   const std::string& why() const { return why_; }
@@ -61,6 +62,7 @@ class ClientSession {
 
   NodeId self_;
   std::uint64_t nonce_;
+  bool one_node_;
   State state_ = State::greeting;
   std::string why_{};
   NodeId node_{};

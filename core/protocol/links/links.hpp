@@ -211,7 +211,8 @@ class Links {
   void on_node_hello(std::optional<RouteId> route, const Hello& hello);
   void offer_options(std::optional<RouteId> route, const Hello& hello);
   void on_client_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
-  void drop_idle_client();
+  bool make_room(const Hello& newcomer);
+  void refuse_one_too_many(RouteId route, const Hello& hello);
   bool may_send(Client& client, const CallRequest& call);
   bool may_send(Client& client, const AdminRequest& request);
   void note_refused(Client& client, const Error& why);
@@ -247,7 +248,7 @@ class Links {
   Relays relays_{};
   std::map<std::string, Seed> seeds_{};
   std::map<std::uint64_t, Client> clients_{};  ///< by session id
-  std::uint64_t clients_displaced_ = 0;
+  std::uint64_t clients_too_many_ = 0;
   HashMap<std::uint64_t, NodeId> sessions_{};  ///< node sessions by id
   HashMap<std::uint64_t, NodeId> expected_{};  ///< of handshakes that the peer may complete first
   std::map<LinkId, NodeId> links_{};

@@ -9,13 +9,14 @@ namespace processhub::protocol {
 
 namespace {
 constexpr std::size_t kMaxClients = 1024;
+constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call gets into a full node
 constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
 }  // namespace
 
 void Links::on_client_hello(RouteId route, const PrincipalPtr& who, const Hello& h) {
   if (clients_refused_)
     return refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), "this node has left the cluster", 0});
-  if (clients_.size() >= kMaxClients) drop_idle_client();
+  if (!make_room(h)) return refuse_one_too_many(route, h);
   auto nonce = fresh_nonce();
   auto id = session_id(nonce, h.nonce, ctx_.self().hash(), h.self.id.hash());
   clients_.try_emplace(id, Client{route, LinkSession(id, limits()), ctx_.now, false, who});
@@ -40,18 +41,25 @@ bool Links::clients_gone() const {
   });
 }
 
-/// So many at once are a flood, or clients that went without a goodbye: the longest silent one makes room.
-void Links::drop_idle_client() {
-  auto idle = std::min_element(clients_.begin(), clients_.end(), [](const auto& a, const auto& b) {
+/// Clients may go without a goodbye, so the one that is silent longest makes room. One that is heard stays.
+bool Links::make_room(const Hello& newcomer) {
+  if (clients_.size() < kMaxClients) return true;
+  const auto idle = std::min_element(clients_.begin(), clients_.end(), [](const auto& a, const auto& b) {
     return a.second.last_heard < b.second.last_heard;
   });
-  const auto n = ctx_.now - idle->second.last_heard < kQuietClient ? ++clients_displaced_ : 0;
-  if (n != 0 && (n & (n - 1)) == 0)
+  if (ctx_.now - idle->second.last_heard >= kQuietClient) {
+    clients_.erase(idle);
+    return true;
+  }
+  return newcomer.one_node && clients_.size() < kMaxClients + kPlacesOfTools;
+}
+
+void Links::refuse_one_too_many(RouteId route, const Hello& h) {
+  const auto why = "this node has " + std::to_string(kMaxClients) + " clients, and takes no more";
+  if (const auto n = ++clients_too_many_; (n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,
-             "more than " + std::to_string(kMaxClients) +
-                 " clients: one that is there makes room for the next and has to connect again (" +
-                 std::to_string(n) + " so far); let some use another node");
-  clients_.erase(idle);
+             "refused a client: " + why + " (" + std::to_string(n) + " so far); let some use another node");
+  refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
 }
 
 void Links::on_client_frame(Client& client, std::uint64_t key, const SessionHeader& header,

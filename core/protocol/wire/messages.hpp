@@ -136,9 +136,10 @@ struct Hello {
   std::string options{};              ///< readable form of what the digest covers, for the error text
   std::uint64_t longest_message = 0;  ///< that it takes, in bytes; 0: not said
   std::uint64_t options_rank = 0;     ///< how firmly it holds its options; 0: not said
+  bool one_node = false;              ///< a client that asks only this node, as the tools do
   PROCESSHUB_FIELDS(version_min, version_max, hub_id, role, self, target_name, target_incarnation, nonce,
                     echo_nonce, link_token, echo_token, options_digest, options, longest_message,
-                    options_rank)
+                    options_rank, one_node)
 };
 
 struct Refusal {

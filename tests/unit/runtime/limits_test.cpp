@@ -8,6 +8,7 @@
 #include <string>
 
 #include "tests/support/temporary_directory.hpp"
+#include "tests/unit/runtime/full_node.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 #include "tests/unit/runtime/limits_table.hpp"
 
@@ -29,6 +30,9 @@ Error of_large_file() {
   std::ofstream(folder / "a.ini") << std::string((32U << 20) + 1, '\n');
   return error_of(HubConfig::from_file(folder / "a.ini"));
 }
+
+/// ClientCore calls each end before the greeting `refused`.
+Error of_client_too_many() { return {ErrorCode::refused, FullNode().connect().why()}; }
 
 /// Handles nothing before it may.
 struct Sleeper : Worker {
@@ -131,6 +135,7 @@ const std::map<std::string, std::function<Error(Hub&)>>& tries() {
       {"message of a topic",
        [](Hub& hub) { return error_of(hub.publish_raw("t", "add", text((1U << 20) + 1))); }},
       {"event's name in `dispatch`", [](Hub& hub) { return error_of(hub.dispatch(text(256), Bytes())); }},
+      {"clients of one node", [](Hub&) { return of_client_too_many(); }},
       {"reason of a lock", [](Hub& hub) { return error_of(hub.lock(text(1025)).get()); }},
       {"name of a node, hub, zone or role",
        [](Hub&) {
@@ -179,6 +184,17 @@ TEST_CASE("limits: each one that operators read of says no as the page says, and
     CHECK(error.message.find(named) != std::string::npos);
   }
   CHECK(hub.call<Total>("c", Get{}).get().value().total == 0);  // nobody else has noticed
+}
+
+TEST_CASE("limits: a node that is full keeps its clients, says so in its log, and lets tools in") {
+  using State = FullNode::Session::State;
+  FullNode node;
+  CHECK(node.log.find("refused") == std::string::npos);
+  CHECK(node.connect().state() == State::ended);
+  CHECK(node.log.find("refused a client: this node has 1024 clients") != std::string::npos);
+  for (int i = 0; i < 64; ++i) CHECK(node.connect(true).state() == State::open);
+  CHECK(node.connect(true).state() == State::ended);
+  for (auto& client : node.clients) REQUIRE(node.still_knows(client));
 }
 
 TEST_CASE("limits: a larger max_message_size and max_state count for typed messages and states") {

@@ -1,4 +1,4 @@
-// Each row of the second table in docs/operations/limits.md: nobody can be refused, so the log has to tell.
+// Each row of the second table in docs/operations/limits.md: what is let go, because nobody can be refused.
 #include <doctest/doctest.h>
 #include <unistd.h>
 
@@ -12,11 +12,9 @@
 #include <thread>
 #include <vector>
 
-#include "core/protocol/clients/client_session.hpp"
-#include "core/protocol/hub_core.hpp"
 #include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/operate/logging.hpp"
-#include "strategies/builtin.hpp"
+#include "tests/unit/runtime/full_node.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 #include "tests/unit/runtime/limits_table.hpp"
 
@@ -25,27 +23,13 @@ namespace {
 
 bool has(const std::string& text, const std::string& part) { return text.find(part) != std::string::npos; }
 
-void too_many_clients() {
-  auto options = config();
-  options.listen = "tcp://127.0.0.1:1";
-  protocol::HubCore core({NodeId::of(options.name, 1), options.listen, "tcp://127.0.0.1:2", 7}, options,
-                         std::move(*builtin_strategies().build(options)));
-  protocol::Effects effects;
-  core.start(Time(0), effects);
-  const auto logged_at = [&](std::uint64_t number) {
-    std::vector<Bytes> frames;
-    protocol::ClientSession(NodeId::of("client", number), number).flush(Time(number), frames);
-    effects.clear();
-    for (auto& frame : frames)
-      core.step(Time(number), protocol::event::RouteFrame{number, std::move(frame)}, effects);
-    std::string text;
-    for (const auto& effect : effects)
-      if (const auto* line = get_if<protocol::effect::Log>(&effect)) text += line->text;
-    return text;
-  };
-  for (std::uint64_t number = 1; number <= 1'024; ++number)
-    REQUIRE_FALSE(has(logged_at(number), "more than"));
-  CHECK(has(logged_at(1'025), "more than 1024 clients"));
+void too_silent_client() {
+  FullNode node;
+  node.now += std::chrono::seconds(3);
+  CHECK(node.still_knows(node.clients[0]));
+  CHECK(node.connect().state() == FullNode::Session::State::open);
+  CHECK_FALSE(node.still_knows(node.clients[1]));
+  CHECK(node.still_knows(node.clients[2]));
 }
 
 void too_many_events() {
@@ -115,7 +99,7 @@ std::function<void()> tried_in(const std::string& file, const std::string& title
 
 TEST_CASE("limits: what cannot be refused is let go as the page says") {
   const std::map<std::string, std::function<void()>> tries{
-      {"clients of one node", too_many_clients},
+      {"silent clients of a node that is full", too_silent_client},
       {"open files", tried_in("faults/bad_input_wire_test.cpp", "a node that has used up its open files")},
       {"unfinished requests at the `metrics` port or the web page",
        tried_in("monitor/metrics_test.cpp", "metrics: of too many half requests the oldest go")},
