@@ -365,7 +365,8 @@ class Client:
                         self._note_told(self._quick('subscribe', self._wish(self._patterns), deadline))
                     return self._session
                 except Broken as broken:
-                    why = str(broken)
+                    if not why or time.monotonic() < deadline:  # an attempt that was cut short says nothing
+                        why = str(broken)
                     self._drop()
                 if time.monotonic() >= deadline:
                     raise Error('refused', f'no node could be reached; nothing was sent ({why})')

@@ -7,11 +7,14 @@ half of the calls are made: the test then kills the node that is being asked, in
 import json
 import os
 import sys
+import threading
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[3] / 'tools' / 'python'))
 try:
+    import msgpack
     import processhub
+    import zmq
 except ImportError as missing:
     print(f'skipped: {missing}', flush=True)
     sys.exit(0)
@@ -75,10 +78,34 @@ def start_in_parts(client):
     client.stop(*'abcdefg')
 
 
+def refused_to_the_end():
+    """The last attempt has no time left to hear the reason."""
+    with zmq.Context() as context, context.socket(zmq.ROUTER) as full:
+        full.linger = 0
+        endpoint = f'tcp://127.0.0.1:{full.bind_to_random_port("tcp://127.0.0.1")}'
+        refused, said = 0, []
+
+        def connect():
+            try:
+                processhub.Client(endpoint, timeout=1)
+            except processhub.Error as error:
+                said.append(error.text)
+
+        client = threading.Thread(target=connect)
+        client.start()
+        while client.is_alive():
+            if full.poll(10):
+                route, hello = full.recv_multipart()
+                full.send_multipart([route, hello[:3] + b'\2' + msgpack.packb(['', None, None, 'it is full'])])
+                refused += 1
+    check(f'the reason of a refusal is told: {said}', said and (refused < 2 or 'it is full' in said[0]))
+
+
 def main():
     durable = sys.argv[1] == '--durable'
     children, calls, *endpoints = sys.argv[2 if durable else 1:]
     children, calls = int(children), int(calls)
+    refused_to_the_end()
     with processhub.Client(endpoints) as client:
         first_steps(client)
         start_in_parts(client)
