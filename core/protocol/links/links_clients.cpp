@@ -58,7 +58,7 @@ void Links::refuse_one_too_many(RouteId route, const Hello& h) {
   const auto why = "this node has " + std::to_string(kMaxClients) + " clients, and takes no more";
   if (const auto n = ++clients_too_many_; (n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,
-             "refused a client: " + why + " (" + std::to_string(n) + " so far); let some use another node");
+             "refused a client: " + why + " (" + std::to_string(n) + " so far)");
   refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
 }
 

@@ -94,6 +94,13 @@ TEST_CASE("doctor: a refused request is not taken for a node that tries to join"
   }
 }
 
+TEST_CASE("doctor: a client too many is not taken for a node that tries to join") {
+  auto of = well();
+  const auto* line = "refused a client: this node has 1024 clients, and takes no more (1 so far)";
+  of.journals = {{"a", {{"events", {event(999, line)}}}}};
+  CHECK(only(examine(of)).check == "too_many_clients");
+}
+
 TEST_CASE("doctor: who is refused wakes somebody only if it is one of ours") {
   const auto refused = [](const std::string& text) {
     auto of = well();

@@ -137,6 +137,9 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
     } else if (text.starts_with("refused a request of ") || text.starts_with("refused a message of ")) {
       out.happened(ago_us, {Severity::warning, "request_refused", node, text,
                             "if that key is meant to do this, add the right to its file in allow_dir"});
+    } else if (text.starts_with("refused a client: ")) {
+      out.happened(ago_us, {Severity::warning, "too_many_clients", node, text,
+                            "give clients the addresses of more nodes, and each program one client only"});
     } else if (text.rfind("refused ", 0) == 0) {
       const bool options = text.find("option") != std::string::npos;
       out.happened(ago_us, {of_refused(text, of), options ? "config_differs" : "refused", node, text,
