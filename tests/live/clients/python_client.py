@@ -96,7 +96,8 @@ def refused_to_the_end():
         while client.is_alive():
             if full.poll(10):
                 route, hello = full.recv_multipart()
-                full.send_multipart([route, hello[:3] + b'\2' + msgpack.packb(['', None, None, 'it is full'])])
+                refusal = hello[:3] + b'\2' + msgpack.packb(['', None, None, 'it is full'])
+                full.send_multipart([route, refusal])
                 refused += 1
     check(f'the reason of a refusal is told: {said}', said and (refused < 2 or 'it is full' in said[0]))
 
