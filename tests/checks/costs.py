@@ -2,7 +2,7 @@
 
 PROGRAM (costs.cpp) does the same thing a few times and many times; the difference is what one more costs.
 Instructions are counted by valgrind, system calls by strace, both for the two nodes together. A limit is
-at least a fifth above what was counted on a busy machine: who makes a way longer has to say so here.
+about a fifth or more above what a busy machine counted: who makes a way longer has to say so here.
 """
 import re
 import shutil
@@ -15,8 +15,8 @@ COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
     ("local", "call"): (3.6, 5_400, 1),
     ("remote", "call"): (23, 68_000, 80),
-    ("remote", "calls"): (4, 13_600, 2),
-    ("remote", "cast"): (1, 7_600, 1),
+    ("remote", "calls"): (4, 13_500, 2),
+    ("remote", "cast"): (1, 7_400, 1),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
     ("local", "client"): (40, 80_000, 120),
     ("local", "start"): (12, 48_000, 3),
