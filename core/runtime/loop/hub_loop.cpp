@@ -59,13 +59,17 @@ void HubLoop::turn() {
   slice_.begin_turn(now_);
   world_.core->set_tap(world_.tap.open() ? &world_.tap : nullptr);
   take_arrivals();
-  take_commands();
-  see_time();
-  more_ = world_.core->run(now_, effects_, slice_.size()) || more_;
+  // Once for each look: in every turn, it would multiply the time until the next one.
+  const bool own_work = arrivals_.empty();
+  if (own_work) {
+    take_commands();
+    see_time();
+    more_ = world_.core->run(now_, effects_, slice_.size()) || more_;
+  }
   world_.core->flush(now_, effects_);
   finish_turn();
   account();
-  slice_.end_turn();
+  if (own_work) slice_.end_turn();
   world_.tap.expire(now_);
 }
 

@@ -43,6 +43,7 @@ struct Times {
   std::atomic<Time> first_frame{};
   std::atomic<Time> last_frame{};
   std::atomic<Time> next_look{};
+  std::atomic<bool> may_look{true};
 };
 
 /// Its first look brings more than many turns can handle.
@@ -62,6 +63,7 @@ class Burst final : public Transport {
   bool poll(std::chrono::microseconds timeout, TransportEvents& events, int budget) override {
     if (++looks_ == 2) times_.next_look = runtime::boot_now();
     if (looks_ > 1) return quiet_.poll(timeout, events, budget);
+    times_.may_look.wait(false);
     times_.first_frame = runtime::boot_now();
     for (int i = 0; i < 200'000; ++i) events.on_link_frame(7, "");
     times_.last_frame = runtime::boot_now();
@@ -76,8 +78,7 @@ class Burst final : public Transport {
   int looks_ = 0;
 };
 
-TEST_CASE("loop lag: all turns between two looks at the network count as one stretch") {
-  Times times;
+Hub with_burst(Times& times) {
   runtime::HubParts parts;
   parts.make_strategies = [](const HubConfig& c) { return builtin_strategies().build(c); };
   parts.make_transport = [&](const HubConfig& /*config*/) -> Result<std::unique_ptr<Transport>> {
@@ -87,10 +88,28 @@ TEST_CASE("loop lag: all turns between two looks at the network count as one str
   node.listen = "tcp://127.0.0.1:0";
   auto hub = runtime::start_hub(node, std::move(parts));
   REQUIRE(hub);
+  return std::move(*hub);
+}
+
+TEST_CASE("loop lag: all turns between two looks at the network count as one stretch") {
+  Times times;
+  const auto hub = with_burst(times);
   REQUIRE(eventually([&] { return times.next_look.load() != Time{}; }));
   const auto reading = times.last_frame.load() - times.first_frame.load();
   const auto handling = times.next_look.load() - times.last_frame.load();
-  CHECK(hub->status().stats.loop_lag_max >= reading + handling / 2);
+  CHECK(hub.status().stats.loop_lag_max >= reading + handling / 2);
+}
+
+TEST_CASE("loop lag: commands have one turn for each look at the network, when its frames are handled") {
+  Times times;
+  times.may_look = false;
+  auto hub = with_burst(times);
+  auto stopped = hub.stop_child("nobody");
+  times.may_look = true;
+  times.may_look.notify_one();
+  REQUIRE(stopped.get().ok());
+  REQUIRE(eventually([&] { return times.next_look.load() != Time{}; }));
+  CHECK(hub.status().stats.queue_wait_max >= (times.next_look.load() - times.first_frame.load()) / 2);
 }
 
 }  // namespace
