@@ -120,6 +120,7 @@ class SqliteBackend final : public Backend {
     check_identity();
     db_->run("BEGIN IMMEDIATE");
     try {
+      refuse_later_format(db_->number("PRAGMA user_version"));  // another node may have changed the file
       now_ = calendar();
       last_change_ = static_cast<std::uint64_t>(db_->number("SELECT max(changed) FROM children"));
       std::vector<Answer> answers;

@@ -51,9 +51,7 @@ std::string id_in(Sqlite& db, const std::string& hub_id) {
   const auto format = db.number("PRAGMA user_version");
   if (application == 0 && format == 0 && db.number("SELECT count(*) FROM sqlite_master") == 0) return {};
   if (application != kApplication) throw std::runtime_error("is a database of another program");
-  if (format > kFormat)
-    throw std::runtime_error("was written by a later version (format " + std::to_string(format) +
-                             "); this one knows format " + std::to_string(kFormat));
+  refuse_later_format(format);
   const auto about = [&](const std::string& name) {
     Statement row(db, "SELECT value FROM about WHERE name = ?");
     if (!row.with(name).step()) throw std::runtime_error("is damaged: the table `about` lacks " + name);
@@ -66,6 +64,12 @@ std::string id_in(Sqlite& db, const std::string& hub_id) {
 }
 
 }  // namespace
+
+void refuse_later_format(std::int64_t format) {
+  if (format > kFormat)
+    throw std::runtime_error("was written by a later version (format " + std::to_string(format) +
+                             "); this one knows format " + std::to_string(kFormat));
+}
 
 Result<void> check_place(const std::string& path) {
   if (path.empty())

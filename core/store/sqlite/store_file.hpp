@@ -1,6 +1,7 @@
 // The file of an SQLite store: where it may lie, whose it is, and its tables.
 #pragma once
 
+#include <cstdint>
 #include <string>
 
 #include "core/store/sqlite/sqlite.hpp"
@@ -8,6 +9,8 @@
 
 namespace processhub::store {
 
+/// Throws if this version does not know it.
+void refuse_later_format(std::int64_t format);
 /// Refuses a network folder, and what this user cannot write.
 Result<void> check_place(const std::string& path);
 /// Makes the tables if there are none, and returns the store's id. Throws, before it writes, for a file of

@@ -10,6 +10,7 @@
 #include <string>
 
 #include "core/store/sqlite/sqlite_store.hpp"
+#include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 
 namespace store_file_test {
@@ -74,6 +75,21 @@ TEST_CASE("store file: a check refuses what a start refuses, in the same words")
     const bool says_why = checked.error().message.find(why) != std::string::npos;
     CHECK_MESSAGE(says_why, checked.error().message);
   }
+}
+
+TEST_CASE("store file: a node that runs writes no more when a later version has changed the format") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  const auto backend = open_sqlite(file, "shop");
+  REQUIRE(backend.ok());
+  Sqlite(file).run("PRAGMA user_version = 2");
+  const auto refused = (*backend)->carry_out({claim(1, "ada", gen(1))});
+  REQUIRE(!refused);
+  CHECK(refused.error().message.find("a later version (format 2)") != std::string::npos);
+  Sqlite db(file);
+  CHECK(db.number("SELECT count(*) FROM children") == 0);
+  db.run("PRAGMA user_version = 1");
+  CHECK((*backend)->carry_out({claim(1, "ada", gen(1))}).ok());
 }
 
 TEST_CASE("store file: a check finds a page that was overwritten") {
