@@ -1,7 +1,6 @@
 #include "core/store/postgresql/postgresql_store.hpp"
 
 #include <algorithm>
-#include <array>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -10,6 +9,7 @@
 #include <utility>
 
 #include "core/hex.hpp"
+#include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
@@ -21,102 +21,13 @@ namespace {
 
 constexpr std::uint64_t kTablesFormat = 1;  // docs/durable-format.md has all of them
 
-/// A list in the binary form of PostgreSQL: lengths and numbers are big-endian.
-class List {
- public:
-  enum Kind : std::uint32_t { bytea = 17, int8 = 20, text = 25 };  // as the server numbers its types
-  explicit List(Kind kind) : kind_(kind), values_(kHead, '\0') {}
-  void add(std::uint64_t number) {
-    begin(sizeof(number));
-    put(number);
-  }
-  void add(std::string_view bytes) {
-    begin(bytes.size());
-    values_ += bytes;
-  }
-  void add(const std::shared_ptr<const Bytes>& bytes) {
-    if (bytes) return add(std::string_view(*bytes));
-    begin(~std::uint32_t{0});
-    any_null_ = true;
-  }
-  /// Once.
-  std::string take() {
-    char* at = values_.data();
-    for (const std::uint32_t head : {1U, any_null_ ? 1U : 0U, std::uint32_t{kind_}, count_, 1U})
-      at = write(at, head);
-    return std::move(values_);
-  }
-
- private:
-  void begin(std::size_t size) {
-    ++count_;
-    put(static_cast<std::uint32_t>(size));
-  }
-  template <class Number>
-  static char* write(char* at, Number number) {
-    for (auto shift = 8 * sizeof(number); shift != 0;) *at++ = static_cast<char>(number >> (shift -= 8));
-    return at;
-  }
-  template <class Number>
-  void put(Number number) {
-    std::array<char, sizeof(Number)> bytes{};
-    write(bytes.data(), number);
-    values_.append(bytes.data(), bytes.size());
-  }
-  static constexpr std::size_t kHead = 5 * sizeof(std::uint32_t);  ///< written when all is there
-  Kind kind_;
-  std::uint32_t count_ = 0;
-  bool any_null_ = false;
-  std::string values_;
-};
-
-/// What both functions take of each child; alone it is all that processhub_save takes.
-struct Columns {
-  List uids{List::text}, texts{List::bytea}, epochs{List::int8}, restarts{List::int8}, nodes{List::text},
-      incarnations{List::int8}, revisions{List::int8};
-
-  void add(std::string_view uid, const std::shared_ptr<const Bytes>& text, const Generation& generation,
-           std::uint64_t revision) {
-    uids.add(uid);
-    texts.add(text);
-    epochs.add(generation.epoch);
-    restarts.add(std::uint64_t{generation.restarts});
-    nodes.add(generation.node.name());
-    incarnations.add(generation.node.incarnation());
-    revisions.add(revision);
-  }
-  std::vector<std::string> take() {
-    return {uids.take(),  texts.take(),        epochs.take(),   restarts.take(),
-            nodes.take(), incarnations.take(), revisions.take()};
-  }
-};
-
-/// The columns of processhub_judge.
-struct Batch {
-  List kinds{List::text}, ids{List::text};
-  Columns others{};
-
-  void add(std::string_view kind, const Uid& uid, std::string_view id,
-           const std::shared_ptr<const Bytes>& text, const Generation& generation = {},
-           std::uint64_t revision = 0) {
-    kinds.add(kind);
-    ids.add(id);
-    others.add(uid ? uid.str() : std::string(), text, generation, revision);
-  }
-  void add(const Claim& c) { add("claim", c.uid, c.id, c.spec, c.generation); }
-  void add(const Save& s) { add("save", s.uid, {}, s.record, s.generation, s.revision); }
-  void add(const Erase& e) { add("erase", e.uid, e.id, e.spec); }
-  void add(const Edit& e) { add("edit", e.uid, {}, e.spec); }
-  void add(const Reset& r) { add("reset", {}, r.id, nullptr); }
-  std::vector<std::string> take() {
-    auto all = others.take();
-    all.insert(all.begin() + 1, ids.take());  // behind the uids
-    all.insert(all.begin(), kinds.take());
-    return all;
-  }
-};
-
 bool has_tables(Connection& db) { return db.holds("SELECT to_regclass('processhub_about') IS NOT NULL"); }
+
+void refuse_later(std::uint64_t format) {
+  if (format > kTablesFormat)
+    throw std::runtime_error("the tables were written by a later version (format " + std::to_string(format) +
+                             "); this one knows format " + std::to_string(kTablesFormat));
+}
 
 /// Throws for the tables of another hub or of a later version.
 std::string id_in(Connection& db, const std::string& hub_id) {
@@ -126,9 +37,7 @@ std::string id_in(Connection& db, const std::string& hub_id) {
     const auto name = about.text(row, 0);
     const std::string value(about.text(row, 1));
     if (name == "store") id = value;
-    if (name == "format" && about.number(row, 1) > kTablesFormat)
-      throw std::runtime_error("the tables were written by a later version (format " + value +
-                               "); this one knows format " + std::to_string(kTablesFormat));
+    if (name == "format") refuse_later(about.number(row, 1));
     if (name == "hub_id" && value != hub_id)
       throw std::runtime_error("the tables belong to the hub '" + value + "'");
   }
@@ -145,7 +54,7 @@ class PostgresqlBackend final : public Backend {
   PostgresqlBackend(std::string where, const std::string& hub_id) : db_(std::move(where)) {
     if (!has_tables(db_)) make_tables(hub_id);
     id_ = id_in(db_, hub_id);
-    saves_alone_ = make_save();
+    can_write_ = make_write();
   }
 
   std::string id() const override { return id_; }
@@ -158,9 +67,9 @@ class PostgresqlBackend final : public Backend {
     }
     if (!is_ours_) about_server();
     std::vector<Answer> answers(batch.size());
-    const auto saved = save(batch);
+    const auto saved = write(batch);
     std::vector<std::size_t> judged;
-    Batch rows;
+    Cases rows;
     for (std::size_t i = 0; i < batch.size(); ++i) {
       const auto& request = batch[i];
       if (saved[i] || is_apart(request)) continue;
@@ -185,12 +94,12 @@ class PostgresqlBackend final : public Backend {
            std::holds_alternative<Renew>(request);
   }
   template <class R>
-  static void add(Batch& rows, const R& request) {
+  static void add(Cases& rows, const R& request) {
     if constexpr (requires { rows.add(request); }) rows.add(request);
   }
 
   /// The address may lead elsewhere by now. Throws if that is another store, which would call all children
-  /// removed.
+  /// removed, or if a later version has changed the tables.
   Answer about_server() {
     is_ours_ = false;
     const auto about = db_.ask(kPostgresqlServer);
@@ -198,6 +107,7 @@ class PostgresqlBackend final : public Backend {
       throw std::runtime_error(
           "the database has another store than when this node started; bring that one back, or restart the "
           "node");
+    refuse_later(about.number(0, 4));
     is_ours_ = true;
     Answer answer;
     answer.server = about.number(0, 1);
@@ -207,7 +117,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   void make_tables(const std::string& hub_id) try {
-    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlSave +
+    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlWrite +
             "INSERT INTO processhub_about VALUES ('hub_id', " + db_.quoted(hub_id) + "), ('store', " +
             db_.quoted(fresh_name()) + "), ('format', '1'); COMMIT");
   } catch (const std::runtime_error&) {
@@ -215,40 +125,28 @@ class PostgresqlBackend final : public Backend {
     if (!has_tables(db_)) throw;  // else another node has made them at the same time
   }
   /// An earlier version had none. Another node may make it at the same time, or this role may not.
-  bool make_save() try {
-    if (!has_save()) db_.run(kPostgresqlSave);
+  bool make_write() try {
+    if (!has_write()) db_.run(kPostgresqlWrite);
     return true;
   } catch (const std::runtime_error&) {
-    return has_save();
+    return has_write();
   }
-  bool has_save() { return db_.holds("SELECT to_regproc('processhub_save') IS NOT NULL"); }
+  bool has_write() { return db_.holds("SELECT to_regproc('processhub_write') IS NOT NULL"); }
 
   /// Which ones were saves that nobody objects to, and are done, by their places.
-  std::vector<bool> save(const std::vector<Request>& batch) {
+  std::vector<bool> write(const std::vector<Request>& batch) {
     std::vector<bool> saved(batch.size());
-    if (!saves_alone_) return saved;
-    Columns rows;
-    std::vector<std::size_t> places;
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      if (std::holds_alternative<Reset>(batch[i])) return saved;  // it may be about one of them
-      const auto* save = std::get_if<Save>(&batch[i]);
-      if (save == nullptr) continue;
-      rows.add(uids_.of(save->uid), save->record, save->generation, save->revision);
-      places.push_back(i);
-    }
-    if (places.empty()) return saved;
-    // Its plans are kept, so they must go by the index however small the table is when they are made.
-    const auto done = db_.ask(
-        "SELECT processhub_save($1, $2, $3, $4, $5, $6, $7) "
-        "WHERE (SELECT set_config('enable_seqscan', 'off', true) || "
-        "set_config('enable_hashjoin', 'off', true) || set_config('enable_mergejoin', 'off', true)) IS "
-        "NOT NULL",
-        rows.take(), Connection::binary);
-    for (int row = 0; row < done.count(); ++row) saved[places[done.number(row, 0) - 1]] = true;
+    if (!can_write_) return saved;
+    const PlainSaves saves(batch);
+    if (saves.empty()) return saved;
+    const auto left =
+        db_.ask("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7)", saves.values(), Connection::binary);
+    for (std::size_t i = 0; i < saves.size(); ++i) saved[saves.place(i)] = true;
+    for (int row = 0; row < left.count(); ++row) saved[saves.place(left.number(row, 0) - 1)] = false;
     return saved;
   }
 
-  void judge(Batch& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
+  void judge(Cases& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
     // A plan that was kept while the table was small reads all of it for each claim. The setting ends with
     // the statement, so poolers do not mind.
     const auto said = db_.ask(
@@ -338,9 +236,8 @@ class PostgresqlBackend final : public Backend {
 
   Connection db_;
   std::string id_{};
-  bool saves_alone_ = false;  ///< there is a processhub_save; else the judge does it all, more slowly
-  bool is_ours_ = false;      ///< the store behind this connection
-  UidTexts uids_{};
+  bool can_write_ = false;  ///< there is a processhub_write; else the judge does it all, more slowly
+  bool is_ours_ = false;    ///< the store behind this connection
 };
 
 }  // namespace

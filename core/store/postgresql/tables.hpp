@@ -105,37 +105,48 @@ END
 $judge$;
 )sql";
 
-/// Most of what comes are saves that nobody objects to. This does those in one statement, which the server
-/// plans once for each connection, and says which they were. Each child is there once, since one save of it
-/// is under way at a time. Its caller allows a nested loop only, so rows are locked in the order of their
-/// uids.
-inline constexpr const char* kPostgresqlSave = R"sql(
-CREATE OR REPLACE FUNCTION processhub_save(
-  uids text[], records bytea[], epochs bigint[], restart_counts bigint[], nodes text[], incarnations bigint[],
-  revisions bigint[])
-RETURNS SETOF bigint LANGUAGE plpgsql AS $save$
+/// Most of what comes are saves of the generation that has the row. This does those of one node in one
+/// statement, and says which ones are left for the judge: mostly none. The server plans it once for each
+/// connection, so it must go by the index however small the table is then. That also locks the rows in the
+/// order in which they are given.
+inline constexpr const char* kPostgresqlWrite = R"sql(
+CREATE OR REPLACE FUNCTION processhub_write(
+  uids text[], records bytea[], epochs bigint[], restart_counts bigint[], revisions bigint[], of_node text,
+  of_incarnation bigint)
+RETURNS SETOF bigint LANGUAGE plpgsql
+SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $write$
 DECLARE
   now_us bigint := (extract(epoch FROM clock_timestamp()) * 1000000)::bigint;
+  written bigint;
 BEGIN
-  RETURN QUERY
-    UPDATE processhub_children c SET revision = n.revision, record = n.record, saved = now_us
-    FROM (SELECT * FROM unnest(uids, records, epochs, restart_counts, nodes, incarnations, revisions)
-            WITH ORDINALITY s (uid, record, epoch, restarts, node, incarnation, revision, place)
-          ORDER BY s.uid COLLATE "C") n
-    WHERE c.uid = n.uid AND c.erased::int = 0 AND  -- NOT erased would let it walk the index of the living
-      (n.epoch, n.restarts, n.node COLLATE "C", n.incarnation, n.revision)
-      >= (c.epoch, c.restarts, c.node, c.incarnation, c.revision)
-    RETURNING n.place;
+  UPDATE processhub_children c SET revision = n.revision, record = n.record, saved = now_us
+  FROM (SELECT unnest(uids) uid, unnest(records) record, unnest(epochs) epoch,  -- in FROM they would be copied
+               unnest(restart_counts) restarts, unnest(revisions) revision) n
+  WHERE c.uid BETWEEN n.uid AND n.uid AND c.erased::int = 0 AND  -- with = or NOT it may walk a whole index
+    (c.epoch, c.restarts, c.node, c.incarnation) = (n.epoch, n.restarts, of_node, of_incarnation) AND
+    c.revision <= n.revision;
+  GET DIAGNOSTICS written = ROW_COUNT;
+  IF written < cardinality(uids) THEN
+    RETURN QUERY
+      SELECT n.place
+      FROM unnest(uids, epochs, restart_counts, revisions) WITH ORDINALITY n (uid, epoch, restarts, revision, place)
+      WHERE NOT EXISTS (SELECT FROM processhub_children c WHERE c.uid BETWEEN n.uid AND n.uid AND
+        (c.epoch, c.restarts, c.node, c.incarnation, c.revision, c.saved)
+        = (n.epoch, n.restarts, of_node, of_incarnation, n.revision, now_us));
+  END IF;
 END
-$save$;
+$write$;
 )sql";
 
-/// The id of the store, when its server started, and whether a crash, or a failover, can lose a commit.
+/// The id of the store, when its server started, whether a crash, or a failover, can lose a commit, and the
+/// format.
 inline constexpr const char* kPostgresqlServer = R"(
 SELECT value, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
   'off' IN (current_setting('fsync'), current_setting('synchronous_commit')),
   EXISTS (SELECT FROM pg_stat_replication WHERE application_name <> 'pg_basebackup') AND
-    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local')
+    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
+  (SELECT value FROM processhub_about WHERE name = 'format')
 FROM processhub_about WHERE name = 'store'
 )";
 

@@ -210,6 +210,54 @@ TEST_CASE("postgresql: a check makes no tables, and refuses what a start refuses
   CHECK(refused(server.where(), "probe"));
 }
 
+TEST_CASE("postgresql: a node that runs writes no more when a later version has changed the format" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  const auto backend = store::open_postgresql(server.where(), "probe");
+  REQUIRE(backend.ok());
+  server.sql("UPDATE processhub_about SET value = '2' WHERE name = 'format'");
+  const std::vector<store::Request> look{store::Look{0, store::gen(1).node}};
+  const std::vector<store::Request> claim{store::claim(1, "ada", store::gen(1))};
+  for (const auto& batch : {look, claim}) {
+    const auto refused = (*backend)->carry_out(batch);
+    REQUIRE(!refused);
+    CHECK(refused.error().message.find("a later version (format 2)") != std::string::npos);
+  }
+  CHECK(server.sql("SELECT count(*) FROM processhub_children") == "0\n");
+}
+
+TEST_CASE("postgresql: a save reads its own row alone, also by a plan that was made for an empty table" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  constexpr std::uint64_t kChildren = 2'000;
+  const Server server;
+  server.sql("ALTER TABLE processhub_children SET (autovacuum_enabled = false)");  // it would plan anew
+  server.sql("DROP FUNCTION processhub_write");  // as an earlier version left it
+  server.sql("VACUUM ANALYZE");
+  auto backend = store::open_postgresql(server.where(), "probe");
+  REQUIRE(backend.ok());
+  const auto save = [&](std::uint64_t revision) {
+    const auto answers =
+        (*backend)->carry_out({store::Save{store::uid(1), store::gen(1), revision, store::bytes("r")}});
+    return answers.value().front().outcome;
+  };
+  CHECK(save(1) == store::Outcome::erased);
+  server.sql(
+      "INSERT INTO processhub_children SELECT 'a/1#' || n, n, '', 1, 0, 'a', 1, 0, NULL, NULL, n, false "
+      "FROM generate_series(1, " +
+      std::to_string(kChildren) + ") n");
+  CHECK(save(2) == store::Outcome::done);
+  CHECK(save(1) == store::Outcome::outdated);
+  backend->reset();  // its counts are told when it ends
+  const auto count = [&](const std::string& what) {
+    return std::stoull(
+        server.sql("SELECT " + what + " FROM pg_stat_user_tables WHERE relname = 'processhub_children'"));
+  };
+  REQUIRE(eventually([&] { return count("n_tup_upd") == 1; }));
+  CHECK(count("seq_tup_read + idx_tup_fetch") < kChildren / 100);
+}
+
 TEST_CASE("postgresql: no call fails and none is handled twice while nodes are killed" *
           doctest::skip(!is_here())) {
   const Server server;

@@ -1,0 +1,72 @@
+#include "core/store/postgresql/batches.hpp"
+
+#include <algorithm>
+#include <initializer_list>
+#include <utility>
+
+#include "core/store/row_text.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+std::vector<std::string> taken(std::initializer_list<BinaryList*> lists) {
+  std::vector<std::string> values;
+  for (auto* list : lists) values.push_back(list->take());
+  return values;
+}
+
+}  // namespace
+
+PlainSaves::PlainSaves(const std::vector<Request>& batch) {
+  const auto is_reset = [](const Request& request) { return std::holds_alternative<Reset>(request); };
+  if (std::any_of(batch.begin(), batch.end(), is_reset)) return;  // it may be about one of them
+  UidTexts texts;
+  for (std::size_t place = 0; place < batch.size(); ++place) {
+    const auto* save = std::get_if<Save>(&batch[place]);
+    if (save == nullptr || (!empty() && save->generation.node != saves_.front().save->generation.node))
+      continue;
+    const auto uid = texts.of(save->uid);
+    saves_.push_back({save, place, uids_.size(), uid.size()});
+    uids_ += uid;
+  }
+  std::stable_sort(saves_.begin(), saves_.end(),
+                   [this](const One& a, const One& b) { return uid_of(a) < uid_of(b); });
+}
+
+std::vector<std::string> PlainSaves::values() const {
+  BinaryList uids(BinaryList::text), records(BinaryList::bytea), epochs(BinaryList::int8),
+      restarts(BinaryList::int8), revisions(BinaryList::int8);
+  for (const auto& one : saves_) {
+    uids.add(uid_of(one));
+    records.add(one.save->record);
+    epochs.add(one.save->generation.epoch);
+    restarts.add(std::uint64_t{one.save->generation.restarts});
+    revisions.add(one.save->revision);
+  }
+  auto values = taken({&uids, &records, &epochs, &restarts, &revisions});
+  const auto node = saves_.front().save->generation.node;
+  values.emplace_back(node.name());
+  values.emplace_back(big_endian(node.incarnation()).data(), sizeof(std::uint64_t));
+  return values;
+}
+
+void Cases::add(std::string_view kind, const Uid& uid, std::string_view id,
+                const std::shared_ptr<const Bytes>& text, const Generation& generation,
+                std::uint64_t revision) {
+  kinds_.add(kind);
+  uids_.add(uid ? uid.str() : std::string());
+  ids_.add(id);
+  texts_.add(text);
+  epochs_.add(generation.epoch);
+  restarts_.add(std::uint64_t{generation.restarts});
+  nodes_.add(generation.node.name());
+  incarnations_.add(generation.node.incarnation());
+  revisions_.add(revision);
+}
+
+std::vector<std::string> Cases::take() {
+  return taken({&kinds_, &uids_, &ids_, &texts_, &epochs_, &restarts_, &nodes_, &incarnations_, &revisions_});
+}
+
+}  // namespace processhub::store

@@ -1,0 +1,64 @@
+// BinaryList: an array in the binary form of PostgreSQL, whose lengths and numbers are big-endian.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "processhub/payload.hpp"
+
+namespace processhub::store {
+
+template <class Number>
+std::array<char, sizeof(Number)> big_endian(Number number) {
+  std::array<char, sizeof(Number)> bytes{};
+  auto shift = 8 * sizeof(number);
+  for (auto& byte : bytes) byte = static_cast<char>(number >> (shift -= 8));
+  return bytes;
+}
+
+class BinaryList {
+ public:
+  enum Kind : std::uint32_t { bytea = 17, int8 = 20, text = 25 };  // as the server numbers its types
+  explicit BinaryList(Kind kind) : kind_(kind), values_(kHead, '\0') {}
+  void add(std::uint64_t number) {
+    begin(sizeof(number));
+    put(values_, number);
+  }
+  void add(std::string_view bytes) {
+    begin(bytes.size());
+    values_ += bytes;
+  }
+  void add(const std::shared_ptr<const Bytes>& bytes) {
+    if (bytes) return add(std::string_view(*bytes));
+    begin(~std::uint32_t{0});
+    any_null_ = true;
+  }
+  /// Once.
+  std::string take() {
+    std::string head;
+    for (const std::uint32_t word : {1U, any_null_ ? 1U : 0U, std::uint32_t{kind_}, count_, 1U})
+      put(head, word);
+    return std::move(values_.replace(0, kHead, head));
+  }
+
+ private:
+  void begin(std::size_t size) {
+    ++count_;
+    put(values_, static_cast<std::uint32_t>(size));
+  }
+  template <class Number>
+  static void put(std::string& to, Number number) {
+    to.append(big_endian(number).data(), sizeof(number));
+  }
+  static constexpr std::size_t kHead = 5 * sizeof(std::uint32_t);  ///< written when all is there
+  Kind kind_;
+  std::uint32_t count_ = 0;
+  bool any_null_ = false;
+  std::string values_;
+};
+
+}  // namespace processhub::store
