@@ -5,10 +5,13 @@
 
 #include <cstdint>
 #include <deque>
+#include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/protocol/clients/client_core.hpp"
 #include "core/protocol/clients/client_session.hpp"
 #include "core/protocol/hub_core.hpp"
 #include "strategies/builtin.hpp"
@@ -39,6 +42,17 @@ class FullNode {
     exchange(session);
     return session.state() == Session::State::open;
   }
+  /// What it answers.
+  std::vector<Bytes> hear(RouteId route, Bytes frame) {
+    protocol::Effects effects;
+    core_.step(now, protocol::event::RouteFrame{route, std::move(frame)}, effects);
+    std::vector<Bytes> answers;
+    for (const auto& effect : effects) {
+      if (const auto* line = get_if<protocol::effect::Log>(&effect)) log += line->text;
+      if (const auto* sent = get_if<protocol::effect::SendRoute>(&effect)) answers.push_back(sent->frame);
+    }
+    return answers;
+  }
 
   Time now{};
   std::deque<Session> clients{};  ///< the one that is silent longest first
@@ -53,12 +67,8 @@ class FullNode {
   void exchange(Session& session) {
     std::vector<Bytes> frames;
     session.flush(now, frames);
-    protocol::Effects effects;
-    for (auto& frame : frames) core_.step(now, protocol::event::RouteFrame{made_, std::move(frame)}, effects);
-    for (const auto& effect : effects) {
-      if (const auto* line = get_if<protocol::effect::Log>(&effect)) log += line->text;
-      if (const auto* sent = get_if<protocol::effect::SendRoute>(&effect)) session.on_frame(now, sent->frame);
-    }
+    for (auto& frame : frames)
+      for (const auto& answer : hear(made_, std::move(frame))) session.on_frame(now, answer);
   }
 
   const HubConfig options_ = listening();
@@ -66,6 +76,47 @@ class FullNode {
                           options_,
                           std::move(*builtin_strategies().build(options_))};
   std::uint64_t made_ = 0;
+};
+
+/// One client more, that asks for nothing.
+class LateClient final : protocol::ClientPort {
+ public:
+  explicit LateClient(FullNode& node) : node_(node) {}
+
+  void turn() {
+    core_.turn(node_.now, {});
+    for (auto& [link, frame] : std::exchange(sent_, {}))
+      for (const auto& answer : node_.hear(kRoutes + link, std::move(frame)))
+        core_.on_frame(node_.now, link, answer);
+  }
+  Error failure() const { return core_.failure(); }
+  bool is_in() const { return in_; }
+  int dialled() const { return dialled_; }
+
+ private:
+  static constexpr RouteId kRoutes = 1'000'000;  // behind those of the others
+
+  Result<void> connect(LinkId /*link*/, const std::string& /*endpoint*/) override {
+    ++dialled_;
+    return {};
+  }
+  void disconnect(LinkId /*link*/) override {}
+  void send(LinkId link, const Bytes& frame) override { sent_.emplace_back(link, frame); }
+  std::uint64_t fresh_nonce() override { return ++nonce_; }
+  std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& /*answer*/) override {
+    return {};
+  }
+  void finish(const protocol::ClientAnswer& /*answer*/, Result<Bytes> /*result*/) override {}
+  void on_gateway(protocol::Gateway gateway) override { in_ = static_cast<bool>(gateway.node); }
+  protocol::SubscribeArgs subscriptions(bool /*changes*/) override { return {}; }
+  void on_news(protocol::TopicNews /*news*/) override {}
+
+  FullNode& node_;
+  protocol::ClientCore core_{NodeId::of("late", 1), {"tcp://127.0.0.1:1"}, *this};
+  std::vector<std::pair<LinkId, Bytes>> sent_{};
+  std::uint64_t nonce_ = 0;
+  int dialled_ = 0;
+  bool in_ = false;
 };
 
 }  // namespace processhub::hub_test

@@ -32,7 +32,12 @@ Error of_large_file() {
 }
 
 /// ClientCore calls each end before the greeting `refused`.
-Error of_client_too_many() { return {ErrorCode::refused, FullNode().connect().why()}; }
+Error of_client_too_many() {
+  FullNode node;
+  LateClient client(node);
+  client.turn();
+  return client.failure();
+}
 
 /// Handles nothing before it may.
 struct Sleeper : Worker {
@@ -195,6 +200,18 @@ TEST_CASE("limits: a node that is full keeps its clients, says so in its log, an
   for (int i = 0; i < 64; ++i) CHECK(node.connect(true).state() == State::open);
   CHECK(node.connect(true).state() == State::ended);
   for (auto& client : node.clients) REQUIRE(node.still_knows(client));
+}
+
+TEST_CASE("limits: a client that a full node has refused asks again twice a second, until there is room") {
+  FullNode node;
+  LateClient client(node);
+  for (int ms = 0; ms < 1'000; ++ms, node.now += 1ms) client.turn();
+  CHECK(client.dialled() == 2);
+  CHECK_FALSE(client.is_in());
+  node.now += 3s;  // the others have been silent for so long
+  client.turn();   // it dials
+  client.turn();
+  CHECK(client.is_in());
 }
 
 TEST_CASE("limits: a larger max_message_size and max_state count for typed messages and states") {
