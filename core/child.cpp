@@ -4,6 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/text/utf8.hpp"
+
 namespace processhub {
 
 namespace {
@@ -59,6 +61,8 @@ Result<void> check_limits(const ChildSpec& spec) {
     return {ErrorCode::invalid, "passivate_after must be above 0"};
   if (spec.durable && spec.restart == Restart::temporary)
     return {ErrorCode::invalid, "a temporary child cannot be durable: it ends with its node"};
+  if (spec.durable && !is_utf8(spec.id))
+    return {ErrorCode::invalid, "the id of a durable child must be UTF-8: stores keep it as text"};
   return {};
 }
 

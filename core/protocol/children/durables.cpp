@@ -17,7 +17,8 @@ std::string stranger_text(NodeId node) {
 void Durables::list(std::vector<Concern>& out) const {
   if (is_silent())
     out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
-                   "look at its disk or server; the log of this node says what is wrong"});
+                   "the log of this node says what the store says; if nothing, look at its disk, its server "
+                   "and its locks"});
   else if (answered_in_ >= kSlow)
     out.push_back({"store_slow", false,
                    "the store took " + seconds_text(answered_in_) +

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/store/postgresql/binary_list.hpp"
+#include "core/store/postgresql/connection.hpp"
 #include "core/store/store.hpp"
 
 namespace processhub::store {
@@ -47,7 +48,7 @@ class Cases {
   void add(const Save& s) { add("save", s.uid, {}, s.record, s.generation, s.revision); }
   void add(const Erase& e) { add("erase", e.uid, e.id, e.spec); }
   void add(const Edit& e) { add("edit", e.uid, {}, e.spec); }
-  void add(const Reset& r) { add("reset", {}, r.id, nullptr); }
+  void add(const Reset& r) { add("reset", {}, is_text(r.id) ? r.id : std::string(), nullptr); }
   /// Once.
   std::vector<std::string> take();
 

@@ -10,6 +10,8 @@ namespace processhub::store {
 
 namespace {
 
+constexpr std::string_view kLockNotAvailable = "55P03";
+
 /// A commit whose wait for the standby is cancelled reports success, with a warning.
 void on_notice(void* warning, const PGresult* notice) {
   const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
@@ -41,6 +43,7 @@ void Connection::connect() {
   const std::array values{where_.c_str(), "5", "processhub", static_cast<const char*>(nullptr)};
   db_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
   if (!is_open()) fail();
+  PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
   PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
 }
 
@@ -67,6 +70,7 @@ Rows Connection::ask(const char* sql, const std::vector<std::string>& values, Fo
   Rows rows(PQgetResult(db_.get()));
   const bool good = is_open() && *PQerrorMessage(db_.get()) == '\0';
   while (auto* more = PQgetResult(db_.get())) PQclear(more);
+  if (rows.state() == kLockNotAvailable) throw LockedOut("it waits for a lock");
   if (!good) fail();
   if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
   return rows;

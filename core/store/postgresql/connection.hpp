@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/store/row_text.hpp"
+#include "core/text/utf8.hpp"
 #include "processhub/payload.hpp"
 
 namespace processhub::store {
@@ -23,6 +24,16 @@ struct ServerAway : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
+/// A statement has waited for a lock as long as it may.
+struct LockedOut : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
+/// The server refuses a whole statement for one value of the type text that is not.
+inline bool is_text(std::string_view value) {
+  return is_utf8(value) && value.find('\0') == std::string_view::npos;
+}
+
 class Rows {
  public:
   explicit Rows(PGresult* result) : result_(result) {}
@@ -30,6 +41,11 @@ class Rows {
   std::string_view text(int row, int column) const {
     return {PQgetvalue(result_.get(), row, column),
             static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
+  }
+  /// Of an error: its SQLSTATE.
+  std::string_view state() const {
+    const char* state = PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
+    return state != nullptr ? state : "";
   }
   std::uint64_t number(int row, int column) const {
     const auto digits = text(row, column);
@@ -68,6 +84,7 @@ class Connection {
   bool is_open() const { return PQstatus(db_.get()) == CONNECTION_OK; }
   /// Anew.
   void connect();
+  void close() { db_.reset(); }
   /// Waits for as long as it takes: a save that is cancelled may have been done.
   Rows ask(const char* sql, const std::vector<std::string>& values = {}, Form form = text);
   bool holds(const char* sql) { return ask(sql).text(0, 0) == "t"; }

@@ -23,6 +23,17 @@ constexpr std::uint64_t kTablesFormat = 1;  // docs/durable-format.md has all of
 
 bool has_tables(Connection& db) { return db.holds("SELECT to_regclass('processhub_about') IS NOT NULL"); }
 
+bool may_run(Connection& db, const std::string& function) {
+  return db.ask("SELECT has_function_privilege(to_regproc($1), 'EXECUTE')", {function}).text(0, 0) == "t";
+}
+
+/// Throws if this role lacks a right that a node needs.
+void check_rights(Connection& db) {
+  const auto lacking = db.ask(kPostgresqlLackingRights);
+  if (lacking.count() != 0)
+    throw std::runtime_error("this role lacks the right " + std::string(lacking.text(0, 0)));
+}
+
 void refuse_later(std::uint64_t format) {
   if (format > kTablesFormat)
     throw std::runtime_error("the tables were written by a later version (format " + std::to_string(format) +
@@ -54,6 +65,7 @@ class PostgresqlBackend final : public Backend {
   PostgresqlBackend(std::string where, const std::string& hub_id) : db_(std::move(where)) {
     if (!has_tables(db_)) make_tables(hub_id);
     id_ = id_in(db_, hub_id);
+    check_rights(db_);
     can_write_ = make_write();
   }
 
@@ -62,10 +74,10 @@ class PostgresqlBackend final : public Backend {
 
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
     if (!db_.is_open()) {
-      is_ours_ = false;
       db_.connect();
+      about_server();
+      can_write_ = make_write();
     }
-    if (!is_ours_) about_server();
     std::vector<Answer> answers(batch.size());
     const auto saved = write(batch);
     std::vector<std::size_t> judged;
@@ -84,10 +96,23 @@ class PostgresqlBackend final : public Backend {
     }
     return answers;
   } catch (const std::exception& e) {
-    return {ErrorCode::unknown, e.what()};
+    const auto why = e.what() + (dynamic_cast<const LockedOut*>(&e) != nullptr ? lock_holders() : "");
+    db_.close();  // a session may keep what is wrong, such as that it is read-only
+    return {ErrorCode::unknown, why};
   }
 
  private:
+  std::string lock_holders() try {
+    const auto holders = db_.ask(kPostgresqlLockHolders);
+    std::string who;
+    for (int row = 0; row < holders.count(); ++row)
+      who += (row == 0 ? "; its tables are locked by pid " : ", ") + std::string(holders.text(row, 0)) +
+             " (" + std::string(holders.text(row, 1)) + ")";
+    return who;
+  } catch (const std::exception&) {
+    return {};
+  }
+
   /// It has a statement of its own.
   static bool is_apart(const Request& request) {
     return std::holds_alternative<Look>(request) || std::holds_alternative<Read>(request) ||
@@ -101,14 +126,12 @@ class PostgresqlBackend final : public Backend {
   /// The address may lead elsewhere by now. Throws if that is another store, which would call all children
   /// removed, or if a later version has changed the tables.
   Answer about_server() {
-    is_ours_ = false;
     const auto about = db_.ask(kPostgresqlServer);
     if (about.count() != 1 || about.text(0, 0) != id_)
       throw std::runtime_error(
           "the database has another store than when this node started; bring that one back, or restart the "
           "node");
     refuse_later(about.number(0, 4));
-    is_ours_ = true;
     Answer answer;
     answer.server = about.number(0, 1);
     if (about.text(0, 2) == "t") answer.risk = "fsync or synchronous_commit is off";
@@ -126,12 +149,11 @@ class PostgresqlBackend final : public Backend {
   }
   /// An earlier version had none. Another node may make it at the same time, or this role may not.
   bool make_write() try {
-    if (!has_write()) db_.run(kPostgresqlWrite);
-    return true;
+    if (!db_.holds("SELECT to_regproc('processhub_write') IS NOT NULL")) db_.ask(kPostgresqlWrite);
+    return may_run(db_, "processhub_write");
   } catch (const std::runtime_error&) {
-    return has_write();
+    return may_run(db_, "processhub_write");
   }
-  bool has_write() { return db_.holds("SELECT to_regproc('processhub_write') IS NOT NULL"); }
 
   /// Which ones were saves that nobody objects to, and are done, by their places.
   std::vector<bool> write(const std::vector<Request>& batch) {
@@ -147,11 +169,12 @@ class PostgresqlBackend final : public Backend {
   }
 
   void judge(Cases& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
-    // A plan that was kept while the table was small reads all of it for each claim. The setting ends with
+    // A plan that was kept while the table was small reads all of it for each claim. The settings end with
     // the statement, so poolers do not mind.
     const auto said = db_.ask(
         "SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
-        "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true)) IS NOT NULL",
+        "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true) || "
+        "set_config('lock_timeout', '5s', true)) IS NOT NULL",
         rows.take(), Connection::binary);
     if (said.count() != static_cast<int>(judged.size())) throw std::runtime_error("the store gave no answer");
     for (int row = 0; row < said.count(); ++row) {
@@ -195,6 +218,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   Answer records(const Read& read) {
+    if (!is_text(read.from)) return {};
     const auto rows = db_.ask(
         "SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM "
         "processhub_children "
@@ -237,7 +261,6 @@ class PostgresqlBackend final : public Backend {
   Connection db_;
   std::string id_{};
   bool can_write_ = false;  ///< there is a processhub_write; else the judge does it all, more slowly
-  bool is_ours_ = false;    ///< the store behind this connection
 };
 
 }  // namespace
@@ -250,7 +273,11 @@ Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const
 
 Result<std::string> check_postgresql(const std::string& where, const std::string& hub_id) try {
   Connection db(where);
-  if (has_tables(db)) return id_in(db, hub_id);
+  if (has_tables(db)) {
+    auto id = id_in(db, hub_id);
+    check_rights(db);
+    return id;
+  }
   if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE') AND "
                 "current_setting('transaction_read_only') = 'off'"))
     throw std::runtime_error("the database has no tables yet, and this role cannot create them there");

@@ -108,14 +108,14 @@ $judge$;
 /// Most of what comes are saves of the generation that has the row. This does those of one node in one
 /// statement, and says which ones are left for the judge: mostly none. The server plans it once for each
 /// connection, so it must go by the index however small the table is then. That also locks the rows in the
-/// order in which they are given.
+/// order in which they are given. A wait for a lock ends, so that somebody can be told of it.
 inline constexpr const char* kPostgresqlWrite = R"sql(
 CREATE OR REPLACE FUNCTION processhub_write(
   uids text[], records bytea[], epochs bigint[], restart_counts bigint[], revisions bigint[], of_node text,
   of_incarnation bigint)
 RETURNS SETOF bigint LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
-SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off AS $write$
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off SET lock_timeout = '5s' AS $write$
 DECLARE
   now_us bigint := (extract(epoch FROM clock_timestamp()) * 1000000)::bigint;
   written bigint;
@@ -148,6 +148,23 @@ SELECT value, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint
     (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
   (SELECT value FROM processhub_about WHERE name = 'format')
 FROM processhub_about WHERE name = 'store'
+)";
+
+inline constexpr const char* kPostgresqlLackingRights = R"(
+SELECT what || ' on ' || name
+FROM (VALUES ('processhub_children', 'SELECT INSERT UPDATE'), ('processhub_changes', 'SELECT UPDATE'),
+             ('processhub_nodes', 'SELECT INSERT UPDATE DELETE')) needed (name, rights),
+  unnest(string_to_array(rights, ' ')) what
+WHERE NOT has_table_privilege(name, what)
+UNION ALL SELECT 'EXECUTE on processhub_judge' WHERE NOT has_function_privilege('processhub_judge'::regproc, 'EXECUTE')
+)";
+
+/// Sessions of other programs that keep nodes from writing.
+inline constexpr const char* kPostgresqlLockHolders = R"(
+SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'))
+  AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
+ORDER BY pid LIMIT 3
 )";
 
 }  // namespace processhub::store

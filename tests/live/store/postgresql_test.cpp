@@ -2,144 +2,25 @@
 // children while it restarts, stands still, and nodes are killed.
 #include <doctest/doctest.h>
 
-#include <pwd.h>
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
-#include <csignal>
-#include <filesystem>
-#include <fstream>
 #include <future>
-#include <optional>
 #include <random>
 #include <string>
 #include <vector>
 
 #include "core/store/postgresql/postgresql_store.hpp"
+#include "tests/live/store/postgresql_server.hpp"
 #include "tests/live/support/ledger_load.hpp"
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/store_histories.hpp"
 
 namespace postgresql_test {
 
-using live::eventually;
 using live::Json;
-using live::Process;
 using live::ProcessCluster;
-using namespace std::chrono_literals;
 
 namespace {
-
-/// Debian keeps the programs of each version apart, and out of the path.
-std::string program(const std::string& name) {
-  std::error_code none;
-  for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql", none))
-    if (const auto path = version.path() / "bin" / name; std::filesystem::exists(path)) return path;
-  return {};
-}
-
-class Server {
- public:
-  Server() {
-    // It does not run as root.
-    if (const auto* user = geteuid() == 0 ? getpwnam("postgres") : nullptr) {
-      REQUIRE(chown(folder_.path().c_str(), user->pw_uid, user->pw_gid) == 0);
-      as_user_ = {"/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
-    }
-    make_data();
-    start();
-  }
-  Server(const Server&) = delete;
-  Server& operator=(const Server&) = delete;
-  ~Server() { resume(); }  // or its processes would not see that it has ended
-
-  /// Of one that is stopped: it has an empty database from now on …
-  void put_data_aside() {
-    std::filesystem::rename(data(), data() + ".aside");
-    make_data();
-  }
-  /// … or goes on, and a copy is put aside …
-  void copy_data_aside() { REQUIRE(run({"/bin/cp", "-a", data(), data() + ".aside"}).wait_exit(60s) == 0); }
-  /// … and it has what was put aside.
-  void put_data_back() {
-    std::filesystem::remove_all(data());
-    std::filesystem::rename(data() + ".aside", data());
-  }
-  /// SIGSTOP for the server and the processes that it has made: connections stay, and nothing answers.
-  void pause() {
-    process_->send_signal(SIGSTOP);
-    paused_ = {process_->pid()};
-    const auto parent = "PPid:\t" + std::to_string(process_->pid());
-    for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
-      std::ifstream status(entry.path() / "status");
-      for (std::string line; std::getline(status, line);)
-        if (line == parent) ::kill(paused_.emplace_back(std::stoi(entry.path().filename())), SIGSTOP);
-    }
-  }
-  void resume() {
-    for (const auto pid : std::exchange(paused_, {})) ::kill(pid, SIGCONT);
-  }
-  void start() {
-    process_.emplace(
-        run({program("postgres"), "-D", data(), "-k", folder_.path(), "-c", "listen_addresses="}));
-    REQUIRE(eventually(
-        [&] { return processhub::store::open_postgresql(where(), "probe").ok() || refuses_hub(); }, 60s));
-  }
-  /// As in a restart of the machine: clients are cut off.
-  void stop() {
-    process_->send_signal(SIGINT);
-    REQUIRE(process_->wait_exit(60s) == 0);
-  }
-  /// What it answers.
-  std::string sql(const std::string& statement) const {
-    return run({program("psql"), "-h", folder_.path(), "-U", "hub", "-XAtc", statement, "postgres"})
-        .read_rest(60s);
-  }
-  void set(const std::string& option, const std::string& value) const {
-    sql("ALTER SYSTEM SET " + option + " = '" + value + "'");
-    sql("SELECT pg_reload_conf()");
-    REQUIRE(eventually([&] { return sql("SHOW " + option) == value + "\n"; }));
-  }
-  /// It gets all that is written, as a standby does.
-  Process add_standby() const {
-    const std::string folder = folder_.path();
-    return run(
-        {program("pg_receivewal"), "-h", folder, "-U", "hub", "-D", folder, "--synchronous", "--no-loop"});
-  }
-  void add_database(const std::string& name) const {
-    auto made = run({program("createdb"), "-h", folder_.path(), "-U", "hub", name});
-    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "createdb");
-  }
-  std::string where(const std::string& database = "postgres") const {
-    std::string host;
-    for (const char c : folder_.path().string()) host += c == '/' ? std::string("%2F") : std::string(1, c);
-    return "postgresql://hub@/" + database + "?host=" + host;
-  }
-
- private:
-  std::string data() const { return folder_.path() / "data"; }
-  void make_data() const {
-    auto made =
-        run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8"});
-    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "initdb");
-  }
-  bool refuses_hub() const {
-    const auto opened = processhub::store::open_postgresql(where(), "probe");
-    return !opened.ok() && opened.error().message.find("belong to the hub") != std::string::npos;
-  }
-  Process run(std::vector<std::string> argv) const {
-    argv.insert(argv.begin(), as_user_.begin(), as_user_.end());
-    return Process(live::Program{std::move(argv), folder_.path() / "log", "/", false, {}});
-  }
-
-  live::TempDir folder_{};
-  std::vector<std::string> as_user_{};
-  std::optional<Process> process_{};
-  std::vector<pid_t> paused_{};
-};
-
-bool is_here() { return !program("postgres").empty(); }
 
 /// A durable counter and another one, while the store is away for PH_STORE_AWAY_MS, or until a call has said
 /// so.
@@ -256,6 +137,62 @@ TEST_CASE("postgresql: a save reads its own row alone, also by a plan that was m
   };
   REQUIRE(eventually([&] { return count("n_tup_upd") == 1; }));
   CHECK(count("seq_tup_read + idx_tup_fetch") < kChildren / 100);
+}
+
+TEST_CASE("postgresql: an id that is no text holds up no batch" * doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  const auto backend = store::open_postgresql(server.where(), "probe");
+  for (const auto& id : {std::string("caf\xe9"), std::string("a\0b", 3)}) {
+    const auto answers = backend.value()->carry_out(
+        {store::claim(1, "a", store::gen(1)), store::Reset{id}, store::Read{id, 1}});
+    REQUIRE_MESSAGE(answers.ok(), answers.error().message);
+    CHECK(answers->at(0).outcome == store::Outcome::done);
+    CHECK(answers->at(1).outcome == store::Outcome::unknown);
+    CHECK(answers->at(2).rows.empty());
+  }
+}
+
+TEST_CASE("postgresql: saves go on by themselves after what somebody did to the database" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  server.sql("CREATE ROLE node LOGIN; GRANT ALL ON ALL TABLES IN SCHEMA public TO node");
+  const auto where = server.where() + "&user=node";
+  const auto backend = store::open_postgresql(where, "probe");
+  REQUIRE(backend.value()->carry_out({store::claim(1, "ada", store::gen(1))}).ok());
+  std::uint64_t revision = 0;
+  const auto why_no_save = [&] {
+    const auto saved = backend.value()->carry_out(
+        {store::Save{store::uid(1), store::gen(1), ++revision, store::bytes("r")}});
+    return saved ? std::string() : saved.error().message;
+  };
+  SUBCASE("it was read-only") {
+    server.sql("ALTER ROLE node SET default_transaction_read_only = on");
+    server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'node'");
+    REQUIRE(eventually([&] { return why_no_save().ends_with("in a read-only transaction"); }));
+    server.sql("ALTER ROLE node RESET default_transaction_read_only");
+  }
+  SUBCASE("a function is gone") {
+    server.sql("DROP FUNCTION processhub_write");
+    CHECK(why_no_save().find("processhub_write") != std::string::npos);
+  }
+  SUBCASE("rights are gone") {
+    server.sql("REVOKE ALL ON FUNCTION processhub_write FROM public");
+    CHECK(why_no_save().find("processhub_write") != std::string::npos);
+    server.sql("REVOKE DELETE ON processhub_nodes FROM node");
+    CHECK(store::check_postgresql(where, "probe").error().message.ends_with("DELETE on processhub_nodes"));
+    CHECK(!store::open_postgresql(where, "probe"));
+  }
+  SUBCASE("a row was locked") {
+    const auto holder = server.begin_sql("SELECT FROM processhub_children FOR UPDATE; SELECT pg_sleep(600)");
+    const std::string sleepers = " FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+    std::string pid;
+    REQUIRE(eventually([&] { return !(pid = server.sql("SELECT pid" + sleepers)).empty(); }));
+    CHECK(why_no_save().ends_with("locked by pid " + pid.substr(0, pid.size() - 1) + " (psql)"));
+    server.sql("SELECT pg_terminate_backend(pid)" + sleepers);
+  }
+  CHECK(why_no_save() == "");
 }
 
 TEST_CASE("postgresql: no call fails and none is handled twice while nodes are killed" *

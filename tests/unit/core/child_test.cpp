@@ -56,6 +56,15 @@ TEST_CASE("child spec: the error names the child, without its control characters
   CHECK(validate(spec).error().message.find('\x1b') == std::string::npos);
 }
 
+TEST_CASE("child spec: the id of a durable child is UTF-8, that of another one may be any bytes") {
+  ChildSpec spec{.id = "caf\xe9", .type = "counter"};
+  CHECK(validate(spec));
+  spec.durable = true;
+  refused(spec, "UTF-8");
+  spec.id = "café";
+  CHECK(validate(spec));
+}
+
 TEST_CASE("start result: ids, nodes and errors are those of its children") {
   const auto a = NodeId::of("a", 1);
   const auto b = NodeId::of("b", 1);

@@ -1,0 +1,136 @@
+// A PostgreSQL server of a folder and a socket of its own, and what tests do to it.
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include <pwd.h>
+#include <unistd.h>
+
+#include <csignal>
+#include <filesystem>
+#include <fstream>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/store/postgresql/postgresql_store.hpp"
+#include "tests/live/support/process_cluster.hpp"
+
+namespace postgresql_test {
+
+using live::eventually;
+using live::Process;
+using namespace std::chrono_literals;
+
+/// Debian keeps the programs of each version apart, and out of the path.
+inline std::string program(const std::string& name) {
+  std::error_code none;
+  for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql", none))
+    if (const auto path = version.path() / "bin" / name; std::filesystem::exists(path)) return path;
+  return {};
+}
+
+class Server {
+ public:
+  Server() {
+    // It does not run as root.
+    if (const auto* user = geteuid() == 0 ? getpwnam("postgres") : nullptr) {
+      REQUIRE(chown(folder_.path().c_str(), user->pw_uid, user->pw_gid) == 0);
+      as_user_ = {"/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
+    }
+    make_data();
+    start();
+  }
+  Server(const Server&) = delete;
+  Server& operator=(const Server&) = delete;
+  ~Server() { resume(); }  // or its processes would not see that it has ended
+
+  /// Of one that is stopped: it has an empty database from now on …
+  void put_data_aside() {
+    std::filesystem::rename(data(), data() + ".aside");
+    make_data();
+  }
+  /// … or goes on, and a copy is put aside …
+  void copy_data_aside() { REQUIRE(run({"/bin/cp", "-a", data(), data() + ".aside"}).wait_exit(60s) == 0); }
+  /// … and it has what was put aside.
+  void put_data_back() {
+    std::filesystem::remove_all(data());
+    std::filesystem::rename(data() + ".aside", data());
+  }
+  /// SIGSTOP for the server and the processes that it has made: connections stay, and nothing answers.
+  void pause() {
+    process_->send_signal(SIGSTOP);
+    paused_ = {process_->pid()};
+    const auto parent = "PPid:\t" + std::to_string(process_->pid());
+    for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
+      std::ifstream status(entry.path() / "status");
+      for (std::string line; std::getline(status, line);)
+        if (line == parent) ::kill(paused_.emplace_back(std::stoi(entry.path().filename())), SIGSTOP);
+    }
+  }
+  void resume() {
+    for (const auto pid : std::exchange(paused_, {})) ::kill(pid, SIGCONT);
+  }
+  void start() {
+    process_.emplace(
+        run({program("postgres"), "-D", data(), "-k", folder_.path(), "-c", "listen_addresses="}));
+    REQUIRE(eventually(
+        [&] { return processhub::store::open_postgresql(where(), "probe").ok() || refuses_hub(); }, 60s));
+  }
+  /// As in a restart of the machine: clients are cut off.
+  void stop() {
+    process_->send_signal(SIGINT);
+    REQUIRE(process_->wait_exit(60s) == 0);
+  }
+  Process begin_sql(const std::string& statement) const {
+    return run({program("psql"), "-h", folder_.path(), "-U", "hub", "-XAtc", statement, "postgres"});
+  }
+  /// What it answers.
+  std::string sql(const std::string& statement) const { return begin_sql(statement).read_rest(60s); }
+  void set(const std::string& option, const std::string& value) const {
+    sql("ALTER SYSTEM SET " + option + " = '" + value + "'");
+    sql("SELECT pg_reload_conf()");
+    REQUIRE(eventually([&] { return sql("SHOW " + option) == value + "\n"; }));
+  }
+  /// It gets all that is written, as a standby does.
+  Process add_standby() const {
+    const std::string folder = folder_.path();
+    return run(
+        {program("pg_receivewal"), "-h", folder, "-U", "hub", "-D", folder, "--synchronous", "--no-loop"});
+  }
+  void add_database(const std::string& name) const {
+    auto made = run({program("createdb"), "-h", folder_.path(), "-U", "hub", name});
+    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "createdb");
+  }
+  std::string where(const std::string& database = "postgres") const {
+    std::string host;
+    for (const char c : folder_.path().string()) host += c == '/' ? std::string("%2F") : std::string(1, c);
+    return "postgresql://hub@/" + database + "?host=" + host;
+  }
+
+ private:
+  std::string data() const { return folder_.path() / "data"; }
+  void make_data() const {
+    auto made =
+        run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8"});
+    REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "initdb");
+  }
+  bool refuses_hub() const {
+    const auto opened = processhub::store::open_postgresql(where(), "probe");
+    return !opened.ok() && opened.error().message.find("belong to the hub") != std::string::npos;
+  }
+  Process run(std::vector<std::string> argv) const {
+    argv.insert(argv.begin(), as_user_.begin(), as_user_.end());
+    return Process(live::Program{std::move(argv), folder_.path() / "log", "/", false, {}});
+  }
+
+  live::TempDir folder_{};
+  std::vector<std::string> as_user_{};
+  std::optional<Process> process_{};
+  std::vector<pid_t> paused_{};
+};
+
+inline bool is_here() { return !program("postgres").empty(); }
+
+}  // namespace postgresql_test
