@@ -16,4 +16,12 @@ void append_hex(std::string& out, const BytesLike& bytes) {
   }
 }
 
+/// Throws for what is no digit.
+inline std::string bytes_in_hex(const std::string& hex) {
+  std::string out;
+  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
+    out.push_back(static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16)));
+  return out;
+}
+
 }  // namespace processhub

@@ -17,6 +17,8 @@ namespace {
 
 using protocol::SpecRecord;
 
+constexpr const char* kAllInHex = "all_hex";
+
 AdminResult error_reply(const Error& error) {
   return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
 }
@@ -28,13 +30,6 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
                                       : Error{ErrorCode::system,
                                               "nothing was done, the store does not answer: " + trouble}));
   return true;
-}
-
-Bytes bytes_in(const std::string& hex) {
-  Bytes out;
-  for (std::size_t i = 0; i + 1 < hex.size(); i += 2)
-    out.push_back(static_cast<char>(std::stoi(hex.substr(i, 2), nullptr, 16)));
-  return out;
 }
 
 /// Text that is the same bytes when it is read again; nothing: there is none.
@@ -57,7 +52,7 @@ void put_bytes(Json& out, const std::string& name, const Bytes& bytes) {
 }
 
 Bytes take_bytes(AdminArgs& args, const std::string& name) {
-  if (const auto hex = args.text_or(name + "_hex", {}); !hex.empty()) return bytes_in(hex);
+  if (const auto hex = args.text_or(name + "_hex", {}); !hex.empty()) return bytes_in_hex(hex);
   const auto json = args.take(name);
   return json ? bytes_of(*json) : Bytes();
 }
@@ -91,6 +86,16 @@ Json to_json(const store::Row& row) {
   return out;
 }
 
+/// JSON cannot hold a text that is not UTF-8, as metadata or the name of a reminder may be.
+Json printable(Json child) try {
+  static_cast<void>(child.dump());
+  return child;
+} catch (const Json::type_error&) {
+  std::string hex;
+  append_hex(hex, bytes_of(child));
+  return {{"id", child.at("id")}, {kAllInHex, std::move(hex)}};
+}
+
 struct Import {
   store::Claim claim{};
   std::shared_ptr<const Bytes> record{};  ///< null: nothing was saved
@@ -108,6 +113,11 @@ Reminder reminder_of(const Json& json) {
 }
 
 Import import_of(const Json& json, const Uid& uid, std::size_t index) {
+  if (json.contains(kAllInHex)) {
+    auto whole = json_of(bytes_in_hex(json.at(kAllInHex)));
+    whole.erase(kAllInHex);
+    return import_of(whole, uid, index);
+  }
   AdminArgs args("children[" + std::to_string(index) + "]", json);
   const auto id = args.text("id");
   auto spec = spec_of(args.take("spec").value_or(Json::object()), index);
@@ -173,7 +183,7 @@ void read_records(store::Store* store, store::Read which, const AnswerAdmin& ans
   if (lacks_store(store, answer)) return;
   store->ask(std::move(which), [answer](const store::Answer& read) {
     Json out{{"children", Json::array()}, {"more", read.more}};
-    for (const auto& row : read.rows) out["children"].push_back(to_json(row));
+    for (const auto& row : read.rows) out["children"].push_back(printable(to_json(row)));
     answer({0, bytes_of(out)});
   });
 }

@@ -209,7 +209,30 @@ TEST_CASE("durable: records move between clusters, and one that is reset begins 
   };
   CHECK(runs() == Json::parse(R"([{"first": 1, "last": 1}])"));
   REQUIRE(copy.ask("x", {"reset", "ada", "--yes"}).exit == 0);
-  CHECK(eventually([&] { return runs() == Json::array(); }));
+  CHECK(runs() == Json::array());  // the old worker has ended
+}
+
+TEST_CASE("durable: a child with metadata that is not UTF-8 is exported and imported whole") {
+  ProcessCluster shop;
+  use_store(shop);
+  shop.start("a");
+  for (const auto* id : {"ada", "bea"})
+    REQUIRE(shop.ask("a", {"ensure", id, "--type", "counter", "--durable"}).exit == 0);
+  REQUIRE(shop.ask("a", {"metadata", "ada", "place=caf\xe9"}).exit == 0);
+  const auto exported = [](const ProcessCluster& cluster, const std::string& node) {
+    const auto records = live::run_hubctl({"--connect", cluster.control(node), "export"});
+    REQUIRE_MESSAGE(records.exit == 0, records.err);
+    return records.out;
+  };
+  const auto records = exported(shop, "a");
+  CHECK(records.find(R"("id":"bea")") != std::string::npos);
+
+  ProcessCluster copy;
+  use_store(copy);
+  copy.start("x");
+  const auto imported = copy.ask("x", {"import", shop.directory().write("shop.jsonl", records)});
+  REQUIRE_MESSAGE(imported.exit == 0, imported.err);
+  CHECK(exported(copy, "x").find("636166e9") != std::string::npos);  // its bytes, in hex
 }
 
 TEST_CASE("durable: more records than fit into a message are imported and exported") {

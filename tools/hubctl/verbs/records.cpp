@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iostream>
 #include <thread>
 
@@ -29,7 +30,8 @@ Result<Json> records_in(const std::string& path) {
     if ((*item)->value.contains("damaged"))
       return Error{ErrorCode::invalid,
                    (*item)->where + ": this child was damaged in its store; mend the line, or take it out"};
-    if (!(*item)->value.is_object() || !(*item)->value.contains("id") || !(*item)->value.contains("spec"))
+    if (const auto& line = (*item)->value;
+        !line.contains("id") || !(line.contains("spec") || line.contains("all_hex")))
       return Error{ErrorCode::invalid, (*item)->where + ": this is no record, as hubctl export writes them"};
     records.push_back(std::move((*item)->value));
   }
@@ -48,16 +50,36 @@ std::size_t end_of_part(const Json& records, std::size_t at) {
   return std::max(end, at + 1);
 }
 
-/// Nodes learn of rows in their order, at their next look at the store.
-Result<void> await_known(Client& client, const Json& id, std::chrono::milliseconds timeout) {
+/// Nodes learn of changes in the store at their next look at it. `holds` is given what the node says of the
+/// child.
+Result<void> await_child(Client& client, const Json& id, std::chrono::milliseconds timeout,
+                         const std::function<bool(const Json&)>& holds, const std::string& late) {
   for (const auto until = std::chrono::steady_clock::now() + timeout;;
        std::this_thread::sleep_for(kLookAgain)) {
     const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
-    if (child) return {};
-    if (child.error().code != ErrorCode::no_such_child) return child.error();
-    if (std::chrono::steady_clock::now() >= until)
-      return {ErrorCode::timeout, "all are in the store, but the node has not read them yet"};
+    if (child && holds(*child)) return {};
+    if (!child && child.error().code != ErrorCode::no_such_child) return child.error();
+    if (std::chrono::steady_clock::now() >= until) return {ErrorCode::timeout, late};
   }
+}
+
+std::uint64_t epoch_of(const Json& with_generation) {
+  return std::stoull(with_generation.at("generation").get<std::string>());
+}
+
+/// A worker from before a reset saves nothing more, but answers reads until its node knows.
+Result<void> await_end_of_old_worker(Client& client, const std::string& id,
+                                     std::chrono::milliseconds timeout) {
+  const auto stored = ask(client, {"stored", {{"id", id}}, true}, timeout);
+  if (!stored) return stored.error();
+  const auto is_old = [&](const Json& instance) {
+    return instance.at("state") == "running" && instance.at("role") != "passive" &&
+           epoch_of(instance) < epoch_of(*stored);
+  };
+  return await_child(
+      client, id, timeout,
+      [&](const Json& child) { return std::ranges::none_of(child.at("instances"), is_old); },
+      "'" + id + "' is reset in the store, but its old worker still answers reads");
 }
 
 }  // namespace
@@ -86,7 +108,7 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
     if (command.json)
       as_json.add(records);
     else
-      for (const auto& record : records) std::cout << record.dump() << '\n';
+      for (const auto& record : records) std::cout << to_line(record) << '\n';
     if (command.json && !more) as_json.end();
     if (!std::cout.flush()) return Error{ErrorCode::system, "cannot write the answer"};
     count += records.size();
@@ -120,7 +142,10 @@ Result<Json> run_import(const Command& command, const LookOptions& options, cons
              std::to_string(end) + " children");
   }
   if (out.contains("code")) return out;
-  if (auto known = await_known(*client, records->back()["id"], command.timeout); !known) return known.error();
+  const auto known = await_child(  // nodes learn of rows in their order
+      *client, records->back()["id"], command.timeout, [](const Json& /*child*/) { return true; },
+      "all are in the store, but the node has not read them yet");
+  if (!known) return known.error();
   return out;
 }
 
@@ -136,6 +161,8 @@ Result<Json> run_reset(const Command& command, const LookOptions& options, const
     specs.push_back(child->value("spec", Json::object()));
     progress(0, id);
   }
+  for (const auto& id : command.words)
+    if (auto ended = await_end_of_old_worker(*client, id, command.timeout); !ended) return ended.error();
   return ask(*client,
              {"start", {{"specs", specs}, {"ensure", true}, {"timeout_ms", command.timeout.count()}}},
              command.timeout);
