@@ -58,7 +58,7 @@ class Session:
         self.news, self.leaving = news, False
         self._id = 0
         self._sent, self._received, self._confirmed = [0, 0], [0, 0], [0, 0]
-        self._partial = [b'', b'']
+        self._partial = (bytearray(), bytearray())
         self._owe_ack = False
         self.last_used = time.monotonic()
         self._socket = context.socket(zmq.DEALER)
@@ -186,10 +186,11 @@ class Session:
 
     def _take(self, lane: int, flags: int, body: bytes) -> None:
         if flags & FRAGMENT:
-            self._partial[lane] += body
+            self._partial[lane].extend(body)
             if not flags & LAST_FRAGMENT:
                 return
-            body, self._partial[lane] = self._partial[lane], b''
+            body = bytes(self._partial[lane])
+            self._partial[lane].clear()
         at = 0
         while at < len(body):
             kind, size = _part.unpack_from(body, at)

@@ -112,6 +112,24 @@ TEST_CASE("python client: everything it can ask, and calls beside a C++ client, 
   MESSAGE((5 * calls), " calls in ", took, " ms");
 }
 
+TEST_CASE("python client: a large answer costs about as much as its bytes in small ones") {
+  if (live::run_program({"/usr/bin/python3", "-c", "import zmq, msgpack"}).exit != 0) return;
+  ProcessCluster cluster;
+  cluster.start("a", {"--plugin", live::program_path("libsink.so")});
+  REQUIRE(cluster.ask("a", {"start", "s", "--type", "sink"}).exit == 0);
+  const char* script = "import sys, time; sys.path.insert(0, '" PH_SOURCE_DIR
+                       "/tools/python'); import processhub\n"
+                       "client = processhub.Client(sys.argv[1])\n"
+                       "def cpu(size, times):\n"
+                       "  since = time.thread_time()\n"
+                       "  for _ in range(times): assert len(client.call('s', 'echo', {'text': 'x' * size}, "
+                       "100)['text']) == size\n"
+                       "  return time.thread_time() - since\n"
+                       "print(cpu(48 << 20, 1) / cpu(1 << 20, 48))";
+  live::Process python(live::Program{{"/usr/bin/python3", "-B", "-c", script, cluster.endpoint("a")}});
+  CHECK(std::stod(python.read_rest(live::patience(120s))) < 10);
+}
+
 TEST_CASE("python client: goes on with another node when its own is killed") {
   ProcessCluster cluster;
   cluster.start({"a", "b", "c"});
