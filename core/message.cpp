@@ -10,6 +10,8 @@
 #include <typeinfo>
 #include <utility>
 
+#include "core/text/shortened.hpp"
+
 namespace processhub::detail {
 
 namespace {
@@ -262,7 +264,7 @@ ReadsState::~ReadsState() { reads_state = outer_; }
 
 void meet_unknown(std::string_view name, std::string_view known) {
   if (reads_state) return;
-  throw std::invalid_argument("unknown field '" + std::string(name) + "'; there " +
+  throw std::invalid_argument("unknown field '" + shortened(name) + "'; there " +
                               (known.empty() ? "is none" : "are: " + std::string(known)));
 }
 

@@ -108,10 +108,24 @@ struct Concern {
   std::string advice{};
 };
 
+/// So many children, and the first of them.
+struct SomeIds {
+  static constexpr std::size_t kMost = 10'000;
+
+  std::uint64_t count = 0;
+  std::vector<std::string> first{};
+
+  void add(const std::string& id) {
+    if (count++ < kMost) first.push_back(id);
+  }
+};
+
 /// Static children that run otherwise than the files of the nodes say, as far as this node is to mend it.
 struct FileChanges {
-  std::vector<std::string> changed{};  ///< start anew as the file says
-  std::vector<std::string> removed{};  ///< no file has them any more
+  SomeIds changed{};  ///< start anew as the file says
+  SomeIds removed{};  ///< no file has them any more
+
+  std::uint64_t count() const { return changed.count + removed.count; }
 };
 
 /// Of the whole cluster, as this node sees it.

@@ -22,6 +22,18 @@ struct Load {
   double bytes = 0;
 };
 
+constexpr std::size_t kDeclared = 4'000;
+
+/// Of a file in its `edition`. The last quarter belongs to the first one.
+std::vector<ChildSpec> declared(int edition) {
+  std::vector<ChildSpec> specs(kDeclared, {.type = "counter", .tag = "edition-" + std::to_string(edition)});
+  for (std::size_t i = 0; i < specs.size(); ++i) {
+    specs[i].id = "s" + std::to_string(i);
+    if (i >= kDeclared / 4 * 3) specs[i].parent = "s0";
+  }
+  return specs;
+}
+
 /// Three nodes: one call starts all children, one node dies, one call stops them.
 class Phases {
  public:
@@ -150,6 +162,53 @@ TEST_CASE("growth: a node that missed the stop of thousands catches up in slices
   REQUIRE(cluster.run_until([&] { return registry.size() < 8'000; }, 60s));
   CHECK_FALSE(registry.empty());
   many.comes_to_rest(0);
+}
+
+TEST_CASE("growth: thousands of static children are not told again to repair one lost start") {
+  ClusterOptions options;
+  options.config.static_children = declared(1);
+  Phases many(0, options);
+  auto& cluster = many.cluster();
+  const auto served = [&] {
+    std::uint64_t sum = 0;
+    for (const auto* node : {"a", "b", "c"}) sum += cluster.node(node).meters().served;
+    return sum;
+  };
+  many.comes_to_rest(kDeclared);
+  const auto before = served();
+  cluster.faults().pub_loss = 1;
+  cluster.start("a", {{.id = "late", .type = "counter"}});
+  cluster.run_for(300ms);
+  cluster.faults().pub_loss = 0;
+  many.comes_to_rest(kDeclared + 1);
+  CHECK(served() - before < 20);
+}
+
+TEST_CASE("growth: thousands of static children whose file has changed all start anew, once") {
+  ClusterOptions options;
+  options.config.static_children = declared(1);
+  bool follow = false;
+  SUBCASE("by apply, again and again") {}
+  SUBCASE("with follow_files") { follow = true; }
+  Phases many(0, options);
+  auto& cluster = many.cluster();
+  many.comes_to_rest(kDeclared);
+  cluster.faults().loss = cluster.faults().pub_loss = 0.02;
+  for (const auto* name : {"c", "b", "a"}) {
+    cluster.crash(name);
+    cluster.add_node(name, {"a", "b"}, {}, [&](HubConfig& config) {
+      config.static_children = declared(2);
+      config.follow_files = follow;
+    });
+    many.comes_to_rest(kDeclared);
+  }
+  auto& first = cluster.node("a");
+  CHECK(first.meters().now.statics_differ == (follow ? 0 : kDeclared));
+  for (int again = 0; again < 50 && !follow; ++again, cluster.run_for(200us))
+    cluster.operate("a", protocol::event::OperatorAction::apply_files);
+  cluster.run_for(5s);
+  many.comes_to_rest(kDeclared);
+  CHECK(first.meters().now.statics_differ == 0);
 }
 
 }  // namespace growth_test

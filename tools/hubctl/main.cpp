@@ -273,6 +273,7 @@ int show_change(Client& client, const Question& request, const Command& command,
   if (!std::cout.flush()) return fail({ErrorCode::system, "cannot write the answer"}, kSaidNo, false);
   if (!answer.contains("code")) return kDone;
   complain_of(answer, command.json);
+  if (answer["code"] == "timeout" && !command.json) complain("", time_over_text(request));
   return *asked ? kSaidNo : kNobody;
 }
 

@@ -15,7 +15,8 @@ namespace processhub::assembly {
 class PageOrder {
  public:
   /// `list`: the arguments of the verb `list`, `tag` or `dump`.
-  explicit PageOrder(runtime::Json list) : list_(std::move(list)) {}
+  explicit PageOrder(runtime::Json list)
+      : list_(std::move(list)), largest_(list_.contains("specs") ? kFirst : kMost) {}
 
   const runtime::Json& next() {
     if (!whole()) list_["limit"] = size_;
@@ -52,7 +53,7 @@ class PageOrder {
 
   runtime::Json list_;
   std::size_t size_ = kFirst;
-  std::size_t largest_ = kMost;
+  std::size_t largest_;  ///< with its spec a child takes some KB, in the node and here
   /// What had come before all were asked for at once; none: they come in pages.
   std::optional<std::string> after_{};
 };

@@ -369,6 +369,13 @@ void Requests::stop_ready(Op& op) {
 
 void Requests::end_family(const std::string& id) { on(event::StopChildren{0, event::Select::ids, {id}, {}}); }
 
+std::uint32_t Requests::end_all(std::vector<std::string> ids) {
+  StopOptions options;
+  options.timeout += std::chrono::milliseconds(ids.size());
+  on(event::StopChildren{0, event::Select::ids, std::move(ids), options});
+  return last_op_;
+}
+
 /// By parent, prefix or tag: `next` goes through the registry.
 void Requests::begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget) {
   const auto key = op.stop.ids.front();

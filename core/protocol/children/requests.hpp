@@ -38,6 +38,10 @@ class Requests {
   }
   /// It has ended for good: what belongs to it is stopped, then it is removed.
   void end_family(const std::string& id);
+  /// A stop that nobody waits for; its number.
+  std::uint32_t end_all(std::vector<std::string> ids);
+  /// That request has found the child of each of its ids.
+  bool has_begun(std::uint32_t op) const { return !ops_.contains(op) || ops_.at(op).begun; }
   void on_acknowledged() { recheck_acks_ = true; }
   void on_view_changed();
   /// The answer to OwnerSelector::ask_for_places() with this number.

@@ -147,6 +147,8 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
     for (; budget > 0 && !op.begun && op.pass.next < op.stop.ids.size(); --budget)
       add_item(op, op.stop.ids[op.pass.next++]);
   if (budget == 0) return false;
+  // Those that were not found yet have no item that would fail.
+  if (op.stop.select != event::Select::ids && !op.begun) add_item(op, op.stop.ids.front());
   op.begun = true;
   for (; budget > 0 && op.pass.timed_out < op.items.size(); --budget, ++op.pass.timed_out) {
     auto& item = op.items[op.pass.timed_out];

@@ -1,10 +1,10 @@
 #include "core/protocol/children/static_children.hpp"
 
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/hash.hpp"
+#include "core/protocol/hub_core.hpp"
 
 namespace processhub::protocol {
 
@@ -48,9 +48,10 @@ void StaticChildren::merge(const StaticValue& value) {
   changed_ = true;
 }
 
-std::vector<StaticValue> StaticChildren::values() const {
+std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std::size_t most) const {
   std::vector<StaticValue> out;
-  for (const auto& [id, value] : values_) out.push_back(value);
+  for (auto it = values_.upper_bound(id); it != values_.end() && out.size() < most; ++it)
+    out.push_back(it->second);
   return out;
 }
 
@@ -133,39 +134,40 @@ bool StaticChildren::runs_without_file(const StaticValue& value) const {
          });
 }
 
-FileChanges StaticChildren::changes() const {
-  if (!changed_ && !looking_) return found_;
-  FileChanges out;
-  for (std::size_t i = 0; i < spec_hashes_.size(); ++i)
-    if (runs_otherwise(i)) out.changed.push_back(ctx_.config.static_children[i].id);
-  if (!is_first_node()) return out;
-  for (const auto& [id, value] : values_)
-    if (runs_without_file(value)) out.removed.push_back(id);
-  return out;
+template <class InFile, class WithoutFile>
+bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
+  for (; count > 0 && pass.next < spec_hashes_.size(); --count) in_file(pass.next++);
+  if (pass.next < spec_hashes_.size()) return false;
+  if (!is_first_node()) return true;
+  auto it = values_.upper_bound(pass.last_value);
+  for (; count > 0 && it != values_.end(); --count, ++it) {
+    if (runs_without_file(it->second)) without_file(it->first);
+    pass.last_value = it->first;
+  }
+  return it == values_.end();
 }
 
 void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
-  if (found.changed.empty() && found.removed.empty()) return;
-  const auto named = [](const std::vector<std::string>& ids) {
-    return children_text(ids.size()) +
-           (ids.empty() ? "" : " ('" + ids.front() + "'" + (ids.size() > 1 ? ", ...)" : ")"));
+  if (found.count() == 0) return;
+  const auto named = [](const SomeIds& ids) {
+    return children_text(ids.count) + " ('" + ids.first.front() + "'" + (ids.count > 1 ? ", ...)" : ")");
   };
   std::string text;
-  if (!found.changed.empty()) text = named(found.changed) + " of its file run otherwise than it says now";
-  if (!found.removed.empty())
+  if (found.changed.count > 0) text = named(found.changed) + " of its file run otherwise than it says now";
+  if (found.removed.count > 0)
     text += (text.empty() ? "" : ", ") + named(found.removed) + " run that no node's file has any more";
   out.push_back(
       {"files_changed", false, std::move(text), "hubctl apply brings the cluster to what the files say"});
 }
 
-void StaticChildren::tell_changes() {
-  const auto before = std::exchange(differing_, found_.changed.size() + found_.removed.size());
-  if (differing_ == 0) return;
+void StaticChildren::tell_changes(FileChanges found) {
+  const auto before = std::exchange(told_, std::move(found)).count();
+  if (told_.count() == 0) return;
   if (ctx_.config.follow_files) return apply();
-  if (differing_ == before) return;
-  std::vector<Concern> told;
-  list(found_, told);
-  for (const auto& one : told) ctx_.log(LogPart::children, LogLevel::warn, one.text + ": " + one.advice);
+  if (told_.count() == before) return;
+  std::vector<Concern> concerns;
+  list(told_, concerns);
+  for (const auto& one : concerns) ctx_.log(LogPart::children, LogLevel::warn, one.text + ": " + one.advice);
 }
 
 /// A durable child goes on from its state, with the spec that the file has now. False: it is none, or of
@@ -188,25 +190,54 @@ bool StaticChildren::renew(std::size_t index) {
 }
 
 void StaticChildren::apply() {
-  auto ids = changes().removed;
-  for (std::size_t i = 0; i < spec_hashes_.size(); ++i)
-    if (runs_otherwise(i) && !renew(i)) ids.push_back(ctx_.config.static_children[i].id);
-  if (ids.empty()) return;
-  ctx_.log(LogPart::children, LogLevel::info,
-           children_text(ids.size()) + " start anew as the files say, or stop");
-  // With a child ends what belongs to it, and comes back with it: as if the files had never been read.
-  std::vector<std::string> all = ids;
-  std::set<std::string> met(all.begin(), all.end());
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    for (const auto slot : registry_.children_of(all[i])) {
-      std::string id(registry_.at(slot)->spec->spec.id);
-      if (met.insert(id).second) all.push_back(std::move(id));
-    }
+  if (applying_) return;
+  applying_.emplace().chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
+  go_on_applying(HubCore::kSlice);
+}
+
+void StaticChildren::Applying::end(std::string id) {
+  if (!met.insert(ending.emplace_back(std::move(id)))) ending.pop_back();
+}
+
+bool StaticChildren::go_on_applying(std::size_t count) {
+  if (!applying_) return false;
+  auto& applying = *applying_;
+  if (applying.stop != 0) {  // it goes by id, and would end one that has started anew
+    if (requests_.has_begun(applying.stop)) applying_.reset();
+    return !applying_;
   }
-  for (const auto& id : all)
+  const auto choose = [&](const std::string& id) { applying.end(applying.chosen.emplace_back(id)); };
+  const auto choose_if_changed = [&](std::size_t index) {
+    if (runs_otherwise(index) && !renew(index)) choose(ctx_.config.static_children[index].id);
+  };
+  if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose)) return true;
+  applying.pass.reset();
+  if (!forget_values(applying, count)) return true;
+  if (applying.chosen.empty()) {
+    applying_.reset();
+    return false;
+  }
+  ctx_.log(LogPart::children, LogLevel::info,
+           children_text(applying.chosen.size()) + " start anew as the files say, or stop");
+  applying.stop = requests_.end_all(std::move(applying.chosen));
+  return true;
+}
+
+/// With a child ends what belongs to it, and comes back with it: as if the files had never been read. True:
+/// it is so for all.
+bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
+  while (count > 0 && applying.next < applying.ending.size()) {
+    const auto& id = applying.ending[applying.next];
+    const auto slots = registry_.children_of(id, applying.next_child, count);
+    for (const auto slot : slots) applying.end(registry_.at(slot)->spec->spec.id);
+    count -= std::max<std::size_t>(slots.size(), 1);
+    applying.next_child = slots.empty() ? 0 : slots.back() + 1;
+    if (!slots.empty()) continue;
     if (const auto known = values_.find(id); known != values_.end() && !known->second.stopped)
       set(id, 0, false);
-  requests_.on(event::StopChildren{0, event::Select::ids, std::move(ids), {}});
+    ++applying.next;
+  }
+  return applying.next == applying.ending.size();
 }
 
 void StaticChildren::look_again(const std::vector<std::string>& ids) {
@@ -221,31 +252,21 @@ void StaticChildren::begin() {
   for (const auto& [id, value] : std::exchange(stopped_before_, {}))
     if (registry_.winner(id) == nullptr && !values_.contains(id)) merge(value);
   changed_ = false;
-  looking_ = true;
-  next_ = 0;
-  last_value_.clear();
-  found_ = {};
+  look_.emplace();
 }
 
 bool StaticChildren::work(std::size_t count) {
-  if (!looking_ && !changed_) return false;
-  if (!looking_) begin();
-  for (; count > 0 && next_ < spec_hashes_.size(); --count, ++next_) {
-    start_if_missing(next_);
-    if (runs_otherwise(next_)) found_.changed.push_back(ctx_.config.static_children[next_].id);
-  }
-  if (next_ < spec_hashes_.size()) return true;
-  if (is_first_node()) {
-    auto it = last_value_.empty() ? values_.begin() : values_.upper_bound(last_value_);
-    for (; count > 0 && it != values_.end(); --count, ++it) {
-      if (runs_without_file(it->second)) found_.removed.push_back(it->first);
-      last_value_ = it->first;
-    }
-    if (it != values_.end()) return true;
-  }
-  looking_ = false;
-  tell_changes();
-  return changed_;
+  if (applying_ || (!look_ && !changed_)) return false;
+  if (!look_) begin();
+  auto& found = look_->found;
+  const auto see_to = [&](std::size_t index) {
+    start_if_missing(index);
+    if (runs_otherwise(index)) found.changed.add(ctx_.config.static_children[index].id);
+  };
+  if (!go_through(look_->pass, count, see_to, [&](const std::string& id) { found.removed.add(id); }))
+    return true;
+  tell_changes(std::move(std::exchange(look_, std::nullopt)->found));
+  return changed_ || applying_;
 }
 
 void StaticChildren::start_if_missing(std::size_t index) {

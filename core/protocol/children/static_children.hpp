@@ -4,7 +4,9 @@
 #pragma once
 
 #include <cstdint>
+#include <deque>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -12,6 +14,7 @@
 
 #include "core/protocol/children/requests.hpp"
 #include "core/protocol/context.hpp"
+#include "core/protocol/indexes.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/registry_sync.hpp"
@@ -27,7 +30,7 @@ class StaticChildren {
   /// Hashes of the declared ids, sorted.
   const std::vector<std::uint64_t>& declared() const { return declared_; }
   void merge(const StaticValue& value);
-  std::vector<StaticValue> values() const;
+  std::vector<StaticValue> values_after(const std::string& id, std::size_t most) const;
   std::uint64_t digest() const { return digest_; }
   /// A stop by hand or a normal end of `id`.
   void on_removed(std::string_view id);
@@ -40,15 +43,42 @@ class StaticChildren {
   /// Looks at the next ones and starts those that are missing, while the cluster is agreed and tables are
   /// current. True: there are more to look at.
   bool work(std::size_t count);
-  bool looking() const { return looking_; }
-  /// What runs otherwise than the files say.
-  FileChanges changes() const;
-  std::size_t differing() const { return differing_; }
+  /// It has looked at all since the last change.
+  bool is_through() const { return !changed_ && !look_ && !applying_; }
+  /// What ran otherwise than the files say when it was through last.
+  const FileChanges& changes() const { return told_; }
   static void list(const FileChanges& found, std::vector<Concern>& out);
-  /// Ends it; what a file declares then starts as it is written there.
+  /// Ends what does so now; what a file declares then starts as it is written there.
   void apply();
+  /// The next slice of that. True: there is more.
+  bool go_on_applying(std::size_t count);
 
  private:
+  /// Where a way through all of them is: first those of the file, then the values.
+  struct Pass {
+    std::size_t next = 0;      ///< of the file
+    std::string last_value{};  ///< the id of the one looked at last
+  };
+  struct Look {
+    Pass pass{};
+    FileChanges found{};
+  };
+  struct Applying {
+    std::optional<Pass> pass = Pass{};  ///< none: all are chosen
+    std::vector<std::string> chosen{};
+    std::deque<std::string> ending{};  ///< the chosen, and what belongs to them
+    TextSet met{};                     ///< those
+    std::size_t next = 0;              ///< of them
+    Slot next_child = 0;               ///< of that one
+    std::uint32_t stop = 0;            ///< the request that ends them; 0: it is not made yet
+
+    void end(std::string id);
+  };
+
+  /// Calls in_file(index) and without_file(id) for the next ones. True: it is through.
+  template <class InFile, class WithoutFile>
+  bool go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
+  bool forget_values(Applying& applying, std::size_t count);
   void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
   bool ours_to_start(const std::string& id) const;
   bool awaits_parent(const ChildSpec& spec);
@@ -58,7 +88,7 @@ class StaticChildren {
   void start_if_missing(std::size_t index);
   bool runs_otherwise(std::size_t index) const;
   bool runs_without_file(const StaticValue& value) const;
-  void tell_changes();
+  void tell_changes(FileChanges found);
   bool renew(std::size_t index);
 
   Context& ctx_;
@@ -69,13 +99,11 @@ class StaticChildren {
   Durables& durables_;
   std::vector<std::uint64_t> declared_{};
   std::vector<std::uint64_t> spec_hashes_{};  ///< of the children in the file, in its order
-  // All are looked at anew after each change, a slice at a time: first those of the file, then the values.
+  // All are looked at anew after each change, a slice at a time.
   bool changed_ = true;  ///< since that was begun
-  bool looking_ = false;
-  std::size_t next_ = 0;      ///< of the file
-  std::string last_value_{};  ///< the id of the one looked at last
-  FileChanges found_{};
-  std::size_t differing_ = 0;  ///< when all had been looked at last
+  std::optional<Look> look_{};
+  FileChanges told_{};
+  std::optional<Applying> applying_{};
   std::map<std::string, StaticValue, std::less<>> values_{};
   std::map<std::string, StaticValue>
       stopped_before_{};                         ///< unless it lives again, which is known a little later

@@ -95,6 +95,7 @@ bool HubCore::Parts::run(std::size_t slice) {
   while (auto next = own.commands.next()) visit([&](auto& e) { on(e); }, *next);
   bool more = registry.retell();
   more = requests.work(slice) || more;
+  more = statics.go_on_applying(slice) || more;
   more = placement.work(slice) || more;
   more = registry_sync.work(slice) || more;
   more = calls.work() || more;

@@ -253,7 +253,10 @@ class HubCore::Parts final : public Registry::Listener,
   void on_removing(const Child& child) override { durables.on_removing(child); }
   void on_acknowledged(NodeId, std::uint64_t) override { requests.on_acknowledged(); }
   void on_static(const StaticValue& value) override { statics.merge(value); }
-  std::vector<StaticValue> statics_known() override { return statics.values(); }
+  std::vector<StaticValue> statics_after(const std::string& id, std::size_t most) override {
+    return statics.values_after(id, most);
+  }
+  std::uint64_t static_digest() override { return statics.digest(); }
   std::uint64_t spec_digest() override { return own.announcer.spec_digest(); }
   void on_peer_complete(NodeId peer) override;
   // -- SupervisorEvents

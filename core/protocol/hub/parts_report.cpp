@@ -42,7 +42,7 @@ void HubCore::Parts::measure() {
   m.settled = own.settlement.settled();
   m.alone = membership.is_lost();
   m.unheard = hearing.unheard();
-  m.statics_differ = statics.differing();
+  m.statics_differ = statics.changes().count();
 }
 
 ChildReport HubCore::Parts::report_child(const std::string& id) {
@@ -109,7 +109,7 @@ std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child, T
   out->table_digest = registry_sync.own_digest();
   out->agreed = membership.agreed();
   out->settled = own.settlement.settled();
-  out->loading = statics.looking() || !durables.knows_all();
+  out->loading = !statics.is_through() || !durables.knows_all();
   out->counted = quorum.counted();
   out->votes = quorum.votes();
   own.maintenance.list(*out);

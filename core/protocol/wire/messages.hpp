@@ -270,9 +270,10 @@ struct Pull {
   std::vector<SeenDots> seen{};
   bool all_values = false;
   std::vector<TableHave> tables{};
-  bool others = false;            ///< also the tables of other living nodes
-  std::uint64_t spec_digest = 0;  ///< equal to the receiver's: no spec, value or removal is lacking
-  PROCESSHUB_FIELDS(nonce, seen, all_values, tables, others, spec_digest)
+  bool others = false;              ///< also the tables of other living nodes
+  std::uint64_t spec_digest = 0;    ///< equal to the receiver's: no spec, value or removal is lacking
+  std::uint64_t static_digest = 0;  ///< the same for the values of static children alone
+  PROCESSHUB_FIELDS(nonce, seen, all_values, tables, others, spec_digest, static_digest)
 };
 
 struct TablePart {

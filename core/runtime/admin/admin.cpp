@@ -233,7 +233,7 @@ void drain(AdminAsked& r) {
 void apply_files(AdminAsked& r) {
   auto& ids = r.change.ids;
   for (const auto* some : {&r.report.file_changes.changed, &r.report.file_changes.removed})
-    ids.insert(ids.end(), some->begin(), some->end());
+    ids.insert(ids.end(), some->first.begin(), some->first.end());
   ids.resize(std::min(ids.size(), Change::kMostChosen));
   r.hub.note_change(std::move(r.change));
   operate<protocol::event::OperatorAction::apply_files>(r);
@@ -375,7 +375,7 @@ const Verb& verb_of(std::string_view name) {
     if (verb.name == name) return verb;
     known += (known.empty() ? "" : ", ") + std::string(verb.name);
   }
-  throw BadRequest("there is no verb '" + std::string(name) + "'; there are " + known);
+  throw BadRequest("there is no verb '" + shortened(name) + "'; there are " + known);
 }
 
 }  // namespace
@@ -413,7 +413,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     auto change = is_change(asked.deed) ? change_of(query.who.get(), asked) : Change();
     if (asked.deed == Deed::change) hub.note_change(std::exchange(change, {}));
     AdminAsked request{hub,
-                       AdminArgs(query.verb, std::move(args)),
+                       AdminArgs(shortened(query.verb), std::move(args)),
                        query.report ? *query.report : kNone,
                        query.connections,
                        query.who.get(),

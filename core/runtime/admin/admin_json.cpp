@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/runtime/admin/admin_children.hpp"
+#include "core/text/shortened.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {
@@ -55,7 +56,7 @@ AdminArgs::AdminArgs(std::string where, Json map) : where_(std::move(where)), ma
 }
 
 void AdminArgs::refuse(std::string_view key, const std::string& why) const {
-  throw BadRequest(where_ + ": '" + std::string(key) + "' " + why);
+  throw BadRequest(where_ + ": '" + shortened(key) + "' " + why);
 }
 
 std::optional<Json> AdminArgs::take(std::string_view key) {
@@ -193,7 +194,7 @@ ChildSpec spec_of(Json json, std::size_t index) {
 }
 
 Json to_json(const Error& error) {
-  return {{"code", std::string(to_string(error.code))}, {"error", error.message}};
+  return {{"code", std::string(to_string(error.code))}, {"error", shortened(error.message, kLongestError)}};
 }
 
 Error first_cause(const std::vector<Error>& errors) {

@@ -65,11 +65,12 @@ std::optional<Error> refusal(const Principal* who, const AskedDeed& asked) {
 
 Change change_of(const Principal* who, const AskedDeed& asked) {
   Change change{(who != nullptr ? *who : Principal()).str() + ": " + std::string(asked.verb), {}};
+  constexpr std::size_t kLongestId = 255;
   constexpr std::array<const char*, 6> kTold{"prefix", "tag", "parent", "node", "endpoint", "reason"};
   for (const char* key : kTold)
     if (const auto value = asked.args.is_object() ? asked.args.value(key, Json()) : Json(); value.is_string())
       change.text += " " + std::string(key) + "=" + shortened(value.get_ref<const std::string&>());
-  for (const auto id : ids_in(asked, false)) change.ids.emplace_back(id);
+  for (const auto id : ids_in(asked, false)) change.ids.push_back(shortened(id, kLongestId));
   return change;
 }
 

@@ -250,4 +250,19 @@ TEST_CASE("limits: a long id or name of a message is not repeated in the error")
   CHECK(no_child.message.size() + no_message.message.size() < 1'000);
 }
 
+TEST_CASE("limits: nor is a long name of a verb, an argument or a field") {
+  Served node;
+  const auto name = text(20U << 20);
+  const auto with_name = encode(std::map<std::string, int>{{name, 1}});
+  for (const auto& [verb, args] : {std::pair(name, Bytes()), std::pair(std::string("nodes"), with_name)}) {
+    const auto answer = node.client->ask(verb, args, kPatience).get();
+    REQUIRE(answer.ok());
+    CHECK(answer->code == ErrorCode::invalid);
+    CHECK(answer->body.size() < 1'000);
+  }
+  const auto no_field = error_of(decode<AskFor>(with_name));
+  CHECK(no_field.message.find("unknown field") != std::string::npos);
+  CHECK(no_field.message.size() < 1'000);
+}
+
 }  // namespace processhub::hub_test::limits_test

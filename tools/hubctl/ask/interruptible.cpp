@@ -122,6 +122,13 @@ std::string interrupted_text(const Question& question, const HowFar& far) {
          " are not there; the cluster goes on with what it was told, and `ensure` starts the rest";
 }
 
+std::string time_over_text(const Question& question) {
+  if (!is_stop(question)) return "--timeout is over; `ensure` with a longer one starts the rest";
+  return std::string("--timeout is over") +
+         (question.args.contains("ids") ? "" : ", and more may be left than were counted") +
+         "; the same `stop` ends the rest";
+}
+
 std::optional<Result<void>> ask_interruptibly(Client& client, const Question& question,
                                               const Command& command,
                                               const std::function<void(PartsAnswer)>& take,

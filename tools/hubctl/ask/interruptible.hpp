@@ -19,6 +19,8 @@ struct HowFar {
 Result<HowFar> how_far(Client& client, const Question& question, std::chrono::milliseconds patience);
 /// "37 of 100 run, 3 are being started, 60 are not there; ...": for whoever was interrupted.
 std::string interrupted_text(const Question& question, const HowFar& far);
+/// What to do about a start or stop that was not done in its time.
+std::string time_over_text(const Question& question);
 
 /// Asks as ask_in_parts does, over `client`. None: Ctrl-C came first; `client` is closed then, and a second
 /// Ctrl-C ends the program.

@@ -9,48 +9,71 @@ namespace processhub::hubctl {
 
 namespace {
 
+using Clock = std::chrono::steady_clock;
+
 /// "till, shelf-0 and 7 more".
-std::string named(const Json& ids) {
-  constexpr std::size_t kMostNamed = 10;
+std::string named(const ChangedChildren& children) {
   std::string out;
-  for (std::size_t i = 0; i < std::min(ids.size(), kMostNamed); ++i)
-    out += (out.empty() ? "" : ", ") + ids[i].get<std::string>();
-  return ids.size() > kMostNamed ? out + " and " + std::to_string(ids.size() - kMostNamed) + " more" : out;
+  for (const auto& id : children.some) out += (out.empty() ? "" : ", ") + id;
+  const auto more = children.count - children.some.size();
+  return more > 0 ? out + " and " + std::to_string(more) + " more" : out;
 }
 
-bool is_empty(const Json& changes) { return changes["changed"].empty() && changes["removed"].empty(); }
+/// Each is told of by one node, while they agree on who is there.
+void add(ChangedChildren& all, const Json& told, const std::string& kind) {
+  constexpr std::size_t kMostNamed = 10;
+  const auto ids = told.find(kind);
+  if (ids == told.end()) return;
+  all.count += told.value(kind + "_count", ids->size());
+  for (auto id = ids->begin(); id != ids->end() && all.some.size() < kMostNamed; ++id)
+    all.some.push_back(*id);
+}
 
-Result<bool> may(const Command& command, const Json& changes) {
+Result<bool> may(const Command& command, const FileChanges& changes) {
   if (command.has("yes")) return true;
   std::string text;
-  if (!changes["changed"].empty())
-    text += "As their file says start anew: " + named(changes["changed"]) + ". ";
-  if (!changes["removed"].empty())
-    text += "No file has these any more, they stop: " + named(changes["removed"]) + ". ";
+  if (changes.changed.count > 0) text += "As their file says start anew: " + named(changes.changed) + ". ";
+  if (changes.removed.count > 0)
+    text += "No file has these any more, they stop: " + named(changes.removed) + ". ";
   return confirm(text + kApplyQuestion, "apply");
+}
+
+/// Until then a node tells what it found the time before.
+Result<ClusterLook> look_when_through(const LookOptions& options, Clock::time_point deadline,
+                                      const Progress& progress) {
+  for (;; std::this_thread::sleep_for(kLookAgain)) {
+    auto look = look_at(options, {{"inspect"}});
+    if (!look) return look;
+    const auto busy = std::ranges::find_if(look->nodes, [](const NodeLook& node) {
+      return node.answered() && node.answer(0).value("loading", false);
+    });
+    if (busy == look->nodes.end()) return look;
+    const auto why = busy->name + " is not through its file and its store yet";
+    if (Clock::now() >= deadline) return Error{ErrorCode::timeout, "nothing was done: " + why};
+    progress(0, why);
+  }
 }
 
 }  // namespace
 
-Json file_changes(const ClusterLook& look, std::size_t inspect) {
-  Json out{{"changed", Json::array()}, {"removed", Json::array()}};
+FileChanges file_changes(const ClusterLook& look, std::size_t inspect) {
+  FileChanges out;
   for (const auto& node : look.nodes) {
     if (!node.answered()) continue;
-    const auto own = node.answer(inspect).value("file_changes", Json::object());
-    for (const auto* kind : {"changed", "removed"})
-      for (const auto& id : own.value(kind, Json::array()))
-        if (std::find(out[kind].begin(), out[kind].end(), id) == out[kind].end()) out[kind].push_back(id);
+    const auto told = node.answer(inspect).value("file_changes", Json::object());
+    add(out.changed, told, "changed");
+    add(out.removed, told, "removed");
   }
   return out;
 }
 
 Result<Json> run_apply(const Command& command, const LookOptions& options, const Progress& progress) {
-  const auto deadline = std::chrono::steady_clock::now() + command.timeout;
-  const auto look = look_at(options, {{"inspect"}});
+  const auto deadline = Clock::now() + command.timeout;
+  const auto look = look_when_through(options, deadline, progress);
   if (!look) return look.error();
   const auto changes = file_changes(*look, 0);
-  const Json out{{"changed", changes["changed"].size()}, {"removed", changes["removed"].size()}};
-  if (is_empty(changes)) return out;
+  const Json out{{"changed", changes.changed.count}, {"removed", changes.removed.count}};
+  if (changes.empty()) return out;
   const auto yes = may(command, changes);
   if (!yes) return yes.error();
   if (!*yes) return Error{ErrorCode::invalid, "apply: nothing was done"};
@@ -63,8 +86,8 @@ Result<Json> run_apply(const Command& command, const LookOptions& options, const
   for (;;) {
     const auto now = look_at(options, stable_questions());
     const auto why = now ? unstable_because(*now) : now.error().message;
-    if (why.empty() && is_empty(file_changes(*now, 1))) return out;
-    if (std::chrono::steady_clock::now() >= deadline)
+    if (why.empty() && file_changes(*now, 1).empty()) return out;
+    if (Clock::now() >= deadline)
       return Error{ErrorCode::timeout, why.empty() ? "not all have started anew yet" : why};
     progress(0, why.empty() ? "they start anew" : why);
     std::this_thread::sleep_for(kLookAgain);

@@ -261,7 +261,7 @@ Result<Json> run_wait(const Command& command, const LookOptions& options, const 
   if (!command.has("stable")) return {ErrorCode::invalid, "wait: say for what: --stable"};
   const auto began = Clock::now();
   std::string why = "not looked yet";
-  Json changes;
+  FileChanges changes;
   for (int good = 0; good < 2;) {  // twice: something may just be about to begin
     auto look = look_at(options, stable_questions());
     why = look ? unstable_because(*look) : look.error().message;
@@ -275,7 +275,7 @@ Result<Json> run_wait(const Command& command, const LookOptions& options, const 
   }
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
   Json out{{"stable", true}, {"waited_ms", took.count()}};
-  if (!changes["changed"].empty() || !changes["removed"].empty())
+  if (!changes.empty())
     out["note"] = "static children run otherwise than the nodes' files say; hubctl apply mends it";
   return out;
 }

@@ -41,9 +41,18 @@ Result<Json> run_join(const Command& command, const LookOptions& options, const 
 /// Its answer: {"changed","removed"}, how many were.
 inline constexpr const char* kApplyQuestion = "They lose their state, unless they are durable. Go on?";
 Result<Json> run_apply(const Command& command, const LookOptions& options, const Progress& progress);
-/// What the nodes told of `file_changes`, by the answers to `inspect` at this place:
-/// {"changed":[id],"removed":[id]}.
-Json file_changes(const ClusterLook& look, std::size_t inspect);
+struct ChangedChildren {
+  std::size_t count = 0;
+  std::vector<std::string> some{};
+};
+struct FileChanges {
+  ChangedChildren changed{};
+  ChangedChildren removed{};
+
+  bool empty() const { return changed.count + removed.count == 0; }
+};
+/// What the nodes told of `file_changes`, by the answers to `inspect` at this place.
+FileChanges file_changes(const ClusterLook& look, std::size_t inspect);
 /// Prints the records of all durable children, as the admin verb `records` gives them, page by page.
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress);
 /// Puts such records into the store of the asked node: {"children":[{"id","code"?,"error"?}]}.

@@ -48,6 +48,7 @@ void Pulls::send(NodeId id, Peer& peer) {
   p.nonce = ++last_nonce_;
   p.seen = registry_.seen().snapshot();
   p.spec_digest = events_.spec_digest();
+  p.static_digest = events_.static_digest();
   p.all_values = peer.values;
   // A newcomer, and a side of a cut, gets all from one.
   p.others = ctx_.gossips() && !peer.complete && !told_all_;

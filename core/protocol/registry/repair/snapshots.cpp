@@ -46,6 +46,7 @@ void Snapshots::on(NodeId from, const Pull& p) {
     job.lacking = MissingDots(job.live, p.seen);
     if (p.all_values) job.value_cursor = 0;
   }
+  if (p.static_digest != events_.static_digest()) job.last_static.emplace();
   std::map<NodeId, std::uint64_t> have;
   for (const auto& t : p.tables) have[t.node] = t.version;
   for (const auto& [node, table] : registry_.tables()) {
@@ -85,12 +86,12 @@ bool Snapshots::work(std::size_t budget) {
 bool Snapshots::serve(Serving& job, std::size_t budget) {
   if (!links_.has_session(job.peer)) return true;
   if (!serve_specs(job, budget)) return false;
+  if (!serve_statics(job)) return false;
   if (!serve_tables(job, budget)) return false;
   PullChunk end;
   end.nonce = job.nonce;
   end.last = true;
   end.as_of = job.as_of;
-  end.statics = events_.statics_known();
   end.seen = job.seen;
   end.live = job.live;
   return links_.send(job.peer, Lane::control, end);
@@ -130,6 +131,18 @@ void Snapshots::fill_chunk(Serving& job, std::size_t budget) {
     if (child != nullptr && job.theirs.contains(child->uid)) add_value(*child);
   }
   ctx_.meters.served += looks;
+}
+
+bool Snapshots::serve_statics(Serving& job) {
+  if (!job.last_static) return true;
+  PullChunk chunk;
+  chunk.nonce = job.nonce;
+  chunk.statics = events_.statics_after(*job.last_static, kRowsPerChunk);
+  if (!chunk.statics.empty() && !links_.send(job.peer, Lane::control, chunk)) return false;
+  ctx_.meters.served += chunk.statics.size();
+  job.last_static =
+      chunk.statics.size() < kRowsPerChunk ? std::nullopt : std::optional(chunk.statics.back().id);
+  return !job.last_static;
 }
 
 /// All that the peer lacks of a table is in its log.

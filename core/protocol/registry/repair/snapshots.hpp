@@ -3,6 +3,8 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <optional>
+#include <string>
 #include <vector>
 
 #include "core/protocol/context.hpp"
@@ -44,10 +46,11 @@ class Snapshots {
     std::vector<SeenDots> seen{};
     std::vector<LiveDots> live{};
     SeenSet theirs{};
-    MissingDots lacking{};            ///< of those that lived here when it was asked for
-    Slot value_cursor = kNoSlot;      ///< where the values of what they have go on; kNoSlot: none are left
-    PullChunk unsent{};               ///< specs and values that the session has not taken
-    std::vector<TableHave> tables{};  ///< to serve, with what they have
+    MissingDots lacking{};        ///< of those that lived here when it was asked for
+    Slot value_cursor = kNoSlot;  ///< where the values of what they have go on; kNoSlot: none are left
+    PullChunk unsent{};           ///< specs and values that the session has not taken
+    std::optional<std::string> last_static{};  ///< behind which their values go on; none: they are done
+    std::vector<TableHave> tables{};           ///< to serve, with what they have
     std::size_t table = 0;
     bool table_open = false;
     bool table_begun = false;         ///< its first part is sent
@@ -61,6 +64,7 @@ class Snapshots {
   bool serve(Serving& job, std::size_t budget);
   bool serve_specs(Serving& job, std::size_t budget);
   void fill_chunk(Serving& job, std::size_t budget);
+  bool serve_statics(Serving& job);
   bool serve_tables(Serving& job, std::size_t budget);
   void begin_table(Serving& job);
   bool has_changes(const TableHave& have) const;

@@ -128,5 +128,18 @@ TEST_CASE("slices: a call that times out is undone in slices, too") {
   CHECK(hub.started->errors().size() == kChildren);
 }
 
+TEST_CASE("slices: a stop by prefix whose time ends before it has looked at all children is no success") {
+  Driven hub;
+  hub.core.step(hub.now, event::StartChildren{1, specs(), {}}, hub.fx);
+  hub.settle();
+  hub.core.step(hub.now, event::StopChildren{2, event::Select::prefix, {"child-4999"}, {}}, hub.fx);
+  hub.run();
+  hub.now += StopOptions().timeout;
+  hub.settle();
+  REQUIRE(hub.stopped);
+  CHECK(hub.stopped->status == CallStatus::failed);
+  CHECK(hub.stopped->error().code == ErrorCode::timeout);
+}
+
 }  // namespace
 }  // namespace processhub::protocol::slices_test
