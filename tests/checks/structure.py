@@ -29,7 +29,7 @@ CORE_ROOT = 'core/*'  # files directly in core/, such as hash.hpp
 LAYERS = [
     ('core/include/', [INTERFACE]),
     ('core/text/', [INTERFACE, CORE_ROOT, 'core/text/']),
-    ('core/store/', [INTERFACE, CORE_ROOT, 'core/store/']),
+    ('core/store/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/']),
     ('core/protocol/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/store.hpp', 'core/protocol/']),
     ('core/runtime/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/store.hpp', 'core/protocol/',
                        'core/runtime/']),
