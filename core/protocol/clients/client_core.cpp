@@ -290,7 +290,12 @@ void ClientCore::close(Time now, std::deque<ClientRequest> fresh) {
   for (const auto& [due, request] : later_)
     finish(request.answer, request.retry ? request.retry->truth(unsent) : *request.lost);
   // What was said last, casts above all, goes out before the goodbye.
-  flush();
+  const auto has_more = [](const auto& link) {
+    const auto& session = link.second.session;
+    return session.state() == ClientSession::State::open && session.next_deadline() == Time::zero();
+  };
+  do flush();
+  while (std::ranges::any_of(links_, has_more));
   for (auto& [id, link] : links_)
     if (auto bye = link.session.goodbye()) port_.send(id, *bye);
 }

@@ -64,7 +64,7 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
 }
 
 void HubCore::Parts::on(event::AdminAnswered& e) {
-  if (links.send_client(e.client, AdminReply{e.request, e.code, std::move(e.body)}) || e.too_long.empty())
+  if (links.give_client(e.client, AdminReply{e.request, e.code, std::move(e.body)}) || e.too_long.empty())
     return;
   links.send_client(e.client, AdminReply{e.request, e.too_long_code, std::move(e.too_long)});
 }

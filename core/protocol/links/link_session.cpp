@@ -11,6 +11,7 @@ namespace {
 
 constexpr std::uint32_t kAckEvery = 32;  // frames received before an acknowledgement does not wait
 constexpr std::size_t kAckBytes = 2 * kFrameTarget;  // the same in bytes: what a sender has room for at first
+constexpr std::uint64_t kBytesOfAFlush = 1U << 20;   // to copy a whole window at once would stall the loop
 constexpr std::uint64_t kNoFrame = ~std::uint64_t{0};
 constexpr Duration kRepeatPause = std::chrono::milliseconds(20);
 constexpr Duration kRefusedFirst = std::chrono::milliseconds(5);
@@ -47,6 +48,17 @@ bool LinkSession::send_raw(Lane lane, std::uint16_t kind, std::string_view body,
   (LaneQueue::is_long(body) ? out.long_bytes : out.bytes) += body.size() + kPartHeaderSize;
   out.queue.push(how.flow, kind, body);
   return true;
+}
+
+bool LinkSession::give(Lane lane, AdminReply& reply) {
+  if (!LaneQueue::is_long(reply.body)) return send(lane, reply);
+  Bytes head;
+  Writer w(head);
+  w.array(3);  // its fields
+  w.uint(reply.request);
+  w.uint(reply.code);
+  w.text_head(reply.body.size());
+  return send_long(lane, message_kind<AdminReply>(), head, reply.body, {});
 }
 
 /// Takes `tail` if it is sent.
@@ -96,14 +108,15 @@ void LinkSession::flush_lane(Time now, Lane lane, const Emit& emit, bool& sent) 
     sent = true;
   }
   out.lost_upto = 0;
-  while (!out.queue.empty() && has_room(out)) {
+  const auto enough = out.under_way + kBytesOfAFlush;
+  while (!out.queue.empty() && has_room(out) && out.under_way < enough) {
     if (out.unacked.empty()) out.waits_since = now;
     out.unacked.push_back({out.next_seq++, out.queue.take(), now});
     out.under_way += out.unacked.back().frame.size();
     emit_frame(lane, out.unacked.back(), emit);
     sent = true;
   }
-  out.window_full = out.window_full || !out.queue.empty();
+  out.window_full = out.window_full || (!out.queue.empty() && !has_room(out));
   if (out.unacked.empty()) return;
   if (waiting_since_ == kNever) waiting_since_ = now;
   if (ask_due_ == kNever) ask_due_ = now + patience();

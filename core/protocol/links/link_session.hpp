@@ -97,6 +97,7 @@ class LinkSession {
     if (head.size() >= kFrameTarget / 2) return send(lane, message, how);
     return send_long(lane, message_kind<M>(), head, message.body, how);
   }
+  bool give(Lane lane, AdminReply& reply);
   bool send_raw(Lane lane, std::uint16_t kind, std::string_view body, Sending how = {});
   /// There is room for it.
   bool takes(Lane lane, std::string_view body, Sending how = {}) const;

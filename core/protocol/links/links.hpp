@@ -114,6 +114,10 @@ class Links {
     auto* session = sending_to(peer, message);
     return session != nullptr && session->give(Lane::data, message, how);
   }
+  bool give_client(std::uint64_t client, AdminReply reply) {
+    auto* session = sending_to(client, reply);
+    return session != nullptr && session->give(Lane::control, reply);
+  }
   bool give_client(std::uint64_t client, CallReply& reply, Sending how) {
     auto* session = sending_to(client, reply);
     return session != nullptr && session->give(Lane::data, reply, how);

@@ -34,16 +34,20 @@ void Writer::uint(std::uint64_t v) {
 
 void Writer::real(double v) { big_endian('\xcb', std::bit_cast<std::uint64_t>(v), 8); }
 
-void Writer::text(std::string_view v) {
-  if (v.size() < 32) {
-    out_.push_back(static_cast<char>(0xa0 | v.size()));
-  } else if (v.size() <= 0xff) {
-    big_endian('\xd9', v.size(), 1);
-  } else if (v.size() <= 0xffff) {
-    big_endian('\xda', v.size(), 2);
+void Writer::text_head(std::size_t size) {
+  if (size < 32) {
+    out_.push_back(static_cast<char>(0xa0 | size));
+  } else if (size <= 0xff) {
+    big_endian('\xd9', size, 1);
+  } else if (size <= 0xffff) {
+    big_endian('\xda', size, 2);
   } else {
-    big_endian('\xdb', v.size(), 4);
+    big_endian('\xdb', size, 4);
   }
+}
+
+void Writer::text(std::string_view v) {
+  text_head(v.size());
   out_.append(v);
 }
 

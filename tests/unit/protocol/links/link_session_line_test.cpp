@@ -49,6 +49,34 @@ TEST_CASE("on a narrow line a large message holds up the other lane only briefly
   }
 }
 
+TEST_CASE("a long answer to a tool is not copied, and travels as one that is") {
+  for (const std::size_t size : {std::size_t{10}, kFrameTarget - 1, kFrameTarget, 5 * kFrameTarget + 1}) {
+    CAPTURE(size);
+    AdminReply reply{300, 2, Bytes(size, 'x')};
+    const bool is_long = LaneQueue::is_long(reply.body);
+    SessionPair ends;
+    REQUIRE(ends.a.send(Lane::control, reply));
+    REQUIRE(ends.a.give(Lane::control, reply));
+    CHECK(reply.body.empty() == is_long);
+    ends.settle();
+    REQUIRE(ends.got.size() == 2);
+    CHECK((ends.got[0] == ends.got[1]));
+  }
+}
+
+TEST_CASE("however wide the window is, a flush copies about a megabyte, and asks for the next one at once") {
+  constexpr std::size_t kMegabyte = 1U << 20;
+  SessionPair ends;
+  REQUIRE(ends.a.send_raw(Lane::data, 3, std::string(40 * kMegabyte, 'x')));  // widens it
+  ends.settle();
+  REQUIRE(ends.a.send_raw(Lane::data, 3, std::string(8 * kMegabyte, 'x')));
+  std::size_t bytes = 0;
+  ends.a.flush(ends.now, [&](const Bytes& frame) { bytes += frame.size(); });
+  CHECK(bytes >= kMegabyte);
+  CHECK(bytes < kMegabyte + 2 * kFrameTarget);
+  CHECK(ends.a.next_deadline() == Time::zero());
+}
+
 TEST_CASE("a long body that is given away travels as one that is copied, and a refused one stays") {
   for (const std::size_t size : {kFrameTarget - 20, kFrameTarget, kFrameTarget + 500, 5 * kFrameTarget + 1}) {
     CAPTURE(size);
