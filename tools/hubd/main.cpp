@@ -79,10 +79,13 @@ int complain(const Error& error) {
 /// By default glibc gives the end of a heap back as soon as it is 128 KiB: every message of 64 KiB then costs
 /// a call to the system, an interrupt of the other processors, and a dozen page faults. A call keeps its body
 /// in up to six buffers at once; with these limits bodies of 8 MiB do not reach them.
-void keep_freed_memory() {
+/// It also puts small pieces aside, and merges them all in some later allocation: after the stop of a million
+/// children, for 300 ms on the loop.
+void tune_heap() {
 #ifdef __GLIBC__
   mallopt(M_TRIM_THRESHOLD, 64 << 20);
   mallopt(M_MMAP_THRESHOLD, 32 << 20);
+  mallopt(M_MXFAST, 0);
 #endif
 }
 
@@ -114,7 +117,7 @@ int main(int argc, char** argv) {
     std::fputs(text.c_str(), stdout);
     return hubd::kOk;
   }
-  keep_freed_memory();
+  tune_heap();
   hubd::Signals signals;
   hubd::ServiceManager manager;
   const hubd::Arguments arguments(argc, argv);
