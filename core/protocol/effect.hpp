@@ -120,6 +120,7 @@ struct MeasureLoad {};
 struct Discard {
   std::vector<ChildSpec> specs{};
   std::vector<std::string> ids{};
+  std::vector<ChildStopped> stopped{};  ///< of a stop that nobody waits for
 };
 
 /// Answered by event::StoreAnswered when the store has answered, which may be never.

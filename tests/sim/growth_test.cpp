@@ -211,4 +211,26 @@ TEST_CASE("growth: thousands of static children whose file has changed all start
   CHECK(first.meters().now.statics_differ == 0);
 }
 
+TEST_CASE("growth: a node without static children hears of thousands in pieces, and ends none of them") {
+  ClusterOptions options;
+  options.config.static_children = declared(1);
+  options.config.follow_files = true;
+  Phases many(0, options);
+  auto& cluster = many.cluster();
+  many.comes_to_rest(kDeclared);
+  struct Watch final : ClusterObserver {
+    void on_effect(const SimNode& /*node*/, const protocol::Effect& effect) override {
+      const auto* stop = get_if<protocol::effect::StopWorker>(&effect);
+      ended += stop != nullptr && stop->reason == StopReason::user ? 1 : 0;
+    }
+    int ended = 0;
+  } watch;
+  cluster.observe(watch);
+  cluster.faults().loss = 0.1;
+  cluster.crash("a");
+  cluster.add_node("a", {"b"}, {}, [](HubConfig& config) { config.static_children.clear(); });
+  many.comes_to_rest(kDeclared);
+  CHECK(watch.ended == 0);
+}
+
 }  // namespace growth_test

@@ -159,6 +159,7 @@ class Requests {
   void recheck(Op& op, std::size_t& budget);
   bool time_out(Op& op, std::size_t& budget);
   bool roll_back(Op& op, std::size_t& budget);
+  static void forget_stop(Op& op, std::size_t item);
   bool tell(std::uint32_t id, Op& op, std::size_t& budget);
   void tell_start(Op& op, std::size_t item, hook::ChildrenStarted& started, hook::PostChildrenStart& ended);
   void give_up(Op& op, const Error& error);

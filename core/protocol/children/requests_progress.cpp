@@ -197,12 +197,20 @@ void Requests::tell_start(Op& op, std::size_t item, hook::ChildrenStarted& start
   if (!op.items[item].followed) started.ids.push_back(told.id);
 }
 
+/// A million small pieces that are freed at once, on whichever thread, stall the heap of this one.
+void Requests::forget_stop(Op& op, std::size_t item) {
+  op.stop.family.above.erase(item);
+  op.stop.family.below.erase(item);
+  if (op.token == 0) std::exchange(op.stop.result.children[item], {});  // nobody reads it
+}
+
 /// Completes the answer, and lets go of the children.
 bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
   hook::ChildrenStarted started;
   hook::PostChildrenStart ended;
   for (; budget > 0 && op.pass.told < op.items.size(); --budget, ++op.pass.told) {
     if (op.kind == Kind::start) tell_start(op, op.pass.told, started, ended);
+    if (op.kind == Kind::stop) forget_stop(op, op.pass.told);
     detach(id, op.items[op.pass.told]);
   }
   if (!started.ids.empty()) ctx_.hook(std::move(started));
@@ -215,6 +223,8 @@ void Requests::finish(std::uint32_t id, Op& op) {
   if (op.kind == Kind::start) ctx_.emit(effect::CompleteStart{op.token, std::move(op.start.result)});
   if (op.kind == Kind::stop && op.token != 0)
     ctx_.emit(effect::CompleteStop{op.token, std::move(op.stop.result)});
+  if (op.token == 0 && op.stop.result.children.size() > HubCore::kSlice)
+    ctx_.emit(effect::Discard{{}, {}, std::move(op.stop.result.children)});
   // It has ended by itself, whatever became of what belonged to it.
   auto* ended = op.kind == Kind::stop && op.token == 0 ? registry_.find(op.items.front().uid) : nullptr;
   if (ended != nullptr && ended->spec) placement_.remove(*ended);

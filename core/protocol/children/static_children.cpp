@@ -76,10 +76,7 @@ void StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
 bool StaticChildren::ours_to_start(const std::string& id) const {
   auto hash = hash64(id);
   for (const auto& [node, member] : membership_.members()) {
-    const auto& d = member.declared();
-    if (membership_.is_up(node) && node.name() < ctx_.self().name() &&
-        std::binary_search(d.begin(), d.end(), hash))
-      return false;
+    if (membership_.is_up(node) && node.name() < ctx_.self().name() && member.may_declare(hash)) return false;
   }
   return true;
 }
@@ -97,11 +94,10 @@ bool StaticChildren::awaits_parent(const ChildSpec& spec) {
 
 bool StaticChildren::somebody_declares(const std::string& id) const {
   const auto hash = hash64(id);
-  const auto in = [hash](const auto& all) { return std::binary_search(all.begin(), all.end(), hash); };
   const auto& members = membership_.members();
-  return in(declared_) || std::any_of(members.begin(), members.end(), [&](const auto& m) {
-           return membership_.is_up(m.first) && in(m.second.declared());
-         });
+  return std::binary_search(declared_.begin(), declared_.end(), hash) ||
+         std::any_of(members.begin(), members.end(),
+                     [&](const auto& m) { return membership_.is_up(m.first) && m.second.may_declare(hash); });
 }
 
 /// One node tells, and mends, what concerns no file.

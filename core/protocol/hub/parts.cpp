@@ -13,9 +13,6 @@ std::shared_ptr<StandingPool> shared_standings(const std::shared_ptr<SharedPools
   return pools ? std::shared_ptr<StandingPool>(pools, &pools->standings) : nullptr;
 }
 
-/// In what all are told of a member. Its peers hear the rest from itself.
-constexpr std::size_t kMostDeclared = 1'000;
-
 }  // namespace
 
 HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
@@ -42,13 +39,12 @@ HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
       calls(ctx, registry, links, membership, supervisor, placement, durables),
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
+      declarations(links, statics.declared()),
       families(ctx, registry, registry_sync),
       restarts(ctx) {
   ctx.sync = strategies.synchronization->plan();
   registry.tell_places(balancer.on());
-  const auto& declared = statics.declared();
-  const auto told = static_cast<std::ptrdiff_t>(std::min(declared.size(), kMostDeclared));
-  membership.declare({declared.begin(), declared.begin() + told});
+  membership.declare(declarations.for_hello());
   calls.prefer_local(!strategies.redundancy->one_active());
 }
 
@@ -96,6 +92,7 @@ bool HubCore::Parts::run(std::size_t slice) {
   bool more = registry.retell();
   more = requests.work(slice) || more;
   more = statics.go_on_applying(slice) || more;
+  more = declarations.work() || more;
   more = placement.work(slice) || more;
   more = registry_sync.work(slice) || more;
   more = calls.work() || more;
@@ -173,8 +170,7 @@ bool HubCore::Parts::check_settled(std::size_t slice) {
 // -- the view
 
 void HubCore::Parts::on_session_up(NodeId peer) {
-  const auto& declared = statics.declared();
-  if (declared.size() > kMostDeclared) links.send(peer, Lane::control, Declares{declared});
+  declarations.on_session_up(peer);
   membership.on_session_up(peer);
   option_change.on_session_up(peer);
   registry_sync.on_session_up(peer);
@@ -184,6 +180,7 @@ void HubCore::Parts::on_session_up(NodeId peer) {
 
 void HubCore::Parts::on_session_end(NodeId peer) {
   membership.on_session_end(peer);
+  declarations.on_session_end(peer);
   hearing.on_session_end(peer);
   publications.on_session_end(peer);
   registry_sync.on_session_end(peer);

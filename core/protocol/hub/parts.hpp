@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/children/declarations.hpp"
 #include "core/protocol/children/durables.hpp"
 #include "core/protocol/children/families.hpp"
 #include "core/protocol/children/followers.hpp"
@@ -187,7 +188,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(NodeId from, PublicationCopy& m) { take_publication(m.frame, from); }
   void on(NodeId from, Declares& m) {
     membership.on(from, m);
-    statics.look_again();
+    if (!m.more) statics.look_again();
   }
 
   void on(NodeId from, TopicNews& m) { topics.on(from, std::move(m)); }
@@ -346,6 +347,7 @@ class HubCore::Parts final : public Registry::Listener,
   CallRouter calls;
   Topics topics;
   StaticChildren statics;
+  Declarations declarations;
   Families families;
   Restarts restarts;
   // The node itself.

@@ -1,6 +1,7 @@
 // Member: what this node knows of another one, and whether it believes it up.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <optional>
 #include <vector>
@@ -31,9 +32,14 @@ struct Member {
   std::uint64_t share = 0;  ///< what it adds to the digest of the view; 0: not in it
   std::optional<std::uint64_t> counted_view{};  ///< as in AgreedView::views_
   std::vector<std::uint64_t> declares{};        ///< told beside the record, because there are many
+  bool declares_more = false;                   ///< the rest of those is on its way
 
-  /// Hashes of the ids of its static children, sorted.
-  const std::vector<std::uint64_t>& declared() const { return declares.empty() ? record.declares : declares; }
+  /// Its file has a static child with this hash of an id, or that is not known yet.
+  bool may_declare(std::uint64_t id) const {
+    const auto& sorted = declares.empty() ? record.declares : declares;
+    return std::binary_search(sorted.begin(), sorted.end(), id) ||
+           (declares_more && (sorted.empty() || id > sorted.back()));
+  }
 };
 
 /// It is in the view.

@@ -112,7 +112,11 @@ void Membership::on(NodeId from, const ProbeReply& r) {
 }
 
 void Membership::on(NodeId from, Declares& declares) {
-  if (auto* m = members_.find(from)) m->declares = std::move(declares.ids);
+  auto* m = members_.find(from);
+  if (m == nullptr) return;
+  if (!declares.goes_on) m->declares.clear();
+  m->declares.insert(m->declares.end(), declares.ids.begin(), declares.ids.end());
+  m->declares_more = declares.more;
 }
 
 }  // namespace processhub::protocol

@@ -411,11 +411,13 @@ struct PublicationCopy {
   PROCESSHUB_FIELDS(frame)
 };
 
-/// All that a node's file declares, where a hello has no room for it; as in MemberRecord.
+/// A piece of what a node's file declares, where a hello has no room for all; as in MemberRecord.
 struct Declares {
   static constexpr std::string_view name = "declares";
   std::vector<std::uint64_t> ids{};
-  PROCESSHUB_FIELDS(ids)
+  bool goes_on = false;  ///< behind the piece before
+  bool more = false;     ///< another one follows
+  PROCESSHUB_FIELDS(ids, goes_on, more)
 };
 
 /// The cluster-wide options that count now.

@@ -50,4 +50,22 @@ TEST_CASE("a start whose answer is too long does not say that nothing was done")
   CHECK(cluster.query("a", {"status"}).at("children_total") == 15'000);
 }
 
+TEST_CASE("apply counts all static children that have changed, though a node names only the first") {
+  live::ProcessCluster cluster;
+  const auto file = [&](const std::string& start) {
+    return cluster.directory().write(
+        start + ".ini",
+        "[children.x]\ntype = counter\nquiet = true\ncount = 11000\nargs = {\"start\": " + start + "}\n");
+  };
+  const auto wait = [&] { return cluster.query("b", {"--timeout", "100s", "wait", "--stable"}); };
+  cluster.start("b", {"--config", file("1")});
+  CHECK_FALSE(wait().contains("note"));
+  cluster.start("a", {"--config", file("5")});
+  CHECK(wait().contains("note"));
+  CHECK(cluster.query("b", {"--timeout", "100s", "apply", "--yes"}) ==
+        live::Json{{"changed", 11'000}, {"removed", 0}});
+  CHECK(cluster.query("b", {"call", "x-10999", "get"}).at("total") == 5);
+  CHECK(cluster.query("b", {"status"}).at("children_total") == 11'000);
+}
+
 }  // namespace hubctl_many_test
