@@ -187,7 +187,8 @@ bool StaticChildren::renew(std::size_t index) {
 
 void StaticChildren::apply() {
   if (applying_) return;
-  applying_.emplace().chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
+  applying_ = Applying{};
+  applying_->chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
   go_on_applying(HubCore::kSlice);
 }
 
@@ -248,7 +249,7 @@ void StaticChildren::begin() {
   for (const auto& [id, value] : std::exchange(stopped_before_, {}))
     if (registry_.winner(id) == nullptr && !values_.contains(id)) merge(value);
   changed_ = false;
-  look_.emplace();
+  look_ = Look{};
 }
 
 bool StaticChildren::work(std::size_t count) {
