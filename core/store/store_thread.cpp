@@ -52,19 +52,18 @@ StoreLoad StoreThread::load() const {
 }
 
 /// False: the end.
-bool StoreThread::take(std::vector<Request>& batch, std::vector<Then>& thens) {
+bool StoreThread::wait_for_work(const Batch& batch) {
   std::unique_lock lock(mutex_);
-  done_ += std::exchange(under_way_, 0);
-  if (!waiting_.empty()) since_ = taken_at_;  // they came while the last batch was under way
-  changed_.wait(lock, [this] { return closing_ || !waiting_.empty(); });
-  if (closing_) return false;
-  for (; !waiting_.empty() && batch.size() < kBatch; waiting_.pop_front()) {
-    batch.push_back(std::move(waiting_.front().first));
-    thens.push_back(std::move(waiting_.front().second));
+  changed_.wait(lock, [&] { return closing_ || !waiting_.empty() || !batch.requests.empty(); });
+  return !closing_;
+}
+
+void StoreThread::take(Batch& batch) {
+  const std::lock_guard lock(mutex_);
+  for (; !waiting_.empty() && batch.requests.size() < kBatch; waiting_.pop_front(), ++under_way_) {
+    batch.requests.push_back(std::move(waiting_.front().first));
+    batch.thens.push_back(std::move(waiting_.front().second));
   }
-  under_way_ = batch.size();
-  taken_at_ = steady_clock::now();
-  return true;
 }
 
 void StoreThread::note(const std::string& trouble) {
@@ -82,20 +81,36 @@ bool StoreThread::wait_for(milliseconds pause) {
   return !changed_.wait_for(lock, pause, [this] { return closing_; });
 }
 
+/// Nothing: the end.
+std::optional<std::vector<Answer>> StoreThread::carry_out(const Batch& batch) {
+  const auto began = steady_clock::now();
+  auto answers = backend_->carry_out(batch.requests);
+  for (auto pause = kPause; !answers; pause = std::min(2 * pause, kLongestPause)) {
+    note(answers.error().message);
+    if (!wait_for(pause)) return std::nullopt;
+    answers = backend_->carry_out(batch.requests);
+  }
+  note({});
+  const std::lock_guard lock(mutex_);
+  under_way_ = 0;
+  done_ += batch.requests.size();
+  since_ = began;  // what waits came while this was under way
+  return std::move(*answers);
+}
+
+/// A server has its next batch before the answers to the last one are given, which takes a while.
 void StoreThread::run() {
-  std::vector<Request> batch;
-  std::vector<Then> thens;
-  while (take(batch, thens)) {
-    auto answers = backend_->carry_out(batch);
-    for (auto pause = kPause; !answers; pause = std::min(2 * pause, kLongestPause)) {
-      note(answers.error().message);
-      if (!wait_for(pause)) return;
-      answers = backend_->carry_out(batch);
-    }
-    note({});
-    for (std::size_t i = 0; i < thens.size(); ++i) thens[i](std::move((*answers)[i]));
-    batch.clear();
-    thens.clear();
+  Batch batch;
+  Batch next;
+  for (bool sent = false; wait_for_work(batch); std::swap(batch, next)) {
+    if (!sent) take(batch);
+    auto answers = carry_out(batch);
+    if (!answers) return;
+    take(next);
+    sent = backend_->send_ahead(next.requests);
+    for (std::size_t i = 0; i < batch.thens.size(); ++i) batch.thens[i](std::move((*answers)[i]));
+    batch.requests.clear();
+    batch.thens.clear();
   }
 }
 

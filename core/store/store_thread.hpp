@@ -9,6 +9,7 @@
 #include <functional>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <vector>
@@ -24,6 +25,8 @@ class Backend {
   virtual ~Backend() = default;
   /// All of the batch or nothing; the answers in its order. An error: it may have been done or not.
   virtual Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) = 0;
+  /// True: a server works on the batch from now on, which stays as it is and is carried out next.
+  virtual bool send_ahead(const std::vector<Request>& /*batch*/) { return false; }
   virtual std::string id() const = 0;
   /// Any thread: carry_out() returns soon, with an error, from now on.
   virtual void interrupt() {}
@@ -47,8 +50,14 @@ class StoreThread final : public Store {
 
  private:
   static constexpr std::size_t kBatch = 1'000;
+  struct Batch {
+    std::vector<Request> requests{};
+    std::vector<Then> thens{};
+  };
   void run();
-  bool take(std::vector<Request>& batch, std::vector<Then>& thens);
+  bool wait_for_work(const Batch& batch);
+  void take(Batch& batch);
+  std::optional<std::vector<Answer>> carry_out(const Batch& batch);
   void note(const std::string& trouble);
   bool wait_for(std::chrono::milliseconds pause);
 
@@ -59,11 +68,10 @@ class StoreThread final : public Store {
   std::condition_variable changed_{};
   std::deque<std::pair<Request, Then>> waiting_{};
   std::string trouble_{};
-  std::size_t under_way_ = 0;  ///< requests of the present batch
+  std::size_t under_way_ = 0;  ///< requests that were taken, and have no answer
   std::uint64_t done_ = 0;
   /// About when the first of those without an answer came.
   std::chrono::steady_clock::time_point since_{};
-  std::chrono::steady_clock::time_point taken_at_{};
   bool closing_ = false;
   std::thread thread_{};
 };

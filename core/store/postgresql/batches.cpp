@@ -37,6 +37,12 @@ PlainSaves::PlainSaves(const std::vector<Request>& batch) {
 std::vector<std::string> PlainSaves::values() const {
   BinaryList uids(BinaryList::text), records(BinaryList::bytea), epochs(BinaryList::int8),
       restarts(BinaryList::int8), revisions(BinaryList::int8);
+  std::size_t bytes = 0;
+  for (const auto& one : saves_) {
+    bytes += one.save->record->size();
+    __builtin_prefetch(one.save->record->data());  // other threads wrote them, and the server waits
+  }
+  records.reserve(size(), bytes);
   for (const auto& one : saves_) {
     uids.add(uid_of(one));
     records.add(one.save->record);

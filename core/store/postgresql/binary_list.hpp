@@ -24,6 +24,10 @@ class BinaryList {
  public:
   enum Kind : std::uint32_t { bytea = 17, int8 = 20, text = 25 };  // as the server numbers its types
   explicit BinaryList(Kind kind) : kind_(kind), values_(kHead, '\0') {}
+  /// For so many values of so many bytes together.
+  void reserve(std::size_t count, std::size_t bytes) {
+    values_.reserve(kHead + count * sizeof(count_) + bytes);
+  }
   void add(std::uint64_t number) {
     begin(sizeof(number));
     put(values_, number);

@@ -56,6 +56,11 @@ void Connection::wait() {
 }
 
 Rows Connection::ask(const char* sql, const std::vector<std::string>& values, Form form) {
+  send(sql, values, form);
+  return receive();
+}
+
+void Connection::send(const char* sql, const std::vector<std::string>& values, Form form) {
   std::vector<const char*> data;
   std::vector<int> sizes;
   for (const auto& value : values) {
@@ -66,6 +71,9 @@ Rows Connection::ask(const char* sql, const std::vector<std::string>& values, Fo
   if (PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(), sizes.data(),
                         forms.data(), text) == 0)
     fail();
+}
+
+Rows Connection::receive() {
   wait();
   Rows rows(PQgetResult(db_.get()));
   const bool good = is_open() && *PQerrorMessage(db_.get()) == '\0';

@@ -87,6 +87,9 @@ class Connection {
   void close() { db_.reset(); }
   /// Waits for as long as it takes: a save that is cancelled may have been done.
   Rows ask(const char* sql, const std::vector<std::string>& values = {}, Form form = text);
+  /// The same in two steps.
+  void send(const char* sql, const std::vector<std::string>& values, Form form);
+  Rows receive();
   bool holds(const char* sql) { return ask(sql).text(0, 0) == "t"; }
   /// Statements without an answer.
   void run(const std::string& sql);

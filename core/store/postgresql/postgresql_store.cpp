@@ -72,14 +72,24 @@ class PostgresqlBackend final : public Backend {
   std::string id() const override { return id_; }
   void interrupt() override { db_.interrupt(); }
 
+  bool send_ahead(const std::vector<Request>& batch) override try {
+    sent_ = send_saves(batch);
+    return sent_.has_value();
+  } catch (const std::exception&) {  // carry_out() connects again, or says why not
+    db_.close();
+    return false;
+  }
+
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
-    if (!db_.is_open()) {
+    auto sent = std::exchange(sent_, std::nullopt);
+    if (!sent && !db_.is_open()) {
       db_.connect();
       about_server();
       can_write_ = make_write();
     }
     std::vector<Answer> answers(batch.size());
-    const auto saved = write(batch);
+    if (!sent) sent = send_saves(batch);
+    const auto saved = sent ? written(*sent, batch.size()) : std::vector<bool>(batch.size());
     std::vector<std::size_t> judged;
     Cases rows;
     for (std::size_t i = 0; i < batch.size(); ++i) {
@@ -155,14 +165,19 @@ class PostgresqlBackend final : public Backend {
     return may_run(db_, "processhub_write");
   }
 
-  /// Which ones were saves that nobody objects to, and are done, by their places.
-  std::vector<bool> write(const std::vector<Request>& batch) {
-    std::vector<bool> saved(batch.size());
-    if (!can_write_) return saved;
-    const PlainSaves saves(batch);
-    if (saves.empty()) return saved;
-    const auto left =
-        db_.ask("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7)", saves.values(), Connection::binary);
+  /// Nothing: none were sent.
+  std::optional<PlainSaves> send_saves(const std::vector<Request>& batch) {
+    if (!can_write_) return std::nullopt;
+    PlainSaves saves(batch);
+    if (saves.empty()) return std::nullopt;
+    db_.send("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7)", saves.values(), Connection::binary);
+    return saves;
+  }
+
+  /// Which requests of the batch were saves that nobody objects to, and are done, by their places.
+  std::vector<bool> written(const PlainSaves& saves, std::size_t requests) {
+    std::vector<bool> saved(requests);
+    const auto left = db_.receive();
     for (std::size_t i = 0; i < saves.size(); ++i) saved[saves.place(i)] = true;
     for (int row = 0; row < left.count(); ++row) saved[saves.place(left.number(row, 0) - 1)] = false;
     return saved;
@@ -260,6 +275,7 @@ class PostgresqlBackend final : public Backend {
 
   Connection db_;
   std::string id_{};
+  std::optional<PlainSaves> sent_{};  ///< ahead
   bool can_write_ = false;  ///< there is a processhub_write; else the judge does it all, more slowly
 };
 

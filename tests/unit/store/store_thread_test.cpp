@@ -1,0 +1,63 @@
+// The order in which the store's thread writes and answers.
+#include "core/store/store_thread.hpp"
+
+#include <doctest/doctest.h>
+
+#include <future>
+#include <memory>
+#include <string>
+#include <vector>
+
+namespace processhub::store::store_thread_test {
+namespace {
+
+/// Requests are resets, and are told by their ids.
+struct Script final : Backend {
+  Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override {
+    note("write", batch);
+    if (first) std::exchange(first, nullptr)();
+    return std::vector<Answer>(batch.size());
+  }
+  bool send_ahead(const std::vector<Request>& batch) override {
+    if (is_server && !batch.empty()) note("send", batch);
+    return is_server && !batch.empty();
+  }
+  std::string id() const override { return "script"; }
+  void note(const char* what, const std::vector<Request>& batch) {
+    log += what;
+    for (const auto& request : batch) log += " " + std::get<Reset>(request).id;
+    log += ", ";
+  }
+
+  bool is_server = false;
+  std::function<void()> first{};
+  std::string log{};
+};
+
+/// b is asked while a is written, and c by the answer to a.
+std::string history(bool is_server) {
+  auto owned = std::make_unique<Script>();
+  auto& script = *owned;
+  script.is_server = is_server;
+  StoreThread store(std::move(owned), [](const std::string&) {});
+  std::promise<void> done;
+  script.first = [&] { store.ask(Reset{"b"}, [&](const Answer&) { script.log += "b, "; }); };
+  store.ask(Reset{"a"}, [&](const Answer&) {
+    script.log += "a, ";
+    store.ask(Reset{"c"}, [&](const Answer&) { done.set_value(); });
+  });
+  done.get_future().wait();
+  store.close();
+  CHECK(store.load().done == 3);
+  CHECK(store.load().waiting == 0);
+  return script.log;
+}
+
+}  // namespace
+
+TEST_CASE("store thread: a server has the next batch while answers are given, a file takes all that came") {
+  CHECK(history(true) == "write a, send b, a, write b, send c, b, write c, ");
+  CHECK(history(false) == "write a, a, write b c, b, ");
+}
+
+}  // namespace processhub::store::store_thread_test
