@@ -172,6 +172,12 @@ struct CallChild {
   bool retry = false;  ///< it may be handled more than once
   TargetPtr to{};
 };
+/// A call that went to a worker without the core. It is open here from now on, and is not sent.
+struct AdoptCall {
+  CallChild call{};
+  CallNumberPtr number{};  ///< null: it is never sent again, and `call` needs no message
+  Time since{};
+};
 struct CastChild {
   std::string id{};
   std::string message{};
@@ -293,14 +299,15 @@ struct ClientChange {
 
 }  // namespace event
 
-using Event = OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-                    event::SendRefused, event::TimerDue, event::StartChildren, event::StopChildren,
-                    event::UpdateMetadata, event::RestartChild, event::MigrateChild, event::JoinCluster,
-                    event::ResetClusterSize, event::ForgetNode, event::Operate, event::CallChild,
-                    event::CastChild, event::Broadcast, event::LockQueue, event::UnlockQueue,
-                    event::DispatchEvent, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
-                    event::LeaveCluster, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
-                    event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
-                    event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange>;
+using Event =
+    OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
+          event::SendRefused, event::TimerDue, event::StartChildren, event::StopChildren,
+          event::UpdateMetadata, event::RestartChild, event::MigrateChild, event::JoinCluster,
+          event::ResetClusterSize, event::ForgetNode, event::Operate, event::CallChild, event::AdoptCall,
+          event::CastChild, event::Broadcast, event::LockQueue, event::UnlockQueue, event::DispatchEvent,
+          event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic, event::LeaveCluster,
+          event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
+          event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
+          event::AdminAnswered, event::ClientChange>;
 
 }  // namespace processhub::protocol

@@ -27,6 +27,10 @@ struct Histogram {
     ++buckets[at];
     sum += took;
   }
+  void operator+=(const Histogram& other) {
+    for (std::size_t at = 0; at < buckets.size(); ++at) buckets[at] += other.buckets[at];
+    sum += other.sum;
+  }
 };
 
 /// By ErrorCode; 0 is success.
@@ -37,6 +41,9 @@ struct CountByCode {
   void note(ErrorCode code) {
     const auto at = static_cast<std::size_t>(code);
     ++counts[at < kCodes ? at : static_cast<std::size_t>(ErrorCode::unknown)];  // a newer peer's code
+  }
+  void operator+=(const CountByCode& other) {
+    for (std::size_t at = 0; at < kCodes; ++at) counts[at] += other.counts[at];
   }
 };
 
@@ -59,7 +66,7 @@ struct Gauges {
 
 struct Meters {
   Histogram queue_wait{};  ///< of commands, behind the lock
-  Histogram call_time{};   ///< of calls through the core, to their end
+  Histogram call_time{};   ///< of calls through the core or to durable children, to their end
   Histogram move_time{};   ///< of children that moved here, from the first request to the start
   CountByCode calls_ended{};
   CountByCode dead_letters{};

@@ -304,7 +304,7 @@ Metrics Hub::Impl::metrics() const {
   if (!home_.left()) {
     const auto cluster = of.cluster().get();
     metrics = runtime::make_metrics(
-        {*cluster, of.stats(), of.cluster().meters(), of.worker_counters(), of.load(), of.commands_waiting(),
+        {*cluster, of.stats(), of.meters(), of.worker_counters(), of.load(), of.commands_waiting(),
          of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt});
   }
   metrics.node = of.id();

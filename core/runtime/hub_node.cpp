@@ -183,6 +183,7 @@ HubLoop::World HubNode::world(Network network, StrategySet strategies) {
           watch_,
           cluster_,
           calls_,
+          durable_calls_,
           shared_.callbacks,
           shared_.hooks,
           shared_.log,
@@ -217,6 +218,12 @@ HubStats HubNode::stats() const {
   stats.dead_letters += dead_letters_.load() + workers.dead_letters;
   stats.worker_crashes = std::max(stats.worker_crashes, workers.crashes);
   return stats;
+}
+
+LoopMeters HubNode::meters() const {
+  auto meters = cluster().meters();
+  durable_calls_.add_to(meters.core);
+  return meters;
 }
 
 Result<void> HubNode::push(Command& command, bool always, std::size_t bytes) {
@@ -258,13 +265,13 @@ Result<void> HubNode::tell(Event event) {
   return push(command, false, bytes);
 }
 
-std::uint64_t HubNode::direct_target(std::string_view id, std::uint64_t hash,
-                                     LoopTraffic::Bucket bucket) const {
-  if (home_.left()) return 0;
+RegistryView::Active HubNode::direct_target(std::string_view id, std::uint64_t hash,
+                                            LoopTraffic::Bucket bucket) const {
+  if (home_.left()) return {};
   // In this order: where the bucket is closed for a child that comes here, it is before the registry shows
   // it.
   const auto active = registry_.direct_to(id, hash);
-  return active.node == id_ && traffic_.quiet(bucket) ? active.serial : 0;
+  return active.ref.node == id_ && traffic_.quiet(bucket) ? active : RegistryView::Active{};
 }
 
 void HubNode::note_queued(std::string_view kind, std::string_view id, std::string_view message,
@@ -287,7 +294,7 @@ Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes 
   note_queued("cast", id, message, body, trace);
   const auto hash = RegistryView::hash_of(id);
   const auto bucket = LoopTraffic::bucket_of(hash);
-  if (const auto serial = to ? 0 : direct_target(id, hash, bucket)) {
+  if (const auto serial = to ? 0 : direct_target(id, hash, bucket).ref.serial) {
     protocol::PostedMessage posted{std::string(message), std::move(body), false, {}, {}, {}, trace};
     if (host_.deliver(serial, std::move(posted))) return {};
     body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
@@ -333,18 +340,11 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   const auto bucket = LoopTraffic::bucket_of(hash);
   // What may have to be sent again goes through the loop.
   const bool active = request.to.which() == To::Which::active;
-  if (const auto serial = request.retry || !active ? 0 : direct_target(request.id, hash, bucket)) {
-    auto end = [callbacks = &shared_.callbacks, answer = std::move(answer)](Result<Bytes>&& result) {
-      OpenAnswers::end_call(*callbacks, answer, std::move(result));
-    };
-    const auto open = calls_.open(request.id, boot_now(), request.timeout, std::move(end));
-    protocol::PostedMessage posted{
-        std::string(request.message), std::move(request.body), request.named_reply, {}, open, {}, trace};
-    if (host_.deliver(serial, std::move(posted))) return loop_.due_at(open->deadline());
-    // It has just stopped or moved: the same call goes on through the loop.
-    request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
-    answer = std::make_shared<CallTo>([open](Result<Bytes> result) { open->finish(std::move(result)); });
-  }
+  if (const auto to =
+          request.retry || !active ? RegistryView::Active{} : direct_target(request.id, hash, bucket);
+      to.ref && (to.durable ? call_durable(to.ref.serial, request, trace, answer)
+                            : call_directly(to.ref.serial, request, trace, answer)))
+    return;
   const auto token = new_token();
   const auto bytes = request.body.size();
   Command command{event::CallChild{token, std::string(request.id), std::string(request.message),
@@ -354,6 +354,33 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   if (auto pushed = push(command, false, bytes); !pushed) {
     OpenAnswers::end(shared_.callbacks, std::move(command.answer), pushed.error());
   }
+}
+
+bool HubNode::call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace,
+                            CallAnswer& answer) {
+  auto end = [callbacks = &shared_.callbacks, answer = std::move(answer)](Result<Bytes>&& result) {
+    OpenAnswers::end_call(*callbacks, answer, std::move(result));
+  };
+  const auto open = calls_.open(request.id, boot_now(), request.timeout, std::move(end));
+  protocol::PostedMessage posted{
+      std::string(request.message), std::move(request.body), request.named_reply, {}, open, {}, trace};
+  if (host_.deliver(serial, std::move(posted))) return loop_.due_at(open->deadline()), true;
+  request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
+  answer = std::make_shared<CallTo>([open](Result<Bytes> result) { open->finish(std::move(result)); });
+  return false;
+}
+
+bool HubNode::call_durable(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace,
+                           CallAnswer& answer) {
+  const auto token = new_token() | DurableCalls::kMark;
+  auto posted = durable_calls_.open({token, std::string(request.id), std::string(request.message),
+                                     std::move(request.body), request.timeout, request.named_reply, trace},
+                                    std::move(answer));
+  const auto deadline = posted.until;
+  if (host_.deliver(serial, std::move(posted))) return loop_.due_at(deadline), true;
+  request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
+  answer = durable_calls_.take_back(token);
+  return answer == nullptr;
 }
 
 void HubNode::push_worker_event(Event&& event) {
@@ -380,6 +407,7 @@ void HubNode::on_worker_prepared(std::uint64_t serial) { push_worker_event(event
 void HubNode::on_worker_down(event::WorkerDown down) { push_worker_event(std::move(down)); }
 
 void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
+  if (durable_calls_.answer(to, answer)) return;
   if (!loop_.take_answer(to, answer)) push_worker_event(event::WorkerAnswer{to, std::move(answer)});
 }
 

@@ -70,6 +70,7 @@ class HubNode final : private WorkerEvents {
   }
   const ClusterView& cluster() const { return home_.left() ? nothing().cluster : cluster_; }
   HubStats stats() const;
+  LoopMeters meters() const;
   std::size_t commands_waiting() const { return commands_.size(); }
   WorkerHost::Counters worker_counters() const { return host_.counters(); }
   WorkerHost::Load load() const { return host_.load(); }
@@ -106,9 +107,12 @@ class HubNode final : private WorkerEvents {
   static Result<Network> open_network(const HubConfig& config, const HubParts& parts);
   HubLoop::World world(Network network, StrategySet strategies);
 
-  /// The serial of the running local worker that a message may be given to directly; 0: the message goes
-  /// through the loop.
-  std::uint64_t direct_target(std::string_view id, std::uint64_t hash, LoopTraffic::Bucket bucket) const;
+  /// The running local worker that a message may be given to directly; none: it goes through the loop.
+  RegistryView::Active direct_target(std::string_view id, std::uint64_t hash,
+                                     LoopTraffic::Bucket bucket) const;
+  // False: the worker has just stopped or moved, and both arguments are for the loop.
+  bool call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);
+  bool call_durable(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);
   Result<void> push(Command& command, bool always, std::size_t bytes = 0);
   /// The first station of a message from this process: shown to who watches, and logged if it has a trace.
   void note_queued(std::string_view kind, std::string_view id, std::string_view message,
@@ -158,6 +162,7 @@ class HubNode final : private WorkerEvents {
   ChildWatch watch_;
   ClusterView cluster_;
   OpenCalls calls_;
+  DurableCalls durable_calls_{id_, shared_.callbacks};
   std::atomic<protocol::Token> last_token_{0};
   std::atomic<std::uint64_t> dead_letters_{0};
   Tap tap_{};

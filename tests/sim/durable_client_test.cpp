@@ -1,4 +1,4 @@
-// What a client hears of a durable child whose store is away.
+// What a caller hears of a durable child whose store is away.
 #include <doctest/doctest.h>
 
 #include <memory>
@@ -17,7 +17,7 @@ using namespace processhub;
 using namespace processhub::sim;
 using namespace std::chrono_literals;
 
-TEST_CASE("durable: a client hears within its timeout that the store is away, whichever node it asks") {
+TEST_CASE("durable: a caller hears within its timeout that the store is away, wherever it is") {
   ClusterOptions options;
   options.store = true;
   options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
@@ -34,14 +34,15 @@ TEST_CASE("durable: a client hears within its timeout that the store is away, wh
   cluster.store()->away = true;
   int entries = 0;
   for (const auto timeout : {5s, 1s}) {  // the first begins before any node has noticed
-    for (const auto* client : {"at-a", "at-b"}) {
-      const auto& call = cluster.call(client, "till", "book", "@" + std::to_string(++entries), timeout);
+    for (const std::string caller : {"at-a", "at-b", "a", "b"}) {
+      const auto& call = cluster.call(caller, "till", "book", "@" + std::to_string(++entries), timeout);
       REQUIRE(cluster.run_until([&] { return call.done(); }, 10s));
       const auto error = call.error.value_or(Error{});
       CAPTURE(error.message);
       CHECK(error.code == ErrorCode::timeout);
       CHECK(error.message.find("the store has not answered for") != std::string::npos);
-      CHECK(call.completed - call.issued <= timeout);
+      // A node ends its own calls in its next turn.
+      CHECK(call.completed - call.issued <= timeout + (caller.size() == 1 ? 5ms : 0ms));
       CHECK(call.completed - call.issued >= timeout - 50ms);
     }
   }

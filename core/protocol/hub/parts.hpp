@@ -89,6 +89,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(event::ForgetNode& e) { ctx.emit(effect::CompleteVoid{e.token, membership.forget(e.node)}); }
   void on(event::Operate& e) { own.maintenance.on(e); }
   void on(event::CallChild& e) { calls.on(std::move(e)); }
+  void on(event::AdoptCall& e) { calls.on(std::move(e)); }
   void on(event::CastChild& e) { calls.on(std::move(e)); }
   void on(event::Broadcast& e) { calls.on(std::move(e)); }
   void on(event::PublishTopic& e) { topics.on(std::move(e)); }

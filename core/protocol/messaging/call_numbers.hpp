@@ -14,16 +14,25 @@ namespace processhub::protocol {
 
 class CallNumbers {
  public:
+  CallNumbers() = default;
+  /// For a caller that has two of these: children take each for a caller of its own.
+  explicit CallNumbers(std::uint64_t series) : series_(series) {}
+
   /// `age`: for how long the caller has been there.
   CallNumber next(NodeId caller, Duration age) {
     last_ = std::max(last_ + 1, caller.incarnation() + static_cast<std::uint64_t>(age.count()));
     open_.insert(open_.end(), last_);
-    return {caller.hash(), last_, *open_.begin()};
+    caller_ = caller.hash() ^ series_;
+    return {caller_, last_, *open_.begin()};
   }
-  /// Nobody asks for its answer any more.
-  void settle(const CallNumber& call) { open_.erase(call.number); }
+  /// Nobody asks for its answer any more. Other callers count by themselves, and may come to the same number.
+  void settle(const CallNumber& call) {
+    if (call.caller == caller_) open_.erase(call.number);
+  }
 
  private:
+  std::uint64_t series_ = 0;
+  std::uint64_t caller_ = 0;
   CompactSet<std::uint64_t> open_{};
   std::uint64_t last_ = 0;
 };

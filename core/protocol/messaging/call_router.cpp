@@ -30,12 +30,21 @@ CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membe
 
 void CallRouter::on(event::CallChild&& call) {
   const auto deadline = ctx_.now + call.timeout;
-  calls_.open(call.token, deadline, call.id);
+  calls_.open(call.token, ctx_.now, deadline, call.id);
   const bool retry = call.retry;
   auto request = request_of(std::move(call), ctx_.self());
   if (is_handled_once(request)) request.number = calls_.new_number();
   if (retry || request.number) calls_.repeat(request.token, request, retry || calls_.is_durable(request.id));
   route(std::move(request), deadline);
+}
+
+void CallRouter::on(event::AdoptCall&& adopted) {
+  auto& call = adopted.call;
+  calls_.open(call.token, adopted.since, adopted.since + call.timeout, call.id);
+  if (!adopted.number) return;
+  auto request = request_of(std::move(call), ctx_.self());
+  request.number = std::move(adopted.number);
+  calls_.repeat(request.token, request, true);
 }
 
 /// Durable children do that. Of one that is not known yet nobody can say that it is none.

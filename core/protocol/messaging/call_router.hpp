@@ -33,6 +33,7 @@ class CallRouter {
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
   void on(event::CallChild&& call);
+  void on(event::AdoptCall&& adopted);
   void on(event::CastChild&& cast);
   void on(event::Broadcast&& broadcast);
   void on(event::WorkerAnswer&& answer) { ends_.end(answer.to, std::move(answer.answer)); }

@@ -7,16 +7,16 @@
 
 namespace processhub::protocol {
 
-void PendingCalls::open(Token token, Time deadline, const std::string& id) {
+void PendingCalls::open(Token token, Time since, Time deadline, const std::string& id) {
   auto due = deadlines_.try_emplace(deadlines_.end(), deadline);
   due->second.tokens.push_back(token);
   ++due->second.open;
-  pending_.add(token, {due, {}, id, 0, 0, ctx_.now, {}});
+  pending_.add(token, {due, {}, id, 0, 0, since, {}});
 }
 
 Token PendingCalls::open_for(std::uint64_t client, Token client_token, Time deadline, const std::string& id) {
   const auto token = ++last_client_token_;
-  open(token, deadline, id);
+  open(token, ctx_.now, deadline, id);
   auto& call = *pending_.find(token);
   call.client = client;
   call.client_token = client_token;
@@ -119,7 +119,7 @@ void PendingCalls::find_again(Token token, Pending& call, const Error& lost) {
 /// Who has numbered a call counts the nodes that die of it. A client does so at whichever node it asks.
 Error PendingCalls::after_death(Pending& call, Error lost) {
   if (!call.again || !call.again->request.number) return lost;
-  const bool ours = call.again->request.number->caller == ctx_.self().hash();
+  const bool ours = call.client == 0 || call.again->request.number->caller == ctx_.self().hash();
   auto last = ours ? call.again->deaths.note(call.at) : lost;
   if (!last) return lost;
   call.again->retry.give_up();

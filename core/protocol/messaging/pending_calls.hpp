@@ -26,7 +26,7 @@ class PendingCalls {
   PendingCalls(Context& context, Registry& registry, Links& links)
       : ctx_(context), registry_(registry), links_(links) {}
 
-  void open(Token token, Time deadline, const std::string& id);
+  void open(Token token, Time since, Time deadline, const std::string& id);
   /// A call of a client, which calls it `client_token`. Its number here.
   Token open_for(std::uint64_t client, Token client_token, Time deadline, const std::string& id);
   /// It may be sent more than once: `surely`, or if the child turns out to be a durable one.

@@ -23,7 +23,9 @@ thread_local DurableLife* life_of_this_turn = nullptr;
 
 }  // namespace
 
-DurableLife::Turn::Turn(DurableLife* life) : outer_(std::exchange(life_of_this_turn, life)) {}
+DurableLife::Turn::Turn(DurableLife* life) : outer_(std::exchange(life_of_this_turn, life)) {
+  if (life != nullptr) life->resume();
+}
 DurableLife::Turn::~Turn() { life_of_this_turn = outer_; }
 
 DurableLife* DurableLife::speaking() { return life_of_this_turn; }
@@ -32,6 +34,13 @@ DurableLife* DurableLife::speaking() { return life_of_this_turn; }
 void DurableLife::let_out(const Out& out) {
   const Turn silent(nullptr);
   out();
+}
+
+void DurableLife::let_out(Held& held) {
+  if (auto* answer = std::get_if<Answer>(&held.what)) return answer->to->finish(std::move(answer->result));
+  const auto& said = std::get<Said>(held.what);
+  const TraceScope scope(said.trace);
+  let_out(said.out);
 }
 
 /// A handler may keep its Reply, and answer on any thread and after any time.
@@ -47,8 +56,8 @@ class DurableLife::HeldReply final : public ReplySink {
   void finish(Result<Bytes> answer) override {
     if (life_of_this_turn != nullptr && life_of_this_turn->name_ == name_)
       return life_->answer(number_, reply_, std::move(answer));
-    tasks_->post([life = life_, number = number_, reply = reply_, answer = std::move(answer)] {
-      life->answer(number, reply, answer);
+    tasks_->post([life = life_, number = number_, reply = reply_, answer = std::move(answer)]() mutable {
+      life->answer(number, reply, std::move(answer));
     });
   }
 
@@ -71,7 +80,7 @@ DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared
       passive_(start.role == Role::passive),
       lives_{{life_, 0}} {}
 
-DurableLife::~DurableLife() = default;
+DurableLife::~DurableLife() { resume(); }
 
 void DurableLife::ask(store::Request request, void (DurableLife::*then)(const store::Answer&)) {
   store_->ask(std::move(request), [this, then, tasks = tasks_](store::Answer answer) {
@@ -125,13 +134,27 @@ std::shared_ptr<const Bytes> DurableLife::take_state() {
 
 // -- what it says
 
+bool DurableLife::may_speak() const {
+  return (due() <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe);
+}
+
 void DurableLife::say(Out out) {
   if (passive_) return;
   if (starting_) change();
-  const auto revision = due();
-  if ((revision <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe))
-    return let_out(out);
-  outbox_.push_back({revision, std::move(out), present_trace()});
+  if (may_speak()) return let_out(out);
+  outbox_.push_back({due(), Said{std::move(out), present_trace()}});
+}
+
+void DurableLife::say(std::shared_ptr<OpenReply> to, Result<Bytes>&& answer) {
+  if (starting_) change();
+  if (may_speak()) return to->finish(std::move(answer));
+  outbox_.push_back({due(), Answer{std::move(to), std::move(answer)}});
+}
+
+bool DurableLife::rest() {
+  const auto is_answer = [](const Held& held) { return std::holds_alternative<Answer>(held.what); };
+  if (!saves_.under_way || saves_.changed || closed_ || tell_save_ || full()) return false;
+  return std::ranges::all_of(outbox_, is_answer) && tasks_->rest();
 }
 
 void DurableLife::run(const std::function<void()>& code, const State& state) {
@@ -180,7 +203,7 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
       calls_.waiting[{number.caller, number.number}].push_back(std::move(reply));
       break;
     case CallMemory::Seen::answered:
-      say([reply, answer = calls_.memory.answer_to(number)] { reply->finish(answer); });
+      say(std::move(reply), calls_.memory.answer_to(number));
       break;
     case CallMemory::Seen::lost:
       reply->finish(Error{ErrorCode::unknown,
@@ -191,15 +214,15 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
 }
 
 void DurableLife::answer(const protocol::CallNumberPtr& number, const std::shared_ptr<OpenReply>& reply,
-                         Result<Bytes> answer) {
+                         Result<Bytes>&& answer) {
   if (number) {
     change();
     calls_.memory.answer(*number, answer);
     if (auto waiting = calls_.waiting.extract({number->caller, number->number})) {
-      for (auto& again : waiting.mapped()) say([again, answer] { again->finish(answer); });
+      for (auto& again : waiting.mapped()) say(std::move(again), Result<Bytes>(answer));
     }
   }
-  say([reply, answer = std::move(answer)]() mutable { reply->finish(std::move(answer)); });
+  say(reply, std::move(answer));
 }
 
 void DurableLife::keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply) {
@@ -310,7 +333,7 @@ void DurableLife::end_turn(const State& state, SteadyTime now) {
   reminded_.clear();
   store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes), saves_.bookmark},
               [this, tasks = tasks_](store::Answer answer) {
-                if (answer.outcome == store::Outcome::done) return tasks->post([this] { on_saved(); });
+                if (answer.outcome == store::Outcome::done) return tasks->run_or_post([this] { on_saved(); });
                 tasks->post([this, answer = std::move(answer)] { on_refused(answer); });
               });
 }
@@ -338,9 +361,8 @@ void DurableLife::on_saved() {
   kept_.erase(kept_.begin(), std::partition_point(kept_.begin(), kept_.end(), is_safe));
   const auto safe = std::partition_point(outbox_.begin(), outbox_.end(), is_safe) - outbox_.begin();
   for (std::ptrdiff_t i = 0; i < safe; ++i) {
-    const auto held = std::move(outbox_[static_cast<std::size_t>(i)]);  // more may come in behind meanwhile
-    const TraceScope scope(held.trace);
-    let_out(held.out);
+    auto held = std::move(outbox_[static_cast<std::size_t>(i)]);  // more may come in behind meanwhile
+    let_out(held);
   }
   outbox_.erase(outbox_.begin(), outbox_.begin() + safe);
 }

@@ -20,6 +20,7 @@
 #include <span>
 #include <string>
 #include <utility>
+#include <variant>
 #include <vector>
 
 #include "core/protocol/effect.hpp"
@@ -61,7 +62,7 @@ class DurableLife {
   /// A record has come since take_state().
   bool behind() const { return passive_ && (left_.state || !left_.readable); }
 
-  /// Around everything that runs on the worker's turn.
+  /// Around everything that runs on the worker's turn. It ends a rest.
   class Turn {
    public:
     /// `life` may be null.
@@ -132,6 +133,11 @@ class DurableLife {
   bool full() const { return outbox_.size() >= kMostHeld || kept_.size() >= kMostHeld; }
   /// Something came for it that needs a turn. Any thread.
   bool has_tasks() const { return tasks_->any(); }
+  /// The last thing in a turn. True: only answers wait for the save, and they need no other turn. The store's
+  /// thread gives them, as an answer never waits for a mailbox.
+  bool rest();
+  /// For who touches it without a Turn.
+  void resume() { tasks_->resume(); }
 
   // -- its end
   /// on_stop is called. False: it was before.
@@ -150,10 +156,17 @@ class DurableLife {
   static constexpr std::chrono::nanoseconds kRestOfAByte{50};
   static constexpr std::size_t kSmall = 64 * 1024;  ///< needs no rest
 
-  struct Held {
-    std::uint64_t revision = 0;
+  struct Said {
     Out out{};
     Trace trace{};
+  };
+  struct Answer {
+    std::shared_ptr<OpenReply> to{};
+    Result<Bytes> result;
+  };
+  struct Held {
+    std::uint64_t revision = 0;
+    std::variant<Said, Answer> what;
   };
   struct Kept {
     std::uint64_t revision = 0;
@@ -188,6 +201,9 @@ class DurableLife {
   /// When it is due, and its name.
   using Due = std::pair<std::uint64_t, std::string>;
   static void let_out(const Out& out);
+  static void let_out(Held& held);
+  bool may_speak() const;
+  void say(std::shared_ptr<OpenReply> to, Result<Bytes>&& answer);
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
   void save_without(std::span<const Due> reminders);
@@ -200,7 +216,7 @@ class DurableLife {
   /// `then` runs on a turn.
   void ask(store::Request request, void (DurableLife::*then)(const store::Answer&));
   void answer(const protocol::CallNumberPtr& number, const std::shared_ptr<OpenReply>& reply,
-              Result<Bytes> answer);
+              Result<Bytes>&& answer);
 
   static constexpr std::size_t kLives = 8;  ///< that are remembered
   const std::uint64_t name_;                ///< of this life, in this program …

@@ -1,4 +1,4 @@
-// TurnTasks: what other threads have for a worker's next turn. Any thread.
+// TurnTasks: what other threads have for a worker's next turn, or do in its place while it rests. Any thread.
 #pragma once
 
 #include <atomic>
@@ -16,12 +16,24 @@ class TurnTasks {
   explicit TurnTasks(Task wake) : wake_(std::move(wake)) {}
 
   void post(Task task) {
-    {
-      std::lock_guard lock(mutex_);
-      tasks_.push_back(std::move(task));
-      any_.store(true, std::memory_order_release);
-    }
-    wake_();
+    std::unique_lock lock(mutex_);
+    queue(lock, std::move(task));
+  }
+  /// The same, but if the worker rests it runs here and now, and the next turn waits for it.
+  template <class F>
+  void run_or_post(F task) {
+    std::unique_lock lock(mutex_);
+    if (resting_) return task();
+    queue(lock, std::move(task));
+  }
+  /// The last thing in a turn. It lasts until resume(), or until something is posted. False: something was.
+  bool rest() {
+    const std::lock_guard lock(mutex_);
+    return resting_ = tasks_.empty();
+  }
+  void resume() {
+    const std::lock_guard lock(mutex_);
+    resting_ = false;
   }
   bool any() const { return any_.load(std::memory_order_acquire); }
   /// In a turn.
@@ -37,11 +49,20 @@ class TurnTasks {
   }
 
  private:
+  void queue(std::unique_lock<std::mutex>& lock, Task task) {
+    tasks_.push_back(std::move(task));
+    resting_ = false;
+    any_.store(true, std::memory_order_release);
+    lock.unlock();
+    wake_();
+  }
+
   const Task wake_;
   std::mutex mutex_{};
   std::vector<Task> tasks_{};
   std::vector<Task> present_{};  ///< in a turn; keeps its room
   std::atomic<bool> any_{false};
+  bool resting_ = false;
 };
 
 }  // namespace processhub::runtime

@@ -1,7 +1,6 @@
 #include "core/runtime/loop/hub_loop.hpp"
 
 #include <algorithm>
-#include <iterator>
 #include <utility>
 
 namespace processhub::runtime {
@@ -64,6 +63,7 @@ void HubLoop::turn() {
   if (own_work) {
     take_commands();
     see_time();
+    adopt(world_.durable_calls.overdue(now_));
     more_ = world_.core->run(now_, effects_, slice_.size()) || more_;
   }
   world_.core->flush(now_, effects_);
@@ -80,7 +80,7 @@ Duration HubLoop::idle_time() {
   const Duration pulse = Duration(world_.config.stall_limit) / 4;
   auto until = std::min(world_.core->next_deadline(), now_ + pulse);
   sleeps_until_.store(until.count());
-  until = std::min(until, world_.calls.earliest());
+  until = std::min({until, world_.calls.earliest(), world_.durable_calls.earliest()});
   return std::max(until - now_, Duration(0));
 }
 
@@ -138,47 +138,47 @@ void HubLoop::step(Command&& command) {
     answers_.open(command.token, std::move(command.answer));
   if (command.bucket != LoopTraffic::kNone) taken_buckets_.push_back(command.bucket);
   if (command.place == Place::fence) world_.commands.passed_fence();
-  if (auto* down = get_if<event::WorkerDown>(&command.event)) {
-    performer_.worker_is_down(down->serial);
-    return requeue_open_calls(*down);
-  }
-  if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) return requeue_open_calls(*frozen);
+  if (const auto* down = get_if<event::WorkerDown>(&command.event)) performer_.worker_is_down(down->serial);
+  adopt_for(command.event);
   world_.core->step(now_, std::move(command.event), effects_);
 }
 
-/// Calls of this process that a worker left behind know nothing of the core: they become calls of their own,
-/// and so do the casts behind the first of them, so that no message overtakes an earlier one.
-template <class Left>
-void HubLoop::requeue_open_calls(Left& left) {
-  const auto first = std::find_if(left.leftovers.begin(), left.leftovers.end(),
-                                  [](const auto& m) { return m.sink != nullptr; });
-  std::vector<protocol::PostedMessage> again;
-  const auto kept =
-      std::stable_partition(first, left.leftovers.end(), [](const auto& m) { return m.reply || m.topic; });
-  std::move(kept, left.leftovers.end(), std::back_inserter(again));
-  left.leftovers.erase(kept, left.leftovers.end());
-  world_.core->step(now_, std::move(left), effects_);
-
-  std::string child;
-  for (auto& m : again) {
-    if (!m.sink) {
-      step_core(event::CastChild{child, std::move(m.message), std::move(m.body), std::move(m.trace)});
-      continue;
-    }
-    const auto* call = dynamic_cast<const OpenCall*>(m.sink.get());
-    if (call == nullptr) {
-      m.sink->finish({ErrorCode::stopped, "the worker stopped"});
-      continue;
-    }
-    child = call->child();
-    const auto left =
-        call->deadline() == kNever ? kAnswerTime : std::max(call->deadline() - now_, Duration(1));
-    const auto token = world_.new_token();
-    answers_.open(token, std::make_shared<CallTo>(
-                             [sink = m.sink](Result<Bytes> answer) { sink->finish(std::move(answer)); }));
-    step_core(event::CallChild{token, child, std::move(m.message), std::move(m.body), left, m.named_reply,
-                               std::move(m.trace)});
+/// The core knows nothing of calls that went straight to a worker. It has to, before it hears of them.
+void HubLoop::adopt_for(protocol::Event& event) {
+  if (const auto* answer = get_if<event::WorkerAnswer>(&event)) {
+    if ((answer->to.token & DurableCalls::kMark) != 0) adopt(world_.durable_calls.needed_for(event));
+    return;
   }
+  auto* down = get_if<event::WorkerDown>(&event);
+  auto* frozen = get_if<event::WorkerFrozen>(&event);
+  auto* leftovers = down != nullptr ? &down->leftovers : frozen != nullptr ? &frozen->leftovers : nullptr;
+  if (leftovers == nullptr || leftovers->empty()) return;
+  for (auto& message : *leftovers)
+    if (message.sink) adopt(message);
+  adopt(world_.durable_calls.needed_for(event));
+}
+
+void HubLoop::adopt(DurableCalls::Adopted calls) {
+  for (auto& adopted : calls) {
+    const auto token = adopted.call.token;
+    auto end = [&open = world_.durable_calls, token](Result<Bytes> answer) {
+      open.end(token, std::move(answer));
+    };
+    answers_.open(token, std::make_shared<CallTo>(std::move(end)));
+    step_core(std::move(adopted));
+  }
+}
+
+/// It keeps its place among what the worker has left, so that no message overtakes an earlier one.
+void HubLoop::adopt(protocol::PostedMessage& left) {
+  const auto call = std::static_pointer_cast<OpenCall>(std::exchange(left.sink, nullptr));
+  const auto token = world_.new_token();
+  left.reply = {world_.core->self(), token};
+  left.until =
+      call->deadline() == kNever ? now_ + kAnswerTime : std::max(call->deadline(), now_ + Duration(1));
+  answers_.open(token,
+                std::make_shared<CallTo>([call](Result<Bytes> answer) { call->finish(std::move(answer)); }));
+  step_core(event::AdoptCall{{token, call->child(), {}, {}, left.until - now_}, nullptr, now_});
 }
 
 /// Effects first, then what other threads read, then what tells them to read it.
@@ -237,6 +237,7 @@ void HubLoop::wind_down() {
   const Error in_flight{ErrorCode::unknown, error.message + " with the request in flight"};
   answers_.end_all(in_flight);
   world_.calls.end_all(in_flight);
+  world_.durable_calls.end_all(in_flight);
   world_.transport->close();
   world_.cluster.end(performer_.why_terminated());
   if (performer_.terminated()) world_.on_terminated();

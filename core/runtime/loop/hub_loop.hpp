@@ -13,6 +13,7 @@
 #include "core/protocol/containers.hpp"
 #include "core/protocol/hub_core.hpp"
 #include "core/protocol/registry/running_news.hpp"
+#include "core/runtime/calls/durable_calls.hpp"
 #include "core/runtime/calls/open_calls.hpp"
 #include "core/runtime/loop/arrivals.hpp"
 #include "core/runtime/loop/command.hpp"
@@ -50,6 +51,7 @@ class HubLoop {
     ChildWatch& watch;
     ClusterView& cluster;
     OpenCalls& calls;
+    DurableCalls& durable_calls;
     CallbackPool& callbacks;
     HookRunner& hooks;
     const Logger& log;
@@ -90,8 +92,9 @@ class HubLoop {
   void take_commands();
   void step(Command&& command);
   void take_what_effects_caused();
-  template <class Left>
-  void requeue_open_calls(Left& left);
+  void adopt_for(protocol::Event& event);
+  void adopt(DurableCalls::Adopted calls);
+  void adopt(protocol::PostedMessage& left);
   void finish_turn();
   void publish_registry();
   void vouch();

@@ -292,10 +292,10 @@ std::optional<WorkerRef> RegistryView::active_of(std::string_view id, std::uint6
   return active ? std::optional(active) : std::nullopt;
 }
 
-WorkerRef RegistryView::direct_to(std::string_view id, std::uint64_t hash) const {
+RegistryView::Active RegistryView::direct_to(std::string_view id, std::uint64_t hash) const {
   const ReadSection reading;
   const auto* entry = find(id, hash);
-  return entry != nullptr && entry->durable == 0 ? entry->active() : WorkerRef{};
+  return entry != nullptr ? Active{entry->active(), entry->durable != 0} : Active{};
 }
 
 std::optional<ChildInfo> RegistryView::lookup(std::string_view id) const {

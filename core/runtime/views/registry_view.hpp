@@ -71,9 +71,12 @@ class RegistryView {
   std::optional<WorkerRef> active_of(std::string_view id) const { return active_of(id, hash_of(id)); }
   /// The same for callers that need the hash themselves.
   std::optional<WorkerRef> active_of(std::string_view id, std::uint64_t hash) const;
-  /// The same for one that takes messages from any thread. A durable one does not: the core numbers its
-  /// calls.
-  WorkerRef direct_to(std::string_view id, std::uint64_t hash) const;
+  struct Active {
+    WorkerRef ref{};  ///< none: there is none
+    bool durable = false;
+  };
+  /// The same for who hands it a message.
+  Active direct_to(std::string_view id, std::uint64_t hash) const;
   static std::uint64_t hash_of(std::string_view id);  ///< never 0
   std::optional<ChildInfo> lookup(std::string_view id) const;
   std::vector<Instance> instances(std::string_view id) const;

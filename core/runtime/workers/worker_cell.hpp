@@ -259,7 +259,7 @@ class WorkerCell final : public WorkerObject {
   StartProgress begun{};
   bool with_mail = false;    ///< in that list of its shard
   bool large_batch = false;  ///< its last turn took half a mailbox or more
-  /// It takes messages from any thread: it is up, does not stop, and needs no numbers, which the core gives.
+  /// It takes messages from any thread: it is up, and does not stop.
   bool direct = false;
   const bool has_inline_handlers;
   InlineRecord inlines{};  ///< changed in turns, read while idle

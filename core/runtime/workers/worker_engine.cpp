@@ -192,7 +192,7 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
       admit(lock, shard, it->second, message, left);
       return true;
     }
-    if (limits_.policy == MailboxPolicy::block && may_wait(path)) {
+    if (limits_.policy == MailboxPolicy::block && may_wait(*it->second, path)) {
       ++shard.waiting_for_room;
       shard.room.wait(lock);
       --shard.waiting_for_room;
@@ -237,8 +237,9 @@ bool WorkerEngine::half_full(const MailQueue& queue) const {
          std::uint64_t{queue.weight()} * 64 >= limits_.mailbox_bytes / 2;
 }
 
-bool WorkerEngine::may_wait(Path path) const {
-  return path == Path::direct && turn_depth() == 0 &&
+/// A durable worker may take nothing for as long as its store is away.
+bool WorkerEngine::may_wait(const WorkerCell& cell, Path path) const {
+  return path == Path::direct && cell.durable() == nullptr && turn_depth() == 0 &&
          loop_thread_.load(std::memory_order_relaxed) != std::this_thread::get_id();
 }
 
@@ -369,6 +370,10 @@ bool WorkerEngine::take_more(WorkerCell& cell, MailQueue& used) {
 }
 
 void WorkerEngine::release(const CellPtr& cell, MailQueue used) {
+  auto* const durable = cell->durable();
+  const bool held =
+      durable != nullptr && (durable->closed() || durable->full());  // nothing before the store answers
+  const bool rests = durable != nullptr && cell->freeze.how == Freeze::no && durable->rest();
   auto& shard = table_.shard(cell->serial());
   Lock lock(shard.mutex);
   const Runner* runner = std::exchange(cell->runner, nullptr);
@@ -376,11 +381,8 @@ void WorkerEngine::release(const CellPtr& cell, MailQueue used) {
   shard.stock.put(used);
   shard.tell_waiting_senders();
   const bool freezes =
-      cell->freeze.how != Freeze::no && cell->free_to_freeze();  // asked for since it was looked
+      cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());  // asked for since it was looked
   const bool waits = cell->freeze.hold ? cell->inbox.has_inner() : !cell->inbox.empty();
-  const auto* durable = cell->durable();
-  const bool held =
-      durable != nullptr && (durable->closed() || durable->full());  // nothing before the store answers
   const bool more = durable != nullptr && durable->has_tasks() ? true
                     : held                                     ? false
                            : waits || cell->stopping || cell->ending() || freezes;
@@ -396,7 +398,7 @@ void WorkerEngine::mark_up(WorkerCell& cell) {
   {
     std::lock_guard lock(table_.shard(cell.serial()).mutex);
     cell.begun.up = true;
-    cell.direct = !cell.stopping && cell.durable() == nullptr;
+    cell.direct = !cell.stopping;
   }
   if (cell.passivation) mark_awake(cell);
 }

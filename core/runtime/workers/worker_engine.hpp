@@ -122,7 +122,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool admits(const WorkerCell& cell, Path path) const;
   bool full(const WorkerCell& cell, const protocol::PostedMessage& message) const;
   bool half_full(const MailQueue& queue) const;
-  bool may_wait(Path path) const;
+  bool may_wait(const WorkerCell& cell, Path path) const;
   void admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message,
              EffectsLeft& left);
   const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::PostedMessage& message) const;

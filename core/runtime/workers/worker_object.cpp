@@ -273,6 +273,7 @@ void WorkerObject::put_away(Bytes state) {
 }
 
 void WorkerObject::destroy() {
+  if (durable_) durable_->resume();
   disarm_store_timer();
   drop_object();
 }

@@ -104,6 +104,37 @@ TEST_CASE("hub messages: one sender's messages stay in order when the child appe
   }
 }
 
+/// Crashes when the test lets it.
+class Doomed : public Worker {
+ public:
+  static void handlers(Handlers<Doomed>& h) { h.on<&Doomed::add>().on<&Doomed::crash>(); }
+  static inline std::atomic<bool> inside{false};
+  static inline std::atomic<bool> may_crash{false};
+
+ private:
+  Total add(const Add& m) { return {total_ += m.by}; }
+  void crash(const Crash&) {
+    inside = true;
+    may_crash.wait(false);
+    throw std::runtime_error("asked to");
+  }
+  std::int64_t total_ = 0;
+};
+
+TEST_CASE("hub messages: calls that a worker leaves behind keep their order, whichever way each had come") {
+  auto hub = Hub::start(config(), WorkerTypes{}.add<Doomed>("doomed"));
+  REQUIRE(hub->ensure_child({.id = "d", .type = "doomed"}).get());
+  REQUIRE(hub->cast("d", Crash{}));
+  REQUIRE(eventually([] { return Doomed::inside.load(); }));
+  const auto direct = hub->call<Total>("d", Add{1}, {.timeout = kPatience});
+  const auto by_the_loop = hub->call<Total>("d", Add{10}, {.timeout = kPatience, .retry = true});
+  CHECK(eventually([&] { return hub->metrics().value("processhub_mailbox_waiting") == 2; }));
+  Doomed::may_crash = true;
+  Doomed::may_crash.notify_all();
+  CHECK(direct.get().value().total == 1);
+  CHECK(by_the_loop.get().value().total == 11);
+}
+
 TEST_CASE("hub messages: a broadcast is not overtaken by a later cast of the same sender") {
   auto hub = start();
   REQUIRE(*hub.start_child({.id = "c1", .type = "counter", .tag = "red"}).get());

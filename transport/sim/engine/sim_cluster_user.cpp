@@ -189,7 +189,7 @@ const Operation& SimCluster::call(std::string_view name, const std::string& id, 
   call.timeout = timeout;
   call.retry = retry;
   call.to = std::move(to);
-  node(name).submit(std::move(call));
+  node(name).call(std::move(call));
   return operation;
 }
 

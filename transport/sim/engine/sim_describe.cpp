@@ -94,6 +94,7 @@ struct EventText {
   std::string operator()(const event::CallChild& e) {
     return fmt::format("call #{} {} {}({})", e.token, e.id, e.message, e.body);
   }
+  std::string operator()(const event::AdoptCall& e) { return "adopt " + (*this)(e.call); }
   std::string operator()(const event::CastChild& e) {
     return fmt::format("cast {} {}({})", e.id, e.message, e.body);
   }

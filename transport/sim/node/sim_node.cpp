@@ -34,6 +34,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   loop_.boot();
   views_.clear();
   closed_.clear();
+  direct_.emplace(id_, clock_.now());
   turns_until_ = kNever;
   services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
   store_ = services_.store
@@ -41,7 +42,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
                : nullptr;
   workers_ =
       services_.make_workers({services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
-                              [this](protocol::Event event) { deliver(std::move(event)); },
+                              [this](protocol::Event event) { from_worker(std::move(event)); },
                               [this] { return clock_.now() < turns_until_; }, &views_, store_});
   protocol::Identity identity{id_,
                               config_.listen,
@@ -120,18 +121,46 @@ void SimNode::cast(protocol::event::CastChild cast) {
   protocol::PostedMessage message;
   message.message = std::move(cast.message);
   message.body = std::move(cast.body);
-  protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(cast.id)->uid};
+  post(serial, cast.id, std::move(message));
+}
+
+void SimNode::call(protocol::event::CallChild call) {
+  const auto serial = call.retry || call.to ? 0 : direct_target(call.id);
+  if (serial == 0 || !registry().at(call.id)->spec->kind->durable) return submit(std::move(call));
+  const auto id = call.id;
+  post(serial, id, direct_->open(std::move(call), {}, clock_.now()));
+  loop_.wake();  // for its deadline
+}
+
+void SimNode::post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message) {
+  protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(id)->uid};
   services_.observer.on_effect(*this, post);
   workers_->post(std::move(get<protocol::effect::Post>(post)));
+}
+
+void SimNode::from_worker(protocol::Event event) {
+  auto* said = get_if<protocol::event::WorkerAnswer>(&event);
+  if (said == nullptr || said->to.origin != id_ ||
+      !direct_->answered(said->to.token, said->answer, clock_.now()))
+    return deliver(std::move(event));
+  services_.observer.on_event(*this, event);
+  services_.observer.on_effect(*this,
+                               protocol::effect::CompleteCall{said->to.token, std::move(said->answer)});
+}
+
+void SimNode::step(protocol::Event event) {
+  services_.observer.on_event(*this, event);
+  core_->step(clock_.now(), std::move(event), effects_);
+  perform();
 }
 
 void SimNode::turn() {
   for (std::size_t taken = 0; taken < kTurnBatch && !loop_.inbox().empty(); ++taken) {
     auto event = loop_.take();
-    services_.observer.on_event(*this, event);
-    core_->step(clock_.now(), std::move(event), effects_);
-    perform();
+    for (auto& adopted : direct_->needed_for(event)) step(std::move(adopted));
+    step(std::move(event));
   }
+  for (auto& adopted : direct_->overdue(clock_.now())) step(std::move(adopted));
   const bool more = core_->run(clock_.now(), effects_);
   perform();
   core_->flush(clock_.now(), effects_);
@@ -141,7 +170,7 @@ void SimNode::turn() {
   services_.observer.on_turn(*this);
   if (const auto ending = process_.ending()) return end_life(*ending, SimNetwork::Detach::closed);
   if (more || !loop_.inbox().empty()) loop_.wake();
-  loop_.arm(core_->next_deadline());
+  loop_.arm(std::min(core_->next_deadline(), direct_->earliest()));
 }
 
 /// Tells the workers up to when they may start turns.

@@ -6,10 +6,13 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
+#include <variant>
 #include <vector>
 
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "transport/sim/engine/sim_client.hpp"
 #include "transport/sim/engine/sim_network.hpp"
 #include "transport/sim/engine/sim_store.hpp"
@@ -77,6 +80,8 @@ class SimNode final {
   /// As a thread of the program does it: straight into the mailbox of a worker of this node, unless something
   /// may still have to come before.
   void cast(protocol::event::CastChild cast);
+  /// The same, if the child is a durable one.
+  void call(protocol::event::CallChild call);
 
   const std::string& name() const { return name_; }
   HostId host() const { return host_; }
@@ -116,6 +121,9 @@ class SimNode final {
 
   void deliver(protocol::Event event) { loop_.deliver(std::move(event)); }
   std::uint64_t direct_target(const std::string& id) const;
+  void post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message);
+  void from_worker(protocol::Event event);
+  void step(protocol::Event event);
   void turn();
   void take_changes();
   void vouch();
@@ -169,6 +177,7 @@ class SimNode final {
   void carry_out(protocol::effect::CompleteStart& e) { tell_worker(e); }
   void carry_out(protocol::effect::CompleteStop& e) { tell_worker(e); }
   void carry_out(protocol::effect::CompleteCall& e) {
+    direct_->end(e.token);
     if (e.token & kWorkerCall) workers_->call_ended(e.token, std::move(e.result));
   }
   void carry_out(protocol::effect::CompleteLock& e) { tell_worker(e); }
@@ -191,7 +200,8 @@ class SimNode final {
   SimViews views_{};
   LoadSample load_{};
   Time turns_until_ = kNever;
-  std::set<std::string> closed_{};  ///< ids that casts reach by the core only
+  std::set<std::string> closed_{};                                 ///< ids that casts reach by the core only
+  std::optional<protocol::DirectCalls<std::monostate>> direct_{};  ///< of this life
   protocol::Effects effects_{};
   std::shared_ptr<SimStore> store_{};  ///< of this life
   std::unique_ptr<CorePort> core_{};

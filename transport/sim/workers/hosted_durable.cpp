@@ -59,6 +59,7 @@ void HostedWorkers::end_turn(HostedWorker& worker) {
   if (worker.durable() != nullptr && !save(worker)) return;
   if (classes_->rebuild) rebuild(worker);
   next_turn(worker);
+  if (worker.durable() != nullptr && worker.mailbox.empty() && !classes_->rebuild) worker.durable()->rest();
 }
 
 /// Its object goes, as in a crash; the next message finds one that was made from its record.

@@ -1,6 +1,9 @@
 // Durable workers on real threads, with real timers and a store on disk. The simulator has threads and timers
 // of its own, and shows nothing of these.
 #include <doctest/doctest.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <unistd.h>
 
 #include <atomic>
 #include <optional>
@@ -64,7 +67,8 @@ class Keeper : public Worker {
 };
 
 struct Node {
-  explicit Node(std::optional<std::chrono::milliseconds> passivate_after = {}) {
+  explicit Node(std::optional<std::chrono::milliseconds> passivate_after = {}, HubConfig with = config())
+      : options(std::move(with)) {
     added = 0;
     start();
     for (const char* id : {"k", "other"})
@@ -73,7 +77,6 @@ struct Node {
               .get());
   }
   void start() {
-    auto options = config();
     options.store = "sqlite:" + folder / "books.db";
     auto started = Hub::start(options, WorkerTypes{}.add<Keeper>("keeper"));
     REQUIRE_MESSAGE(started.ok(), started.error().message);
@@ -90,7 +93,23 @@ struct Node {
   std::int64_t total() { return call<Total>(Get{}).value().total; }
 
   const TemporaryDirectory folder{};
+  HubConfig options;
   std::unique_ptr<Hub> hub{};
+};
+
+/// As another node that writes: nothing is saved while this lives.
+class StoreHeld {
+ public:
+  explicit StoreHeld(const Node& node)
+      : lock_(::open((node.folder / "books.db.lock").c_str(), O_RDWR | O_CLOEXEC)) {
+    REQUIRE(::flock(lock_, LOCK_EX) == 0);
+  }
+  StoreHeld(const StoreHeld&) = delete;
+  StoreHeld& operator=(const StoreHeld&) = delete;
+  ~StoreHeld() { ::close(lock_); }
+
+ private:
+  const int lock_;
 };
 
 constexpr std::int64_t kHour = 3'600'000;
@@ -171,6 +190,67 @@ TEST_CASE("durable on threads: more calls at once than a gate holds are all answ
   for (auto& call : calls)
     if (const auto answer = call.get(); answer && answer->total == right + 1) ++right;
   CHECK(right == kCalls);
+}
+
+TEST_CASE("durable on threads: calls from the same program are counted while open, and when they end") {
+  Node node;
+  REQUIRE(node.call<Total>(Add{1}));
+  const auto ended = [&] { return node.hub->metrics().value("processhub_calls_total", {{"result", "ok"}}); };
+  REQUIRE(eventually([&] { return ended() == 1; }));
+  std::optional<StoreHeld> held(node);
+  const auto call = node.hub->call<Total>("k", Add{1}, {.timeout = kPatience});
+  CHECK(eventually([&] { return node.hub->metrics().value("processhub_calls_open") == 1; }));
+  CHECK_FALSE(call.ready());
+  held.reset();
+  CHECK(call.get().value().total == 2);
+  CHECK(eventually([&] { return ended() == 2; }));
+}
+
+TEST_CASE("durable on threads: a call that waits for the store ends in time, and has happened once") {
+  Node node;
+  REQUIRE(node.call<Total>(Add{1}));
+  {
+    const StoreHeld held(node);
+    const auto late = node.hub->call<Total>("k", Add{1}, {.timeout = 50ms}).get();
+    CHECK(late.error().code == ErrorCode::timeout);
+  }
+  CHECK(node.total() == 2);
+}
+
+TEST_CASE("durable on threads: calls that find the mailbox full are repeated, and handled once") {
+  for (const char* policy : {"reject", "drop_oldest", "block"}) {
+    CAPTURE(policy);
+    auto options = config();
+    options.mailbox_limit = 2;
+    options.mailbox_policy = policy;
+    Node node({}, options);
+    std::vector<Future<Total>> calls(12);
+    for (auto& call : calls) call = node.hub->call<Total>("k", Add{1}, {.timeout = kPatience});
+    for (auto& call : calls) CHECK(call.get().ok());
+    CHECK(node.total() == 12);
+  }
+}
+
+TEST_CASE("durable on threads: calls and casts keep their order through crashes and restarts") {
+  constexpr std::int64_t kRounds = 3;
+  constexpr std::int64_t kEach = 500;
+  Node node;
+  for (std::int64_t round = 0; round < kRounds; ++round) {
+    std::vector<Future<Total>> calls;
+    Future<void> restarted(Result<void>{});
+    for (std::int64_t i = 0; i < kEach; ++i) {
+      REQUIRE(node.hub->cast("k", Add{1}));
+      calls.push_back(node.hub->call<Total>("k", Add{1}, {.timeout = kPatience}));
+      if (i != kEach / 2) continue;
+      if (round == 1)
+        restarted = node.hub->restart_child("k");
+      else
+        REQUIRE(node.hub->cast("k", Crash{}));
+    }
+    auto total = 2 * kEach * round;
+    for (auto& call : calls) REQUIRE(call.get().value().total == (total += 2));
+    REQUIRE(restarted.get());
+  }
 }
 
 }  // namespace processhub::hub_test::durable_turns_test

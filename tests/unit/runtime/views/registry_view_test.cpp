@@ -60,17 +60,18 @@ TEST_CASE("registry view: the active running instance with the highest generatio
   CHECK(view.instances("a").size() == 3);
 }
 
-TEST_CASE("registry view: only a child that is not durable is reached directly") {
+TEST_CASE("registry view: who hands a child a message learns whether it is durable") {
   RegistryView view;
   const auto to = [&] { return view.direct_to("a", RegistryView::hash_of("a")); };
-  CHECK_FALSE(to());
+  CHECK_FALSE(to().ref);
   put(view, change("a", {instance(kHere, 1)}));
-  CHECK(to() == WorkerRef{kHere, 1});
+  CHECK(to().ref == WorkerRef{kHere, 1});
+  CHECK_FALSE(to().durable);
   auto durable = change("a", {instance(kHere, 1)});
   ChildSpec spec{.id = "a", .type = "counter", .durable = true};
   durable.record->spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
   put(view, std::move(durable));
-  CHECK_FALSE(to());
+  CHECK(to().durable);
   CHECK(view.active_of("a"));
 }
 
