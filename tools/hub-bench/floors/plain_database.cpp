@@ -14,23 +14,30 @@
 namespace processhub::hub_bench {
 namespace {
 
-constexpr std::uint64_t kRows = 1'000;
-
 double rate_since(std::uint64_t count, std::int64_t since) {
   return static_cast<double>(count) * 1e9 / static_cast<double>(now_ns() - since);
+}
+
+/// Both databases spare themselves bytes that stay the same. A child's record changes in the middle, where it
+/// has the number of the call, and in the checksum at its end.
+void change(std::string& record, std::uint64_t number) {
+  std::memcpy(&record[record.size() / 2], &number, sizeof(number));
+  std::memcpy(&record[record.size() - sizeof(number)], &number, sizeof(number));
 }
 
 // -- SQLite
 
 class Sqlite final : public PlainDatabase {
  public:
-  explicit Sqlite(const std::string& folder)
-      : store_(open(folder + "/store.db")), db_(open(folder + "/plain.db")) {
+  Sqlite(const std::string& folder, Walk walk)
+      : store_(open(folder + "/store.db")), db_(open(folder + "/plain.db")), walk_(walk) {
     run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
     run("CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, record BLOB)");
-    run("DELETE FROM records");
-    for (std::uint64_t row = 0; row < kRows; ++row)
-      run("INSERT INTO records VALUES (" + std::to_string(row) + ", NULL)");
+    const auto values = ", zeroblob(" + std::to_string(record_size()) + "))";
+    run("BEGIN; DELETE FROM records");
+    for (std::uint64_t row = 0; row < walk.rows; ++row)
+      run("INSERT INTO records VALUES (" + std::to_string(row) + values);
+    run("COMMIT");
   }
 
   std::size_t record_size() override {
@@ -47,9 +54,9 @@ class Sqlite final : public PlainDatabase {
       run("BEGIN IMMEDIATE");
       for (std::uint64_t i = done; i < done + batch; ++i) {
         sqlite3_reset(save.get());
-        std::memcpy(record.data(), &++written_, sizeof(written_));  // the same bytes would not be written
+        change(record, ++written_);
         sqlite3_bind_blob64(save.get(), 1, record.data(), record.size(), SQLITE_STATIC);
-        sqlite3_bind_int64(save.get(), 2, static_cast<std::int64_t>(i % kRows));
+        sqlite3_bind_int64(save.get(), 2, static_cast<std::int64_t>(walk_.next()));
         if (sqlite3_step(save.get()) != SQLITE_DONE) fail(db_.get());
       }
       sqlite3_reset(save.get());
@@ -87,6 +94,7 @@ class Sqlite final : public PlainDatabase {
 
   const Db store_;
   const Db db_;
+  Walk walk_;
   std::uint64_t written_ = 0;
 };
 
@@ -104,7 +112,9 @@ class SqlitePlace final : public StorePlace {
     std::filesystem::remove_all(folder_, ignored);
   }
   std::string store() const override { return "sqlite:" + folder_ + "/store.db"; }
-  std::unique_ptr<PlainDatabase> plain() const override { return std::make_unique<Sqlite>(folder_); }
+  std::unique_ptr<PlainDatabase> plain(Walk walk) const override {
+    return std::make_unique<Sqlite>(folder_, walk);
+  }
 
  private:
   std::string folder_{};
@@ -153,9 +163,13 @@ void append(std::string& out, std::initializer_list<std::uint64_t> words) {
 
 class Postgresql final : public PlainDatabase {
  public:
-  explicit Postgresql(const std::string& where) : db_(where) {
+  Postgresql(const std::string& where, Walk walk) : db_(where), walk_(walk) {
     db_.run("CREATE TABLE IF NOT EXISTS records (id bigint PRIMARY KEY, record bytea)");
-    db_.run("INSERT INTO records SELECT i, NULL FROM generate_series(0, 999) i ON CONFLICT DO NOTHING");
+    db_.run("ALTER TABLE records ALTER record SET STORAGE EXTERNAL");  // or it would shrink to nothing
+    const auto fill = "INSERT INTO records SELECT i - 1, repeat('r', " + std::to_string(record_size()) +
+                      ")::bytea FROM generate_series(1, " + std::to_string(walk.rows) + ") i";
+    db_.run(fill.c_str());
+    db_.run("ANALYZE records");
   }
 
   std::size_t record_size() override {
@@ -166,15 +180,16 @@ class Postgresql final : public PlainDatabase {
   double rate(std::uint64_t count, std::uint64_t batch, std::size_t record_size) override {
     constexpr std::uint64_t kBytea = 17;  // as the server numbers its types
     constexpr std::uint64_t kBigint = 20;
-    const std::string record(record_size, 'r');
+    std::string record(record_size, 'r');
     const auto since = now_ns();
     for (std::uint64_t done = 0; done < count; done += batch) {
       std::vector<std::string> arrays(2);
       append(arrays[0], {1, 0, kBigint, batch, 1});  // one dimension, no nulls; its length and first index
       append(arrays[1], {1, 0, kBytea, batch, 1});
       for (std::uint64_t i = done; i < done + batch; ++i) {
-        append(arrays[0], {sizeof(std::int64_t), 0, i % kRows});
+        append(arrays[0], {sizeof(std::int64_t), 0, walk_.next()});
         append(arrays[1], {record.size()});
+        change(record, ++written_);
         arrays[1] += record;
       }
       db_.run(
@@ -187,6 +202,8 @@ class Postgresql final : public PlainDatabase {
 
  private:
   Connection db_;
+  Walk walk_;
+  std::uint64_t written_ = 0;
 };
 
 class PostgresqlPlace final : public StorePlace {
@@ -197,14 +214,18 @@ class PostgresqlPlace final : public StorePlace {
   PostgresqlPlace(const PostgresqlPlace&) = delete;
   PostgresqlPlace& operator=(const PostgresqlPlace&) = delete;
   ~PostgresqlPlace() override try {
-    Connection(database_).run(("DROP SCHEMA " + schema_ + " CASCADE").c_str());
+    Connection db(database_);
+    db.run("SET client_min_messages = warning");
+    db.run(("DROP SCHEMA " + schema_ + " CASCADE").c_str());
   } catch (const std::exception&) {  // the server is gone
   }
   std::string store() const override {
     return database_ + (database_.find('?') == std::string::npos ? "?" : "&") + "options=-csearch_path%3D" +
            schema_;
   }
-  std::unique_ptr<PlainDatabase> plain() const override { return std::make_unique<Postgresql>(store()); }
+  std::unique_ptr<PlainDatabase> plain(Walk walk) const override {
+    return std::make_unique<Postgresql>(store(), walk);
+  }
 
  private:
   const std::string database_;

@@ -9,6 +9,15 @@
 
 namespace processhub::hub_bench {
 
+/// Which rows are written: one in `step`, round and round. The two numbers have no common divisor.
+struct Walk {
+  std::uint64_t rows = 0;
+  std::uint64_t step = 1;
+  std::uint64_t at = 0;
+
+  std::uint64_t next() { return at = (at + step) % rows; }
+};
+
 class PlainDatabase {
  public:
   virtual ~PlainDatabase() = default;
@@ -24,7 +33,7 @@ class StorePlace {
   virtual ~StorePlace() = default;
   /// As a config names it.
   virtual std::string store() const = 0;
-  virtual std::unique_ptr<PlainDatabase> plain() const = 0;
+  virtual std::unique_ptr<PlainDatabase> plain(Walk walk) const = 0;
 };
 
 /// A file on the disk of /var/tmp.

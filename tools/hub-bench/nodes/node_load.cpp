@@ -9,6 +9,7 @@
 #include <thread>
 #include <vector>
 
+#include "tools/hub-bench/floors/plain_database.hpp"
 #include "tools/hub-bench/nodes/bench_worker.hpp"
 #include "tools/hub-bench/nodes/node_program.hpp"
 #include "tools/hub-bench/nodes/pipeline.hpp"
@@ -108,17 +109,18 @@ Json NodeProgram::pipelined_calls(const Json& command) {
   return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id, EchoPool{text()}); })}};
 }
 
-/// {children, durable, reads, in_flight, count}: to each child in turn.
+/// {children, step, durable, reads, bytes, in_flight, count}: walks through the children.
 Json NodeProgram::book_calls(const Json& command) {
   std::vector<std::string> ids(command.at("children").get<std::size_t>());
   for (std::size_t i = 0; i < ids.size(); ++i) ids[i] = book_id(command.at("durable"), i);
-  std::size_t next = 0;
-  const auto id = [&]() -> const std::string& { return ids[next++ % ids.size()]; };
+  Walk walk{ids.size(), command.at("step")};
+  const auto id = [&]() -> const std::string& { return ids[walk.next()]; };
+  const EchoPool write{std::string(command.at("bytes").get<std::size_t>(), 't')};
   const std::uint64_t count = command.at("count");
   const std::uint64_t in_flight = command.at("in_flight");
   if (command.at("reads"))
     return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), Look{}); })}};
-  return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), EchoPool{text()}); })}};
+  return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), write); })}};
 }
 
 void NodeProgram::wait_handled(const NodeSlot& slot, std::uint64_t goal) const {
