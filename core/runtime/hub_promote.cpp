@@ -29,6 +29,7 @@ void put_parents_first(std::vector<ChildSpec>& specs) {
 
 event::StartChildren brought_by(const runtime::HubNode& before, const runtime::Legacy& legacy) {
   event::StartChildren start;
+  start.options.ensure = true;  // durable ones come back from the store by themselves
   start.brought = std::make_shared<std::map<std::string, event::Brought>>();
   for (auto& child : before.registry().list()) {
     auto& brought = (*start.brought)[child.spec.id];

@@ -321,7 +321,11 @@ void Supervisor::restart_in_place(LocalChild& child) {
 
 void Supervisor::on(event::Undelivered& back) {
   const auto* local = running_as(back.serial);
-  if (local != nullptr && local->state != LocalState::frozen)
+  // In these its worker has told what it left, and will tell nothing more.
+  const auto has_told = [](LocalState state) {
+    return state == LocalState::frozen || state == LocalState::backoff || state == LocalState::failed;
+  };
+  if (local != nullptr && !has_told(local->state))
     return came_back_[back.serial].push_back(std::move(back.message));
   const auto* child = registry_.find(back.child);
   std::vector<PostedMessage> messages;

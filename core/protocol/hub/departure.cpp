@@ -62,8 +62,9 @@ void Departure::check() {
 
 /// To say that it leaves.
 bool Departure::is_ready() {
-  const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() &&
-                        calls_.held() == 0 && links_.clients_gone()) ||
+  const bool passed_on = calls_.held() == 0 || membership_.up_peers().empty();  // or there is nobody for it
+  const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() && passed_on &&
+                        links_.clients_gone()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
   return rest_ends_ ? supervisor_.count() == 0 || ctx_.now >= until_ : drained && said_farewell();

@@ -253,4 +253,15 @@ TEST_CASE("durable on threads: calls and casts keep their order through crashes 
   }
 }
 
+TEST_CASE("durable on threads: promote keeps durable children, and what belongs to them") {
+  Node node;
+  REQUIRE(node.hub->ensure_child({.id = "plain", .type = "keeper", .parent = "k"}).get());
+  REQUIRE(node.call<Total>(Add{5}));
+  REQUIRE(node.hub->call<Total>("plain", Add{7}).get());
+  const auto promoted = node.hub->promote("grown-up", "tcp://127.0.0.1:0");
+  REQUIRE_MESSAGE(promoted.ok(), promoted.error().message);
+  CHECK(node.total() == 5);
+  CHECK(node.hub->call<Total>("plain", Get{}).get().value().total == 7);
+}
+
 }  // namespace processhub::hub_test::durable_turns_test
