@@ -90,6 +90,14 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $labels.node }} gets no answer from its store, durable children wait"
           action: "zmq-monitor doctor says why: the disk is full, the server is away"
+      - alert: ProcessHubStoreSlow
+        # A scrape meets a request halfway through its wait, on average.
+        expr: quantile_over_time(0.5, processhub_store_wait_seconds[5m]) > 0.5 unless processhub_store_wait_seconds > 5
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: the store of {{ $labels.node }} takes over a second, and so do calls to durable children"
+          action: "look at the load of its disk or server"
       - alert: ProcessHubNotSettled
         expr: processhub_settled == 0
         for: 5m

@@ -170,6 +170,16 @@ tests:
       - {expr: *firing, eval_time: 2m, exp_samples: [{labels: '{alertname="ProcessHubStoreSilent"}', value: 1}]}
       - {expr: *firing, eval_time: 5m}
 
+  - name: a store takes two seconds from 5m to 20m
+    interval: 1m
+    input_series:
+      - series: 'processhub_store_wait_seconds{hub="shop",node="a"}'
+        values: '0x4 1.3 0.2 0.9 1.8 0.7 1.1 0.1 1.6 0.8 1.2 0.4 1.9 0.7 1.4 0.9 0x10'
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="ProcessHubStoreSlow"}', value: 1}]}
+      - {expr: *firing, eval_time: 26m}
+
   - name: a node does not agree with the others until 10m
     interval: 15s
     input_series:

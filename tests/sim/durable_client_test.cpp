@@ -46,6 +46,9 @@ TEST_CASE("durable: a caller hears within its timeout that the store is away, wh
       CHECK(call.completed - call.issued >= timeout - 50ms);
     }
   }
+  const auto& start = cluster.start("a", {{.id = "late", .type = "ledger", .durable = true}});
+  REQUIRE(cluster.run_until([&] { return start.done(); }, 60s));
+  CHECK(start.started.error().message.find("the store has not answered for") != std::string::npos);
 }
 
 }  // namespace durable_client_test

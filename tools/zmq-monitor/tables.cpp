@@ -220,8 +220,10 @@ void print_explanation(std::ostream& out, const Json& child) {
     out << "no node knows a child '" << field(child, "id") << "'\n";
     return;
   }
-  out << field(child, "id") << " (" << field(child, "type") << "), started through " << field(child, "origin")
-      << " on " << joined(child.value("first", Json::array())) << "\n";
+  out << field(child, "id") << " (" << field(child, "type") << "), started through "
+      << field(child, "origin");
+  if (const auto first = child.value("first", Json::array()); !first.empty()) out << " on " << joined(first);
+  out << "\n";
   for (const auto& instance : child.value("instances", Json::array())) {
     const auto node = field(instance, "node");
     out << "  runs on " << node << ": " << field(instance, "state") << ", " << field(instance, "role")

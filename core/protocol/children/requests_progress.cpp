@@ -135,11 +135,17 @@ std::uint64_t Requests::publication_of(const Op& op, std::size_t item) {
 /// nothing to start. The others stay.
 bool Requests::time_out(Op& op, std::size_t& budget) {
   const auto upto = confirmed();
+  const auto silence = durables_.silence();
+  const auto why = [&](std::size_t item) {
+    const auto* child = silence.empty() ? nullptr : registry_.find(op.items[item].uid);
+    return child != nullptr && child->durable() ? ", " + silence : std::string();
+  };
   const auto error = [&](std::size_t item, bool done) {
     const auto* verb = op.kind == Kind::start ? "start" : op.kind == Kind::stop ? "stop" : "move";
-    return Error{ErrorCode::timeout, done ? "too few nodes confirmed the " + std::string(verb) + " of '" +
-                                                id_of(op, item) + "' in time"
-                                          : "'" + id_of(op, item) + "' did not " + verb + " in time"};
+    return Error{
+        ErrorCode::timeout,
+        done ? "too few nodes confirmed the " + std::string(verb) + " of '" + id_of(op, item) + "' in time"
+             : "'" + id_of(op, item) + "' did not " + verb + " in time" + why(item)};
   };
   for (; budget > 0 && !op.begun && op.pass.next < op.start.specs.size(); --budget)
     add_item(op, op.start.specs[op.pass.next++].id);

@@ -32,6 +32,7 @@ Connection::Connection(std::string where) : where_(std::move(where)) { connect()
 
 void Connection::fail() const {
   std::string why = db_ ? PQerrorMessage(db_.get()) : "out of memory";
+  std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
   if (!is_open() && is_address(where_)) throw ServerAway(why);

@@ -1,5 +1,7 @@
 #include "core/store/sqlite/sqlite.hpp"
 
+#include <system_error>
+
 namespace processhub::store {
 
 Sqlite::Sqlite(const std::string& path, int mode) {
@@ -13,7 +15,11 @@ Sqlite::Sqlite(const std::string& path, int mode) {
 
 void Sqlite::fail() const {
   const int code = db_ ? sqlite3_extended_errcode(db_.get()) : SQLITE_NOMEM;
-  throw SqliteError(code, db_ ? sqlite3_errmsg(db_.get()) : "out of memory");
+  std::string why = db_ ? sqlite3_errmsg(db_.get()) : "out of memory";
+  // Its "disk I/O error" may be a disk that is full.
+  if (const int cause = (code & 0xff) == SQLITE_IOERR ? sqlite3_system_errno(db_.get()) : 0; cause != 0)
+    why += ": " + std::generic_category().message(cause);
+  throw SqliteError(code, why);
 }
 
 void Sqlite::run(const char* sql) {

@@ -212,6 +212,23 @@ TEST_CASE("durable: records move between clusters, and one that is reset begins 
   CHECK(runs() == Json::array());  // the old worker has ended
 }
 
+TEST_CASE("durable: an import says how many it has taken, and every node knows those") {
+  ProcessCluster cluster;
+  use_store(cluster);
+  cluster.start("a");
+  REQUIRE(cluster.ask("a", {"ensure", "bea", "--type", "ledger", "--durable"}).exit == 0);
+  cluster.start("b");
+  REQUIRE(cluster.ask("a", {"wait", "--stable"}).exit == 0);
+  std::ostringstream lines;
+  for (const auto* id : {"ada", "cyd", "bea"})
+    lines << Json{{"id", id}, {"spec", {{"id", id}, {"type", "ledger"}}}} << '\n';
+  const auto imported = live::run_hubctl(
+      {"--connect", cluster.control("a"), "import", cluster.directory().write("some.jsonl", lines.str())});
+  CHECK(imported.exit == 1);
+  CHECK(imported.out == "bea: 'bea' lives already\n2 imported\n");
+  for (const auto* node : {"a", "b"}) CHECK(cluster.ask(node, {"lookup", "cyd"}).exit == 0);
+}
+
 TEST_CASE("durable: a child with metadata that is not UTF-8 is exported and imported whole") {
   ProcessCluster shop;
   use_store(shop);

@@ -85,20 +85,26 @@ TEST_CASE("store: while its disk is full calls wait and say why, and nothing is 
         Json::parse("[{\"first\": 1, \"last\": " + std::to_string(number) + "}]"));
 }
 
-TEST_CASE("store: a node that cannot write to its store does not start, and says so") {
+TEST_CASE("store: a node that cannot write to its store does not start, and says why") {
   const live::TempDir folder;
-  const auto disk = folder.path() / "disk";
+  const auto disk = (folder.path() / "disk").string();
   std::filesystem::create_directory(disk);
-  const auto script = "mount -t tmpfs -o ro none " + disk.string() + " || exit 77; exec \"$@\"";
-  const auto node = live::run_program(
-      {"/usr/bin/unshare", "--mount", "/bin/sh", "-c", script, "sh", live::program_path("hubd"), "--name",
-       "a", "--listen", "tcp://127.0.0.1:0", "--store", "sqlite:" + disk.string() + "/books.db"});
+  const auto start_after = [&](const std::string& mount) {
+    return live::run_program({"/usr/bin/unshare", "--mount", "/bin/sh", "-c", mount + "; exec \"$@\"", "sh",
+                              live::program_path("hubd"), "--name", "a", "--listen", "tcp://127.0.0.1:0",
+                              "--store", "sqlite:" + disk + "/books.db"});
+  };
+  const auto node = start_after("mount -t tmpfs -o ro none " + disk + " || exit 77");
   if (node.exit == 77 || node.err.find("unshare") != std::string::npos) {
     MESSAGE("skipped: this machine lets nobody mount a disk");
     return;
   }
   CHECK(node.exit != 0);
   CHECK_MESSAGE(node.err.find("disk: Read-only file system") != std::string::npos, node.err);
+  // There is room for the first page of the file, and none for the index of its log.
+  const auto full = start_after("mount -t tmpfs -o size=16k none " + disk + " || exit 77");
+  CHECK(full.exit != 0);
+  CHECK_MESSAGE(full.err.find("No space left on device") != std::string::npos, full.err);
 }
 
 }  // namespace full_disk_test

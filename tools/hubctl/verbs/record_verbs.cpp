@@ -37,7 +37,7 @@ std::vector<Verb> record_verbs() {
        run_export},
       {{"import",
         "[FILE]",
-        "puts what export wrote into this cluster's store; none may live here already",
+        "puts what export wrote into this cluster's store, but for ids that live here",
         0,
         1,
         {},

@@ -50,17 +50,36 @@ std::size_t end_of_part(const Json& records, std::size_t at) {
   return std::max(end, at + 1);
 }
 
-/// Nodes learn of changes in the store at their next look at it. `holds` is given what the node says of the
-/// child.
-Result<void> await_child(Client& client, const Json& id, std::chrono::milliseconds timeout,
-                         const std::function<bool(const Json&)>& holds, const std::string& late) {
+/// What became of each. It is no error that some ids are taken.
+Result<Json> import_some(Client& client, const Json& records, std::chrono::milliseconds timeout) {
+  const auto reply = client.ask("import", to_msgpack({{"children", records}}), timeout).get();
+  if (!reply) return reply.error();
+  auto answer = from_msgpack(reply->body);
+  if (!answer || answer->contains("children")) return answer;
+  return Error{reply->code, answer->value("error", "refused"), true};
+}
+
+/// Nodes learn of changes in the store at their next look at it.
+Result<void> await(const std::function<Result<bool>()>& holds, std::chrono::milliseconds timeout,
+                   const std::string& late) {
   for (const auto until = std::chrono::steady_clock::now() + timeout;;
        std::this_thread::sleep_for(kLookAgain)) {
-    const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
-    if (child && holds(*child)) return {};
-    if (!child && child.error().code != ErrorCode::no_such_child) return child.error();
+    const auto now = holds();
+    if (!now) return now.error();
+    if (*now) return {};
     if (std::chrono::steady_clock::now() >= until) return {ErrorCode::timeout, late};
   }
+}
+
+/// All that answer, as the next call may go to any of them.
+Result<void> await_all_know(const LookOptions& options, const Json& id, std::chrono::milliseconds timeout) {
+  const auto all_know = [&]() -> Result<bool> {
+    const auto look = look_at(options, {{"lookup", {{"id", id}}, true}});
+    if (!look) return look.error();
+    return std::ranges::none_of(
+        look->nodes, [](const NodeLook& node) { return node.answered() && node.answer(0).empty(); });
+  };
+  return await(all_know, timeout, "they are in the store, but not all nodes have read them yet");
 }
 
 std::uint64_t epoch_of(const Json& with_generation) {
@@ -76,10 +95,14 @@ Result<void> await_end_of_old_worker(Client& client, const std::string& id,
     return instance.at("state") == "running" && instance.at("role") != "passive" &&
            epoch_of(instance) < epoch_of(*stored);
   };
-  return await_child(
-      client, id, timeout,
-      [&](const Json& child) { return std::ranges::none_of(child.at("instances"), is_old); },
-      "'" + id + "' is reset in the store, but its old worker still answers reads");
+  const auto has_ended = [&]() -> Result<bool> {
+    const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
+    if (child) return std::ranges::none_of(child->at("instances"), is_old);
+    if (child.error().code == ErrorCode::no_such_child) return false;
+    return child.error();
+  };
+  return await(has_ended, timeout,
+               "'" + id + "' is reset in the store, but its old worker still answers reads");
 }
 
 }  // namespace
@@ -131,8 +154,12 @@ Result<Json> run_import(const Command& command, const LookOptions& options, cons
     end = end_of_part(*records, at);
     const Json some(std::vector<Json>(records->begin() + static_cast<std::ptrdiff_t>(at),
                                       records->begin() + static_cast<std::ptrdiff_t>(end)));
-    const auto part = ask(*client, {"import", {{"children", some}}, true}, command.timeout);
-    if (!part) return part.error();
+    const auto part = import_some(*client, some, command.timeout);
+    if (!part && at == 0) return part.error();
+    if (!part) {  // it is told how far it came
+      out.update({{"code", to_string(part.error().code)}, {"error", part.error().message}});
+      return out;
+    }
     for (const auto& child : part->value("children", Json::array())) out["children"].push_back(child);
     if (part->contains("code") && !out.contains("code")) {
       out["code"] = (*part)["code"];
@@ -141,11 +168,11 @@ Result<Json> run_import(const Command& command, const LookOptions& options, cons
     progress(static_cast<double>(end) / static_cast<double>(records->size()),
              std::to_string(end) + " children");
   }
-  if (out.contains("code")) return out;
-  const auto known = await_child(  // nodes learn of rows in their order
-      *client, records->back()["id"], command.timeout, [](const Json& /*child*/) { return true; },
-      "all are in the store, but the node has not read them yet");
-  if (!known) return known.error();
+  const auto is_in = [](const Json& child) { return !child.contains("code"); };
+  const auto& children = out["children"];
+  // Nodes learn of rows in their order.
+  if (const auto last = std::find_if(children.rbegin(), children.rend(), is_in); last != children.rend())
+    if (auto known = await_all_know(options, last->at("id"), command.timeout); !known) return known.error();
   return out;
 }
 
