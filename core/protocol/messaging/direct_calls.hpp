@@ -4,6 +4,7 @@
 #pragma once
 
 #include <algorithm>
+#include <chrono>
 #include <cstddef>
 #include <memory>
 #include <optional>
@@ -11,6 +12,7 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
+#include "core/protocol/messaging/call_deadlines.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/meters.hpp"
@@ -32,9 +34,9 @@ class DirectCalls {
     message.trace = call.trace;
     message.until = now + call.timeout;
     message.number = std::make_shared<const CallNumber>(next);
-    earliest_ = std::min(earliest_, message.until);
     const auto token = call.token;
-    open_.add(token, {std::move(call), next, now, std::move(caller)});
+    const auto due = deadlines_.add(token, message.until - message.until % kTogether);
+    open_.add(token, {std::move(call), next, now, due, std::move(caller)});
     return message;
   }
 
@@ -51,7 +53,10 @@ class DirectCalls {
     auto* open = open_.find(token);
     if (open == nullptr) return std::nullopt;
     std::optional<Caller> caller(std::move(open->caller));
-    adopted_ -= open->adopted ? 1 : 0;
+    if (open->adopted)
+      --adopted_;
+    else
+      deadlines_.remove(open->due);
     numbers_.settle(open->number);
     open_.erase(token);
     return caller;
@@ -68,23 +73,15 @@ class DirectCalls {
     if (const auto* frozen = get_if<event::WorkerFrozen>(&event)) adopt_all(frozen->leftovers);
     return out;
   }
-  /// Those whose time is over: only the core knows why.
+  /// Those whose time is over, or nearly: only the core knows why.
   Adopted overdue(Time now) {
     Adopted out;
-    if (now < earliest_) return out;
-    earliest_ = kNever;
-    for (const auto token : tokens()) {
-      const auto& open = *open_.find(token);
-      const auto until = open.since + open.call.timeout;
-      if (until <= now)
-        adopt({self_, token}, out);
-      else
-        earliest_ = std::min(earliest_, until);
-    }
+    while (earliest() <= now)
+      for (const auto token : deadlines_.first()) adopt({self_, token}, out);
     return out;
   }
   /// Not later than the first deadline.
-  Time earliest() const { return earliest_; }
+  Time earliest() const { return deadlines_.earliest(); }
 
   /// In order.
   std::vector<Token> tokens() const {
@@ -100,10 +97,12 @@ class DirectCalls {
   }
 
  private:
+  static constexpr Duration kTogether = std::chrono::milliseconds(10);  ///< deadlines that count as one
   struct Open {
     event::CallChild call{};
     CallNumber number{};
     Time since{};
+    CallDeadlines::Place due{};
     Caller caller{};
     bool adopted = false;
   };
@@ -112,6 +111,7 @@ class DirectCalls {
     auto* open = which.origin == self_ ? open_.find(which.token) : nullptr;
     if (open == nullptr || std::exchange(open->adopted, true)) return;
     ++adopted_;
+    deadlines_.remove(open->due);
     out.push_back({std::move(open->call), std::make_shared<const CallNumber>(open->number), open->since});
   }
 
@@ -119,8 +119,8 @@ class DirectCalls {
   const Time began_;
   TokenTable<Open> open_{};
   std::size_t adopted_ = 0;
-  CallNumbers numbers_{1};  ///< beside those of the core
-  Time earliest_ = kNever;
+  CallNumbers numbers_{1};     ///< beside those of the core
+  CallDeadlines deadlines_{};  ///< of those that are not adopted
   Histogram time_{};
   CountByCode ended_{};
 };

@@ -8,10 +8,7 @@
 namespace processhub::protocol {
 
 void PendingCalls::open(Token token, Time since, Time deadline, const std::string& id) {
-  auto due = deadlines_.try_emplace(deadlines_.end(), deadline);
-  due->second.tokens.push_back(token);
-  ++due->second.open;
-  pending_.add(token, {due, {}, id, 0, 0, since, {}});
+  pending_.add(token, {deadlines_.add(token, deadline), {}, id, 0, 0, since, {}});
 }
 
 Token PendingCalls::open_for(std::uint64_t client, Token client_token, Time deadline, const std::string& id) {
@@ -63,7 +60,7 @@ void PendingCalls::complete(Token token, Result<Bytes>&& result) {
     if (goes_on(token, call, result.error())) return;
     result = call.again->retry.truth(result.error());
   }
-  if (--call.due->second.open == 0) deadlines_.erase(call.due);
+  deadlines_.remove(call.due);
   if (call.again && call.again->request.number) numbers_.settle(*call.again->request.number);
   ctx_.meters.call_time.note(ctx_.now - call.since);
   ctx_.meters.calls_ended.note(result ? ErrorCode{} : result.error().code);
@@ -88,10 +85,8 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
 
 /// By deadline: the order of the table differs between runs.
 std::vector<Token> PendingCalls::open_tokens() {
-  std::vector<Token> open;
-  for (const auto& [deadline, due] : deadlines_)
-    for (auto token : due.tokens)
-      if (pending_.find(token) != nullptr) open.push_back(token);
+  auto open = deadlines_.all();
+  std::erase_if(open, [this](Token token) { return pending_.find(token) == nullptr; });
   return open;
 }
 
@@ -127,9 +122,8 @@ Error PendingCalls::after_death(Pending& call, Error lost) {
 }
 
 void PendingCalls::expire(const std::string& silence) {
-  while (!deadlines_.empty() && deadlines_.begin()->first <= ctx_.now && !mutated(Mutation::no_timeouts)) {
-    const auto overdue = deadlines_.begin()->second.tokens;  // the last complete() erases the original
-    for (auto token : overdue) {
+  while (deadlines_.earliest() <= ctx_.now && !mutated(Mutation::no_timeouts)) {
+    for (const auto token : deadlines_.first()) {
       const auto* call = pending_.find(token);
       if (call == nullptr) continue;
       auto why = "no answer from '" + call->id + "' in time";
@@ -140,7 +134,7 @@ void PendingCalls::expire(const std::string& silence) {
 }
 
 Time PendingCalls::next_deadline() const {
-  const Time due = deadlines_.empty() ? kNever : deadlines_.begin()->first;
+  const Time due = deadlines_.earliest();
   return again_.empty() ? due : std::min(due, again_.begin()->first);
 }
 

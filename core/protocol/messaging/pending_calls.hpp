@@ -12,6 +12,7 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/messaging/call_deadlines.hpp"
 #include "core/protocol/messaging/call_deaths.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
@@ -68,13 +69,6 @@ class PendingCalls {
  private:
   /// Calls of clients are numbered from here, out of the way of this node's own.
   static constexpr Token kClientTokens = 1ULL << 63;
-  /// The calls of one deadline. Those that ended stay in the list until the last of them has: most of a
-  /// moment's calls have the same deadline, and none is searched for.
-  struct Due {
-    std::vector<Token> tokens{};
-    std::size_t open = 0;
-  };
-  using Deadlines = std::map<Time, Due>;
   /// Of a call that may be sent more than once.
   struct Again {
     CallRequest request{};
@@ -83,7 +77,7 @@ class PendingCalls {
     CallDeaths deaths{};
   };
   struct Pending {
-    Deadlines::iterator due{};
+    CallDeadlines::Place due{};
     NodeId at{};  ///< where the request is; no node: here
     std::string id{};
     std::uint64_t client = 0;        ///< whose call it is; 0: of this node
@@ -102,7 +96,7 @@ class PendingCalls {
   Registry& registry_;
   Links& links_;
   TokenTable<Pending> pending_{};
-  Deadlines deadlines_{};
+  CallDeadlines deadlines_{};
   std::multimap<Time, Token> again_{};  ///< calls that are sent again then
   Token last_client_token_ = kClientTokens;
   CallNumbers numbers_{};
