@@ -337,23 +337,26 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   auto trace = trace_of_call();
   note_queued("call", request.id, request.message, request.body, trace);
   const auto hash = RegistryView::hash_of(request.id);
-  const auto bucket = LoopTraffic::bucket_of(hash);
-  // What may have to be sent again goes through the loop.
-  const bool active = request.to.which() == To::Which::active;
-  if (const auto to =
-          request.retry || !active ? RegistryView::Active{} : direct_target(request.id, hash, bucket);
-      to.ref && (to.durable ? call_durable(to.ref.serial, request, trace, answer)
-                            : call_directly(to.ref.serial, request, trace, answer)))
-    return;
+  if (call_here(request, hash, trace, answer)) return;
   const auto token = new_token();
   const auto bytes = request.body.size();
   Command command{event::CallChild{token, std::string(request.id), std::string(request.message),
                                    std::move(request.body), request.timeout, request.named_reply,
                                    std::move(trace), request.retry, protocol::target_of(request.to)},
-                  token, std::move(answer), bucket};
+                  token, std::move(answer), LoopTraffic::bucket_of(hash)};
   if (auto pushed = push(command, false, bytes); !pushed) {
     OpenAnswers::end(shared_.callbacks, std::move(command.answer), pushed.error());
   }
+}
+
+/// False: it goes through the loop, as does all that may have to be sent again.
+bool HubNode::call_here(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace,
+                        CallAnswer& answer) {
+  if (request.retry || request.to.which() != To::Which::active) return false;
+  const auto to = direct_target(request.id, hash, LoopTraffic::bucket_of(hash));
+  if (!to.ref) return false;
+  return to.durable ? call_durable(to.ref.serial, request, trace, answer)
+                    : call_directly(to.ref.serial, request, trace, answer);
 }
 
 bool HubNode::call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace,

@@ -110,6 +110,7 @@ class HubNode final : private WorkerEvents {
   /// The running local worker that a message may be given to directly; none: it goes through the loop.
   RegistryView::Active direct_target(std::string_view id, std::uint64_t hash,
                                      LoopTraffic::Bucket bucket) const;
+  bool call_here(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace, CallAnswer& answer);
   // False: the worker has just stopped or moved, and both arguments are for the loop.
   bool call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);
   bool call_durable(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);

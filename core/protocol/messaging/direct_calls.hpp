@@ -3,7 +3,6 @@
 // own, or its time is over. The core then adopts it, with its number, and it ends as all others do.
 #pragma once
 
-#include <algorithm>
 #include <chrono>
 #include <cstddef>
 #include <memory>
@@ -83,12 +82,7 @@ class DirectCalls {
   /// Not later than the first deadline.
   Time earliest() const { return deadlines_.earliest(); }
 
-  /// In order.
-  std::vector<Token> tokens() const {
-    auto all = open_.tokens();
-    std::sort(all.begin(), all.end());
-    return all;
-  }
+  std::vector<Token> tokens() const { return open_.tokens(); }
   /// What the core has not counted.
   void add_to(Meters& meters) const {
     meters.call_time += time_;
