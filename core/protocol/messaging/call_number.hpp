@@ -15,6 +15,7 @@ struct CallNumber {
   bool again = false;         ///< an earlier attempt may have come
   bool of_a_life = false;     ///< the child itself gave it to a message without one, and is the caller
   bool strict = false;        ///< again, and only for a child that handles it once
+  bool begun = false;         ///< a life has handled it and ended; its last save may have come through
   friend bool operator==(const CallNumber&, const CallNumber&) = default;
 };
 

@@ -4,10 +4,12 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <utility>
 
 #include "core/protocol/containers.hpp"
 #include "core/protocol/messaging/call_number.hpp"
 #include "processhub/ids.hpp"
+#include "processhub/result.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::protocol {
@@ -43,6 +45,19 @@ inline CallNumberPtr repeated(const CallNumberPtr& number) {
   auto again = *number;
   again.again = true;
   return std::make_shared<const CallNumber>(again);
+}
+
+/// Of a message that a life has handled, when that ends without knowing whether it is saved.
+inline CallNumberPtr left_behind(CallNumber number) {
+  number.again = !number.of_a_life;
+  number.begun = true;
+  return std::make_shared<const CallNumber>(number);
+}
+
+/// What the caller is told of a call that no handler gets now.
+inline Error truth_of(const CallNumberPtr& number, Error error) {
+  if (!number || !number->begun || delivered(error) != Delivered::no) return error;
+  return {ErrorCode::unknown, std::move(error.message) + "; the call may have been handled"};
 }
 
 }  // namespace processhub::protocol

@@ -79,14 +79,15 @@ void store_number(char* at, const CallNumber& number) {
   store_le(at, number.caller);
   store_le(at + 8, number.number);
   store_le(at + 16, number.settled);
-  at[kNumber - 1] =
-      static_cast<char>((number.again ? 1 : 0) | (number.of_a_life ? 2 : 0) | (number.strict ? 4 : 0));
+  at[kNumber - 1] = static_cast<char>((number.again ? 1 : 0) | (number.of_a_life ? 2 : 0) |
+                                      (number.strict ? 4 : 0) | (number.begun ? 8 : 0));
 }
 
 CallNumberPtr load_number(const char* at) {
   return std::make_shared<const CallNumber>(
       CallNumber{load_le<std::uint64_t>(at), load_le<std::uint64_t>(at + 8), load_le<std::uint64_t>(at + 16),
-                 (at[kNumber - 1] & 1) != 0, (at[kNumber - 1] & 2) != 0, (at[kNumber - 1] & 4) != 0});
+                 (at[kNumber - 1] & 1) != 0, (at[kNumber - 1] & 2) != 0, (at[kNumber - 1] & 4) != 0,
+                 (at[kNumber - 1] & 8) != 0});
 }
 
 }  // namespace

@@ -33,18 +33,6 @@ bool HeldMessages::waits_behind(const CallRequest& request) const {
   return request.hops == 0 || !held->second.left.empty() || !held->second.passed.empty();
 }
 
-/// Nothing: it goes on. A durable worker leaves calls that it has handled, too, and their save may yet count.
-std::optional<Error> HeldMessages::end_of(const CallRequest& request, const Left& left) const {
-  if (!request.number || !request.number->again) return left.end;
-  const auto unknown = [](const std::string& why) {
-    return Error{ErrorCode::unknown, why + "; the call may have been handled"};
-  };
-  if (left.end) return unknown(left.end->message);
-  const auto* child = registry_.winner(request.id);
-  if (child == nullptr || !child->value->failed) return std::nullopt;
-  return unknown("child '" + request.id + "' failed: " + child->value->why);
-}
-
 /// Some node moves, starts or restarts it, however long that takes.
 bool HeldMessages::is_coming(const std::string& id) const {
   const auto* child = registry_.winner(id);

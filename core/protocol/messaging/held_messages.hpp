@@ -91,8 +91,8 @@ class HeldMessages {
         --budget;
         auto request = request_of(std::move(left.messages[left.next]), id, ctx_.self(), ctx_.now);
         const auto until = ctx_.now + request.timeout;
-        if (auto end = end_of(request, left)) {
-          ends_.fail(request, end->code, std::move(end->message));
+        if (left.end) {
+          ends_.fail(request, left.end->code, left.end->message);
         } else if (!pass(request, until)) {
           left.messages[left.next] = posted(std::move(request), until);
           return false;
@@ -113,7 +113,6 @@ class HeldMessages {
       }
     }
   }
-  std::optional<Error> end_of(const CallRequest& request, const Left& left) const;
   bool is_coming(const std::string& id) const;
   bool ends_nowhere(const CallRequest& request);
   void expire(const std::string& id, Waiting& waiting);

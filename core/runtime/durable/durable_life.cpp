@@ -381,8 +381,7 @@ std::vector<protocol::PostedMessage> DurableLife::undo() {
       continue;
     }
     if (kept.reply) kept.reply->abandon();
-    if (const auto& number = kept.message.number; number && !number->of_a_life)
-      kept.message.number = protocol::repeated(number);
+    if (auto& number = kept.message.number) number = protocol::left_behind(*number);
     again.push_back(std::move(kept.message));
   }
   kept_.clear();

@@ -5,6 +5,7 @@
 #include <tuple>
 
 #include "core/make_worker.hpp"
+#include "core/protocol/messaging/call_numbers.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/workers/mailbox_full.hpp"
 #include "core/runtime/workers/worker_turn.hpp"
@@ -306,7 +307,8 @@ void WorkerEngine::enqueue(const CellPtr& cell, InnerWork work) {
 
 void WorkerEngine::discard(const WorkerCell& cell, protocol::PostedMessage& message, Error why) {
   if (why.code == ErrorCode::overloaded) counters_.mailbox_full();
-  if (wants_answer(message)) return answer_now(port_, message, std::move(why));
+  if (wants_answer(message))
+    return answer_now(port_, message, protocol::truth_of(message.number, std::move(why)));
   counters_.dead_letter();
   port_.call([&](WorkerEvents& events) { events.on_dead_letter(cell.id(), message.message, why.message); });
 }

@@ -31,6 +31,12 @@ struct Fragile : ph::Worker {
   static inline std::int64_t counted = 0;
 };
 
+struct Deaf : ph::Worker {
+  static void handlers(ph::Handlers<Deaf>& /*none*/) {}
+  std::int64_t& state() { return nothing; }
+  std::int64_t nothing = 0;
+};
+
 }  // namespace
 
 TEST_CASE("crashes: every other message is handled, also if the restart waits, and fails if there is none") {
@@ -87,6 +93,34 @@ TEST_CASE("a call that was handled and not saved when the last node leaves is no
   const auto left = cluster.begin_leave("last");
   REQUIRE(cluster.run_until([&] { return left.ready() && call.ready(); }, 2min));
   CHECK(ph::delivered(call.result().error()) == ph::Delivered::unknown);
+}
+
+TEST_CASE("calls that a crashed worker had handled are not called undelivered, wherever they end") {
+  ph::testing::Cluster cluster({.types = ph::WorkerTypes{}.add<Fragile>("fragile")});
+  cluster.add_node("caller", [](ph::HubConfig& config) { config.weight = 0; });
+  cluster.add_node("host");
+  REQUIRE(cluster.settle());
+  REQUIRE(cluster.ensure("caller", {{.id = "f", .type = "fragile", .durable = true}}));
+  cluster.cut_store("host");
+  Fragile::counted = 0;
+  std::vector<ph::testing::Pending<void>> calls;
+  for (int handled = 1; handled <= 5; ++handled) {
+    calls.push_back(cluster.begin_call<void>("caller", "f", Count{}, 5min));
+    REQUIRE(cluster.run_until([&] { return Fragile::counted == handled; }, 1s));
+  }
+  REQUIRE(cluster.cast("caller", "f", Throw{}));
+  cluster.run_for(1s);
+  SUBCASE("the child is stopped") { REQUIRE(cluster.stop("caller", {"f"})); }
+  SUBCASE("they go to a node whose class has no handler for them") {
+    cluster.add_node("other");
+    cluster.restart("other", ph::WorkerTypes{}.add<Deaf>("fragile"));
+    REQUIRE(cluster.leave("host"));
+  }
+  for (const auto& call : calls) {
+    REQUIRE(cluster.run_until([&] { return call.ready(); }, 6min));
+    REQUIRE_FALSE(call.result().ok());
+    CHECK_MESSAGE(ph::delivered(call.result().error()) != ph::Delivered::no, call.result().error().message);
+  }
 }
 
 }  // namespace testing_kit_ends_test

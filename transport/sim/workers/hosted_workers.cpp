@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/make_worker.hpp"
+#include "core/protocol/messaging/call_numbers.hpp"
 #include "core/runtime/workers/mailbox_full.hpp"
 
 namespace processhub::sim {
@@ -419,7 +420,7 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
 }
 
 void HostedWorkers::discard(protocol::PostedMessage& message, Error why) {
-  if (message.reply) return port_->answer(message.reply, std::move(why));
+  if (message.reply) return port_->answer(message.reply, protocol::truth_of(message.number, std::move(why)));
   ++dead_letters_;
 }
 
