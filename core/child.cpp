@@ -29,13 +29,11 @@ std::string in_quotes(std::string_view text) {
 }
 
 Result<void> check_name(std::string_view field, std::string_view text, bool may_be_empty) {
-  const std::string what(field);
-  if (text.empty() && !may_be_empty) return {ErrorCode::invalid, what + " is empty"};
-  if (text.size() > kMaxName)
-    return {ErrorCode::invalid, what + " " + in_quotes(text) + " is longer than 255 bytes"};
-  if (!printable(text))
-    return {ErrorCode::invalid, what + " " + in_quotes(text) + " has spaces or control characters"};
-  return {};
+  if (text.empty() && !may_be_empty) return {ErrorCode::invalid, std::string(field) + " is empty"};
+  if (text.size() <= kMaxName && printable(text)) return {};
+  return {ErrorCode::invalid,
+          std::string(field) + " " + in_quotes(text) +
+              (text.size() > kMaxName ? " is longer than 255 bytes" : " has spaces or control characters")};
 }
 
 Result<void> check_metadata(const Metadata& metadata) {

@@ -119,7 +119,7 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
   return {};
 }
 
-void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec spec) {
+void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
   add_item(op, spec.id).announced = op.items.size() < op.pass.announced;
   const auto at = op.items.size() - 1;
   auto* living =
@@ -131,7 +131,7 @@ void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec spec) {
   follow(id, op, at, *living);
 }
 
-void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec spec) {
+void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec&& spec) {
   if (auto problem = parent_problem(spec)) return item_done(op, at, std::move(problem));
   if (!std::exchange(op.items[at].announced, true)) ctx_.hook(hook::PreChildrenStart{{spec.id}});
   const auto brought = op.start.brought.extract(spec.id);

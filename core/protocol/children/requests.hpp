@@ -131,8 +131,8 @@ class Requests {
   bool awaits_places(std::uint32_t id, Op& op);
   void announce_starts(Op& op, std::size_t& budget);
   void begin_starts(std::uint32_t id, Op& op, std::size_t& budget);
-  void begin_start(std::uint32_t id, Op& op, ChildSpec spec);
-  void create_item(std::uint32_t id, Op& op, std::size_t item, ChildSpec spec);
+  void begin_start(std::uint32_t id, Op& op, ChildSpec&& spec);
+  void create_item(std::uint32_t id, Op& op, std::size_t item, ChildSpec&& spec);
   std::optional<Error> parent_problem(const ChildSpec& spec) const;
   void follow(std::uint32_t id, Op& op, std::size_t item, Child& child);
   void unfollow(std::uint32_t id, const Uid& uid);

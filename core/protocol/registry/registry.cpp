@@ -310,7 +310,7 @@ void Registry::put_row(NodeId node, const TableRow& row, std::uint64_t version) 
     if (before != nullptr)
       uncount(table, *child, *before);
     else
-      table.rows.insert(child->slot);
+      table.rows.insert(table.rows.end(), child->slot);  // where it mostly belongs
     change(*child, [&](Standing& standing) {
       auto* entry = entry_in(standing, node);
       if (entry == nullptr) entry = &standing.entries.emplace_back();

@@ -24,7 +24,7 @@ bool same_kind(const ChildSpec& a, const ChildSpec& b) {
 /// that a memory per thread keeps the core a function of its events.
 class RecentKinds {
  public:
-  std::shared_ptr<const ChildSpec> take(ChildSpec kind) {
+  std::shared_ptr<const ChildSpec> take(ChildSpec&& kind) {
     for (const auto& recent : recent_) {
       auto known = recent.lock();
       if (known && same_kind(*known, kind)) return known;
