@@ -13,9 +13,18 @@ constexpr std::size_t kLongestOutsideFlows = 8 * 1024;
 constexpr std::size_t kLongestPiece = kFrameTarget + 512;
 
 std::uint64_t bit(LaneQueue::Flow flow) { return std::uint64_t{1} << flow; }
+
+Bytes new_frame() {
+  Bytes frame;
+  frame.reserve(kFirstRoom);
+  frame.resize(kSessionHeaderSize, '\0');
+  return frame;
+}
 }  // namespace
 
 bool LaneQueue::is_fragment(const Bytes& frame) { return (frame[kSessionFlagsAt] & kFlagFragment) != 0; }
+
+bool LaneQueue::flows_wait() const { return (waiting_ & ~bit(kLast)) != 0; }
 
 /// Something is put into it.
 LaneQueue::Frames& LaneQueue::open(Flow flow) {
@@ -24,19 +33,24 @@ LaneQueue::Frames& LaneQueue::open(Flow flow) {
   return frames(flow);
 }
 
+/// One with room for so many bytes more, behind all else of the flow.
+Bytes& LaneQueue::frame_for(Flow flow, std::size_t size) {
+  if (flow != kLast && !flows_wait() && first_.size() + size <= kLongestFrame) {
+    if (first_.empty()) first_ = new_frame();
+    return first_;
+  }
+  auto& queue = open(flow);
+  const auto longest = flow == kLast ? kLongestOutsideFlows : kLongestFrame;
+  if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > longest)
+    queue.push_back({new_frame(), nullptr});
+  return queue.back().bytes;
+}
+
 void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
   if (is_long(body)) return push_long(flow, kind, {}, Bytes(body));
-  auto& queue = open(flow);
-  const auto size = kPartHeaderSize + body.size();
-  const auto longest = flow == kLast ? kLongestOutsideFlows : kLongestFrame;
-  if (queue.empty() || queue.back().uncut || queue.back().bytes.size() + size > longest) {
-    Bytes frame;
-    frame.reserve(kFirstRoom);
-    frame.resize(kSessionHeaderSize, '\0');
-    queue.push_back({std::move(frame), nullptr});
-  }
-  put_part_header(queue.back().bytes, kind, static_cast<std::uint32_t>(body.size()));
-  queue.back().bytes.append(body);
+  auto& frame = frame_for(flow, kPartHeaderSize + body.size());
+  put_part_header(frame, kind, static_cast<std::uint32_t>(body.size()));
+  frame.append(body);
 }
 
 void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail) {
@@ -65,7 +79,7 @@ Bytes LaneQueue::cut(Frame& frame) {
 /// The receiver puts one long message together at a time.
 bool LaneQueue::may_go(Flow flow) {
   if (long_ == flow) return true;
-  if (flow == kLast && waiting_ != bit(kLast)) return false;
+  if (flow == kLast && flows_wait()) return false;
   return long_ == kNone || !frames(flow).front().uncut;
 }
 
@@ -87,6 +101,11 @@ Bytes LaneQueue::take_from(Flow flow) {
 }
 
 Bytes LaneQueue::take() {
+  if (!first_.empty()) {
+    auto frame = std::exchange(first_, {});
+    fill_up(frame);
+    return frame;
+  }
   const auto flow = waiting_ == bit(kLast) ? kLast : next();
   auto frame = take_from(flow);
   if (flow != kLast) turn_ = static_cast<Flow>((flow + 1) % kFlows);
@@ -101,7 +120,7 @@ Bytes LaneQueue::take() {
 /// Small messages to one peer travel together, whichever flow they are of.
 void LaneQueue::fill_up(Bytes& frame) {
   const auto first = turn_;
-  for (Flow i = 0; i < kFlows && (waiting_ & ~bit(kLast)) != 0; ++i) {
+  for (Flow i = 0; i < kFlows && flows_wait(); ++i) {
     const auto flow = static_cast<Flow>((first + i) % kFlows);
     if ((waiting_ & bit(flow)) == 0 || frames(flow).front().uncut) continue;
     if (frame.size() + frames(flow).front().bytes.size() - kSessionHeaderSize > kLongestFrame) continue;

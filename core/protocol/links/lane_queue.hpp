@@ -1,6 +1,7 @@
 // LaneQueue: what waits in one lane of a session, as frames. Messages of one flow keep their order; flows
 // take turns, frame by frame, so that a flood to one child, or a message of 64 MiB, does not stand before
 // those to others. The frames of a long message have others between them, but none of another long message.
+// Mostly all that waits fits into one frame, and is written straight into that.
 #pragma once
 
 #include <cstddef>
@@ -29,7 +30,7 @@ class LaneQueue {
   /// A long part of these two; `head` is shorter than half a frame. `tail` is kept as it is, and cut as its
   /// frames are taken.
   void push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail);
-  bool empty() const { return waiting_ == 0; }
+  bool empty() const { return waiting_ == 0 && first_.empty(); }
   /// The next frame: room for a session header whose flags are set, then parts or a piece of one. Not if
   /// empty.
   Bytes take();
@@ -52,13 +53,16 @@ class LaneQueue {
   static constexpr Flow kNone = 0xFF;
 
   Frames& frames(Flow flow) { return flow == kLast ? last_ : flows_[flow]; }
+  bool flows_wait() const;
   Frames& open(Flow flow);
+  Bytes& frame_for(Flow flow, std::size_t size);
   static Bytes cut(Frame& frame);
   bool may_go(Flow flow);
   Flow next();
   Bytes take_from(Flow flow);
   void fill_up(Bytes& frame);
 
+  Bytes first_{};  ///< of any flows, from before one had frames of its own
   Frames last_{};
   std::vector<Frames> flows_{};  ///< none until a flow is used
   std::uint64_t waiting_ = 0;    ///< a bit for each flow that has frames

@@ -51,16 +51,24 @@ void by_payload(Bench& bench) {
   ::unsetenv("GLIBC_TUNABLES");
 }
 
-void spread(Bench& bench, Cluster& cluster, std::string name, std::uint64_t workers, std::uint64_t threads) {
+void spread(Bench& bench, Cluster& cluster, std::string name, std::uint64_t workers, std::uint64_t threads,
+            std::uint64_t in_flight = kSpread) {
   std::vector<double> rates;
   for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
     const auto answer = cluster.node(0).ask({{"do", "spread_calls"},
                                              {"workers", workers},
                                              {"threads", threads},
+                                             {"in_flight", in_flight},
                                              {"count", bench.amount(300'000)}});
     rates.push_back(answer.at("rate"));
   }
-  bench.report().add({std::move(name), "1/s", Better::higher, std::move(rates), {}, {}, "1,000 in flight"});
+  bench.report().add({std::move(name),
+                      "1/s",
+                      Better::higher,
+                      std::move(rates),
+                      {},
+                      {},
+                      fmt::format("{} in flight", in_flight)});
 }
 
 void by_threads(Bench& bench) {
@@ -79,11 +87,15 @@ void by_workers(Bench& bench) {
   }
 }
 
+/// Calls in flight to one node share a frame, and its wake-ups: the same number spread over more nodes takes
+/// more of them.
 void by_nodes(Bench& bench) {
   for (const std::uint32_t nodes : {3U, 6U, 12U, kMaxNodes}) {
     Cluster cluster(nodes, elsewhere(nodes));
     start_workers(cluster, kSpread);
-    spread(bench, cluster, fmt::format("calls to workers on {} other nodes", nodes - 1), kSpread, 1);
+    const auto name = fmt::format("calls to workers on {} other nodes", nodes - 1);
+    spread(bench, cluster, name, kSpread, 1);
+    spread(bench, cluster, name + ", 500 each", kSpread, 1, std::uint64_t{500} * (nodes - 1));
   }
 }
 

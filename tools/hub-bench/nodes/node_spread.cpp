@@ -34,16 +34,17 @@ struct Answers {
 
 }  // namespace
 
-/// {workers, threads, count}: 1,000 calls on their way in all.
+/// {workers, threads, count, in_flight}: so many calls on their way in all.
 Json NodeProgram::spread_calls(const Json& command) {
   const auto ids = busy_ids(command.at("workers"));
   const std::uint64_t threads = command.at("threads");
   const std::uint64_t each = command.at("count").get<std::uint64_t>() / threads;
+  const std::uint64_t in_flight = command.at("in_flight").get<std::uint64_t>() / threads;
   const EchoPool echo{std::string(kTextSize, 't')};
   std::vector<std::future<double>> callers;
   for (std::uint64_t thread = 0; thread < threads; ++thread) {
     callers.push_back(std::async(std::launch::async, [&, next = thread]() mutable {
-      return pipeline(each, kInFlight / threads, [&] {
+      return pipeline(each, in_flight, [&] {
         return hub_->call<Echoed>(ids[std::exchange(next, next + threads) % ids.size()], echo);
       });
     }));

@@ -207,6 +207,22 @@ TEST_CASE("flows of a lane take turns, in order each, and small messages of them
   CHECK(queue.empty());
 }
 
+TEST_CASE("what fits into one frame goes as it came, and nothing of a flow passes it") {
+  LaneQueue queue;
+  const std::string half(40'000, 'f');
+  queue.push(LaneQueue::kLast, 3, "after all");
+  queue.push(9, 3, "a");
+  queue.push(2, 3, half + "0");
+  queue.push(9, 3, "b");
+  queue.push(2, 3, half + "1");
+  queue.push(2, 3, "c");
+  CHECK(next_of(queue) == Texts{"a", half + "0", "b"});
+  queue.push(2, 3, "d");
+  CHECK(next_of(queue) == Texts{half + "1", "c", "d"});
+  CHECK(next_of(queue) == Texts{"after all"});
+  CHECK(queue.empty());
+}
+
 TEST_CASE("between the pieces of a long message go the short ones of others, but no piece of another") {
   LaneQueue queue;
   queue.push(1, 3, std::string(150'000, 'x'));
