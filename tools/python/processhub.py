@@ -138,8 +138,10 @@ class Client:
                 self._unanswered.discard(child)
                 return answer
             except Error as error:
+                if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
+                    raise lost from error
                 if error.answered or error.code not in ('node_down', 'unknown') or not self._has_store:
-                    raise lost if lost and error.code == 'refused' else error  # no other child takes it again
+                    raise
                 if len(self._died) > 1:
                     raise Error('unknown', 'two nodes were lost with the call in flight; it may have ended '
                                            'them, and goes to no third node') from error
@@ -291,6 +293,8 @@ class Client:
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,
               lost: Error | None = None) -> bytes:
         to, sort, name = child.encode(), message.encode(), b''
+        if lost and not self._has_store:  # this node would take it for a new call
+            raise lost
         if token and self._has_store and flags != SWEEP:
             flags |= NUMBERED  # 5: sent before, and for a durable child only
             name = _number.pack(self._caller, self._last_call, self._last_call, 5 if lost else 0)

@@ -11,6 +11,7 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kNoConnection = std::chrono::seconds(2);      // until that address is tried again
 constexpr Duration kDrainAgain = std::chrono::milliseconds(50);  // after its question has failed
+constexpr Duration kLostAgain = std::chrono::milliseconds(10);  // until a call whose node is lost is repeated
 }  // namespace
 
 Result<void> check_size(const ClientRequest& request, const Gateway& to) {
@@ -62,6 +63,8 @@ void ClientCore::route(ClientRequest request) {
 void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (auto fits = check_size(request, {link.session.node(), link.session.longest()}); !fits)
     return fail(std::move(request), fits.error());
+  // That node may know nothing of numbers, and would hand it to any child.
+  if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
   const auto number = ++last_number_;
   if (request.kind == ClientRequest::Kind::call && link.session.has_store() && !request.to)
     this->number(request);
@@ -263,7 +266,7 @@ void ClientCore::expire() {
     it = waiting_.erase(it);
   }
   ways_.expire(now_, [this](const ClientRequest& request) {
-    finish(request.answer, Error{ErrorCode::refused, "no way to the child in time; nothing was sent"});
+    give_up(request, {ErrorCode::refused, "no way to the child in time; nothing was sent"});
   });
 }
 
@@ -284,11 +287,10 @@ void ClientCore::close(Time now, std::deque<ClientRequest> fresh) {
   const Error closed{ErrorCode::unknown, "the client was closed with the request in flight"};
   const Error unsent{ErrorCode::stopped, "the client was closed; nothing was sent"};
   for (const auto& [number, call] : calls_.all()) finish(call.answer, closed);
-  for (const auto& request : waiting_) finish(request.answer, unsent);
-  ways_.each_held([&](const ClientRequest& request) { finish(request.answer, unsent); });
+  for (const auto& request : waiting_) give_up(request, unsent);
+  ways_.each_held([&](const ClientRequest& request) { give_up(request, unsent); });
   for (const auto& request : fresh) finish(request.answer, unsent);
-  for (const auto& [due, request] : later_)
-    finish(request.answer, request.retry ? request.retry->truth(unsent) : *request.lost);
+  for (const auto& [due, request] : later_) give_up(request, unsent);
   // What was said last, casts above all, goes out before the goodbye.
   const auto has_more = [](const auto& link) {
     const auto& session = link.second.session;
@@ -316,29 +318,25 @@ void ClientCore::fail(Open& call, Error error, NodeId died) {
 /// One that nobody wished to be repeated is so all the same when its node is lost: a durable child does it
 /// once, and for any other child the next node says no.
 void ClientCore::fail(ClientRequest request, Error error) {
-  if (!request.retry && request.number) {
-    const bool lost =
-        !error.answered && (error.code == ErrorCode::node_down || error.code == ErrorCode::unknown);
-    if (request.lost && error.code == ErrorCode::refused)
-      error = *request.lost;
-    else if (lost && now_ < request.deadline && !over_) {
-      request.lost = std::move(error);
-      request.number->again = request.number->strict = true;
-      later_.emplace(now_ + std::chrono::milliseconds(10), std::move(request));
-      return;
-    }
+  if (request.retry) {
+    if (!request.retry->again(error, now_, request.deadline)) return give_up(request, std::move(error));
+    if (request.number) request.number->again = true;
+    const auto due = request.retry->due();
+    later_.emplace(due, std::move(request));
+    return;
   }
-  if (request.retry && request.number) request.number->again = true;
-  if (!request.retry) {
-    settle(&request);
-    return finish(request.answer, std::move(error));
-  }
-  if (!request.retry->again(error, now_, request.deadline)) {
-    settle(&request);
-    return finish(request.answer, request.retry->truth(std::move(error)));
-  }
-  const auto due = request.retry->due();
+  const bool lost =
+      !error.answered && (error.code == ErrorCode::node_down || error.code == ErrorCode::unknown);
+  const auto due = now_ + kLostAgain;
+  if (!request.number || !lost || due >= request.deadline || over_) return give_up(request, std::move(error));
+  request.lost = std::move(error);
+  request.number->again = request.number->strict = true;
   later_.emplace(due, std::move(request));
+}
+
+void ClientCore::give_up(const ClientRequest& request, Error last) {
+  settle(&request);
+  finish(request.answer, request.truth(std::move(last)));
 }
 
 void ClientCore::connect(const std::string& endpoint) {

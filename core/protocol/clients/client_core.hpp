@@ -110,6 +110,8 @@ class ClientCore {
   void number(ClientRequest& request);
   /// Nobody asks for its answer any more.
   void settle(const ClientRequest* request);
+  /// It is sent no more.
+  void give_up(const ClientRequest& request, Error last);
   /// A call ended so, or could not be sent: it is over, or sent again.
   void fail(Open& call, Error error, NodeId died);
   void fail(ClientRequest request, Error error);

@@ -5,6 +5,7 @@
 #include <memory>
 #include <optional>
 #include <string>
+#include <utility>
 
 #include "core/protocol/messaging/call_deaths.hpp"
 #include "core/protocol/messaging/call_number.hpp"
@@ -39,6 +40,14 @@ struct ClientRequest {
   std::optional<CallNumber> number{};
   std::optional<Error> lost{};  ///< how the attempt ended after which it was
   CallDeaths deaths{};
+
+  /// The last error, for all attempts.
+  Error truth(Error last) const {
+    if (retry) return retry->truth(std::move(last));
+    if (!lost || delivered(last) != Delivered::no) return last;
+    if (last.code == ErrorCode::refused) return *lost;  // only a durable child takes it again
+    return {lost->code, lost->message + "; then: " + last.message};
+  }
 };
 
 }  // namespace processhub::protocol

@@ -93,6 +93,10 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
     ends_.fail(request, ErrorCode::no_such_child, "no child '" + shortened(request.id) + "'");
     return true;
   }
+  if (request.number && request.number->strict && !child->durable()) {  // it was not known when the call came
+    ends_.fail(request, ErrorCode::refused, kOnlyOnce);
+    return true;
+  }
   if (child->value->failed) {
     ends_.fail(request, ErrorCode::stopped, "child '" + request.id + "' failed: " + child->value->why);
     return true;

@@ -65,6 +65,8 @@ class CallRouter {
   std::size_t held() const { return held_.size(); }
 
  private:
+  static constexpr const char* kOnlyOnce = "an earlier attempt may have been handled";
+
   void cast_on(CallRequest&& request);
   void tell_every_instance(const Child& child, const CallRequest& request, Time until);
   bool route_to_instance(CallRequest& request, Time until);

@@ -24,8 +24,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
     request.token = calls_.open_for(client, request.token, until, request.id);
     const bool strict = request.number && request.number->strict;
     number_call(request);
-    if (strict && !request.number)
-      return ends_.fail(request, ErrorCode::refused, "an earlier attempt may have been handled");
+    if (strict && !request.number) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
     return route(std::move(request), until);
   }
   cast_on(std::move(request));

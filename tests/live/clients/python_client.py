@@ -102,6 +102,33 @@ def refused_to_the_end():
     check(f'the reason of a refusal is told: {said}', said and (refused < 2 or 'it is full' in said[0]))
 
 
+def repeated_calls(client):
+    """The first attempt may have been handled, whatever becomes of the second."""
+    def lost_and_then(second):
+        def first(*_):
+            client._ask, client._has_store = second, True
+            raise processhub.Error('node_down', 'lost')
+
+        client._ask, had_store = first, client._has_store
+        code = code_of(lambda: client.call('nobody', 'get'))
+        del client._ask
+        client._has_store = had_store
+        return code
+
+    ask = client._ask
+
+    def at_a_node_without_store(*args):
+        client._has_store = False
+        client._session.send = None  # nothing may be sent
+        try:
+            return ask(*args)
+        finally:
+            del client._session.send
+
+    check('a repetition that finds no child', lost_and_then(ask) == 'node_down')
+    check('no repetition without a number', lost_and_then(at_a_node_without_store) == 'node_down')
+
+
 def main():
     durable = sys.argv[1] == '--durable'
     children, calls, *endpoints = sys.argv[2 if durable else 1:]
@@ -110,6 +137,7 @@ def main():
     with processhub.Client(endpoints) as client:
         first_steps(client)
         start_in_parts(client)
+        repeated_calls(client)
         client.start(*({'id': f'py-{i}', 'type': 'counter', 'durable': durable} for i in range(children)))
         failed, codes = 0, {}
         for n in range(calls):
