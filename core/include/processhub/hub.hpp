@@ -119,7 +119,7 @@ class PROCESSHUB_API Hub {
   Future<void> update_metadata(std::string id, Metadata metadata);
   /// Clears `failed`, and the child runs again. One that runs on this node stops and starts again in place,
   /// with its mailbox but without its state; complete when it runs. Error `moved`: it runs elsewhere, and the
-  /// text says where.
+  /// text says where. Error `timeout`, after 10 s: it is durable, and waits for its store.
   Future<void> restart_child(std::string id);
 
   /// A seed at run time: this node and all it knows become one cluster with the nodes behind this address,

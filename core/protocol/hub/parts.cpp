@@ -125,6 +125,7 @@ void HubCore::Parts::tick() {
   durables.tick();
   supervisor.tick();
   requests.tick();
+  restarts.expire(durables.silence());
   calls.tick();
   topics.tick();
   handover.tick();
@@ -143,7 +144,7 @@ Time HubCore::Parts::next_deadline() const {
        handover.next_deadline(),      placement.next_deadline(),     balancer.next_deadline(),
        families.next_deadline(),      durables.next_deadline(),      own.last_words.next_deadline(),
        own.announcer.next_deadline(), own.purge.next_deadline(),     own.departure.next_deadline(),
-       ctx.tally.next_deadline(),     own.commands.next_deadline()});
+       ctx.tally.next_deadline(),     own.commands.next_deadline(),  restarts.next_deadline()});
 }
 
 void HubCore::Parts::flush() {

@@ -7,7 +7,7 @@ void HubCore::Parts::on(event::RestartChild& e) {
   const auto* child = registry.winner(e.id);
   if (child == nullptr || child->value->failed || !supervisor.restart(child->uid))
     return requests.on(std::move(e));
-  restarts.add(child->uid, e.token);
+  restarts.add(child->uid, e.token, child->durable());
 }
 
 void HubCore::Parts::on(event::StoreAnswered& e) {
