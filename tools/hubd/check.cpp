@@ -9,6 +9,7 @@
 #include "core/runtime/admin/spec_check.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
+#include "core/store_id.hpp"
 #include "core/text/listed.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
@@ -89,9 +90,9 @@ Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string
   if (hub.store.empty() || theirs.empty()) return {};
   const auto ours = store::check_store(hub.store, hub.hub_id);
   if (!ours) return ours.error();
-  if (*ours == theirs) return {};
+  if (store::same_store(*ours, theirs)) return {};
   return {ErrorCode::invalid, "store: it is another one than that of " + std::string(node.name()) +
-                                  "; all nodes need the same one"};
+                                  ", or a copy of it; all nodes need the same one"};
 }
 
 Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }

@@ -3,13 +3,24 @@
 #include <utility>
 
 #include "core/protocol/children/stored_spec.hpp"
+#include "core/store_id.hpp"
 
 namespace processhub::protocol {
 
 namespace {
 
-std::string stranger_text(NodeId node) {
-  return node.str() + " uses this store, and is no member here: each durable child runs on one side only";
+Concern concern_of(NodeId stranger, bool member) {
+  if (member)
+    return {"store_copied", true,
+            stranger.str() +
+                " does not write to this node's store, but to a copy of it: durable children "
+                "lose changes when they move",
+            "compare `store` of the two, and stop the node that has the wrong one"};
+  return {
+      "store_shared", true,
+      stranger.str() + " uses this store, and is no member here: each durable child runs on one side only",
+      "if the network is cut, mend that; else these are two clusters: hubctl join makes them one, "
+      "or give each a store of its own"};
 }
 
 }  // namespace
@@ -29,11 +40,7 @@ void Durables::list(std::vector<Concern>& out) const {
                    std::string("the store can lose what durable children have answered: ") + risk_,
                    "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
   const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
-  if (stranger != strangers_.end())
-    out.push_back(
-        {"store_shared", true, stranger_text(stranger->first),
-         "if the network is cut, mend that; else these are two clusters: hubctl join makes them one, "
-         "or give each a store of its own"});
+  if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
   if (!unreadable_.empty())
     out.push_back(
         {"store_damaged", true,
@@ -92,6 +99,10 @@ void Durables::on_removing(const Child& child) {
   erase(child.uid, child.spec->spec.id, stored_spec(*child.spec));
 }
 
+void Durables::on_going(const Child& child) {
+  if (on() && child.durable() && !is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
+}
+
 void Durables::on_edited(const Child& child) const {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
   auto record = *child.spec;
@@ -139,18 +150,29 @@ void Durables::on_looked(const store::Answer& news) {
   risk_ = news.risk;
   if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
     ctx_.log(LogPart::children, LogLevel::warn,
-             "the store's server is another one, or has restarted: durable children save again");
+             "the store has restarted, failed over or been restored: durable children save again");
     since_ = 0;  // it may count from further back, and have children that were removed
     to_save_again_ = 0;
     return look();
   }
   take(news);
+  for (const auto& record : awaited_.take_overdue(ctx_.now))
+    erase(record->uid, record->spec.id, stored_spec(*record));
   since_ = std::max(since_, news.upto);
-  if (!news.more && !std::exchange(read_, true)) events_.on_store_read();
+  if (!news.more && !read_) note_read();
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
   if (news.more || to_save_again_ != kNoNumber) return look();
   next_look_ = ctx_.now + kLookEvery;
+}
+
+/// A store that was lost, or whose name has a slip, looks like a first start in all else.
+void Durables::note_read() {
+  read_ = true;
+  ctx_.log(LogPart::children, LogLevel::info,
+           (since_ == 0 ? "the store is new, it has never had a child: " : "the store is read: ") +
+               store::shown_store(ctx_.config.store));
+  events_.on_store_read();
 }
 
 /// Who removed a child may have ended before the store knew of it: whoever meets it there sees to it.
@@ -164,6 +186,7 @@ void Durables::take(const store::Answer& news) {
     unreadable_.erase(row.uid);
     if (row.erased) {
       if (lives) registry_.remove_spec(row.uid);
+      awaited_.on_erased(row.uid);
       if (const auto record = read_ ? nullptr : read_spec(row))
         events_.on_stopped_before(record->spec.whole(), row.uid.origin);
     } else if (lives) {
@@ -183,12 +206,19 @@ void Durables::take(const store::Answer& news) {
 
 void Durables::see_strangers() {
   auto before = std::exchange(strangers_, {});
-  for (const auto node : alive_) {
-    if (!node || node == ctx_.self() || membership_.is_up(node)) continue;
-    auto& stranger = strangers_[node] = before.try_emplace(node, Stranger{ctx_.now}).first->second;
+  const auto see = [&](NodeId node, bool member) {
+    const auto known = before.find(node);
+    const bool stays = known != before.end() && known->second.member == member;
+    auto& stranger = strangers_[node] = stays ? known->second : Stranger{ctx_.now, member};
     if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.told, true))
-      ctx_.log(LogPart::children, LogLevel::warn, stranger_text(node));
-  }
+      ctx_.log(LogPart::children, LogLevel::warn, concern_of(node, member).text);
+  };
+  for (const auto node : alive_)
+    if (node && node != ctx_.self() && !membership_.is_up(node)) see(node, false);
+  for (const auto& [node, member] : membership_.members())
+    if (member.liveness == Liveness::up && member.record.store == StoreReach::steady &&
+        !std::binary_search(alive_.begin(), alive_.end(), node))
+      see(node, true);
 }
 
 void Durables::note_displaced(const Uid& uid, const Generation& latest) {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/children/awaited_erasures.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
@@ -57,6 +58,8 @@ class Durables {
 
   /// This node removes it, for good.
   void on_removing(const Child& child);
+  /// It is removed, by whichever node.
+  void on_going(const Child& child);
   /// It goes on from its state as this one, which has another spec.
   void renew(const Child& child, const SpecRecord& heir);
   /// Somebody has changed its metadata.
@@ -89,6 +92,7 @@ class Durables {
   void on_looked(const store::Answer& news);
   void take(const store::Answer& news);
   void see_strangers();
+  void note_read();
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
   void erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec);
@@ -110,14 +114,16 @@ class Durables {
   Duration answered_in_{};     ///< the last time
   StoreReach reach_ = StoreReach::unsure;
   std::vector<NodeId> alive_{};
-  /// One that lives by the store's word, and is not up here.
+  /// One that lives by the store's word and is not up here, or a member of which the store knows nothing.
   struct Stranger {
     Time since{};
+    bool member = false;
     bool told = false;
   };
   std::map<NodeId, Stranger> strangers_{};
   std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
+  AwaitedErasures awaited_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};
 };

@@ -203,7 +203,10 @@ class HubCore::Parts final : public Registry::Listener,
 
   // -- Registry::Listener
   void on_child_changed(Child& child) override;
-  void on_child_going(const Child& child) override { placement.on_child_going(child); }
+  void on_child_going(const Child& child) override {
+    placement.on_child_going(child);
+    durables.on_going(child);
+  }
   // -- LinkEvents
   Admission on_hello(const Hello& hello) override { return membership.on_hello(hello); }
   void on_own_endpoint(const std::string& endpoint) override { membership.on_own_endpoint(endpoint); }

@@ -5,6 +5,7 @@
 
 #include "core/hash.hpp"
 #include "core/protocol/membership/cluster_options.hpp"
+#include "core/store_id.hpp"
 
 namespace processhub::protocol {
 
@@ -163,8 +164,9 @@ LinkEvents::Admission Membership::on_hello(const Hello& h) {
     return out;
   }
   if (use_different_stores(self_.types, h.self.types, ctx_.identity.store)) {
-    out.refusal = refusal(id, "its store is another one than that of " + self_.router +
-                                  ": nodes on several machines need a store that all of them reach");
+    out.refusal = refusal(id, "its store is another one than that of " + self_.router + " (" +
+                                  store::shown_store(ctx_.config.store) +
+                                  "), or a copy of it: all nodes need the same file, or the same database");
     return out;
   }
   const auto* old = members_.up_life_of(id);

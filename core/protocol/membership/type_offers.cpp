@@ -4,12 +4,25 @@
 #include <vector>
 
 #include "core/hash.hpp"
+#include "core/store_id.hpp"
 
 namespace processhub::protocol {
 
-std::vector<std::uint64_t> store_offers(std::string_view store) {
-  if (store.empty()) return {};
-  return {hash64(kStoreOffer), hash64(std::string(kStoreOffer) + " " + std::string(store))};
+namespace {
+
+constexpr std::string_view kAFile = "file";  ///< its id names one
+
+std::uint64_t offer_of(std::string_view text) {
+  return hash64(std::string(kStoreOffer) + " " + std::string(text));
+}
+
+}  // namespace
+
+std::vector<std::uint64_t> store_offers(std::string_view id) {
+  if (id.empty()) return {};
+  std::vector<std::uint64_t> offers{hash64(kStoreOffer), offer_of(store::name_in(id))};
+  if (store::names_file(id)) offers.insert(offers.end(), {offer_of(kAFile), offer_of(id)});
+  return offers;
 }
 
 bool offers_store(const OfferedTypes& types) {
@@ -23,9 +36,11 @@ void TypeOffers::lose_store(NodeId node) {
 }
 
 bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::string_view store_of_a) {
-  const auto offers = store_offers(store_of_a);
-  if (offers.empty() || !a || !b) return false;
-  return offers_store(b) && !std::binary_search(b->begin(), b->end(), offers[1]);
+  if (store_of_a.empty() || !a || !offers_store(b)) return false;
+  const auto b_has = [&](std::string_view text) {
+    return std::binary_search(b->begin(), b->end(), offer_of(text));
+  };
+  return !b_has(b_has(kAFile) ? store_of_a : store::name_in(store_of_a));
 }
 
 }  // namespace processhub::protocol

@@ -27,7 +27,7 @@ bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::str
 /// False if nothing is said of it.
 bool offers_store(const OfferedTypes& types);
 /// What a node with this store offers beside its types.
-std::vector<std::uint64_t> store_offers(std::string_view store);
+std::vector<std::uint64_t> store_offers(std::string_view id);
 
 class TypeOffers {
  public:

@@ -348,6 +348,7 @@ void DurableLife::on_refused(const store::Answer& answer) {
 
 void DurableLife::on_claimed_again(const store::Answer& answer) {
   saves_.under_way = false;
+  saves_.bookmark = answer.bookmark;
   if (answer.outcome == store::Outcome::done) return change();
   refusal_ = std::make_unique<const store::Answer>(answer);
 }

@@ -13,6 +13,7 @@
 #include "core/store/postgresql/connection.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
+#include "core/store/rewinds.hpp"
 #include "core/store/row_text.hpp"
 
 namespace processhub::store {
@@ -205,16 +206,8 @@ class PostgresqlBackend final : public Backend {
     auto answer = about_server();  // behind a pooler the server changes, and the connection stays
     const auto alive = std::to_string(Referee::kAlive.count());
     const auto heard = db_.ask(
-        "WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us), "
-        "gone AS (DELETE FROM processhub_nodes n USING now WHERE n.heard < now.us - $3::bigint "
-        "         AND (n.node, n.incarnation) <> ($1, $2::bigint)), "
-        "here AS (INSERT INTO processhub_nodes SELECT $1, $2::bigint, us FROM now "
-        "         ON CONFLICT (node, incarnation) DO UPDATE SET heard = EXCLUDED.heard RETURNING node, "
-        "incarnation) "
-        "SELECT node, incarnation FROM here UNION "
-        "SELECT n.node, n.incarnation FROM processhub_nodes n, now WHERE n.heard >= now.us - $3::bigint "
-        "ORDER BY 1, 2",
-        {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
+        kPostgresqlHear, {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
+    answer.server += rewinds_.count({heard.number(0, 2), heard.number(0, 3), heard.number(0, 4)});
     for (int row = 0; row < heard.count(); ++row)
       answer.alive.push_back(NodeId::of(heard.text(row, 0), heard.number(row, 1)));
     std::sort(answer.alive.begin(), answer.alive.end());
@@ -275,6 +268,7 @@ class PostgresqlBackend final : public Backend {
 
   Connection db_;
   std::string id_{};
+  Rewinds rewinds_{};
   std::optional<PlainSaves> sent_{};  ///< ahead
   bool can_write_ = false;  ///< there is a processhub_write; else the judge does it all, more slowly
 };

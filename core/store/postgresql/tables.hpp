@@ -150,6 +150,21 @@ SELECT value, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint
 FROM processhub_about WHERE name = 'store'
 )";
 
+/// A node says that it lives, and those that were silent for $3 µs are forgotten. All that live, each with
+/// Rewinds::Times.
+inline constexpr const char* kPostgresqlHear = R"(
+WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us),
+  gone AS (DELETE FROM processhub_nodes n USING now
+           WHERE n.heard < now.us - $3::bigint AND (n.node, n.incarnation) <> ($1, $2::bigint)),
+  here AS (INSERT INTO processhub_nodes SELECT $1, $2::bigint, us FROM now
+           ON CONFLICT (node, incarnation) DO UPDATE SET heard = EXCLUDED.heard RETURNING node, incarnation),
+  alive AS (SELECT * FROM here UNION
+            SELECT n.node, n.incarnation FROM processhub_nodes n, now WHERE n.heard >= now.us - $3::bigint),
+  found AS (SELECT coalesce(max(heard) FILTER (WHERE (node, incarnation) = ($1, $2::bigint)), 0) own,
+                   coalesce(max(heard), 0) newest FROM processhub_nodes)
+SELECT node, incarnation, own, newest, us FROM alive, found, now
+)";
+
 inline constexpr const char* kPostgresqlLackingRights = R"(
 SELECT what || ' on ' || name
 FROM (VALUES ('processhub_children', 'SELECT INSERT UPDATE'), ('processhub_changes', 'SELECT UPDATE'),

@@ -14,6 +14,7 @@
 #include <utility>
 
 #include "core/store/referee.hpp"
+#include "core/store/rewinds.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/store_file.hpp"
@@ -78,14 +79,15 @@ class SqliteBackend final : public Backend {
     save_.emplace(*db_,
                   "UPDATE children SET revision = ?, record = ?, saved = ? WHERE uid = ? AND erased = 0 AND "
                   "(epoch, restarts, node, incarnation, revision) <= (?, ?, ?, ?, ?)");
-    // `changed` is unique, and another one after each claim, reset and erasure.
+    // `changed` is another one after each claim, reset and erasure. After a restore it is given out again.
     save_at_.emplace(*db_,
                      "UPDATE children SET revision = ?1, record = ?2, saved = ?3 WHERE rowid = ?4 AND "
-                     "+changed = ?5 AND revision <= ?1");
+                     "+changed = ?5 AND +uid = ?6 AND revision <= ?1");
     erase_.emplace(*db_, "UPDATE children SET erased = 1, record = NULL, changed = ? WHERE uid = ?");
     news_.emplace(*db_,
                   "SELECT uid, id, spec, epoch, restarts, node, incarnation, erased, changed FROM children "
                   "WHERE changed > ? ORDER BY changed LIMIT ?");
+    times_.emplace(*db_, "SELECT max(iif(node = ? AND incarnation = ?, heard, 0)), max(heard) FROM nodes");
     hear_.emplace(*db_, "INSERT OR REPLACE INTO nodes VALUES (?, ?, ?)");
     forget_.emplace(*db_, "DELETE FROM nodes WHERE heard < ?");
     heard_.emplace(*db_, "SELECT node, incarnation FROM nodes ORDER BY node, incarnation");
@@ -119,6 +121,7 @@ class SqliteBackend final : public Backend {
     const Locked locked(lock_);
     check_identity();
     db_->run("BEGIN IMMEDIATE");
+    const auto rewinds = rewinds_;
     try {
       refuse_later_format(db_->number("PRAGMA user_version"));  // another node may have changed the file
       now_ = calendar();
@@ -131,6 +134,7 @@ class SqliteBackend final : public Backend {
       db_->run("COMMIT");
       return answers;
     } catch (...) {
+      rewinds_ = rewinds;
       reset_all();
       sqlite3_exec(db_->get(), "ROLLBACK", nullptr, nullptr, nullptr);
       throw;
@@ -141,9 +145,9 @@ class SqliteBackend final : public Backend {
 
  private:
   using Prepared = std::optional<Statement>;
-  std::array<Prepared*, 17> all() {
-    return {&claim_,  &living_, &insert_, &take_, &save_,  &save_at_, &erase_,   &news_,    &hear_,
-            &forget_, &heard_,  &read_,   &edit_, &reset_, &leave_,   &inherit_, &bequeath_};
+  std::array<Prepared*, 18> all() {
+    return {&claim_, &living_, &insert_, &take_, &save_, &save_at_, &erase_, &news_,    &times_,
+            &hear_,  &forget_, &heard_,  &read_, &edit_, &reset_,   &leave_, &inherit_, &bequeath_};
   }
   void reset_all() {
     for (auto* statement : all()) (*statement)->reset();
@@ -158,7 +162,8 @@ class SqliteBackend final : public Backend {
     struct stat about {};
     if (stat(path_.c_str(), &about) != 0 || identity_ != std::pair(about.st_dev, about.st_ino))
       throw std::runtime_error(
-          "was removed or replaced while it was in use; the nodes that use it have to start anew");
+          "was removed or replaced while it was in use; see that it or a copy is there, then stop all nodes "
+          "and start them again");
   }
 
   static Generation generation_in(const Statement& row, int column) {
@@ -200,9 +205,10 @@ class SqliteBackend final : public Backend {
   }
 
   Answer judge(const Save& save) {
-    save_at_->with(save.revision, Blob{*save.record}, now_, save.bookmark.row, save.bookmark.change).run();
+    const auto uid = uid_texts_.of(save.uid);
+    save_at_->with(save.revision, Blob{*save.record}, now_, save.bookmark.row, save.bookmark.change, uid)
+        .run();
     if (db_->changed() == 1) return {};
-    const auto uid = save.uid.str();
     const auto& [epoch, restarts, node] = save.generation;
     save_
         ->with(save.revision, Blob{*save.record}, now_, uid, epoch, std::uint64_t{restarts}, node.name(),
@@ -231,9 +237,11 @@ class SqliteBackend final : public Backend {
   }
 
   Answer judge(const Look& look) {
+    Answer answer;
+    times_->with(look.node.name(), look.node.incarnation()).step();
+    answer.server = rewinds_.count({times_->number(0), times_->number(1), now_});
     hear_->with(look.node.name(), look.node.incarnation(), now_).run();
     forget_->with(now_ - static_cast<std::uint64_t>(Referee::kAlive.count())).run();
-    Answer answer;
     heard_->with();
     while (heard_->step()) answer.alive.push_back(NodeId::of(heard_->text(0), heard_->number(1)));
     answer.upto = look.since;
@@ -304,8 +312,10 @@ class SqliteBackend final : public Backend {
   std::pair<dev_t, ino_t> identity_{};
   std::uint64_t now_ = 0;  ///< of this batch
   std::uint64_t last_change_ = 0;
+  Rewinds rewinds_{};
+  UidTexts uid_texts_{};
   Prepared claim_{}, living_{}, insert_{}, take_{}, save_{}, save_at_{}, erase_{};
-  Prepared news_{}, hear_{}, forget_{}, heard_{}, read_{}, edit_{}, reset_{};
+  Prepared news_{}, times_{}, hear_{}, forget_{}, heard_{}, read_{}, edit_{}, reset_{};
   Prepared leave_{}, inherit_{}, bequeath_{};
 };
 

@@ -1,6 +1,7 @@
 #include "core/store/sqlite/store_file.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <sys/vfs.h>
 #include <unistd.h>
 
@@ -8,8 +9,10 @@
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
+#include <fstream>
 
 #include "core/store/row_text.hpp"
+#include "core/store_id.hpp"
 
 namespace processhub::store {
 
@@ -45,6 +48,25 @@ bool is_network_folder(const std::string& path) {
 
 bool may_write(const std::string& path) { return faccessat(AT_FDCWD, path.c_str(), W_OK, AT_EACCESS) == 0; }
 
+/// SQLite would take the log for a stale one and delete it, with all that only the log has. A node that makes
+/// the store writes the file first.
+bool has_only_its_log(const std::string& path) {
+  const auto has_bytes = [](const std::string& file) {
+    struct stat about {};
+    return stat(file.c_str(), &about) == 0 && about.st_size > 0;
+  };
+  return has_bytes(path + "-wal") && !has_bytes(path);
+}
+
+/// The same by any path and in any container of this machine, until it boots again.
+std::string id_of(const std::string& name, Sqlite& db) {
+  struct stat about {};
+  if (name.empty() || stat(sqlite3_db_filename(db.get(), "main"), &about) != 0) return name;
+  std::string boot;
+  if (!(std::ifstream("/proc/sys/kernel/random/boot_id") >> boot)) return name;
+  return name + kFileFollows + boot + ':' + std::to_string(about.st_dev) + ':' + std::to_string(about.st_ino);
+}
+
 /// Empty: the file has no tables yet.
 std::string id_in(Sqlite& db, const std::string& hub_id) {
   const auto application = db.number("PRAGMA application_id");
@@ -60,7 +82,7 @@ std::string id_in(Sqlite& db, const std::string& hub_id) {
   if (const auto owner = about("hub_id"); owner != hub_id)
     throw std::runtime_error("belongs to the hub '" + owner + "'");
   db.run("SELECT * FROM children, nodes LIMIT 0");  // throws if one is missing
-  return about("store");
+  return id_of(about("store"), db);
 }
 
 }  // namespace
@@ -84,6 +106,9 @@ Result<void> check_place(const std::string& path) {
   if (const auto folder = folder_of(path); !may_write(folder)) return refusal(folder);
   for (const auto& file : {path, path + ".lock", path + "-wal", path + "-shm"})
     if (!may_write(file) && errno != ENOENT) return refusal(file);
+  if (has_only_its_log(path))
+    return {ErrorCode::invalid, "store: " + path + " is empty or gone, but its log " + path +
+                                    "-wal is not; bring the file back, or remove the log to begin anew"};
   return {};
 }
 
@@ -91,13 +116,13 @@ std::string prepare_file(Sqlite& db, const std::string& hub_id) {
   auto id = id_in(db, hub_id);
   db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   if (!id.empty()) return id;
-  id = fresh_name();
+  const auto name = fresh_name();
   db.run("BEGIN IMMEDIATE");
   db.run(kTables);
-  Statement(db, "INSERT INTO about VALUES ('hub_id', ?), ('store', ?)").with(hub_id, id).run();
+  Statement(db, "INSERT INTO about VALUES ('hub_id', ?), ('store', ?)").with(hub_id, name).run();
   db.run("PRAGMA application_id = 0x50487562; PRAGMA user_version = 1");
   db.run("COMMIT");
-  return id;
+  return id_of(name, db);
 }
 
 Result<std::string> check_sqlite(const std::string& path, const std::string& hub_id) try {
@@ -108,7 +133,7 @@ Result<std::string> check_sqlite(const std::string& path, const std::string& hub
   db.run("BEGIN");  // a node may make the tables meanwhile
   auto id = id_in(db, hub_id);
   // A start does not read all of the file first, and meets such damage later.
-  if (Statement pages(db, "PRAGMA quick_check(1)"); pages.with().step() && pages.text(0) != "ok")
+  if (Statement pages(db, "PRAGMA integrity_check(1)"); pages.with().step() && pages.text(0) != "ok")
     throw std::runtime_error("is damaged: " +
                              std::string(pages.text(0).substr(pages.text(0).rfind('\n') + 1)));
   return id;

@@ -11,7 +11,7 @@ namespace processhub::store {
 
 /// Throws if this version does not know it.
 void refuse_later_format(std::int64_t format);
-/// Refuses a network folder, and what this user cannot write.
+/// Refuses a network folder, what this user cannot write, and a log that has lost its file.
 Result<void> check_place(const std::string& path);
 /// Makes the tables if there are none, and returns the store's id. Throws, before it writes, for a file of
 /// another hub, of a later version or of another program.

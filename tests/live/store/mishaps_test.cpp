@@ -42,6 +42,15 @@ std::string doctor(const ProcessCluster& cluster, const std::string& node) {
       .out;
 }
 
+/// As .backup and .restore of SQLite's shell.
+void copy_database(const std::string& from, const std::string& to) {
+  const processhub::store::Sqlite source(from), target(to);
+  auto* copy = sqlite3_backup_init(target.get(), "main", source.get(), "main");
+  REQUIRE(copy != nullptr);
+  CHECK(eventually([&] { return sqlite3_backup_step(copy, -1) == SQLITE_DONE; }));
+  REQUIRE(sqlite3_backup_finish(copy) == SQLITE_OK);
+}
+
 /// Four nodes. Callers ask `a`; the child `till` begins on `d`.
 struct Four {
   Four() {
@@ -162,6 +171,29 @@ TEST_CASE("durable: two clusters on one store both say so, and lose nothing when
   REQUIRE(one.ask("a", {"join", other.endpoint("b"), "--yes"}).exit == live::done);
   CHECK(one.query("a", {"call", "till", "get"}) == Json{{"total", 5}});
   CHECK(eventually([&] { return !has(doctor(one, "a"), "store_shared"); }));
+}
+
+TEST_CASE("durable: nodes that run put back what a restore has taken from under them") {
+  ProcessCluster cluster;
+  const auto file = use_store(cluster);
+  cluster.start(std::vector<std::string>{"a", "b"});
+  CHECK(eventually([&] { return has(cluster.log("a"), "the store is new"); }));
+  start_till(cluster, "old"), start_till(cluster, "gone");
+  copy_database(file, file + ".copy");
+  start_till(cluster, "new"), start_till(cluster, "newer");
+  REQUIRE(cluster.ask("a", {"call", "old", "add", R"({"by": 2})"}).exit == live::done);
+  REQUIRE(cluster.ask("a", {"stop", "gone"}).exit == live::done);
+  const auto copied = processhub::store::Sqlite(file + ".copy").number("SELECT max(heard) FROM nodes");
+  REQUIRE(eventually(
+      [&] { return processhub::store::Sqlite(file).number("SELECT min(heard) FROM nodes") > copied; }));
+  copy_database(file + ".copy", file);
+  CHECK(eventually([&] {
+    Json states;
+    for (const auto& record : cluster.query("a", {"export"}))
+      states[record.at("id").get<std::string>()] = record.value("state", Json());
+    return states == Json::parse(R"({"new": {"total": 5}, "newer": {"total": 5}, "old": {"total": 7}})");
+  }));
+  CHECK(has(cluster.log("a"), "been restored"));
 }
 
 }  // namespace mishaps_test

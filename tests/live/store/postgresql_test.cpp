@@ -257,6 +257,37 @@ TEST_CASE("postgresql: after a failover to a standby that lags, children that ru
   }));
 }
 
+TEST_CASE("postgresql: a look says when the tables have gone back" * doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  const auto backend = store::open_postgresql(server.where(), "probe");
+  const auto look = [&] {
+    return backend.value()->carry_out({store::Look{0, processhub::NodeId::of("a", 1)}}).value().at(0).server;
+  };
+  const auto before = look();
+  CHECK(look() == before);
+  server.sql("UPDATE processhub_nodes SET heard = heard - 1");
+  const auto after = look();
+  CHECK(after != before);
+  CHECK(look() == after);
+}
+
+TEST_CASE("postgresql: the doctor names a member that writes to a copy" * doctest::skip(!is_here())) {
+  const Server server;
+  server.add_database("shop");
+  REQUIRE(processhub::store::open_postgresql(server.where("shop"), "probe").ok());
+  server.sql("CREATE DATABASE copy TEMPLATE shop");
+  ProcessCluster cluster("probe");
+  cluster.start("a", {"--store", server.where("shop"), "--store_wait", "1s"});
+  cluster.start("b", {"--store", server.where("copy"), "--store_wait", "1s"});
+  for (const auto* name : {"a", "b"})
+    CHECK(
+        eventually([&] { return cluster.log(name).find("but to a copy of it") != std::string::npos; }, 60s));
+  const auto doctor =
+      live::run_program({live::program_path("zmq-monitor"), cluster.endpoint("a"), "--json", "doctor"});
+  CHECK(doctor.out.find("store_copied") != std::string::npos);
+}
+
 TEST_CASE("postgresql: the doctor names settings that lose commits" * doctest::skip(!is_here())) {
   const Server server;
   ProcessCluster cluster("probe");

@@ -123,4 +123,27 @@ TEST_CASE("calls that a crashed worker had handled are not called undelivered, w
   }
 }
 
+TEST_CASE(
+    "a durable child stays stopped, and its id is free, if who stopped it ends before the store knows") {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    CAPTURE(seed);
+    ph::testing::Cluster cluster({.seed = seed, .types = ph::WorkerTypes{}.add<Fragile>("fragile")});
+    cluster.add_nodes({"a", "b"});
+    const ph::ChildSpec spec{.id = "f", .type = "fragile", .durable = true};
+    REQUIRE(cluster.ensure("a", {spec}));
+    cluster.run_for(2s);  // both have read its row
+    cluster.cut_store("a");
+    cluster.begin_stop("a", {"f"});
+    cluster.run_for(100ms);
+    cluster.crash("a");
+    cluster.run_for(2s);
+    if (seed % 2 == 0) {
+      cluster.crash("b"), cluster.restart("b");
+      REQUIRE(cluster.settle());
+    }
+    const auto started = cluster.start("b", {spec});
+    CHECK((started && *started));
+  }
+}
+
 }  // namespace testing_kit_ends_test

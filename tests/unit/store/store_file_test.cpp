@@ -3,13 +3,19 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
 #include <filesystem>
 #include <fstream>
 #include <iterator>
 #include <map>
 #include <string>
+#include <utility>
+#include <vector>
 
+#include "core/protocol/membership/type_offers.hpp"
+#include "core/store/rewinds.hpp"
 #include "core/store/sqlite/sqlite_store.hpp"
+#include "core/store_id.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -49,7 +55,7 @@ TEST_CASE("store file: a check gives the id of one that is in use, left by a cra
   const auto id = backend.value()->id();
   CHECK(check(file).value() == id);
   for (const auto* end : {"", "-wal", "-shm"}) std::filesystem::copy_file(file + end, crashed + end);
-  CHECK(check(crashed).value() == id);
+  CHECK(name_in(check(crashed).value()) == name_in(id));
   backend->reset();
   CHECK(check(file).value() == id);
 }
@@ -102,6 +108,94 @@ TEST_CASE("store file: a check finds a page that was overwritten") {
   const auto checked = check(file);
   REQUIRE_FALSE(checked);
   CHECK_MESSAGE(checked.error().message.find("is damaged: ") != std::string::npos, checked.error().message);
+}
+
+TEST_CASE("store file: a check finds an index that lacks a row") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  REQUIRE(open_sqlite(file, "shop").value()->carry_out({claim(1, "ada", gen(1))}).ok());
+  const auto bytes = files_beside(file).at(file);
+  std::fstream(file).seekp(static_cast<std::streamoff>(bytes.rfind("ada"))) << 'x';
+  const auto checked = check(file);
+  REQUIRE_FALSE(checked);
+  CHECK_MESSAGE(checked.error().message.find("missing from index") != std::string::npos,
+                checked.error().message);
+}
+
+TEST_CASE("store file: a copy is another store, and another path to the file is not") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  const auto id = open_sqlite(file, "shop").value()->id();
+  std::filesystem::copy_file(file, folder / "copy.db");
+  std::filesystem::create_symlink(file, folder / "link.db");
+  const auto copy = check(folder / "copy.db").value();
+  const std::string of_an_earlier_version(name_in(id));
+  const std::map<std::string, bool> same{{check(folder / "link.db").value(), true},
+                                         {of_an_earlier_version, true},
+                                         {copy, false},
+                                         {"other", false}};
+  const auto offers = [](const std::string& of) {
+    auto all = protocol::store_offers(of);
+    std::ranges::sort(all);
+    return protocol::OfferedTypes(all);
+  };
+  REQUIRE(same.size() == 4);
+  for (const auto& [theirs, is] : same) {
+    CHECK(same_store(id, theirs) == is);
+    CHECK(protocol::use_different_stores(offers(id), offers(theirs), id) != is);
+    CHECK(protocol::use_different_stores(offers(theirs), offers(id), theirs) != is);
+  }
+}
+
+TEST_CASE("store file: a log that has lost its file is refused, and stays") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  const std::string crashed = folder / "crashed.db";
+  const auto backend = open_sqlite(file, "shop");
+  std::filesystem::copy_file(file + "-wal", crashed + "-wal");
+  SUBCASE("it is gone") {}
+  SUBCASE("it is empty") { REQUIRE(std::ofstream(crashed).good()); }
+  const auto before = files_beside(crashed);
+  const auto opened = open_sqlite(crashed, "shop");
+  REQUIRE_FALSE(opened);
+  CHECK(opened.error().message.find("but its log") != std::string::npos);
+  CHECK(check(crashed).error().message == opened.error().message);
+  CHECK((files_beside(crashed) == before));
+}
+
+TEST_CASE("store file: after a restore a look says so, and no save goes to the row of another child") {
+  const TemporaryDirectory folder;
+  const std::string file = folder / "store.db";
+  const auto backend = open_sqlite(file, "shop");
+  const auto ask = [&](const Request& request) {
+    return backend.value()->carry_out({request}).value().at(0);
+  };
+  const Look look{0, NodeId::of("a", 1)};
+  const auto server = ask(look).server;
+  const auto bookmark = ask(claim(1, "ada", gen(1))).bookmark;
+  CHECK(ask(look).server == server);
+  Sqlite(file).run("DELETE FROM children; UPDATE nodes SET heard = heard - 1");
+  CHECK(ask(look).server != server);
+  ask(claim(2, "bob", gen(1)));
+  CHECK(ask(Save{uid(1), gen(1), 1, bytes("of ada"), bookmark}).outcome == Outcome::erased);
+  CHECK(text(ask(claim(2, "bob", gen(1))).record) == "none");
+}
+
+TEST_CASE("store: it has gone back if it lacks the last look, unless the node was silent for long") {
+  constexpr std::uint64_t kLeft = 100'000'000;
+  const std::vector<std::pair<Rewinds::Times, std::uint64_t>> cases{
+      {{kLeft, kLeft}, 0},                  // as it was left
+      {{kLeft + 1, kLeft + 1}, 0},          // a look whose answer was lost
+      {{kLeft - 1, kLeft + 9'000'000}, 1},  // an earlier one
+      {{0, 0}, 1},                          // from before any node
+      {{0, kLeft + 1'000'000}, 1},          // from before this one, and another has looked since
+      {{0, kLeft + 9'000'000}, 0},          // another one has forgotten it
+  };
+  for (const auto& [found, count] : cases) {
+    Rewinds rewinds;
+    CHECK(rewinds.count({0, 0, kLeft}) == 0);
+    CHECK(rewinds.count(found) == count);
+  }
 }
 
 }  // namespace store_file_test
