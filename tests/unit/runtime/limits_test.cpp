@@ -60,7 +60,8 @@ Error of_full_mailbox() {
 
 /// Keeps the last text, and says it again.
 struct Note : Worker {
-  static void handlers(Handlers<Note>& h) { h.on<&Note::write>().on<&Note::add>(); }
+  static void handlers(Handlers<Note>& h) { h.on<&Note::write>().on<&Note::add>().on<&Note::length>(); }
+  Total length(const Get&) const { return {static_cast<std::int64_t>(last.other.size())}; }
   AskFor add(const Add& m) const { return {text(static_cast<std::size_t>(m.by))}; }
   AskFor& state() { return last; }
   AskFor write(const AskFor& m) { return last = m; }
@@ -224,8 +225,12 @@ TEST_CASE("limits: a larger max_message_size and max_state count for typed messa
   const auto said = node.client->call<AskFor>("note", large, 100s).get();
   REQUIRE_MESSAGE(said.ok(), said.error().message);
   CHECK(said->other.size() == large.other.size());
-  CHECK(node.hub->restart_child("note").get());  // from its record
-  CHECK(node.client->call<AskFor>("note", AskFor{"short"}, 100s).get().ok());
+  // From its record. A slow build reads that for longer than `restart_child` waits, and the restart goes on.
+  if (const auto restarted = node.hub->restart_child("note").get(); !restarted)
+    CHECK_MESSAGE(restarted.error().message.ends_with("the restart goes on"), restarted.error().message);
+  const auto length = node.client->call<Total>("note", Get{}, 100s).get();
+  REQUIRE_MESSAGE(length.ok(), length.error().message);
+  CHECK(length->total == std::ssize(large.other));
 }
 
 TEST_CASE("limits: an answer that is too long for a client names the limit") {
