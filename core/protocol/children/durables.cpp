@@ -53,6 +53,13 @@ std::string Durables::silence() const {
   return is_silent() ? "the store has not answered for " + seconds_text(ctx_.now - asked_at_) : std::string();
 }
 
+bool Durables::look_for(const std::string& id) {
+  if (!knows_all()) return true;
+  if (!vacancies_.seek(id)) return false;
+  if (asked_at_ == kNever) next_look_ = ctx_.now;
+  return true;
+}
+
 void Durables::tick() {
   if (!on()) return;
   if (ctx_.now >= next_look_) look();
@@ -86,6 +93,7 @@ Time Durables::next_deadline() const {
 void Durables::look() {
   next_look_ = kNever;  // until it is answered
   asked_at_ = ctx_.now;
+  vacancies_.on_look();
   ctx_.emit(effect::AskStore{store::Look{since_, events_.runs_children() ? ctx_.self() : NodeId()}});
 }
 
@@ -100,7 +108,9 @@ void Durables::on_removing(const Child& child) {
 }
 
 void Durables::on_going(const Child& child) {
-  if (on() && child.durable() && !is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
+  if (!on() || !child.durable()) return;
+  vacancies_.add(child.spec->spec.id);
+  if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
 }
 
 void Durables::on_edited(const Child& child) const {
@@ -126,10 +136,8 @@ void Durables::judge_rivals(const Child& a, const Child& b) {
 }
 
 void Durables::on(event::StoreAnswered& answered) {
-  if (const auto* renewed = std::get_if<store::Renew>(&answered.request)) {
-    next_look_ = std::min(next_look_, ctx_.now);  // for the heir
-    return registry_sync_.remove_spec(renewed->uid);
-  }
+  if (const auto* renew = std::get_if<store::Renew>(&answered.request))
+    return on_renewed(*renew, answered.answer.outcome);
   if (const auto* claim = std::get_if<store::Claim>(&answered.request)) {
     const auto* child = registry_.find(claim->uid);
     const bool lives = child != nullptr && child->spec;
@@ -141,6 +149,13 @@ void Durables::on(event::StoreAnswered& answered) {
     return;
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
+}
+
+/// Both are told together, so that few nodes see the id without a child.
+void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
+  registry_sync_.remove_spec(renew.uid);
+  if (outcome == store::Outcome::done && !registry_.seen().contains(renew.heir))
+    registry_sync_.add_spec(read_spec(*renew.spec));
 }
 
 void Durables::on_looked(const store::Answer& news) {
@@ -162,6 +177,7 @@ void Durables::on_looked(const store::Answer& news) {
   if (!news.more && !read_) note_read();
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
+  if (!news.more) events_.on_looked_for(vacancies_.close());
   if (news.more || to_save_again_ != kNoNumber) return look();
   next_look_ = ctx_.now + kLookEvery;
 }
@@ -192,6 +208,7 @@ void Durables::take(const store::Answer& news) {
     } else if (lives) {
       see_claim(*child, row.generation);
     } else if (registry_.seen().contains(row.uid)) {
+      vacancies_.add(row.id);
       erase(row.uid, row.id, row.spec);
     } else if (auto record = read_spec(row)) {
       fresh.push_back(std::move(record));

@@ -15,6 +15,7 @@
 
 #include "core/protocol/children/awaited_erasures.hpp"
 #include "core/protocol/children/supervisor.hpp"
+#include "core/protocol/children/vacancies.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
@@ -33,6 +34,8 @@ class DurableEvents {
   virtual void on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
   /// All that the store had before this node came is known.
   virtual void on_store_read() = 0;
+  /// Somebody waits to hear whether these live.
+  virtual void on_looked_for(const std::vector<std::string>& ids) = 0;
   /// Whether this node may run any child now, as far as the others allow it.
   virtual bool runs_children() const = 0;
   virtual void on_store_reach(StoreReach reach) = 0;
@@ -50,8 +53,10 @@ class Durables {
         events_(events) {}
 
   bool on() const { return !ctx_.identity.store.empty(); }
-  /// False: an id that is not known may live all the same.
+  /// All that the store had before this node came is known.
   bool knows_all() const { return read_ || !on(); }
+  /// Of an id that the registry does not have. True: it may live all the same, and the store is asked.
+  bool look_for(const std::string& id);
   void list(std::vector<Concern>& out) const;
   /// What the store has kept waiting for long; empty: it answers.
   std::string silence() const;
@@ -90,6 +95,7 @@ class Durables {
   void judge_reach();
   void look();
   void on_looked(const store::Answer& news);
+  void on_renewed(const store::Renew& renew, store::Outcome outcome);
   void take(const store::Answer& news);
   void see_strangers();
   void note_read();
@@ -124,6 +130,7 @@ class Durables {
   std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
   AwaitedErasures awaited_{};
+  Vacancies vacancies_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
   std::map<Uid, Generation> displaced_by_{};
 };

@@ -30,9 +30,9 @@ void Families::on_crashed(const std::string& parent) {
   }
 }
 
-void Families::note_lost(const std::string& parent, Time due) {
-  lost_[parent] = due;
-  look_due_ = std::min(look_due_, due);
+void Families::note_lost(const std::string& parent, Lost lost) {
+  lost_[parent] = lost;
+  look_due_ = std::min(look_due_, lost.due);
 }
 
 /// News of the two may come in any order, and be repaired late.
@@ -44,14 +44,15 @@ void Families::on_inserted(const std::vector<std::string>& ids) {
     if (child == nullptr) continue;
     const auto& parent = child->spec->spec.kind->parent;
     if (!parent.empty() && registry_.winner(parent) == nullptr && !lost_.contains(parent))
-      note_lost(parent, ctx_.now + patience);
+      note_lost(parent, {.due = ctx_.now + patience});
   }
 }
 
 void Families::on_removed(const std::vector<std::string>& ids) {
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
   for (const auto& id : ids)
-    if (registry_.parents().contains(id) && registry_.winner(id) == nullptr) note_lost(id, ctx_.now);
+    if (registry_.parents().contains(id) && registry_.winner(id) == nullptr)
+      note_lost(id, {.due = ctx_.now, .ended = true});
 }
 
 /// One node says it for all: the first owner; whoever knows, if there is none.
@@ -59,20 +60,32 @@ bool Families::is_ours(const Child& child) const {
   return child.owners().empty() || child.owners()[0] == ctx_.self();
 }
 
+/// False: all that are left live on.
+bool Families::end_orphans(const std::string& parent, Lost& lost) {
+  bool some = false;
+  for (const auto slot : registry_.children_of(parent)) {
+    const auto* child = registry_.at(slot);
+    if (child == nullptr || !child->spec || (child->durable() && !lost.ended)) continue;
+    some = true;
+    if (is_ours(*child) || (child->durable() && lost.overdue)) end(*child);  // its owner may not have seen it
+  }
+  lost.overdue = true;
+  if (!some) ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
+  return some;
+}
+
 void Families::tick(bool knows_all) {
   if (ctx_.now < look_due_) return;
   constexpr Duration kAgain = std::chrono::seconds(1);
   look_due_ = kNever;
   for (auto it = lost_.begin(); it != lost_.end();) {
-    const bool over = registry_.winner(it->first) != nullptr || !registry_.parents().contains(it->first);
-    if (!over && ctx_.now >= it->second) {
-      for (const auto slot : registry_.children_of(it->first)) {
-        const auto* child = registry_.at(slot);
-        if (knows_all && child != nullptr && child->spec && is_ours(*child)) end(*child);
-      }
-      it->second = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
+    auto& [parent, lost] = *it;
+    bool over = registry_.winner(parent) != nullptr || !registry_.parents().contains(parent);
+    if (!over && ctx_.now >= lost.due) {
+      if (knows_all && !durables_.look_for(parent)) over = !end_orphans(parent, lost);
+      lost.due = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
     }
-    if (!over) look_due_ = std::min(look_due_, it->second);
+    if (!over) look_due_ = std::min(look_due_, lost.due);
     it = over ? lost_.erase(it) : std::next(it);
   }
 }

@@ -1,12 +1,14 @@
 // Families: children that belong to others, where nobody asks for a stop. (What a stop takes along is the
 // business of Requests.) A crash ends those that crash with their parent, and what has lost its parent ends:
-// it was started on one side while the parent was stopped on the other.
+// it was started on one side while the parent was stopped on the other. A durable child ends only with a
+// parent that was seen to end: it outlives all nodes, which its parent may not.
 #pragma once
 
 #include <map>
 #include <string>
 #include <vector>
 
+#include "core/protocol/children/durables.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/registry_sync.hpp"
@@ -15,8 +17,8 @@ namespace processhub::protocol {
 
 class Families {
  public:
-  Families(Context& context, Registry& registry, RegistrySync& registry_sync)
-      : ctx_(context), registry_(registry), registry_sync_(registry_sync) {}
+  Families(Context& context, Registry& registry, RegistrySync& registry_sync, Durables& durables)
+      : ctx_(context), registry_(registry), registry_sync_(registry_sync), durables_(durables) {}
 
   /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs.
   void on_crashed(const std::string& parent);
@@ -29,14 +31,22 @@ class Families {
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
 
  private:
+  struct Lost {
+    Time due{};
+    bool ended = false;    ///< this node has seen it go
+    bool overdue = false;  ///< the owners of its children have had their turn
+  };
+
   void end(const Child& child);
-  void note_lost(const std::string& parent, Time due);
+  void note_lost(const std::string& parent, Lost lost);
+  bool end_orphans(const std::string& parent, Lost& lost);
   bool is_ours(const Child& child) const;
 
   Context& ctx_;
   Registry& registry_;
   RegistrySync& registry_sync_;
-  std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
+  Durables& durables_;
+  std::map<std::string, Lost> lost_{};  ///< parents that live children name and that do not live
   Time look_due_{kNever};
 };
 

@@ -67,6 +67,11 @@ void StaticChildren::on_removed(std::string_view id) {
   if (it != values_.end() && !it->second.stopped) set(it->first, it->second.spec_hash, true);
 }
 
+bool StaticChildren::is_wanted(std::string_view id) const {
+  const auto it = values_.find(id);
+  return it != values_.end() && !it->second.stopped;
+}
+
 /// Nobody has to hear of it from here: all read the same in the store.
 void StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
   if (std::binary_search(declared_.begin(), declared_.end(), hash64(spec.id)))
@@ -273,11 +278,11 @@ void StaticChildren::start_if_missing(std::size_t index) {
     if (!values_.contains(spec.id)) renew(index);  // it has outlived all nodes
     return;
   }
-  if (awaits_parent(spec) || (spec.durable && !durables_.knows_all())) return;
+  if (awaits_parent(spec)) return;
   const auto hash = spec_hashes_[index];
   const auto known = values_.find(spec.id);
   const bool same = known != values_.end() && known->second.spec_hash == hash;
-  if (same && known->second.stopped) return;
+  if ((same && known->second.stopped) || (spec.durable && durables_.look_for(spec.id))) return;
   if (requests_.create(ChildSpec(spec), 0) == nullptr) {
     if (unable_.insert(spec.id).second)
       ctx_.log(LogPart::children, LogLevel::error,

@@ -36,6 +36,8 @@ class StaticChildren {
   void on_removed(std::string_view id);
   /// The same, of a durable one, before any node of this cluster was there: `by` had started it.
   void on_stopped_before(const ChildSpec& spec, NodeId by);
+  /// A file has declared it, and nobody has stopped it.
+  bool is_wanted(std::string_view id) const;
   /// Something happened that one may have waited for.
   void look_again() { changed_ = true; }
   /// The same if these, which came or went, concern a file.

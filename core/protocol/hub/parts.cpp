@@ -40,7 +40,7 @@ HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),
-      families(ctx, registry, registry_sync),
+      families(ctx, registry, registry_sync, durables),
       restarts(ctx) {
   ctx.sync = strategies.synchronization->plan();
   registry.tell_places(balancer.on());

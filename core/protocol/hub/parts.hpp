@@ -316,6 +316,7 @@ class HubCore::Parts final : public Registry::Listener,
     own.settlement.note_change();
     statics.look_again();
   }
+  void on_looked_for(const std::vector<std::string>& ids) override;
   bool runs_children() const override { return !quorum.lost(); }
   void on_store_reach(StoreReach reach) override { membership.set_store_reach(reach); }
   // -- OptionChangeEvents

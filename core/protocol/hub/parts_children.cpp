@@ -60,7 +60,9 @@ void HubCore::Parts::on_stopped(const LocalChild& child, std::vector<PostedMessa
   restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
   placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) placement.enqueue(*known);  // one that was only prepared has no row that changes
-  if (!leftovers.empty()) calls.reroute(std::move(leftovers), child.spec->spec.id, removed);
+  if (leftovers.empty()) return;
+  const bool has_heir = child.spec->spec.kind->durable && statics.is_wanted(child.spec->spec.id);
+  calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);
 }
 
 void HubCore::Parts::on_undelivered(std::vector<PostedMessage> messages, const std::string& id) {
@@ -106,6 +108,11 @@ void HubCore::Parts::on_finished(const LocalChild& child) {
 void HubCore::Parts::on_erased(const Uid& uid) {
   if (auto* child = registry.find(uid); child != nullptr && requests.waits_for(*child))
     requests.on_child_changed(*child);
+}
+
+void HubCore::Parts::on_looked_for(const std::vector<std::string>& ids) {
+  if (!ids.empty()) statics.look_again(ids);
+  for (const auto& id : ids) calls.look_again(id);
 }
 
 void HubCore::Parts::remove_child(Child& child) {

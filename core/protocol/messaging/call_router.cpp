@@ -14,7 +14,7 @@ constexpr std::uint32_t kMaxHops = 8;
 }  // namespace
 
 CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-                       Supervisor& supervisor, const Placement& placement, const Durables& durables)
+                       Supervisor& supervisor, const Placement& placement, Durables& durables)
     : ctx_(context),
       registry_(registry),
       links_(links),
@@ -89,7 +89,7 @@ void CallRouter::route(CallRequest&& request, Time until) {
 bool CallRouter::try_route(CallRequest& request, Time until) {
   auto* child = registry_.winner(request.id);
   if (child == nullptr) {
-    if (!membership_.joined() || !durables_.knows_all()) return false;
+    if (!membership_.joined() || durables_.look_for(request.id)) return false;
     ends_.fail(request, ErrorCode::no_such_child, "no child '" + shortened(request.id) + "'");
     return true;
   }

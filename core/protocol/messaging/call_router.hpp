@@ -28,7 +28,7 @@ namespace processhub::protocol {
 class CallRouter {
  public:
   CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-             Supervisor& supervisor, const Placement& placement, const Durables& durables);
+             Supervisor& supervisor, const Placement& placement, Durables& durables);
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
@@ -48,6 +48,10 @@ class CallRouter {
   void reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed);
   /// The view is agreed again, and it is known what runs: what waits for a child that nobody will run ends.
   void look_again() { held_.look_again(); }
+  /// More is known of this id.
+  void look_again(const std::string& id) {
+    if (held_.contains(id)) ready_.add(id);
+  }
   /// Something about this child changed: what waits for it may go now.
   void on_child_changed(const Child& child);
   /// What waits for a child that goes to `to`: sent there at once, as far as the session takes it.
@@ -86,7 +90,7 @@ class CallRouter {
   Links& links_;
   Membership& membership_;
   Supervisor& supervisor_;
-  const Durables& durables_;
+  Durables& durables_;
   Recipients recipients_;
   ReadyChildren ready_;
   RouteDrains drains_;

@@ -56,7 +56,7 @@ bool CallRouter::work() {
 void CallRouter::on_child_changed(const Child& child) {
   if (!child.spec) return;
   close_direct_way(child);
-  if (held_.contains(child.spec->spec.id)) ready_.add(child.spec->spec.id);
+  look_again(child.spec->spec.id);
 }
 
 /// Instances of one child have no common order.

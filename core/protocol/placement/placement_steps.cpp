@@ -111,7 +111,9 @@ void Placement::carry_out(const Step& step, Child& child) {
 }
 
 void Placement::stop(const Child& child, const Step& step) {
-  const auto level = step.reason == StopReason::move ? LogLevel::info : LogLevel::warn;
+  const bool loses_nothing =
+      step.reason == StopReason::move || (step.reason == StopReason::shutdown && child.durable());
+  const auto level = loses_nothing ? LogLevel::info : LogLevel::warn;
   if (step.why != nullptr && step.node)
     ctx_.note(LogPart::moves, level, "stopped, " + step.node.str() + " " + step.why, child.spec->spec.id);
   else if (step.why != nullptr)

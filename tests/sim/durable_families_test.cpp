@@ -1,0 +1,126 @@
+// A durable child is erased when its parent ends, and not because its parent is out of sight.
+#include <doctest/doctest.h>
+
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "transport/sim/checks/quiet_checks.hpp"
+#include "transport/sim/checks/safety_checks.hpp"
+#include "transport/sim/engine/sim_cluster.hpp"
+#include "transport/sim/engine/sim_store.hpp"
+#include "transport/sim/workers/mixed_workers.hpp"
+
+namespace durable_families_test {
+
+using namespace processhub;
+using namespace processhub::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+const std::vector<std::string> kNodes{"a", "b", "c"};
+
+ClusterOptions options_for(std::uint64_t seed) {
+  ClusterOptions options{.seed = seed, .store = true};
+  options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
+  return options;
+}
+
+/// Three nodes and the child "parent".
+class Family {
+ public:
+  Family(std::uint64_t seed, bool durable_parent) : cluster(options_for(seed)) {
+    for (const auto& name : kNodes) cluster.add_node(name, kNodes);
+    comes_to_rest();
+    cluster.start("a", {{.id = "parent", .type = "ledger", .durable = durable_parent}});
+    comes_to_rest();
+  }
+  void start_child_at(const std::string& node) {
+    cluster.start(node, {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
+    comes_to_rest();
+    REQUIRE(book(node, "child") == "1");
+  }
+  /// How many entries it has then, or the error.
+  std::string book(const std::string& node, const std::string& id) {
+    const auto& call = cluster.call(node, id, "book", "@" + std::to_string(++bookings_), 20s);
+    REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
+    return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
+  }
+  void only_a_is_back() {
+    for (const auto& name : kNodes) cluster.crash(name);
+    cluster.add_node("a", {});
+  }
+  void comes_to_rest() {
+    REQUIRE(quiet_.settle(120s));
+    for (const auto& violation : cluster.violations()) FAIL_CHECK(violation.what);
+  }
+
+  SimCluster cluster;
+
+ private:
+  SafetyChecks safety_{cluster};
+  QuietChecks quiet_{cluster, safety_};
+  int bookings_ = 0;
+};
+
+}  // namespace
+
+TEST_CASE("durable families: a child comes back though its parent does not, and belongs to the next one") {
+  Family family(1, false);
+  family.start_child_at("b");
+  family.only_a_is_back();
+  family.cluster.run_for(60s);
+  CHECK(family.book("a", "child") == "2");
+  family.cluster.start("a", {{.id = "parent", .type = "ledger"}});
+  family.comes_to_rest();
+  family.cluster.stop("a", protocol::event::Select::ids, {"parent"});
+  family.comes_to_rest();
+  CHECK(family.book("a", "child") == "no_such_child");
+}
+
+TEST_CASE("durable families: a child waits for a parent that the store has yet to tell of") {
+  Family family(1, true);
+  auto& cluster = family.cluster;
+  family.start_child_at("b");
+  std::vector<ChildSpec> others(store::Referee::kRowsOfALook, {.type = "ledger", .durable = true});
+  for (std::size_t i = 0; i < others.size(); ++i) others[i].id = "other" + std::to_string(i);
+  cluster.start("a", std::move(others));
+  family.comes_to_rest();
+  for (const auto& name : kNodes) {  // its claims make it the last of the news
+    cluster.migrate("a", "parent", name);
+    cluster.run_for(1s);
+  }
+  family.only_a_is_back();
+  REQUIRE(cluster.run_until([&] { return cluster.node("a").registry().contains("child"); }, 10s));
+  REQUIRE_FALSE(cluster.node("a").registry().contains("parent"));
+  cluster.store()->away = true;
+  cluster.run_for(60s);
+  cluster.store()->away = false;
+  family.comes_to_rest();
+  CHECK(family.book("a", "child") == "2");
+}
+
+TEST_CASE("durable families: a child ends whose parent was stopped on the other side of a cut") {
+  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
+    CAPTURE(seed);
+    Family family(seed, seed % 2 == 0);
+    auto& cluster = family.cluster;
+    auto others = kNodes;
+    const auto alone = others.at(seed % 3);
+    std::erase(others, alone);
+    cluster.split({alone}, others);
+    cluster.run_for(10s);
+    cluster.start(alone, {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
+    cluster.stop(others[0], protocol::event::Select::ids, {"parent"});
+    cluster.run_for(10s);
+    cluster.heal_all();
+    family.comes_to_rest();
+    family.only_a_is_back();
+    CHECK(family.book("a", "child") == "no_such_child");
+  }
+}
+
+}  // namespace durable_families_test
