@@ -21,8 +21,9 @@ Result<T> by_scheme(const std::string& where, const std::string& hub_id, OfStore
   if (where.starts_with(kSqlite)) return sqlite(where.substr(kSqlite.size()), hub_id);
   if (where.starts_with("postgresql://") || where.starts_with("postgres://"))
     return postgresql(where, hub_id);
+  const auto cut = where.find_first_of(":=");  // a password may follow
   return {ErrorCode::invalid,
-          "store: '" + where +
+          "store: '" + (cut == std::string::npos ? where : where.substr(0, cut + 1) + "...") +
               "' is none that this program knows; it may be sqlite:FILE or postgresql://HOST/DATABASE"};
 }
 

@@ -52,7 +52,7 @@ Answer Referee::judge(const Claim& claim) {
 Answer Referee::judge(const Save& save) {
   Answer answer;
   const auto at = rows_.find(save.uid);
-  if (at == rows_.end() || at->second.erased) {
+  if (at == rows_.end() || at->second.erased || at->second.generation < save.generation) {
     answer.outcome = Outcome::erased;
     return answer;
   }
@@ -104,6 +104,11 @@ Answer Referee::judge(const Reset& reset) {
     return answer;
   }
   auto& row = rows_.at(living->second);
+  if (living->second != reset.uid || row.generation.epoch != reset.epoch) {
+    answer.outcome = Outcome::outdated;
+    answer.generation = row.generation;
+    return answer;
+  }
   row.generation = {row.generation.epoch + 1, 0, {}};
   row.record = nullptr;
   touch(living->second, row);

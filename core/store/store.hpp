@@ -34,7 +34,8 @@ struct Bookmark {
   std::uint64_t change = 0;
 };
 
-/// What the child is, whole. Later revisions of one generation take the place of earlier ones.
+/// What the child is, whole. Later revisions of one generation take the place of earlier ones. A server that
+/// lagged may lack the claim: it says `erased`, and a claim tells whether that is so.
 struct Save {
   Uid uid{};
   Generation generation{};
@@ -77,9 +78,11 @@ struct Renew {
 };
 
 /// The record goes, the child stays: no life that there is may save any more, and the next one begins from
-/// its args.
+/// its args. `outdated`: the row is no longer as it was read, so a repetition spares what came since.
 struct Reset {
   std::string id{};
+  Uid uid{};
+  std::uint64_t epoch = 0;
 };
 
 using Request = std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew>;

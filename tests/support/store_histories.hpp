@@ -36,7 +36,7 @@ class Histories {
       if (what < 8) batch.emplace_back(claim(n, id, g));
       if (what == 8) batch.emplace_back(Erase{uid(n), id, bytes("spec")});
       if (what == 9) batch.emplace_back(Edit{uid(n), bytes("edited")});
-      if (what == 10 && n == 1) batch.emplace_back(Reset{id});
+      if (what >= 10 && what <= 12 && n == 1) batch.emplace_back(Reset{id, uid(n), g.epoch});
       if (what > 12) batch.emplace_back(Save{uid(n), g, 1 + below(5), bytes(std::to_string(random_()))});
     }
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(8) == 0)

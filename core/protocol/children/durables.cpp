@@ -28,8 +28,8 @@ Concern concern_of(NodeId stranger, bool member) {
 void Durables::list(std::vector<Concern>& out) const {
   if (is_silent())
     out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
-                   "the log of this node says what the store says; if nothing, look at its disk, its server "
-                   "and its locks"});
+                   "the log of this node says what the store says; if nothing, look at its disk, its server, "
+                   "its locks and its synchronous standbys"});
   else if (answered_in_ >= kSlow)
     out.push_back({"store_slow", false,
                    "the store took " + seconds_text(answered_in_) +

@@ -164,6 +164,16 @@ class Imports {
   const AnswerAdmin answer_;
 };
 
+AdminResult end_of_reset(const store::Reset& reset, const store::Answer& said) {
+  const bool repeated = said.generation == Generation{reset.epoch + 1, 0, {}};
+  if (said.outcome == store::Outcome::done || repeated) return {0, bytes_of(Json())};
+  if (said.outcome == store::Outcome::unknown)
+    return error_reply({ErrorCode::no_such_child, "there is no durable child '" + reset.id + "'"});
+  return error_reply({ErrorCode::unknown, "'" + reset.id +
+                                              "' has started anew meanwhile, by this reset or by a move: "
+                                              "look at it before you reset it again"});
+}
+
 }  // namespace
 
 void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
@@ -220,9 +230,11 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
 
 void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
   if (lacks_store(store, answer)) return;
-  store->ask(store::Reset{id}, [answer, id](const store::Answer& reset) {
-    if (reset.outcome == store::Outcome::done) return answer({0, bytes_of(Json())});
-    answer(error_reply({ErrorCode::no_such_child, "there is no durable child '" + id + "'"}));
+  store->ask(store::Read{id, 1}, [store, answer, id](const store::Answer& read) {
+    if (read.rows.empty() || read.rows.front().id != id)
+      return answer(end_of_reset({id}, {.outcome = store::Outcome::unknown}));
+    const store::Reset reset{id, read.rows.front().uid, read.rows.front().generation.epoch};
+    store->ask(reset, [answer, reset](const store::Answer& said) { answer(end_of_reset(reset, said)); });
   });
 }
 

@@ -48,7 +48,9 @@ class Cases {
   void add(const Save& s) { add("save", s.uid, {}, s.record, s.generation, s.revision); }
   void add(const Erase& e) { add("erase", e.uid, e.id, e.spec); }
   void add(const Edit& e) { add("edit", e.uid, {}, e.spec); }
-  void add(const Reset& r) { add("reset", {}, is_text(r.id) ? r.id : std::string(), nullptr); }
+  void add(const Reset& r) {
+    add("reset", r.uid, is_text(r.id) ? r.id : std::string(), nullptr, {r.epoch, 0, {}});
+  }
   /// Once.
   std::vector<std::string> take();
 

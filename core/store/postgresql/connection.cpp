@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 namespace processhub::store {
@@ -19,40 +20,83 @@ void on_notice(void* warning, const PGresult* notice) {
     *static_cast<std::string*>(warning) = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
 }
 
-bool is_address(const std::string& where) {
-  auto* options = PQconninfoParse(where.c_str(), nullptr);
-  if (options == nullptr) return false;
-  PQconninfoFree(options);
-  return true;
+/// libpq would quote what it cannot read, and take the rest of a password for a host or a port.
+void check_address(const std::string& where) {
+  const auto rest = std::string_view(where).substr(where.find("//") + 2);
+  const auto path = rest.substr(0, rest.find('?'));
+  const auto host = path.rfind('@');
+  if (host != std::string_view::npos && path.find(':') < host && path.find_first_of("@/") < host)
+    throw std::runtime_error("the address cannot be read: write @ and / in a password as %40 and %2F");
+  char* error = nullptr;
+  PQconninfoFree(PQconninfoParse(where.c_str(), &error));
+  if (error == nullptr) return;
+  std::string why = error;
+  PQfreemem(error);
+  if (!why.starts_with("invalid URI query parameter")) why = why.substr(0, why.find('"'));
+  throw std::runtime_error("the address cannot be read: " + why.substr(0, why.find_last_not_of(": \n") + 1));
+}
+
+std::string server_of(const PGconn* db) {
+  return std::string(PQhost(db)) + ' ' + PQhostaddr(db) + ' ' + PQport(db);
 }
 
 }  // namespace
 
-Connection::Connection(std::string where) : where_(std::move(where)) { connect(); }
+Connection::Connection(std::string where) : where_(std::move(where)) {
+  check_address(where_);
+  connect();
+}
 
 void Connection::fail() const {
   std::string why = db_ ? PQerrorMessage(db_.get()) : "out of memory";
   std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
-  if (!is_open() && is_address(where_)) throw ServerAway(why);
+  if (!is_open()) throw ServerAway(why);
   throw std::runtime_error(why);
 }
 
+/// The address overrides what stands before it. The kernel alone would wait two hours for a dead host.
+Connection::Session Connection::new_session() const {
+  const std::array<std::pair<const char*, const char*>, 8> settings{{{"target_session_attrs", "read-write"},
+                                                                     {"connect_timeout", "5"},
+                                                                     {"keepalives_idle", "5"},
+                                                                     {"keepalives_interval", "2"},
+                                                                     {"keepalives_count", "5"},
+                                                                     {"tcp_user_timeout", "15000"},
+                                                                     {"dbname", where_.c_str()},
+                                                                     {"application_name", "processhub"}}};
+  std::array<const char*, settings.size() + 1> keys{};
+  auto values = keys;
+  for (std::size_t i = 0; i < settings.size(); ++i) std::tie(keys.at(i), values.at(i)) = settings.at(i);
+  return Session(PQconnectdbParams(keys.data(), values.data(), 1));
+}
+
+bool Connection::leads_elsewhere() const {
+  const auto other = new_session();
+  return PQstatus(other.get()) == CONNECTION_OK && server_of(other.get()) != server_of(db_.get());
+}
+
 void Connection::connect() {
-  const std::array keys{"dbname", "connect_timeout", "application_name", static_cast<const char*>(nullptr)};
-  const std::array values{where_.c_str(), "5", "processhub", static_cast<const char*>(nullptr)};
-  db_.reset(PQconnectdbParams(keys.data(), values.data(), 1));
+  db_ = new_session();
   if (!is_open()) fail();
   PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
   PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
 }
 
+/// The kernel of a server that hangs keeps its connections. A deadline would not do: each attempt that waits
+/// for a standby leaves a session behind.
 void Connection::wait() {
+  constexpr int kPollMs = 100;
+  constexpr int kPatience = 5'000 / kPollMs;
+  int silent = 0;
   while (PQconsumeInput(db_.get()) != 0 && PQisBusy(db_.get()) != 0) {
     if (interrupted_.load()) throw std::runtime_error("the hub ends");
     pollfd ready{PQsocket(db_.get()), POLLIN, 0};
-    poll(&ready, 1, 100);
+    if (poll(&ready, 1, kPollMs) == 0 && ++silent % kPatience == 0 && leads_elsewhere()) {
+      close();
+      throw ServerAway("the server hangs, and another one has taken its place");
+    }
   }
 }
 

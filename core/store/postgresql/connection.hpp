@@ -79,13 +79,13 @@ class Connection {
  public:
   enum Form { text = 0, binary = 1 };  ///< of values, as libpq numbers them
 
-  /// `where`: as libpq takes it.
+  /// `where`: a URI as libpq takes it.
   explicit Connection(std::string where);
   bool is_open() const { return PQstatus(db_.get()) == CONNECTION_OK; }
   /// Anew.
   void connect();
   void close() { db_.reset(); }
-  /// Waits for as long as it takes: a save that is cancelled may have been done.
+  /// Waits for as long as the address leads to this server.
   Rows ask(const char* sql, const std::vector<std::string>& values = {}, Form form = text);
   /// The same in two steps.
   void send(const char* sql, const std::vector<std::string>& values, Form form);
@@ -101,12 +101,16 @@ class Connection {
   struct Finish {
     void operator()(PGconn* db) const { PQfinish(db); }
   };
+  using Session = std::unique_ptr<PGconn, Finish>;
+
+  Session new_session() const;
+  bool leads_elsewhere() const;
   [[noreturn]] void fail() const;
   void wait();
 
   const std::string where_;
   std::string warning_{};
-  std::unique_ptr<PGconn, Finish> db_{};
+  Session db_{};
   std::atomic<bool> interrupted_{false};
 };
 

@@ -67,6 +67,7 @@ class PostgresqlBackend final : public Backend {
     if (!has_tables(db_)) make_tables(hub_id);
     id_ = id_in(db_, hub_id);
     check_rights(db_);
+    renew_judge();
     can_write_ = make_write();
   }
 
@@ -86,6 +87,7 @@ class PostgresqlBackend final : public Backend {
     if (!sent && !db_.is_open()) {
       db_.connect();
       about_server();
+      renew_judge();
       can_write_ = make_write();
     }
     std::vector<Answer> answers(batch.size());
@@ -151,12 +153,18 @@ class PostgresqlBackend final : public Backend {
   }
 
   void make_tables(const std::string& hub_id) try {
-    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlWrite +
+    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlJudge + kPostgresqlWrite +
             "INSERT INTO processhub_about VALUES ('hub_id', " + db_.quoted(hub_id) + "), ('store', " +
             db_.quoted(fresh_name()) + "), ('format', '1'); COMMIT");
   } catch (const std::runtime_error&) {
     db_.run("ROLLBACK");
     if (!has_tables(db_)) throw;  // else another node has made them at the same time
+  }
+  /// Only its owner may, and another node may do it at the same time.
+  void renew_judge() try {
+    if (db_.holds(kPostgresqlJudgeIsOld)) db_.run(kPostgresqlJudge);
+  } catch (const std::runtime_error&) {
+    if (!db_.is_open()) throw;
   }
   /// An earlier version had none. Another node may make it at the same time, or this role may not.
   bool make_write() try {
@@ -288,8 +296,7 @@ Result<std::string> check_postgresql(const std::string& where, const std::string
     check_rights(db);
     return id;
   }
-  if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE') AND "
-                "current_setting('transaction_read_only') = 'off'"))
+  if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE')"))
     throw std::runtime_error("the database has no tables yet, and this role cannot create them there");
   return std::string();
 } catch (const std::exception& e) {

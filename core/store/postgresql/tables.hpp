@@ -5,8 +5,6 @@
 namespace processhub::store {
 
 /// Room in each page keeps a new version of a row beside the old one, where no index has to be told.
-/// Rows are locked in the order of their uids: batches that meet wait for each other, and never in a circle.
-/// Changes are numbered under a lock, so that a higher number is never seen before a lower one.
 inline constexpr const char* kPostgresqlTables = R"sql(
 CREATE TABLE processhub_about (name text PRIMARY KEY, value text NOT NULL);
 CREATE TABLE processhub_changes (last bigint NOT NULL);
@@ -21,8 +19,13 @@ CREATE UNIQUE INDEX processhub_living ON processhub_children (id) WHERE NOT eras
 CREATE UNIQUE INDEX processhub_changed ON processhub_children (changed);
 CREATE TABLE processhub_nodes (
   node text COLLATE "C", incarnation bigint, heard bigint NOT NULL, PRIMARY KEY (node, incarnation));
+)sql";
 
-CREATE FUNCTION processhub_judge(
+/// Rows are locked in the order of their uids: batches that meet wait for each other, and never in a circle.
+/// Changes are numbered under a lock, so that a higher number is never seen before a lower one. Nodes of
+/// earlier versions use it, too; their resets name no uid.
+inline constexpr const char* kPostgresqlJudge = R"sql(
+CREATE OR REPLACE FUNCTION processhub_judge(
   kinds text[], uids text[], ids text[], texts bytea[], epochs bigint[], restart_counts bigint[], nodes text[],
   incarnations bigint[], revisions bigint[])
 RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
@@ -43,7 +46,8 @@ BEGIN
     SELECT * INTO r FROM processhub_children c
       WHERE CASE WHEN kinds[i] = 'reset' THEN c.id = ids[i] AND NOT c.erased ELSE c.uid = uids[i] END;
     IF kinds[i] = 'save' THEN
-      IF r.uid IS NULL OR r.erased THEN
+      IF r.uid IS NULL OR r.erased OR (r.epoch, r.restarts, r.node, r.incarnation)
+          < (epochs[i], restart_counts[i], nodes[i] COLLATE "C", incarnations[i]) THEN
         verdict := 2;
       ELSIF (epochs[i], restart_counts[i], nodes[i] COLLATE "C", incarnations[i], revisions[i])
             < (r.epoch, r.restarts, r.node, r.incarnation, r.revision) THEN
@@ -87,6 +91,8 @@ BEGIN
       UPDATE processhub_children c SET spec = texts[i] WHERE c.uid = uids[i] AND NOT c.erased;
     ELSIF r.uid IS NULL THEN  -- reset
       verdict := 4;
+    ELSIF uids[i] <> '' AND (r.uid <> uids[i] OR r.epoch <> epochs[i]) THEN
+      verdict := 1;
     ELSE
       n := n + 1;
       UPDATE processhub_children c SET record = NULL, epoch = c.epoch + 1, restarts = 0, node = '', incarnation = 0,
@@ -103,7 +109,13 @@ BEGIN
   END IF;
 END
 $judge$;
+COMMENT ON FUNCTION processhub_judge IS 'rules 2';
 )sql";
+
+/// Whether processhub_judge is of an earlier version than the one above.
+inline constexpr const char* kPostgresqlJudgeIsOld = R"(
+SELECT coalesce(substring(obj_description(to_regproc('processhub_judge'), 'pg_proc') FROM 'rules (\d+)')::int, 1) < 2
+)";
 
 /// Most of what comes are saves of the generation that has the row. This does those of one node in one
 /// statement, and says which ones are left for the judge: mostly none. The server plans it once for each
@@ -139,12 +151,15 @@ END
 $write$;
 )sql";
 
-/// The id of the store, when its server started, whether a crash, or a failover, can lose a commit, and the
-/// format.
+/// The id of the store, a number for the life of its server, whether a crash, or a failover, can lose a
+/// commit, and the format. A server that recovers from the crash of one process keeps its time of start, but
+/// begins its statistics anew. A standby that is away may have left its slot.
 inline constexpr const char* kPostgresqlServer = R"(
-SELECT value, (extract(epoch FROM pg_postmaster_start_time()) * 1000000)::bigint,
+SELECT value, ((extract(epoch FROM pg_postmaster_start_time()) +
+    coalesce((SELECT extract(epoch FROM stats_reset) FROM pg_stat_bgwriter), 0)) * 1000000)::bigint,
   'off' IN (current_setting('fsync'), current_setting('synchronous_commit')),
-  EXISTS (SELECT FROM pg_stat_replication WHERE application_name <> 'pg_basebackup') AND
+  (EXISTS (SELECT FROM pg_stat_replication WHERE application_name <> 'pg_basebackup') OR
+   EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)) AND
     (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
   (SELECT value FROM processhub_about WHERE name = 'format')
 FROM processhub_about WHERE name = 'store'

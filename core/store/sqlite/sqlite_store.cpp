@@ -71,14 +71,15 @@ class SqliteBackend final : public Backend {
     claim_.emplace(*db_,
                    "SELECT id, epoch, restarts, node, incarnation, revision, record, erased, rowid, changed "
                    "FROM children WHERE uid = ?");
-    living_.emplace(*db_, "SELECT uid FROM children WHERE id = ? AND erased = 0");
+    living_.emplace(
+        *db_, "SELECT uid, epoch, restarts, node, incarnation FROM children WHERE id = ? AND erased = 0");
     insert_.emplace(*db_, "INSERT INTO children VALUES (?, ?, ?, ?, ?, ?, ?, 0, NULL, NULL, ?, ?)");
     take_.emplace(
         *db_,
         "UPDATE children SET epoch = ?, restarts = ?, node = ?, incarnation = ?, changed = ? WHERE uid = ?");
     save_.emplace(*db_,
                   "UPDATE children SET revision = ?, record = ?, saved = ? WHERE uid = ? AND erased = 0 AND "
-                  "(epoch, restarts, node, incarnation, revision) <= (?, ?, ?, ?, ?)");
+                  "(epoch, restarts, node, incarnation) = (?, ?, ?, ?) AND revision <= ?");
     // `changed` is another one after each claim, reset and erasure. After a restore it is given out again.
     save_at_.emplace(*db_,
                      "UPDATE children SET revision = ?1, record = ?2, saved = ?3 WHERE rowid = ?4 AND "
@@ -217,8 +218,9 @@ class SqliteBackend final : public Backend {
     Answer answer;
     if (db_->changed() == 1) return answer;
     const bool lives = claim_->with(uid).step() && claim_->number(7) == 0;
-    answer.outcome = lives ? Outcome::outdated : Outcome::erased;
-    if (lives) answer.generation = generation_in(*claim_, 1);
+    const bool outdated = lives && !(generation_in(*claim_, 1) < save.generation);
+    answer.outcome = outdated ? Outcome::outdated : Outcome::erased;
+    if (outdated) answer.generation = generation_in(*claim_, 1);
     return answer;
   }
 
@@ -280,13 +282,11 @@ class SqliteBackend final : public Backend {
   }
 
   Answer judge(const Reset& reset) {
-    reset_->with(last_change_ + 1, reset.id).run();
-    Answer answer;
-    if (db_->changed() == 0)
-      answer.outcome = Outcome::unknown;
-    else
-      ++last_change_;
-    return answer;
+    if (!living_->with(reset.id).step()) return {.outcome = Outcome::unknown};
+    if (uid_of(living_->text(0)) != reset.uid || living_->number(1) != reset.epoch)
+      return {.outcome = Outcome::outdated, .generation = generation_in(*living_, 1)};
+    reset_->with(++last_change_, reset.id).run();
+    return {};
   }
 
   /// The old row is erased first: only one of an id may live.

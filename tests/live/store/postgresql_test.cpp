@@ -170,7 +170,7 @@ TEST_CASE("postgresql: saves go on by themselves after what somebody did to the 
   SUBCASE("it was read-only") {
     server.sql("ALTER ROLE node SET default_transaction_read_only = on");
     server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'node'");
-    REQUIRE(eventually([&] { return why_no_save().ends_with("in a read-only transaction"); }));
+    REQUIRE(eventually([&] { return why_no_save().ends_with("session is read-only"); }));
     server.sql("ALTER ROLE node RESET default_transaction_read_only");
   }
   SUBCASE("a function is gone") {

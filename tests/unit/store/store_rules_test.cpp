@@ -119,9 +119,34 @@ TEST_CASE("store: records are read in parts, edited and reset") {
     CHECK(!ask(Read{"c4", 2}).more);
     ask(Edit{uid(1), bytes("another")});
     CHECK(*ask(Read{"", 1}).rows[0].spec == "another");
-    CHECK(ask(Reset{"c1"}).outcome == Outcome::done);
+    CHECK(ask(Reset{"c1", uid(1), 1}).outcome == Outcome::done);
     CHECK(ask(Reset{"nobody"}).outcome == Outcome::unknown);
     CHECK(!ask(claim(1, "c1", gen(2))).record);
+  });
+}
+
+TEST_CASE("store: a reset that is said again spares what was saved since") {
+  on_each([](const Ask& ask) {
+    ask(claim(1, "ada", gen(1)));
+    const Reset reset{"ada", uid(1), 1};
+    CHECK(ask(reset).outcome == Outcome::done);
+    CHECK(ask(reset).generation == Generation{2, 0, {}});
+    ask(claim(1, "ada", gen(3)));
+    ask(Save{uid(1), gen(3), 1, bytes("since")});
+    CHECK(ask(reset).outcome == Outcome::outdated);
+    CHECK(ask(Reset{"ada", uid(2), 3}).outcome == Outcome::outdated);
+    CHECK(*ask(Read{"ada", 1}).rows.at(0).record == "since");
+  });
+}
+
+TEST_CASE("store: a generation whose claim was lost saves when it has claimed again, and then alone") {
+  on_each([](const Ask& ask) {
+    ask(claim(1, "ada", gen(1)));
+    const Save save{uid(1), gen(3), 1, bytes("three")};
+    CHECK(ask(save).outcome == Outcome::erased);
+    CHECK(ask(claim(1, "ada", gen(3))).outcome == Outcome::done);
+    CHECK(ask(save).outcome == Outcome::done);
+    CHECK(ask(claim(1, "ada", gen(2, "z"))).outcome == Outcome::outdated);
   });
 }
 

@@ -1,0 +1,89 @@
+// What a node makes of a PostgreSQL server that crashes, hangs, only reads, or has the rules of an earlier
+// version.
+#include <doctest/doctest.h>
+
+#include <csignal>
+#include <string>
+#include <vector>
+
+#include "core/store/open_store.hpp"
+#include "core/store/postgresql/postgresql_store.hpp"
+#include "tests/live/store/postgresql_server.hpp"
+#include "tests/support/store_histories.hpp"
+
+namespace postgresql_test {
+
+namespace {
+
+const std::vector<processhub::store::Request> kLook{
+    processhub::store::Look{0, processhub::store::gen(1).node}};
+
+}  // namespace
+
+TEST_CASE("postgresql: a server that has recovered from the crash of one process counts as another" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  const auto backend = processhub::store::open_postgresql(server.where(), "probe");
+  const auto before = backend.value()->carry_out(kLook).value().at(0).server;
+  const auto pid = server.sql(
+      "SELECT max(pid) FROM pg_stat_activity WHERE query LIKE '%processhub_children%' "
+      "AND application_name = 'processhub'");
+  REQUIRE(::kill(std::stoi(pid), SIGKILL) == 0);
+  REQUIRE_FALSE(backend.value()->carry_out(kLook));
+  REQUIRE(eventually([&] { return backend.value()->carry_out(kLook).ok(); }, 60s));
+  CHECK(backend.value()->carry_out(kLook).value().at(0).server != before);
+}
+
+TEST_CASE("postgresql: a node leaves a server that hangs for the next one of its address" *
+          doctest::skip(!is_here())) {
+  Server first;
+  const Server second;
+  const auto host_of_second = second.where().substr(second.where().find("host=") + 5);
+  const auto backend = processhub::store::open_postgresql(
+      first.where() + "," + host_of_second + "&connect_timeout=2", "probe");
+  second.sql("UPDATE processhub_about SET value = '" + backend.value()->id() + "' WHERE name = 'store'");
+  first.pause();
+  const auto left = backend.value()->carry_out(kLook);
+  REQUIRE_FALSE(left);
+  CHECK(left.error().message.starts_with("the server hangs"));
+  CHECK(backend.value()->carry_out(kLook).ok());
+  CHECK(second.sql("SELECT count(*) FROM processhub_nodes") == "1\n");
+}
+
+TEST_CASE("postgresql: neither a check nor a start takes a server that only reads" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  server.set("default_transaction_read_only", "on");
+  CHECK(processhub::store::check_postgresql(server.where(), "probe").error().message.ends_with("read-only"));
+  CHECK_FALSE(processhub::store::open_postgresql(server.where(), "probe"));
+}
+
+TEST_CASE("postgresql: a node replaces the rules of an earlier version, and not those of a later one" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  const auto rules_after_start = [&](const std::string& comment, const std::string& where) {
+    server.sql("COMMENT ON FUNCTION processhub_judge IS " + comment);
+    REQUIRE(processhub::store::open_postgresql(where, "probe").ok());
+    return server.sql("SELECT obj_description('processhub_judge'::regproc, 'pg_proc')");
+  };
+  CHECK(rules_after_start("NULL", server.where()) == "rules 2\n");
+  CHECK(rules_after_start("'rules 10'", server.where()) == "rules 10\n");
+  server.sql("CREATE ROLE node LOGIN; GRANT ALL ON ALL TABLES IN SCHEMA public TO node");
+  CHECK(rules_after_start("NULL", server.where() + "&user=node") == "\n");  // it may not, and starts
+}
+
+TEST_CASE("postgresql: an address that cannot be read is refused without its password") {
+  for (const std::string where :
+       {"postgresql://ph:s3cret%pw@localhost/shop", "postgresql://ph:s3cret@[::1/shop",
+        "postgresql://ph:my@s3cret@localhost/shop", "postgresql://ph:s3cret/pw@localhost/shop",
+        "postgresql://ph@localhost/shop?password=s3cret%", "postgresql+psycopg://ph:s3cret@localhost/shop",
+        "jdbc:postgresql://localhost/shop?password=s3cret", "host=localhost password=s3cret"}) {
+    CAPTURE(where);
+    const auto checked = processhub::store::check_store(where, "probe");
+    REQUIRE_FALSE(checked);
+    CHECK(checked.error().code == processhub::ErrorCode::invalid);
+    CHECK_MESSAGE(checked.error().message.find("s3cret") == std::string::npos, checked.error().message);
+  }
+}
+
+}  // namespace postgresql_test
