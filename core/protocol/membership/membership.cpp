@@ -68,9 +68,10 @@ void Membership::refresh_digest() {
   const bool all_know = options_ != 0 && std::none_of(members().begin(), members().end(), [](const auto& m) {
                           return protocol::is_up(m.second) && m.second.record.options == 0;
                         });
-  if (!view_.refresh(self_, all_know ? options_ : 0)) return;
-  events_.publish_heartbeat();
-  events_.on_view_changed();
+  const bool other_view = view_.refresh(self_, all_know ? options_ : 0);
+  const auto before = std::exchange(without_store_, without_store());
+  if (other_view) events_.publish_heartbeat();
+  if (other_view || without_store_ != before) events_.on_view_changed();
 }
 
 HubView Membership::eligible_view() const {
@@ -109,10 +110,6 @@ std::vector<NodeId> Membership::without_store() const {
   }
   if (!others) lost.clear();
   return lost;
-}
-
-void Membership::on_store_reach() {
-  if (auto lost = without_store(); lost != std::exchange(without_store_, lost)) events_.on_view_changed();
 }
 
 std::vector<NodeInfo> Membership::infos() const {
@@ -330,7 +327,7 @@ void Membership::set_store_reach(StoreReach reach) {
   self_.store = reach;
   ++self_.status_version;
   events_.publish_heartbeat();
-  on_store_reach();
+  refresh_digest();
 }
 
 void Membership::say_leave(std::uint64_t table_version) {

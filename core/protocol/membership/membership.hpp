@@ -129,7 +129,6 @@ class Membership final : private SuspicionEvents {
 
   /// Who does not reach the store while others do.
   std::vector<NodeId> without_store() const;
-  void on_store_reach();
 
   struct Challenge {
     NodeId newcomer{};

@@ -29,7 +29,6 @@ void Membership::on(NodeId from, const Heartbeat& h) {
   ++changes_;
   if (h.refutation > m.record.refutation) m.record.refutation = h.refutation;
   const bool new_status = h.status_version > m.record.status_version;
-  const bool new_reach = new_status && h.store != m.record.store;
   if (new_status) {
     m.record.store = h.store;
     m.record.status_version = h.status_version;
@@ -39,7 +38,6 @@ void Membership::on(NodeId from, const Heartbeat& h) {
   view_.count(m);
   if (new_status && is_up(from)) events_.on_status(from, h.status);
   if (new_status) refresh_digest();
-  if (new_reach) on_store_reach();
   events_.on_heartbeat(from, h);
   check_joined();
 }

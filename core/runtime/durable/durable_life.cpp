@@ -6,6 +6,7 @@
 #include "core/hash.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/mutation.hpp"
+#include "core/protocol/topics/topic_log.hpp"
 
 namespace processhub::runtime {
 
@@ -122,6 +123,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   const auto& lives = record->lives;
   const auto known = static_cast<std::ptrdiff_t>(std::min(lives.size(), kLives - 1));
   lives_.insert(lives_.begin(), lives.end() - known, lives.end());
+  publishers_ = std::move(record->publishers);
   for (auto& reminder : record->reminders) reminders_[reminder.name] = reminder;
   if (!reminders_.empty()) saves_.last = answer.record;
   left_.state = std::make_shared<const Bytes>(std::move(record->state));
@@ -166,9 +168,25 @@ void DurableLife::run(const std::function<void()>& code, const State& state) {
   if (!saves_.stored || state() != before) change();
 }
 
+/// Across a cut a child takes its record along, but not its place in the topics.
+bool DurableLife::is_news(const protocol::PostedMessage& message) {
+  if (!message.topic || !message.topic->reliable) return true;
+  const KnownPublisher now{message.topic->publisher.hash(),
+                           static_cast<const protocol::NumberedTopic&>(*message.topic).order};
+  const auto known = std::ranges::find(publishers_, now.publisher, &KnownPublisher::publisher);
+  if (known != publishers_.end() && now.order <= known->order) return false;
+  if (known != publishers_.end())
+    publishers_.erase(known);
+  else if (publishers_.size() >= kPublishers)
+    publishers_.erase(publishers_.begin());
+  publishers_.push_back(now);
+  return true;
+}
+
 /// A life that ended had handled it, and cannot know whether its last save came through. This one does.
 bool DurableLife::admit(protocol::PostedMessage& message, bool reads) {
   if (reads || passive_) return reads;
+  if (!is_news(message)) return false;
   change();
   auto& number = message.number;
   if (number && number->of_a_life) {
@@ -322,8 +340,8 @@ Bytes DurableLife::to_save(const State& state) {
 
 void DurableLife::end_turn(const State& state, SteadyTime now) {
   if (!saves_.changed || saves_.under_way || refusal_ || (now < saves_.rests_until && !closed_)) return;
-  auto bytes =
-      std::make_shared<const Bytes>(encode_record(to_save(state), calls_.memory, reminders_, lives_));
+  auto bytes = std::make_shared<const Bytes>(
+      encode_record(to_save(state), calls_.memory, reminders_, lives_, publishers_));
   saves_.changed = false;
   saves_.under_way = saves_.stored = true;
   ++saves_.revision;
@@ -366,6 +384,19 @@ void DurableLife::on_saved() {
     let_out(held);
   }
   outbox_.erase(outbox_.begin(), outbox_.begin() + safe);
+}
+
+bool DurableLife::owes_messages() const {
+  const auto is_owed = [this](const Held& held) {
+    return held.revision <= saves_.revision && std::holds_alternative<Said>(held.what);
+  };
+  return saves_.under_way && !given_up() && std::ranges::any_of(outbox_, is_owed);
+}
+
+bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
+  if (refusal_) return refusal_->outcome == store::Outcome::erased;
+  return exit == protocol::WorkerExit::stop_self ||
+         (exit == protocol::WorkerExit::stopped && reason == StopReason::user);
 }
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {

@@ -140,12 +140,18 @@ class DurableLife {
   void resume() { tasks_->resume(); }
 
   // -- its end
-  /// on_stop is called. False: it was before.
+  /// It handles nothing more. False: it was before.
   bool close() { return !std::exchange(closed_, true); }
   bool closed() const { return closed_; }
   /// The store takes too long: it ends as if it had crashed. Any thread.
   void give_up() { given_up_.store(true); }
   bool given_up() const { return given_up_.load(); }
+  /// It has to end, and has sent something that the save under way makes safe. Nobody would send that again,
+  /// so it waits for the store.
+  bool owes_messages() const;
+  /// No life follows one that ends so. A call that it has begun must not be repeated: the next child of its
+  /// id would handle it again.
+  bool is_last(protocol::WorkerExit exit, StopReason reason) const;
   /// What is not safe has not happened. The messages that did it, to be handled again.
   std::vector<protocol::PostedMessage> undo();
 
@@ -202,6 +208,7 @@ class DurableLife {
   using Due = std::pair<std::uint64_t, std::string>;
   static void let_out(const Out& out);
   static void let_out(Held& held);
+  bool is_news(const protocol::PostedMessage& message);
   bool may_speak() const;
   void say(std::shared_ptr<OpenReply> to, Result<Bytes>&& answer);
   /// The save that makes safe what is done now.
@@ -219,7 +226,8 @@ class DurableLife {
               Result<Bytes>&& answer);
 
   static constexpr std::size_t kLives = 8;  ///< that are remembered
-  const std::uint64_t name_;                ///< of this life, in this program …
+  static constexpr std::size_t kPublishers = 64;
+  const std::uint64_t name_;  ///< of this life, in this program …
   const store::Claim claim_;
   const std::uint64_t life_;  ///< … and everywhere
   const std::shared_ptr<store::Store> store_;
@@ -239,6 +247,7 @@ class DurableLife {
   std::vector<Kept> kept_{};
   Calls calls_{};
   std::vector<KnownLife> lives_{};  ///< this one is the last
+  std::vector<KnownPublisher> publishers_{};
   Reminders reminders_{};
   std::vector<Due> reminded_{};  ///< since the last save
 };

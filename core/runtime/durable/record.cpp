@@ -6,16 +6,22 @@
 namespace processhub::runtime {
 namespace {
 
-constexpr std::size_t kUnchecked = 5;  // the fields of Record; the first records had no checksum behind them
+constexpr std::size_t kUnchecked = 5;  // the first records had no checksum behind their fields
+constexpr std::size_t kChecked = kUnchecked + 1;
+constexpr std::size_t kWithPublishers = kChecked + 2;  // these have a checksum of their own
 
-/// `put_members` writes the fields of Record. Neither store notices a byte that has changed on the disk.
+/// `put_members` writes the first fields of Record. Neither store notices a byte that has changed on the
+/// disk.
 template <class Put>
-Bytes with_checksum(std::size_t room, Put put_members) {
+Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publishers, Put put_members) {
   Bytes out;
   out.reserve(room);
   protocol::Writer w(out);
-  w.array(kUnchecked + 1);
+  w.array(publishers.empty() ? kChecked : kWithPublishers);
   put_members(w);
+  w.uint(hash64(out));
+  if (publishers.empty()) return out;
+  put(w, publishers);
   w.uint(hash64(out));
   return out;
 }
@@ -23,7 +29,7 @@ Bytes with_checksum(std::size_t room, Put put_members) {
 }  // namespace
 
 Bytes encode_record(const Record& record) {
-  return with_checksum(record.state.size(), [&](protocol::Writer& w) {
+  return with_checksum(record.state.size(), record.publishers, [&](protocol::Writer& w) {
     put(w, record.state);
     put(w, record.callers);
     put(w, record.forgotten);
@@ -33,9 +39,9 @@ Bytes encode_record(const Record& record) {
 }
 
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
-                    const std::vector<KnownLife>& lives) {
+                    const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers) {
   constexpr std::size_t kAllElse = 128;  // mostly
-  return with_checksum(state.size() + calls.encoded_size() + kAllElse, [&](protocol::Writer& w) {
+  return with_checksum(state.size() + calls.encoded_size() + kAllElse, publishers, [&](protocol::Writer& w) {
     put(w, state);
     calls.put(w);
     w.array(reminders.size());
@@ -54,9 +60,16 @@ std::optional<Record> decode_record(std::string_view bytes) {
   get(r, record.forgotten);
   get(r, record.reminders);
   get(r, record.lives);
-  const auto checked = bytes.substr(0, bytes.size() - r.left());
-  if (fields > kUnchecked && r.uint() != hash64(checked)) return std::nullopt;
-  for (auto field = kUnchecked + 1; field < fields && !r.bad(); ++field) r.skip();
+  const auto is_whole = [&] {
+    const auto sum = hash64(bytes.substr(0, bytes.size() - r.left()));
+    return r.uint() == sum;
+  };
+  if (fields >= kChecked && !is_whole()) return std::nullopt;
+  const bool has_publishers = fields >= kWithPublishers;
+  if (has_publishers) get(r, record.publishers);
+  if (has_publishers && !is_whole()) return std::nullopt;
+  for (auto field = has_publishers ? kWithPublishers : kChecked; field < fields && !r.bad(); ++field)
+    r.skip();
   if (r.bad() || !r.at_end()) return std::nullopt;
   return record;
 }

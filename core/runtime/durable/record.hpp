@@ -38,6 +38,13 @@ struct KnownLife {
   PROCESSHUB_FIELDS(life, handled)
 };
 
+/// A node, and the last of its reliable publications that was handled.
+struct KnownPublisher {
+  std::uint64_t publisher = 0;
+  std::uint64_t order = 0;
+  PROCESSHUB_FIELDS(publisher, order)
+};
+
 struct Reminder {
   std::string name{};
   std::uint64_t due = 0;  ///< by the calendar, in µs
@@ -51,7 +58,8 @@ struct Record {
   std::vector<KnownCaller> callers{};
   std::uint64_t forgotten = 0;  ///< of the calls up to this number some are not in the list any more
   std::vector<Reminder> reminders{};
-  std::vector<KnownLife> lives{};  ///< the last ones, the latest behind
+  std::vector<KnownLife> lives{};            ///< the last ones, the latest behind
+  std::vector<KnownPublisher> publishers{};  ///< likewise
 };
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
@@ -60,7 +68,7 @@ class CallMemory;
 Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
-                    const std::vector<KnownLife>& lives);
+                    const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers);
 /// Nothing: these are no such bytes, or not those that were written.
 std::optional<Record> decode_record(std::string_view bytes);
 

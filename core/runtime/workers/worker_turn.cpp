@@ -292,22 +292,34 @@ void WorkerTurn::report_slow_inline(Duration took, const HandlerEntry& handler) 
                                                " us; from now on this child's messages queue");
 }
 
+StopReason WorkerTurn::stop_reason() const { return cell_->stopping ? cell_->stop_reason : StopReason::user; }
+
+/// False: it was before.
+bool WorkerTurn::close(DurableLife& durable) {
+  if (!durable.close()) return false;
+  engine_.arm_stop_deadline(*cell_);
+  return true;
+}
+
 /// What it is now goes to the store. A life that is to end waits for that; nothing: it need not.
 std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable) {
   const auto* ending = cell_->ending();
   const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
   const bool ends = ending != nullptr || cell_->stopping.load(std::memory_order_relaxed);
-  if (crashed || !cell_->begun.up || !cell_->constructed()) return std::nullopt;
-  const auto step = user_code([&] {
-    if (ends && durable.close() && !engine_.gate().closed()) {
-      engine_.arm_stop_deadline(*cell_);
-      cell_->run([&] { cell_->worker().on_stop(cell_->stopping ? cell_->stop_reason : StopReason::user); });
-    }
-    cell_->save_record();
-  });
-  if (step == Step::given_up) return come_back_late();
-  if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
-  if (step == Step::crashed || !ends || durable.safe() || durable.given_up()) return std::nullopt;
+  bool saves = !crashed && cell_->begun.up && cell_->constructed();
+  if (saves) {
+    const auto step = user_code([&] {
+      if (ends && close(durable) && !engine_.gate().closed())
+        cell_->run([&] { cell_->worker().on_stop(stop_reason()); });
+      cell_->save_record();
+    });
+    if (step == Step::given_up) return come_back_late();
+    if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
+    saves = step == Step::done;
+  }
+  if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
+  if (saves ? durable.safe() || durable.given_up() : !durable.owes_messages()) return std::nullopt;
+  close(durable);
   engine_.release(cell_, std::move(used_));
   return TurnEnd::again;
 }
@@ -383,8 +395,7 @@ TurnEnd WorkerTurn::end_life(Ending ending, bool call_on_stop) {
       ending.why = "on_stop was left out: this node does not know what it may run";
     } else {
       engine_.arm_stop_deadline(*cell_);
-      const auto reason = cell_->stopping ? cell_->stop_reason : StopReason::user;
-      const auto step = user_code([&] { cell_->worker().on_stop(reason); });
+      const auto step = user_code([&] { cell_->worker().on_stop(stop_reason()); });
       if (step == Step::given_up) return come_back_late();
       if (step == Step::crashed) ending.why = "on_stop threw: " + why_;
     }
@@ -393,7 +404,8 @@ TurnEnd WorkerTurn::end_life(Ending ending, bool call_on_stop) {
       ending.exit == protocol::WorkerExit::crashed || ending.exit == protocol::WorkerExit::start_failed;
   if (crashed) engine_.counters().crash();
   const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
-                    cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer)};
+                    cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
+                    durable != nullptr && durable->is_last(ending.exit, stop_reason())};
   for (const auto& answer : cell_->take_open_answers()) answer->finish(error);
   if (user_code([this] { cell_->destroy(); }) == Step::given_up) return come_back_late();
   engine_.announce_down(*cell_, std::move(ending), std::move(again));

@@ -59,6 +59,8 @@ class WorkerTurn {
   bool run_reminders();
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler);
   void report_slow_inline(Duration took, const HandlerEntry& handler);
+  StopReason stop_reason() const;
+  bool close(DurableLife& durable);
   std::optional<TurnEnd> end_durable_turn(DurableLife& durable);
   TurnEnd finish_turn();
   TurnEnd end_life(Ending ending, bool call_on_stop);

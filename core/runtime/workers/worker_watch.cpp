@@ -109,8 +109,17 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
   if (it == shard.cells.end()) return;
   const CellPtr cell = it->second;
   if (Clock::now() < cell->stop_deadline) return;  // on_stop has begun since, with a deadline of its own
-  if (cell->durable() != nullptr && cell->state == CellState::idle) {  // it waits for the store
+  const bool idle = cell->state == CellState::idle;
+  if (cell->durable() != nullptr &&
+      (idle || (cell->state == CellState::queued && cell->durable()->closed()))) {
+    // It waits for the store.
+    if (!cell->stopping && cell->ending() != nullptr &&
+        cell->ending()->exit == protocol::WorkerExit::crashed) {
+      lock.unlock();
+      return arm_stop_deadline(*cell);  // and so would its next life
+    }
     cell->durable()->give_up();
+    if (!idle) return;
     cell->state = CellState::queued;
     lock.unlock();
     return schedule(cell);

@@ -76,18 +76,34 @@ void HostedWorkers::rebuild(HostedWorker& worker) {
 /// It ends by itself, or is told to: a durable one when the store has what it is then.
 void HostedWorkers::close(HostedWorker& worker, WorkerExit exit) {
   auto* durable = worker.durable();
-  if (durable == nullptr || !log_of(worker).up || worker.object() == nullptr)
-    return end(worker, exit, {}, true);
+  if (durable == nullptr || !log_of(worker).up) return end(worker, exit, {}, true);
   const runtime::DurableLife::Turn life(durable);
   if (is_refused(worker)) return;
+  if (worker.why_it_ends || worker.object() == nullptr)
+    return end(worker, exit, worker.why_it_ends.value_or(""), false);
   if (durable->close()) {
     worker.state = HostedWorker::State::stopping;
     worker.ending = exit;
     if (gates_open_) guarded([&] { worker.run([&] { worker.object()->on_stop(worker.stop_reason); }); });
-    later(worker.serial(), worker.shutdown_timeout,
-          [this](HostedWorker& w) { end(w, *w.ending, "the store did not answer in time", false); });
+    give_up_later(worker);
   }
   if (save(worker) && durable->safe()) end(worker, exit, {}, false);
+}
+
+/// The answer of the store calls close().
+void HostedWorkers::end_after_save(HostedWorker& worker, WorkerExit exit, std::string why) {
+  const bool stops =
+      std::exchange(worker.state, HostedWorker::State::stopping) == HostedWorker::State::stopping;
+  worker.ending = exit;
+  worker.why_it_ends = std::move(why);
+  if (worker.durable()->close() && stops) give_up_later(worker);
+}
+
+void HostedWorkers::give_up_later(HostedWorker& worker) {
+  later(worker.serial(), worker.shutdown_timeout, [this](HostedWorker& w) {
+    w.durable()->give_up();
+    end(w, *w.ending, w.why_it_ends.value_or("the store did not answer in time"), false);
+  });
 }
 
 bool HostedWorkers::run_reminders(HostedWorker& worker, std::string& why) {

@@ -101,6 +101,7 @@ class HostedWorker final : public runtime::WorkerObject {
   std::optional<protocol::effect::FreezeWorker> freeze{};
   std::deque<Item> mailbox{};
   std::optional<protocol::WorkerExit> ending{};              ///< what the worker asked for
+  std::optional<std::string> why_it_ends{};                  ///< while a durable one owes messages
   std::vector<std::shared_ptr<HostedReply>> open_answers{};  ///< of handlers that kept their Reply
   std::size_t open_requests = 0;
 

@@ -100,8 +100,10 @@ void HostedWorkers::begin(HostedWorker& worker) {
 
 void HostedWorkers::stop(std::uint64_t serial, StopReason reason) {
   auto found = workers_.find(serial);
-  if (found == workers_.end() || found->second->state == HostedWorker::State::stopping) return;
+  if (found == workers_.end()) return;
   auto& worker = *found->second;
+  if (worker.why_it_ends) return give_up_later(worker);
+  if (worker.state == HostedWorker::State::stopping) return;
   worker.state = HostedWorker::State::stopping;
   worker.stop_reason = reason;
   later(serial, site_.rng.between(Duration(0), site_.faults.worker.stop_max),
@@ -426,6 +428,7 @@ void HostedWorkers::discard(protocol::PostedMessage& message, Error why) {
 
 void HostedWorkers::end(HostedWorker& worker, WorkerExit exit, std::string why, bool call_on_stop) {
   auto* const durable = worker.durable();
+  if (durable != nullptr && durable->owes_messages()) return end_after_save(worker, exit, std::move(why));
   const runtime::DurableLife::Turn life(durable);
   std::vector<protocol::PostedMessage> again;
   if (durable != nullptr) again = durable->undo();
@@ -439,7 +442,8 @@ void HostedWorkers::end(HostedWorker& worker, WorkerExit exit, std::string why, 
   const bool crashed = exit == WorkerExit::crashed || exit == WorkerExit::start_failed;
   const Error error{
       crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
-      worker.describe() + (crashed ? " crashed: " + why : " stopped before its handler had answered")};
+      worker.describe() + (crashed ? " crashed: " + why : " stopped before its handler had answered"),
+      durable != nullptr && durable->is_last(exit, worker.stop_reason)};
   for (const auto& answer : std::exchange(worker.open_answers, {})) answer->finish(error);
   guarded([&] { worker.destroy(); });
   log_of(worker).ended = now();

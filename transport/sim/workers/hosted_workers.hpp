@@ -88,6 +88,8 @@ class HostedWorkers final : public NodeWorkers {
   void freeze_now(HostedWorker& worker);
   void take_turn(HostedWorker& worker);
   void end_turn(HostedWorker& worker);
+  void end_after_save(HostedWorker& worker, protocol::WorkerExit exit, std::string why);
+  void give_up_later(HostedWorker& worker);
   void close(HostedWorker& worker, protocol::WorkerExit exit);
   // Of durable ones (hosted_durable.cpp).
   void claim(HostedWorker& worker, const protocol::effect::StartWorker& start);

@@ -65,8 +65,9 @@ struct WorkerLog {
   void resume(std::size_t activation, const Generation& generation);
 };
 
-/// Tokens of calls that workers make carry this bit: they are no operations of the user.
-inline constexpr protocol::Token kWorkerCall = 1ULL << 63;
+/// Tokens of calls that workers make carry this bit: they are no operations of the user. The core has the
+/// highest one for the calls of clients.
+inline constexpr protocol::Token kWorkerCall = 1ULL << 62;
 
 class NodeWorkers {
  public:

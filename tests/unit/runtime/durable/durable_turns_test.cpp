@@ -21,6 +21,7 @@ struct Remind { std::int64_t in_ms = 0; std::int64_t by = 0;  PROCESSHUB_FIELDS(
 struct Pad    { std::int64_t bytes = 0;                       PROCESSHUB_FIELDS(bytes) };
 struct Spoil  {                                               PROCESSHUB_FIELDS() };
 struct Pass   { std::string to{}; std::int64_t times = 0;     PROCESSHUB_FIELDS(to, times) };
+struct Give   { std::string to{};                             PROCESSHUB_FIELDS(to) };
 struct Kept   { std::int64_t total = 0; std::string pad{};    PROCESSHUB_FIELDS(total, pad) };
 // clang-format on
 
@@ -32,7 +33,7 @@ class Keeper : public Worker {
  public:
   static void handlers(Handlers<Keeper>& h) {
     h.on<&Keeper::add>().on<&Keeper::get>().on<&Keeper::remind>().on<&Keeper::pad>();
-    h.on<&Keeper::spoil>().on<&Keeper::pass>().on<&Keeper::crash>();
+    h.on<&Keeper::spoil>().on<&Keeper::pass>().on<&Keeper::crash>().on<&Keeper::give>();
   }
   Keeper() { ++objects; }
   Keeper(const Keeper&) = delete;
@@ -51,6 +52,10 @@ class Keeper : public Worker {
   }
   void pad(const Pad& m) { kept_.pad.assign(static_cast<std::size_t>(m.bytes), 'x'); }
   void crash(const Crash&) { throw std::runtime_error("told to"); }
+  void give(const Give& m) {
+    ++added;
+    ctx().cast(m.to, Add{1});
+  }
   void spoil(const Spoil&) {
     kept_.total = -1;
     spoilt_ = true;
@@ -228,6 +233,28 @@ TEST_CASE("durable on threads: calls that find the mailbox full are repeated, an
     for (auto& call : calls) call = node.hub->call<Total>("k", Add{1}, {.timeout = kPatience});
     for (auto& call : calls) CHECK(call.get().ok());
     CHECK(node.total() == 12);
+  }
+}
+
+TEST_CASE("durable on threads: what a handler has sent leaves, though the next one throws during its save") {
+  auto options = config();
+  options.shutdown_timeout = 50ms;
+  Node node({}, options);
+  std::optional<StoreHeld> held(std::in_place, node);
+  auto given = node.hub->call<void>("k", Give{"other"}, {.timeout = kPatience});
+  REQUIRE(eventually([] { return added == 1; }));
+  CHECK(node.call(Crash{}).error().code == ErrorCode::worker_crashed);
+  SUBCASE("for however long the store is away") {
+    CHECK_FALSE(node.hub->call<Total>("k", Get{}, {.timeout = 4 * options.shutdown_timeout}).get());
+    held.reset();
+    CHECK(given.get());
+    CHECK(eventually([&] { return node.hub->call<Total>("other", Get{}).get().value().total == 1; }));
+  }
+  SUBCASE("but a stop does not wait for ever") {
+    auto stopped = node.hub->stop_child("k");
+    CHECK(eventually([] { return objects == 1; }));
+    held.reset();
+    CHECK(stopped.get());
   }
 }
 

@@ -32,8 +32,11 @@ TEST_CASE("record: one without a checksum is read whole, and so is one with late
 }
 
 TEST_CASE("record: no bit can change, and no end be lost, unnoticed") {
-  const auto whole = encode_record(decode_record("\x95" + Bytes(kFields)).value());
-  REQUIRE(decode_record(whole));
+  auto record = decode_record("\x95" + Bytes(kFields)).value();
+  SUBCASE("without publishers") {}
+  SUBCASE("with publishers") { record.publishers = {{3, 4}}; }
+  const auto whole = encode_record(record);
+  REQUIRE(encode_record(decode_record(whole).value()) == whole);
   for (std::size_t at = 0; at < whole.size(); ++at) {
     CAPTURE(at);
     CHECK_FALSE(decode_record(whole.substr(0, at)));
