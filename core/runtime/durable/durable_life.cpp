@@ -170,8 +170,8 @@ void DurableLife::run(const std::function<void()>& code, const State& state) {
 
 /// Across a cut a child takes its record along, but not its place in the topics.
 bool DurableLife::is_news(const protocol::PostedMessage& message) {
-  if (!message.topic || !message.topic->reliable) return true;
-  const KnownPublisher now{message.topic->publisher.hash(),
+  if (!message.topic) return true;
+  const KnownPublisher now{message.topic->publisher.hash() + (message.topic->reliable ? 0 : 1),
                            static_cast<const protocol::NumberedTopic&>(*message.topic).order};
   const auto known = std::ranges::find(publishers_, now.publisher, &KnownPublisher::publisher);
   if (known != publishers_.end() && now.order <= known->order) return false;

@@ -38,9 +38,9 @@ struct KnownLife {
   PROCESSHUB_FIELDS(life, handled)
 };
 
-/// A node, and the last of its reliable publications that was handled.
+/// A node, and the last of its publications that was handled. It counts lossy and reliable ones apart.
 struct KnownPublisher {
-  std::uint64_t publisher = 0;
+  std::uint64_t publisher = 0;  ///< NodeId::hash(); one more for lossy ones
   std::uint64_t order = 0;
   PROCESSHUB_FIELDS(publisher, order)
 };

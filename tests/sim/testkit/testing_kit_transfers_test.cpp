@@ -22,7 +22,7 @@ struct Look    {                          PROCESSHUB_FIELDS() };
 struct Throw   {                          PROCESSHUB_FIELDS() };
 struct Cast    {                          PROCESSHUB_FIELDS() };
 struct Call    {                          PROCESSHUB_FIELDS() };
-struct Publish {                          PROCESSHUB_FIELDS() };
+struct Publish { bool reliable = false;   PROCESSHUB_FIELDS(reliable) };
 // clang-format on
 
 /// Whoever is asked credits "payee" with a cent.
@@ -39,7 +39,7 @@ struct Account : ph::Worker {
   std::int64_t look(const Look& /*m*/) const { return cents; }
   void fail(const Throw& /*m*/) { throw std::runtime_error("told to"); }
   void cast(const Cast& /*m*/) { ctx().cast("payee", Credit{1}); }
-  void publish(const Publish& /*m*/) { ctx().publish("credits", Credit{1}, {.reliable = true}); }
+  void publish(const Publish& m) { ctx().publish("credits", Credit{1}, {.reliable = m.reliable}); }
   ph::Task<ph::Result<std::int64_t>> call(const Call& /*m*/) {
     auto total = co_await ctx().call<std::int64_t>("payee", Credit{1}, 1s);
     co_await ctx().sleep(100ms);
@@ -105,9 +105,23 @@ TEST_CASE("transfers: a reliable publication counts once, though its subscriber 
     Bank bank(seed, {"a", "b", "c"});
     for (const auto* id : {"payer", "payee"}) REQUIRE(bank.cluster.migrate("a", id, "a"));
     bank.cluster.split({"c"}, {"a", "b"});
-    REQUIRE(bank.cluster.call<void>("a", "payer", Publish{}));
+    REQUIRE(bank.cluster.call<void>("a", "payer", Publish{true}));
     bank.cluster.run_for(3s);
     bank.cluster.heal();
+    CHECK(bank.credited() == 1);
+  }
+}
+
+TEST_CASE("transfers: a lossy publication counts once, though the subscriber's next node gets it late") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Bank bank(seed, {"a", "b", "c"});
+    const auto home = bank.cluster.owner_of("payee");
+    bank.cluster.pause(home);
+    bank.cluster.run_for(3s);
+    REQUIRE(bank.cluster.call<void>(home == "a" ? "b" : "a", "payer", Publish{}));
+    bank.cluster.run_for(1s);
+    bank.cluster.resume(home);
     CHECK(bank.credited() == 1);
   }
 }
