@@ -60,8 +60,12 @@ void HubCore::Parts::on_stopped(const LocalChild& child, std::vector<PostedMessa
   restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
   placement.on_ended(child.uid, child.spec->spec.id, !removed);
   if (!removed) placement.enqueue(*known);  // one that was only prepared has no row that changes
+  const bool durable = child.spec->spec.kind->durable;
+  // Passed on they are casts, and whoever goes on may have had them as publications.
+  if (durable || child.stop_reason == StopReason::conflict)
+    std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic != nullptr; });
   if (leftovers.empty()) return;
-  const bool has_heir = child.spec->spec.kind->durable && statics.is_wanted(child.spec->spec.id);
+  const bool has_heir = durable && statics.is_wanted(child.spec->spec.id);
   calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);
 }
 
