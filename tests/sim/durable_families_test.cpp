@@ -1,4 +1,4 @@
-// A durable child is erased when its parent ends, and not because its parent is out of sight.
+// A durable child is erased when its parent is stopped, and not because its parent has gone in another way.
 #include <doctest/doctest.h>
 
 #include <cstdint>
@@ -38,8 +38,10 @@ class Family {
     cluster.start("a", {{.id = "parent", .type = "ledger", .durable = durable_parent}});
     comes_to_rest();
   }
-  void start_child_at(const std::string& node) {
-    cluster.start(node, {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
+  void start_child_at(const std::string& node, bool crashes_with_parent = false) {
+    ChildSpec spec{.id = "child", .type = "ledger", .parent = "parent", .durable = true};
+    spec.crashes_with_parent = crashes_with_parent;
+    cluster.start(node, {std::move(spec)});
     comes_to_rest();
     REQUIRE(book(node, "child") == "1");
   }
@@ -103,24 +105,52 @@ TEST_CASE("durable families: a child waits for a parent that the store has yet t
   CHECK(family.book("a", "child") == "2");
 }
 
-TEST_CASE("durable families: a child ends whose parent was stopped on the other side of a cut") {
-  for (std::uint64_t seed = 1; seed <= 12; ++seed) {
-    CAPTURE(seed);
-    Family family(seed, seed % 2 == 0);
-    auto& cluster = family.cluster;
-    auto others = kNodes;
-    const auto alone = others.at(seed % 3);
-    std::erase(others, alone);
-    cluster.split({alone}, others);
-    cluster.run_for(10s);
-    cluster.start(alone, {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
-    cluster.stop(others[0], protocol::event::Select::ids, {"parent"});
-    cluster.run_for(10s);
-    cluster.heal_all();
+TEST_CASE("durable families: a child outlives a start of its parent that is undone") {
+  Family family(1, false);
+  family.start_child_at("b");
+  family.only_a_is_back();
+  family.comes_to_rest();
+  const auto& start = family.cluster.start(
+      "a", {{.id = "parent", .type = "ledger"}, {.id = "child", .type = "ledger", .parent = "parent"}},
+      {.on_failure = OnFailure::rollback});
+  family.comes_to_rest();
+  REQUIRE(start.started.rolled_back);
+  CHECK(family.book("a", "child") == "2");
+}
+
+TEST_CASE("durable families: the end of all nodes is no crash of a parent, the end of its node is one") {
+  for (const bool all : {true, false}) {
+    CAPTURE(all);
+    Family family(1, true);
+    family.start_child_at("b", true);
+    family.cluster.migrate("a", "parent", "c");
     family.comes_to_rest();
-    family.only_a_is_back();
-    CHECK(family.book("a", "child") == "no_such_child");
+    all ? family.only_a_is_back() : family.cluster.crash("c");
+    family.comes_to_rest();
+    CHECK(family.book("a", "child") == (all ? "2" : "no_such_child"));
   }
+}
+
+TEST_CASE("durable families: an edited file starts a plain parent anew, and spares its durable child") {
+  Family family(1, false);
+  auto& cluster = family.cluster;
+  cluster.stop("a", protocol::event::Select::ids, {"parent"});
+  const auto boot_with = [&](const std::string& tag) {
+    family.comes_to_rest();
+    cluster.crash("a");
+    cluster.add_node("a", kNodes, {}, [&](HubConfig& config) {
+      config.static_children = {{.id = "parent", .type = "ledger", .tag = tag}};
+      config.follow_files = true;
+    });
+    family.comes_to_rest();
+  };
+  boot_with("old");
+  family.start_child_at("b");
+  cluster.start("b", {{.id = "plain", .type = "ledger", .parent = "parent"}});
+  boot_with("new");
+  CHECK(cluster.node("b").registry().at("parent")->spec->kind->tag == "new");
+  CHECK(family.book("a", "plain") == "no_such_child");
+  CHECK(family.book("a", "child") == "2");
 }
 
 }  // namespace durable_families_test

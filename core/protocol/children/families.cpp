@@ -7,13 +7,14 @@
 
 namespace processhub::protocol {
 
-/// With all that belongs to it, the deepest first.
+/// With all that belongs to it and is not durable, the deepest first.
 void Families::end(const Child& child) {
   std::vector<Uid> all{child.uid};
   HashSet<Uid, UidHash> met{child.uid};  // two sides of a cut may have made each other's parent
   for (std::size_t i = 0; i < all.size(); ++i) {
     for (const auto slot : registry_.children_of(registry_.find(all[i])->spec->spec.id))
-      if (const auto& uid = registry_.at(slot)->uid; met.insert(uid).second) all.push_back(uid);
+      if (const auto* one = registry_.at(slot); !one->durable() && met.insert(one->uid).second)
+        all.push_back(one->uid);
   }
   for (; !all.empty(); all.pop_back()) {
     const auto* one = registry_.find(all.back());
@@ -30,9 +31,9 @@ void Families::on_crashed(const std::string& parent) {
   }
 }
 
-void Families::note_lost(const std::string& parent, Lost lost) {
-  lost_[parent] = lost;
-  look_due_ = std::min(look_due_, lost.due);
+void Families::note_lost(const std::string& parent, Time due) {
+  lost_[parent] = due;
+  look_due_ = std::min(look_due_, due);
 }
 
 /// News of the two may come in any order, and be repaired late.
@@ -44,15 +45,14 @@ void Families::on_inserted(const std::vector<std::string>& ids) {
     if (child == nullptr) continue;
     const auto& parent = child->spec->spec.kind->parent;
     if (!parent.empty() && registry_.winner(parent) == nullptr && !lost_.contains(parent))
-      note_lost(parent, {.due = ctx_.now + patience});
+      note_lost(parent, ctx_.now + patience);
   }
 }
 
 void Families::on_removed(const std::vector<std::string>& ids) {
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
   for (const auto& id : ids)
-    if (registry_.parents().contains(id) && registry_.winner(id) == nullptr)
-      note_lost(id, {.due = ctx_.now, .ended = true});
+    if (registry_.parents().contains(id) && registry_.winner(id) == nullptr) note_lost(id, ctx_.now);
 }
 
 /// One node says it for all: the first owner; whoever knows, if there is none.
@@ -61,15 +61,14 @@ bool Families::is_ours(const Child& child) const {
 }
 
 /// False: all that are left live on.
-bool Families::end_orphans(const std::string& parent, Lost& lost) {
+bool Families::end_orphans(const std::string& parent) {
   bool some = false;
   for (const auto slot : registry_.children_of(parent)) {
     const auto* child = registry_.at(slot);
-    if (child == nullptr || !child->spec || (child->durable() && !lost.ended)) continue;
+    if (child == nullptr || !child->spec || child->durable()) continue;
     some = true;
-    if (is_ours(*child) || (child->durable() && lost.overdue)) end(*child);  // its owner may not have seen it
+    if (is_ours(*child)) end(*child);
   }
-  lost.overdue = true;
   if (!some) ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
   return some;
 }
@@ -79,13 +78,13 @@ void Families::tick(bool knows_all) {
   constexpr Duration kAgain = std::chrono::seconds(1);
   look_due_ = kNever;
   for (auto it = lost_.begin(); it != lost_.end();) {
-    auto& [parent, lost] = *it;
+    auto& [parent, due] = *it;
     bool over = registry_.winner(parent) != nullptr || !registry_.parents().contains(parent);
-    if (!over && ctx_.now >= lost.due) {
-      if (knows_all && !durables_.look_for(parent)) over = !end_orphans(parent, lost);
-      lost.due = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
+    if (!over && ctx_.now >= due) {
+      if (knows_all && !durables_.look_for(parent)) over = !end_orphans(parent);
+      due = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
     }
-    if (!over) look_due_ = std::min(look_due_, lost.due);
+    if (!over) look_due_ = std::min(look_due_, due);
     it = over ? lost_.erase(it) : std::next(it);
   }
 }

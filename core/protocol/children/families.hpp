@@ -1,7 +1,7 @@
 // Families: children that belong to others, where nobody asks for a stop. (What a stop takes along is the
 // business of Requests.) A crash ends those that crash with their parent, and what has lost its parent ends:
-// it was started on one side while the parent was stopped on the other. A durable child ends only with a
-// parent that was seen to end: it outlives all nodes, which its parent may not.
+// it was started on one side while the parent was stopped on the other. Not so a durable child: its parent
+// may have gone with all nodes, or by a start that failed, and nobody has asked to erase it.
 #pragma once
 
 #include <map>
@@ -31,22 +31,16 @@ class Families {
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
 
  private:
-  struct Lost {
-    Time due{};
-    bool ended = false;    ///< this node has seen it go
-    bool overdue = false;  ///< the owners of its children have had their turn
-  };
-
   void end(const Child& child);
-  void note_lost(const std::string& parent, Lost lost);
-  bool end_orphans(const std::string& parent, Lost& lost);
+  void note_lost(const std::string& parent, Time due);
+  bool end_orphans(const std::string& parent);
   bool is_ours(const Child& child) const;
 
   Context& ctx_;
   Registry& registry_;
   RegistrySync& registry_sync_;
   Durables& durables_;
-  std::map<std::string, Lost> lost_{};  ///< parents that live children name and that do not live
+  std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
   Time look_due_{kNever};
 };
 

@@ -347,6 +347,7 @@ void Requests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) {
     for (const auto slot : slots) {
       --budget;
       auto* child = registry_.at(slot);
+      if (op.stop.spares_durable && child->durable()) continue;
       const bool met = op.index.contains(child->uid);
       const auto below = add_stop(id, op, *child);
       if (op.items[below].done || family.above.contains(below) || (met && is_above(op, below, at))) continue;
@@ -373,6 +374,7 @@ std::uint32_t Requests::end_all(std::vector<std::string> ids) {
   StopOptions options;
   options.timeout += std::chrono::milliseconds(ids.size());
   on(event::StopChildren{0, event::Select::ids, std::move(ids), options});
+  ops_.at(last_op_).stop.spares_durable = true;
   return last_op_;
 }
 

@@ -38,7 +38,7 @@ class Requests {
   }
   /// It has ended for good: what belongs to it is stopped, then it is removed.
   void end_family(const std::string& id);
-  /// A stop that nobody waits for; its number.
+  /// A stop that nobody waits for, and that takes no durable child along; its number.
   std::uint32_t end_all(std::vector<std::string> ids);
   /// That request has found the child of each of its ids.
   bool has_begun(std::uint32_t op) const { return !ops_.contains(op) || ops_.at(op).begun; }
@@ -104,6 +104,7 @@ class Requests {
   struct Stop {
     event::Select select = event::Select::ids;
     std::vector<std::string> ids{};  ///< or the prefix, the tag, the parent
+    bool spares_durable = false;     ///< of what belongs to them
     Family family{};
     StopResult result{};
   };

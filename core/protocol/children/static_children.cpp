@@ -208,7 +208,9 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     if (requests_.has_begun(applying.stop)) applying_.reset();
     return !applying_;
   }
-  const auto choose = [&](const std::string& id) { applying.end(applying.chosen.emplace_back(id)); };
+  const auto choose = [&](const std::string& id) {
+    if (registry_.winner(id)->op == 0) applying.end(applying.chosen.emplace_back(id));  // else it is ending
+  };
   const auto choose_if_changed = [&](std::size_t index) {
     if (runs_otherwise(index) && !renew(index)) choose(ctx_.config.static_children[index].id);
   };
@@ -231,7 +233,8 @@ bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
   while (count > 0 && applying.next < applying.ending.size()) {
     const auto& id = applying.ending[applying.next];
     const auto slots = registry_.children_of(id, applying.next_child, count);
-    for (const auto slot : slots) applying.end(registry_.at(slot)->spec->spec.id);
+    for (const auto slot : slots)
+      if (const auto* child = registry_.at(slot); !child->durable()) applying.end(child->spec->spec.id);
     count -= std::max<std::size_t>(slots.size(), 1);
     applying.next_child = slots.empty() ? 0 : slots.back() + 1;
     if (!slots.empty()) continue;

@@ -303,7 +303,10 @@ class HubCore::Parts final : public Registry::Listener,
   void on_redistribution_begin() override { own.redistribution.begin(); }
   void on_redistribution_end() override { own.redistribution.end(); }
   void remove_child(Child& child) override;
-  void on_taken_over(const Child& child) override { families.on_crashed(child.spec->spec.id); }
+  void on_taken_over(const Child& child) override {
+    const bool from_store = child.durable() && child.entries().empty();  // all nodes had ended
+    if (!from_store) families.on_crashed(child.spec->spec.id);
+  }
   void on_durable_rivals(const Child& winner, const Child& loser) override {
     durables.judge_rivals(winner, loser);
   }

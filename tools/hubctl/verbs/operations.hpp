@@ -39,7 +39,8 @@ inline constexpr const char* kJoinQuestion = "Both become one cluster. Go on?";
 Result<Json> run_join(const Command& command, const LookOptions& options, const Progress& progress);
 /// Static children run as the nodes' files say. Says first what will happen, and asks unless there is --yes.
 /// Its answer: {"changed","removed"}, how many were.
-inline constexpr const char* kApplyQuestion = "They lose their state, unless they are durable. Go on?";
+inline constexpr const char* kApplyQuestion =
+    "They lose their state, unless they stay durable and keep their type. Go on?";
 Result<Json> run_apply(const Command& command, const LookOptions& options, const Progress& progress);
 struct ChangedChildren {
   std::size_t count = 0;

@@ -294,9 +294,7 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
   const auto& record = *records.front();
   const auto& id = record.spec->id;
   const auto& parent = record.spec->kind->parent;
-  const auto knew_it = [&](const SimNode* node) { return node->ever_listed(parent); };
-  const bool outlives = record.spec->kind->durable && std::ranges::none_of(component, knew_it);
-  if (!parent.empty() && !outlives && !component.front()->registry().contains(parent))
+  if (!parent.empty() && !record.spec->kind->durable && !component.front()->registry().contains(parent))
     return broken("I1", fmt::format("{} belongs to {}, which is gone", id, parent));
   std::vector<NodeId> running;
   for (const auto& [activation, up] : workers_of(id)) running.push_back(activation->node);
