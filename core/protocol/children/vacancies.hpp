@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <set>
 #include <string>
 #include <utility>
@@ -39,7 +38,7 @@ class Vacancies {
 
  private:
   /// A stop may leave a million. Two ids of one hash cost a look.
-  using Hashes = HashSet<std::uint64_t, std::hash<std::uint64_t>>;
+  using Hashes = HashSet<std::uint64_t, absl::Hash<std::uint64_t>>;
 
   Hashes fresh_{};
   Hashes asked_{};

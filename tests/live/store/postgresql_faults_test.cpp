@@ -11,7 +11,9 @@
 #include "tests/live/store/postgresql_server.hpp"
 #include "tests/support/store_histories.hpp"
 
-namespace postgresql_test {
+namespace postgresql_faults_test {
+
+using namespace postgresql_test;
 
 namespace {
 
@@ -86,4 +88,4 @@ TEST_CASE("postgresql: an address that cannot be read is refused without its pas
   }
 }
 
-}  // namespace postgresql_test
+}  // namespace postgresql_faults_test
