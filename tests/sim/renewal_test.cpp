@@ -80,8 +80,9 @@ class Shop {
     comes_to_rest();
     book_on_all("b");
     comes_to_rest();
-    for (const auto& [id, calls] : calls_) {
-      CAPTURE(id);
+    for (const auto& ledger : calls_) {
+      CAPTURE(ledger.first);
+      const auto& calls = ledger.second;
       std::set<std::size_t> places;
       for (const auto* call : calls) {
         REQUIRE_MESSAGE(call->ok(), call->error.value_or(Error{}).message);
