@@ -28,6 +28,7 @@ constexpr std::uint64_t kSeeds = 30;
 
 std::vector<ChildSpec> declared(const std::string& edition) {
   std::vector<ChildSpec> specs;
+  specs.reserve(kDeclared.size());
   for (const auto& id : kDeclared)
     specs.push_back({.id = id, .type = "ledger", .tag = edition, .durable = true});
   return specs;
