@@ -105,6 +105,11 @@ Requests::Item& Requests::add_item(Op& op, std::string id) {
   return op.items.emplace_back();
 }
 
+bool Requests::is_stopping(const Child& child) const {
+  const auto op = ops_.find(child.op);
+  return op != ops_.end() && op->second.kind == Kind::stop;
+}
+
 /// Nothing: it has none, or one that lives.
 std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
   if (spec.parent.empty()) return {};
@@ -113,9 +118,7 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
   if (parent == nullptr)
     return Error{ErrorCode::no_such_child,
                  what + "does not exist; in one call it stands before its children"};
-  const auto op = ops_.find(parent->op);
-  if (op != ops_.end() && op->second.kind == Kind::stop)
-    return Error{ErrorCode::stopped, what + "is being stopped"};
+  if (is_stopping(*parent)) return Error{ErrorCode::stopped, what + "is being stopped"};
   return {};
 }
 

@@ -36,6 +36,8 @@ class Requests {
   bool waits_for(const Child& child) const {
     return child.op != 0 || (!followers_.empty() && followers_.contains(child.uid));
   }
+  /// A stop of this node ends it, after what belongs to it.
+  bool is_stopping(const Child& child) const;
   /// It has ended for good: what belongs to it is stopped, then it is removed.
   void end_family(const std::string& id);
   /// A stop that nobody waits for, and that takes no durable child along; its number.

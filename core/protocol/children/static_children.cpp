@@ -209,7 +209,7 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     return !applying_;
   }
   const auto choose = [&](const std::string& id) {
-    if (registry_.winner(id)->op == 0) applying.end(applying.chosen.emplace_back(id));  // else it is ending
+    if (!requests_.is_stopping(*registry_.winner(id))) applying.end(applying.chosen.emplace_back(id));
   };
   const auto choose_if_changed = [&](std::size_t index) {
     if (runs_otherwise(index) && !renew(index)) choose(ctx_.config.static_children[index].id);
