@@ -296,7 +296,8 @@ Result<std::string> check_postgresql(const std::string& where, const std::string
     check_rights(db);
     return id;
   }
-  if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE')"))
+  if (!db.holds("SELECT has_schema_privilege(current_schema(), 'CREATE') AND "
+                "current_setting('transaction_read_only') = 'off'"))
     throw std::runtime_error("the database has no tables yet, and this role cannot create them there");
   return std::string();
 } catch (const std::exception& e) {
