@@ -2,16 +2,11 @@
 #include <doctest/doctest.h>
 
 #include <cstdint>
-#include <memory>
 #include <string>
 #include <utility>
 #include <vector>
 
-#include "transport/sim/checks/quiet_checks.hpp"
-#include "transport/sim/checks/safety_checks.hpp"
-#include "transport/sim/engine/sim_cluster.hpp"
-#include "transport/sim/engine/sim_store.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
+#include "tests/sim/ledger_cluster.hpp"
 
 namespace durable_families_test {
 
@@ -21,20 +16,12 @@ using namespace std::chrono_literals;
 
 namespace {
 
-const std::vector<std::string> kNodes{"a", "b", "c"};
-
-ClusterOptions options_for(std::uint64_t seed) {
-  ClusterOptions options{.seed = seed, .store = true};
-  options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
-  return options;
-}
+const auto& kNodes = LedgerCluster::kNodes;
 
 /// Three nodes and the child "parent".
-class Family {
+class Family : public LedgerCluster {
  public:
-  Family(std::uint64_t seed, bool durable_parent) : cluster(options_for(seed)) {
-    for (const auto& name : kNodes) cluster.add_node(name, kNodes);
-    comes_to_rest();
+  Family(std::uint64_t seed, bool durable_parent) : LedgerCluster(seed) {
     cluster.start("a", {{.id = "parent", .type = "ledger", .durable = durable_parent}});
     comes_to_rest();
   }
@@ -47,7 +34,7 @@ class Family {
   }
   /// How many entries it has then, or the error.
   std::string book(const std::string& node, const std::string& id) {
-    const auto& call = cluster.call(node, id, "book", "@" + std::to_string(++bookings_), 20s);
+    const auto& call = begin_booking(node, id, 20s);
     REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
     return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
   }
@@ -55,17 +42,6 @@ class Family {
     for (const auto& name : kNodes) cluster.crash(name);
     cluster.add_node("a", {});
   }
-  void comes_to_rest() {
-    REQUIRE(quiet_.settle(120s));
-    for (const auto& violation : cluster.violations()) FAIL_CHECK(violation.what);
-  }
-
-  SimCluster cluster;
-
- private:
-  SafetyChecks safety_{cluster};
-  QuietChecks quiet_{cluster, safety_};
-  int bookings_ = 0;
 };
 
 }  // namespace

@@ -3,16 +3,11 @@
 
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "transport/sim/checks/quiet_checks.hpp"
-#include "transport/sim/checks/safety_checks.hpp"
-#include "transport/sim/engine/sim_cluster.hpp"
-#include "transport/sim/engine/sim_store.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
+#include "tests/sim/ledger_cluster.hpp"
 
 namespace renewal_test {
 
@@ -23,7 +18,7 @@ using namespace std::chrono_literals;
 namespace {
 
 const std::vector<std::string> kDeclared{"s0", "s1", "s2", "s3"};
-const std::vector<std::string> kNodes{"a", "b", "c"};
+const auto& kNodes = LedgerCluster::kNodes;
 constexpr std::uint64_t kSeeds = 30;
 
 std::vector<ChildSpec> declared(const std::string& edition) {
@@ -34,19 +29,10 @@ std::vector<ChildSpec> declared(const std::string& edition) {
   return specs;
 }
 
-ClusterOptions options_for(std::uint64_t seed) {
-  ClusterOptions options{.seed = seed, .store = true};
-  options.config.static_children = declared("old");
-  options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
-  return options;
-}
-
 /// Three nodes and a client. Each declared ledger has a durable one that belongs to it.
-class Shop {
+class Shop : public LedgerCluster {
  public:
-  explicit Shop(std::uint64_t seed) : cluster(options_for(seed)) {
-    for (const auto& name : kNodes) cluster.add_node(name, kNodes);
-    comes_to_rest();
+  explicit Shop(std::uint64_t seed) : LedgerCluster(seed, declared("old")) {
     for (const auto& id : kDeclared)
       cluster.start("b", {{.id = "of-" + id, .type = "ledger", .parent = id, .durable = true}});
     cluster.add_client("client", kNodes);
@@ -72,11 +58,6 @@ class Shop {
     for (const auto end = cluster.now() + time; cluster.now() < end; cluster.run_for(2ms))
       for (const auto& caller : callers) book_on_all(caller);
   }
-  void comes_to_rest() {
-    REQUIRE(quiet_.settle(120s));
-    for (const auto& violation : cluster.violations()) FAIL_CHECK(violation.what);
-  }
-  /// A ledger answers at which place a booking stands.
   void check_each_was_booked_once() {
     comes_to_rest();
     book_on_all("b");
@@ -98,17 +79,12 @@ class Shop {
       for (const auto& id : kDeclared) CHECK(node->registry().at(id)->spec->kind->tag == edition);
   }
 
-  SimCluster cluster;
-
  private:
   void book(const std::string& caller, const std::string& id) {
-    calls_[id].push_back(&cluster.call(caller, id, "book", "@" + std::to_string(++bookings_), 60s));
+    calls_[id].push_back(&begin_booking(caller, id, 60s));
   }
 
-  SafetyChecks safety_{cluster};
-  QuietChecks quiet_{cluster, safety_};
   std::map<std::string, std::vector<const Operation*>> calls_{};
-  std::uint64_t bookings_ = 0;
 };
 
 }  // namespace
