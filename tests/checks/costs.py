@@ -13,7 +13,7 @@ from functools import cache
 
 COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
-    ("local", "call"): (3.6, 5_400, 1),
+    ("local", "call"): (3.6, 4_600, 1),
     ("remote", "call"): (23, 68_000, 80),
     ("remote", "calls"): (4, 13_500, 2),
     ("remote", "cast"): (1, 7_400, 1),

@@ -21,6 +21,7 @@
 #include <vector>
 
 #include "processhub/export.hpp"
+#include "processhub/flat_reader.hpp"
 #include "processhub/forms.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -37,7 +38,8 @@ namespace detail {
 /// msgpack writes a few bytes at a time. They are gathered, so that a small message is allocated once.
 class Gathering {
  public:
-  void write(const char* data, std::size_t size) {
+  /// Inlined, most sizes are constants, and the copy is one instruction.
+  [[gnu::always_inline]] void write(const char* data, std::size_t size) {
     if (size > small_.size() - used_) return spill(data, size);
     std::copy_n(data, size, small_.data() + used_);
     used_ += size;
@@ -48,7 +50,7 @@ class Gathering {
   }
 
  private:
-  void spill(const char* data, std::size_t size) {
+  [[gnu::noinline]] void spill(const char* data, std::size_t size) {
     large_.reserve(large_.size() + used_ + size + small_.size());
     large_.append(small_.data(), std::exchange(used_, 0)).append(data, size);
   }
@@ -154,11 +156,20 @@ constexpr std::string_view present_name(std::string_view name) {
   }
   return name;
 }
+
+/// Unless its user has told msgpack to read it in another way.
+template <class T>
+concept ReadFlat = HasFields<T> && can_be_read<T>() && Flat<T> && requires {
+  typename msgpack::adaptor::convert<T>::ByFields;
+};
 }  // namespace detail
 
 template <class T>
 Result<T> decode(std::string_view bytes) {
   try {
+    if constexpr (detail::ReadFlat<T>) {
+      if (T value{}; detail::FlatReader(bytes).read(value)) return value;
+    }
     const detail::Unpacked unpacked(bytes);
     if constexpr (std::is_void_v<T>) {
       return {};
@@ -204,6 +215,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
 
   template <class T>
   struct convert<T, std::enable_if_t<processhub::detail::HasFields<T>>> {
+    using ByFields = void;
     const msgpack::object& operator()(const msgpack::object& from, T& value) const {
       if (from.type == msgpack::type::ARRAY) {
         from_array(from, value);
