@@ -212,11 +212,14 @@ class MailStock {
   }
   /// Takes what fits and leaves the rest; only emptied items.
   void put(MailQueue& used) {
-    if (items_.size() < kKept) items_.append(std::move(used));
+    if (items_.size() < kKept) items_.prepend(std::move(used));  // the last ones are still in a cache
   }
+  /// Now and then, so that a burst does not keep its memory. To be destroyed outside the owner's lock.
+  MailQueue take_surplus() { return items_.size() > kKeptForEver ? std::exchange(items_, {}) : MailQueue(); }
 
  private:
-  static constexpr std::uint32_t kKept = 64;
+  static constexpr std::uint32_t kKept = 8'192;
+  static constexpr std::uint32_t kKeptForEver = 128;
   static constexpr std::size_t kSmallBody = 256;
   MailQueue items_{};
 };

@@ -187,7 +187,9 @@ void WorkerEngine::look_at_mailboxes() {
   const auto now = boot_now();
   std::pair<Duration, std::string> behind;
   for (auto& shard : table_.shards()) {
+    MailQueue surplus;
     std::lock_guard lock(shard.mutex);
+    surplus = shard.stock.take_surplus();
     shard.for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
       const auto wait =
           watch_.backlog.note(cell.serial(), cell.handled.load(std::memory_order_relaxed), waiting, now);
