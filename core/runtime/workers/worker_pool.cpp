@@ -82,6 +82,12 @@ void WorkerPool::rescue_own() {
   if (this_thread_seat.pool == this) rescue(*this_thread_seat.run_queue);
 }
 
+bool WorkerPool::has_work_for(RunQueue& run_queue) {
+  if (looks_busy()) return true;
+  std::lock_guard lock(run_queue.mutex_);
+  return run_queue.next_ != nullptr;
+}
+
 void WorkerPool::close() {
   std::lock_guard lock(sleep_mutex_);
   closed_.store(true);

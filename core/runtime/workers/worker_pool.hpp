@@ -66,6 +66,8 @@ class WorkerPool {
   void rescue(RunQueue& run_queue);
   /// The same for the calling thread, if it owns a run queue.
   void rescue_own();
+  /// A worker waits that the run queue's owner could take.
+  bool has_work_for(RunQueue& run_queue);
   void close();
   void clear();  ///< forgets what waits; after close(), when the threads are gone
 
