@@ -69,6 +69,9 @@ void Membership::on(NodeId from, const MemberNews& news) {
     suspicions_.suspect(m, links_.refused(news.node));
     m.accused = m.liveness == Liveness::suspect;
   }
+  // Who vouched for it may have done so just before it died.
+  if (news.verdict == Verdict::refused && m.indirect && links_.refused(news.node))
+    suspicions_.suspect(m, true);
 }
 
 void Membership::on(NodeId from, const Members& news) {

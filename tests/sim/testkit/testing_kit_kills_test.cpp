@@ -122,24 +122,30 @@ std::uint64_t seeds() {
   return text != nullptr ? std::strtoull(text, nullptr, 10) : ph::kSanitized ? 10 : 100;
 }
 
+void kill_every_two_seconds(std::uint64_t seed) {
+  CAPTURE(seed);
+  Bank bank(seed);
+  bank.work_for(300ms);
+  for (int round = 0; round < 3; ++round) {
+    const auto node = bank.any_node();
+    bank.cluster().crash(node);
+    // No process starts sooner, and it has met all before the next one dies.
+    const auto away = 100ms + bank.up_to(1'600ms);
+    bank.work_for(away);
+    bank.cluster().restart(node);
+    bank.work_for(2s - away);
+  }
+  bank.audit();
+}
+
 }  // namespace
 
 TEST_CASE("kills: every two seconds a node dies, and every call to a durable child is answered, once") {
-  for (std::uint64_t seed = 1; seed <= seeds(); ++seed) {
-    CAPTURE(seed);
-    Bank bank(seed);
-    bank.work_for(300ms);
-    for (int round = 0; round < 3; ++round) {
-      const auto node = bank.any_node();
-      bank.cluster().crash(node);
-      // No process starts sooner, and it has met all before the next one dies.
-      const auto away = 100ms + bank.up_to(1'600ms);
-      bank.work_for(away);
-      bank.cluster().restart(node);
-      bank.work_for(2s - away);
-    }
-    bank.audit();
-  }
+  for (std::uint64_t seed = 1; seed <= seeds(); ++seed) kill_every_two_seconds(seed);
+}
+
+TEST_CASE("kills: calls do not wait for a dead node that a peer has vouched for just before") {
+  kill_every_two_seconds(6831);
 }
 
 TEST_CASE("kills: a node dies while children move to it, and every call is answered, once") {
