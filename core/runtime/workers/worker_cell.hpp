@@ -262,7 +262,8 @@ class WorkerCell final : public WorkerObject {
   /// It takes messages from any thread: it is up, and does not stop.
   bool direct = false;
   const bool has_inline_handlers;
-  InlineRecord inlines{};  ///< changed in turns, read while idle
+  InlineRecord inlines{};              ///< changed in turns, read while idle
+  std::uint32_t sender_paused_at = 0;  ///< turn; `handled` when it last let mail gather in vain
 };
 
 }  // namespace processhub::runtime

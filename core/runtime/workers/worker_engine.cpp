@@ -362,19 +362,20 @@ void WorkerEngine::load_batch(WorkerCell& cell) const {
 
 /// A worker that keeps up with its sender would take the mailbox from it for every few messages, and each
 /// time its memory goes to the other core and back.
-void WorkerEngine::let_mail_gather(const WorkerCell& cell, const Runner& runner) {
+bool WorkerEngine::let_mail_gather(const WorkerCell& cell, const Runner& runner) {
   constexpr std::chrono::microseconds kPause{4};
   constexpr int kPauses = 4;
   constexpr std::uint32_t kEnough = 32;
   std::uint32_t waiting = 0;
-  for (int pause = 0; pause < kPauses; ++pause) {
-    if (runner.run_queue != nullptr && pool_.has_work_for(*runner.run_queue)) return;
+  for (int pause = 0; pause < kPauses && waiting < kEnough; ++pause) {
+    if (runner.run_queue != nullptr && pool_.has_work_for(*runner.run_queue)) break;
     const auto until = std::chrono::steady_clock::now() + kPause;
     while (std::chrono::steady_clock::now() < until) std::this_thread::yield();
     const std::lock_guard lock(table_.shard(cell.serial()).mutex);
     const auto before = std::exchange(waiting, cell.inbox.size());
-    if (waiting == before || waiting >= kEnough) return;
+    if (waiting == before) return false;
   }
+  return true;
 }
 
 /// Without the way through the run queue.

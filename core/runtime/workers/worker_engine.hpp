@@ -75,8 +75,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   /// The same without asking the gate: no user code but the destructor will run.
   bool claim_for_end(const CellPtr& cell, const Runner& runner);
   /// In a turn whose batch is done: waits some microseconds while messages keep coming, unless another worker
-  /// needs the thread.
-  void let_mail_gather(const WorkerCell& cell, const Runner& runner);
+  /// needs the thread. False: they stopped coming.
+  bool let_mail_gather(const WorkerCell& cell, const Runner& runner);
   /// In a turn whose batch is done: the next one, if something came meanwhile. `used` are emptied items.
   bool take_more(WorkerCell& cell, MailQueue& used);
   /// The end of a turn: idle, or scheduled again if something waits.

@@ -21,7 +21,7 @@ namespace {
 
 constexpr const char* kBeforeItsAnswer = " stopped before its handler had answered";
 constexpr std::chrono::milliseconds kLongTurn{1};
-constexpr std::uint32_t kStream = 8;  // messages in one turn: more are likely to follow
+constexpr std::uint32_t kStream = 1'024;  // messages
 constexpr std::uint32_t kLookAtClockEvery =
     8;  // items of a batch; the closed gate itself is seen before every item
 
@@ -148,9 +148,12 @@ bool WorkerTurn::took_long() {
   return now - first_look_ > kLongTurn;
 }
 
-/// Not a durable one: its answers wait for the end of the turn.
-bool WorkerTurn::awaits_more() const {
-  return handled_ >= kStream && cell_->batch_messages() == 0 && cell_->durable() == nullptr;
+/// Not for a durable worker, whose answers wait for the end of the turn. And not soon after a sender has
+/// paused: that one may wait for its answers each time.
+void WorkerTurn::await_more() {
+  const auto handled = cell_->handled.load(std::memory_order_relaxed) + handled_;
+  if (cell_->durable() != nullptr || handled - cell_->sender_paused_at < kStream) return;
+  if (!engine_.let_mail_gather(*cell_, *runner_)) cell_->sender_paused_at = handled;
 }
 
 WorkerTurn::Step WorkerTurn::run_batch() {
@@ -170,7 +173,7 @@ WorkerTurn::Step WorkerTurn::run_batch() {
     MailStock::empty(*item);
     used_.push_back(std::move(item));
     if (!fine) return cell_->leave_user() ? Step::crashed : Step::given_up;
-    if (awaits_more()) engine_.let_mail_gather(*cell_, *runner_);
+    if (cell_->batch_messages() == 0) await_more();
   }
   if (!cell_->leave_user()) return Step::given_up;
   mark_end();

@@ -55,7 +55,7 @@ class WorkerTurn {
   bool may_go_on(std::uint32_t items);
   bool may_go_on_inline(Time now);
   bool took_long();
-  bool awaits_more() const;
+  void await_more();
   bool run_item(MailItem& item);
   bool run_reminders();
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler);
