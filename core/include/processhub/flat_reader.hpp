@@ -21,13 +21,16 @@ template <class T>
 concept WholeNumber = SameAsAny<T, signed char, short, int, long, long long, unsigned char, unsigned short,
                                 unsigned, unsigned long, unsigned long long>;
 
+template <class T>
+concept FlatField = WholeNumber<T> || SameAsAny<T, bool, double, std::string>;
+
 /// Fields of a message, as their types say.
 struct AreFlat {
   template <class... F>
   auto operator()(F&...) const {
     constexpr std::size_t kMost = 15;  // of an array that says its size in its first byte
-    return std::bool_constant < sizeof...(F) <= kMost &&
-           ((WholeNumber<F> || SameAsAny<F, bool, double, std::string>)&&...) > {};
+    constexpr bool kFlat = sizeof...(F) <= kMost && (FlatField<F> && ...);
+    return std::bool_constant<kFlat>{};
   }
 };
 
