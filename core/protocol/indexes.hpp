@@ -67,6 +67,10 @@ class PartedTable {
   explicit PartedTable(Table empty = {}) : whole_(std::move(empty)) {}
 
   const Table& part(std::uint64_t hash) const { return parts_.empty() ? whole_ : parts_[Parts::of(hash)]; }
+  [[gnu::flatten]] void prefetch(const auto& key) const {
+    part(whole_.hash_function()(key)).prefetch(key);
+    asm volatile("");  // else g++ finds no effect in this function, and drops its calls
+  }
   /// For changes. What an earlier call gave is not valid any more.
   Table& edit(std::uint64_t hash) {
     if (whole_.size() >= kSmall) split();
@@ -97,7 +101,7 @@ class PartedTable {
 /// Refers to texts that somebody else keeps.
 class TextSet {
  public:
-  void prefetch(std::string_view text) const { texts_.part(TextHash()(text)).prefetch(text); }
+  void prefetch(std::string_view text) const { texts_.prefetch(text); }
   /// False: it was there.
   bool insert(std::string_view text) { return texts_.edit(TextHash()(text)).insert(text).second; }
 

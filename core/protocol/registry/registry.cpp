@@ -194,10 +194,6 @@ std::vector<Slot> Registry::children_of(std::string_view parent, Slot from, std:
   return out;
 }
 
-void Registry::expect(const std::vector<std::shared_ptr<const SpecRecord>>& specs) const {
-  for (const auto& spec : specs) by_id_.prefetch(spec->spec.id);
-}
-
 bool Registry::add_spec(std::shared_ptr<const SpecRecord> spec) {
   const bool forgotten = mutated(Mutation::forgets_removed_starts) && find(spec->uid) == nullptr;
   if (!seen_.add(spec->uid) && !forgotten) {

@@ -128,8 +128,6 @@ class Registry {
   // -- specs
   const SeenSet& seen() const { return seen_; }
   void merge_seen(const std::vector<SeenDots>& seen) { seen_.merge(seen); }
-  /// These are added soon: where they go is fetched from memory for all at once.
-  void expect(const std::vector<std::shared_ptr<const SpecRecord>>& specs) const;
   /// False if the uid was seen before (nothing changes then but the epoch floor).
   bool add_spec(std::shared_ptr<const SpecRecord> spec);
   /// Also covers the dot of a uid never seen.

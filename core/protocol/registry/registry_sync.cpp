@@ -23,7 +23,6 @@ RegistrySync::RegistrySync(Context& context, Registry& registry, Links& links, P
 
 void RegistrySync::take_specs(const std::vector<std::shared_ptr<const SpecRecord>>& specs, bool pulled) {
   const auto& pools = ctx_.identity.pools;
-  registry_.expect(specs);
   for (const auto& spec : specs) {
     if (!spec->uid || !registry_.add_spec(pools ? pools->specs.share(spec) : spec)) continue;
     auto* child = registry_.find(spec->uid);
@@ -40,9 +39,6 @@ void RegistrySync::take_values(const std::vector<UidValue>& values) {
 void RegistrySync::on(NodeId from, const SpecDelta& delta) {
   // Before its snapshot is complete a publication may be from long ago, too.
   take_specs(delta.added, !complete(from));
-  for (const auto& uid : delta.removed)
-    if (const auto* child = registry_.find(uid); child != nullptr && child->spec)
-      registry_.expect(child->spec->spec.id);
   for (const auto& uid : delta.removed) registry_.remove_spec(uid);
   take_values(delta.values);
   for (const auto& s : delta.statics) events_.on_static(s);

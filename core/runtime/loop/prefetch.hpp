@@ -13,6 +13,7 @@ void prefetch(const T* object) {
   const auto* bytes = reinterpret_cast<const char*>(object);
   for (std::size_t at = 0; at < sizeof(T); at += kLine) __builtin_prefetch(bytes + at, 1);
   __builtin_prefetch(bytes + sizeof(T) - 1, 1);
+  asm volatile("");  // else g++ finds no effect in this function, and drops its calls
 }
 
 }  // namespace processhub::runtime
