@@ -28,12 +28,16 @@ std::string in_quotes(std::string_view text) {
   return out + (text.size() > 64 ? "…'" : "'");
 }
 
-Result<void> check_name(std::string_view field, std::string_view text, bool may_be_empty) {
-  if (text.empty() && !may_be_empty) return {ErrorCode::invalid, std::string(field) + " is empty"};
-  if (text.size() <= kMaxName && printable(text)) return {};
+Error no_name(std::string_view field, std::string_view text) {
+  if (text.empty()) return {ErrorCode::invalid, std::string(field) + " is empty"};
   return {ErrorCode::invalid,
           std::string(field) + " " + in_quotes(text) +
               (text.size() > kMaxName ? " is longer than 255 bytes" : " has spaces or control characters")};
+}
+
+Result<void> check_name(std::string_view field, std::string_view text, bool may_be_empty) {
+  if (text.empty() ? may_be_empty : text.size() <= kMaxName && printable(text)) return {};
+  return no_name(field, text);
 }
 
 Result<void> check_metadata(const Metadata& metadata) {
@@ -287,9 +291,9 @@ std::vector<Error> StopResult::errors() const { return errors_of(children); }
 Error StopResult::error() const { return failure ? *failure : first_cause_of(errors()); }
 
 void apply(const StartOptions& options, ChildSpec& spec) {
-  if (spec.tag.empty()) spec.tag = options.tag;
+  if (!options.tag.empty() && spec.tag.empty()) spec.tag = options.tag;
   for (const auto& [key, value] : options.metadata) spec.metadata.try_emplace(key, value);
-  spec.quiet = spec.quiet || options.quiet;
+  if (options.quiet) spec.quiet = true;
 }
 
 Result<void> validate(const ChildSpec& spec) {

@@ -41,9 +41,14 @@ struct TextHash {
 template <class T, std::size_t N>
 using SmallVector = absl::InlinedVector<T, N>;
 
+/// Not std::less: with that Abseil walks through a node, and numbers that count up are at its end.
+struct Bisected {
+  bool operator()(const auto& a, const auto& b) const { return a < b; }
+};
+
 /// Ordered, some six bytes for a number.
 template <class T>
-using CompactSet = absl::btree_set<T>;
+using CompactSet = absl::btree_set<T, Bisected>;
 template <class K, class T>
 using CompactMap = absl::btree_map<K, T>;
 

@@ -110,6 +110,7 @@ struct StartChildren {
   /// By id; these begin here, wherever they belong. Null: none.
   std::shared_ptr<std::map<std::string, Brought>> brought{};
   std::vector<ChildStarted> answers{};  ///< empty ones to be filled; none: the core makes them
+  bool valid = false;  ///< the specs have taken the options, each is valid, and no id is given twice
 };
 using Select = StopBy;
 struct StopChildren {

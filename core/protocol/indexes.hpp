@@ -109,44 +109,56 @@ class TextSet {
   PartedTable<HashSet<std::string_view, TextHash>> texts_{};
 };
 
-/// Finds numbers by a key that is stored with what they number: some seven bytes each, where a map would keep
-/// a second copy of every key. `Of` knows the key of a number and the hash of either.
+/// Finds numbers by a key that is stored with what they number: some fourteen bytes each, where a map would
+/// keep a second copy of every key. `Of` knows the key of a number and the hash of either. Half of the hash
+/// stays with the number, so a table grows without a look at the keys, which are in no cache.
 template <class Key, class Of>
 class NumberIndex {
  public:
-  explicit NumberIndex(Of of) : of_(of), numbers_(Table(0, Hash{of}, Equal{of})) {}
+  explicit NumberIndex(Of of) : of_(of), numbers_(Table(0, Hash{}, Equal{of})) {}
 
   std::uint32_t find(const Key& key) const {
-    const auto hash = of_.hash(key);
-    const auto& part = numbers_.part(hash);
-    const auto it = part.find(key, hash);
-    return it == part.end() ? kNoNumber : *it;
+    const Wanted wanted{&key, half(of_.hash(key))};
+    const auto& part = numbers_.part(Hash()(wanted));
+    const auto it = part.find(wanted);
+    return it == part.end() ? kNoNumber : it->number;
   }
   /// It is looked for soon.
-  void prefetch(const Key& key) const { numbers_.part(of_.hash(key)).prefetch(key); }
+  void prefetch(const Key& key) const { numbers_.prefetch(Wanted{&key, half(of_.hash(key))}); }
   /// The key of `number` must not be here yet, and must not change while it is.
   void insert(std::uint32_t number) {
-    numbers_.edit(of_.hash_at(number)).insert(number);
+    const Item item{number, half(of_.hash_at(number))};
+    numbers_.edit(Hash()(item)).insert(item);
     ++size_;
   }
-  void erase(std::uint32_t number) { size_ -= numbers_.edit(of_.hash_at(number)).erase(number); }
+  void erase(std::uint32_t number) {
+    const Item item{number, half(of_.hash_at(number))};
+    size_ -= numbers_.edit(Hash()(item)).erase(item);
+  }
   std::size_t size() const { return size_; }
 
  private:
+  struct Item {
+    std::uint32_t number;
+    std::uint32_t hash;
+  };
+  struct Wanted {
+    const Key* key;
+    std::uint32_t hash;
+  };
+  static std::uint32_t half(std::uint64_t hash) { return static_cast<std::uint32_t>(hash ^ (hash >> 32)); }
   struct Hash {
     using is_transparent = void;
-    Of of;
-    std::size_t operator()(std::uint32_t number) const { return of.hash_at(number); }
-    std::size_t operator()(const Key& key) const { return of.hash(key); }
+    std::size_t operator()(const auto& item) const { return item.hash * 0x9E3779B97F4A7C15ULL; }
   };
   struct Equal {
     using is_transparent = void;
     Of of;
-    bool operator()(std::uint32_t a, std::uint32_t b) const { return a == b; }
-    bool operator()(std::uint32_t a, const Key& b) const { return of.key_at(a) == b; }
-    bool operator()(const Key& a, std::uint32_t b) const { return a == of.key_at(b); }
+    bool operator()(Item a, Item b) const { return a.number == b.number; }
+    bool operator()(Item a, Wanted b) const { return a.hash == b.hash && of.key_at(a.number) == *b.key; }
+    bool operator()(Wanted a, Item b) const { return (*this)(b, a); }
   };
-  using Table = HashSet<std::uint32_t, Hash, Equal>;
+  using Table = HashSet<Item, Hash, Equal>;
 
   Of of_;
   PartedTable<Table> numbers_;

@@ -164,6 +164,7 @@ Future<StartResult> Hub::Impl::start_children(std::vector<ChildSpec> specs, Star
   hooks_.alter(std::move(specs),
                [this, options = std::move(options), promise](Result<std::vector<ChildSpec>> altered) {
                  if (!altered) return runtime::OpenAnswers::end(callbacks_, promise, altered.error());
+                 for (auto& spec : *altered) apply(options, spec);
                  start_checked(std::move(*altered), options, promise);
                });
   return promise.future();
@@ -179,7 +180,7 @@ void Hub::Impl::start_checked(std::vector<ChildSpec> specs, StartOptions options
   std::vector<ChildStarted> answers(specs.size());
   for (auto& answer : answers) answer.instances.reserve(1);
   request(promise, [&](Token token) {
-    return event::StartChildren{token, std::move(specs), std::move(options), {}, std::move(answers)};
+    return event::StartChildren{token, std::move(specs), std::move(options), {}, std::move(answers), true};
   });
 }
 

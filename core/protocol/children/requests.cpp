@@ -1,6 +1,7 @@
 #include "core/protocol/children/requests.hpp"
 
 #include <algorithm>
+#include <span>
 
 #include "core/text/shortened.hpp"
 
@@ -44,6 +45,7 @@ void Requests::on(event::StartChildren start) {
   auto id = open_op(Kind::start, start.token, start.options.timeout);
   auto& op = ops_[id];
   op.start.specs = std::move(start.specs);
+  op.start.valid = start.valid;
   if (start.brought) op.start.brought = std::move(*start.brought);
   op.items.reserve(op.start.specs.size());
   op.start.result.children = std::move(start.answers);
@@ -57,15 +59,18 @@ void Requests::on(event::StartChildren start) {
 bool Requests::check_specs(std::uint32_t id, Op& op, std::size_t& budget) {
   for (; budget > 0 && op.pass.checked < op.start.specs.size(); --budget, ++op.pass.checked) {
     auto& spec = op.start.specs[op.pass.checked];
-    apply(op.start.options, spec);
-    auto good = validate(spec);
+    Result<void> good;
+    if (!op.start.valid) {
+      apply(op.start.options, spec);
+      good = validate(spec);
+    }
     const auto longest = std::min(ctx_.config.max_message_size, ctx_.config.link_ring_bytes) / 2;
     if (const auto size = spec.args.bytes().size(); good && size > longest) {
       good = Error{ErrorCode::invalid, "args of '" + spec.id + "' have " + std::to_string(size) +
                                            " bytes, more than half of max_message_size or link_ring_bytes"};
     }
     if (good && owners_.has_eligible()) good = owners_.check(spec);
-    if (good && !op.seen.insert(spec.id)) {
+    if (good && !op.start.valid && !op.seen.insert(spec.id)) {
       good = Error{ErrorCode::invalid, "id '" + spec.id + "' is given twice"};
     }
     if (!good) {
@@ -79,14 +84,12 @@ bool Requests::check_specs(std::uint32_t id, Op& op, std::size_t& budget) {
 }
 
 Child* Requests::create(ChildSpec&& spec, std::uint32_t op, bool here) {
-  const auto owners = here ? std::vector<NodeId>{ctx_.self()} : owners_.find_new(spec);
+  const auto self = ctx_.self();
+  const auto owners = here ? std::span(&self, 1) : owners_.find_new(spec);
   if (owners.empty()) return nullptr;
-  auto record = std::make_shared<SpecRecord>();
-  record->uid = new_uid();
-  record->spec = SharedSpec(std::move(spec));
-  record->first.assign(owners.begin(), owners.end());
-  auto uid = record->uid;
-  registry_sync_.add_spec(std::move(record));
+  const auto uid = new_uid();
+  registry_sync_.add_spec(std::make_shared<SpecRecord>(
+      SpecRecord{uid, SharedSpec(std::move(spec)), {owners.begin(), owners.end()}}));
   auto* child = registry_.find(uid);
   if (child != nullptr) child->op = op;
   return child;
@@ -215,6 +218,7 @@ void Requests::announce_starts(Op& op, std::size_t& budget) {
   if (op.start.options.ensure) return;
   const auto until = op.pass.next + std::min(budget, op.start.specs.size() - op.pass.next);
   hook::PreChildrenStart pre;
+  pre.ids.reserve(until - op.pass.next);
   for (; op.pass.announced < until; ++op.pass.announced)
     pre.ids.push_back(op.start.specs[op.pass.announced].id);
   if (!pre.ids.empty()) ctx_.hook(std::move(pre));

@@ -94,6 +94,7 @@ class Requests {
   struct Start {
     std::vector<ChildSpec> specs{};
     StartOptions options{};  ///< which each spec takes over when it is validated
+    bool valid = false;      ///< who asks has seen to that
     std::map<std::string, event::Brought> brought{};
     bool asked = false;  ///< where its children go
     Time answer_until{kNoAnswer};

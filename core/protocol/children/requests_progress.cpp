@@ -214,6 +214,9 @@ void Requests::forget_stop(Op& op, std::size_t item) {
 bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
   hook::ChildrenStarted started;
   hook::PostChildrenStart ended;
+  if (op.kind == Kind::start)
+    for (auto* ids : {&started.ids, &ended.ids})
+      ids->reserve(std::min(budget, op.items.size() - op.pass.told));
   for (; budget > 0 && op.pass.told < op.items.size(); --budget, ++op.pass.told) {
     if (op.kind == Kind::start) tell_start(op, op.pass.told, started, ended);
     if (op.kind == Kind::stop) forget_stop(op, op.pass.told);

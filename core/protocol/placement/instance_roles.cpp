@@ -8,7 +8,8 @@
 namespace processhub::protocol {
 
 Role InstanceRoles::among(const Child& child, NodeId node, const SmallVector<NodeId, 2>& owners) const {
-  return strategy().role_of(node, key_of(child), std::vector<NodeId>(owners.begin(), owners.end()));
+  asked_of_.assign(owners.begin(), owners.end());
+  return strategy().role_of(node, key_of(child), asked_of_);
 }
 
 Role InstanceRoles::wanted(const Child& child, NodeId node) const {

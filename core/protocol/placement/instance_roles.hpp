@@ -78,6 +78,7 @@ class InstanceRoles {
   Supervisor& supervisor_;
   const Handover& handover_;
   const StrategySet& strategies_;
+  mutable std::vector<NodeId> asked_of_{};  ///< as the strategy takes owners
   bool replicated_ = false;
   bool had_several_ = false;  ///< before the options changed
 };

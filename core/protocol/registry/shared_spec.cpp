@@ -42,7 +42,8 @@ class RecentKinds {
 
 }  // namespace
 
-SharedSpec::SharedSpec(ChildSpec spec) : id(std::exchange(spec.id, {})), id_hash(hash64(id)) {
+SharedSpec::SharedSpec(ChildSpec&& spec) : id(std::move(spec.id)), id_hash(hash64(id)) {
+  spec.id.clear();
   static thread_local RecentKinds kinds;
   kind = kinds.take(std::move(spec));
 }

@@ -13,7 +13,8 @@ namespace processhub::protocol {
 struct SharedSpec {
   SharedSpec() : kind(no_kind()) {}
   /// Takes the kind that an equal spec uses already, if it is one of the few that this thread met last.
-  explicit SharedSpec(ChildSpec spec);
+  explicit SharedSpec(ChildSpec&& spec);
+  explicit SharedSpec(const ChildSpec& spec) : SharedSpec(ChildSpec(spec)) {}
 
   std::string id{};
   std::uint64_t id_hash = 0;              ///< of the id, the same on all machines

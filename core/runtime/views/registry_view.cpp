@@ -40,7 +40,7 @@ struct RegistryView::Entry {
   static std::size_t size_with(std::size_t rows, std::size_t id_size) {
     return sizeof(Entry) + std::max<std::size_t>(rows, 1) * sizeof(Row) + id_size;
   }
-  static EntryPtr make(std::string_view id, protocol::ChildRecord record, FreeEntry free) {
+  static EntryPtr make(std::string_view id, protocol::ChildRecord&& record, FreeEntry free) {
     const auto& instances = record.instances;
     void* memory = free.from->allocate(size_with(instances.size(), id.size()), alignof(Entry));
     auto* entry = new (memory) Entry{std::move(record.spec), std::move(record.changes), record.uid,
@@ -216,7 +216,7 @@ void RegistryView::apply_some(std::span<protocol::RegistryChange> changes) {
   }
 }
 
-void RegistryView::put(const std::string& id, std::uint64_t hash, protocol::ChildRecord record) {
+void RegistryView::put(const std::string& id, std::uint64_t hash, protocol::ChildRecord&& record) {
   const auto [known, before] = tables_[part_of(hash)].load()->find(id, hash);
   const auto& parent = record.spec->kind->parent;
   static const std::string kNone;

@@ -108,7 +108,7 @@ class RegistryView {
 
   const Entry* find(std::string_view id, std::uint64_t hash) const;  // inside a ReadSection
   void apply_some(std::span<protocol::RegistryChange> changes);
-  void put(const std::string& id, std::uint64_t hash, protocol::ChildRecord record);
+  void put(const std::string& id, std::uint64_t hash, protocol::ChildRecord&& record);
   void erase(const std::string& id, std::uint64_t hash);
   Table& with_room(std::uint64_t hash);
   std::vector<std::string> family(const ListFilter& filter) const;

@@ -89,21 +89,37 @@ TEST_CASE("an index of uids finds what a map finds, as one table and in parts") 
 }
 
 TEST_CASE("no insertion into an index of 100,000 moves more than a hundredth of them") {
-  struct Of {
+  struct Hash {
     std::size_t* hashed;
-    static std::uint64_t key_at(std::uint32_t number) { return number; }
-    static std::size_t hash(std::uint64_t key) { return key * 0x9E3779B97F4A7C15ULL; }
-    std::size_t hash_at(std::uint32_t number) const { return ++*hashed, hash(number); }
+    std::size_t operator()(std::uint64_t key) const { return ++*hashed, key * 0x9E3779B97F4A7C15ULL; }
   };
+  using Table = HashSet<std::uint64_t, Hash>;
   std::size_t hashed = 0;
   std::size_t most = 0;
-  NumberIndex<std::uint64_t, Of> index(Of{&hashed});
-  for (std::uint32_t n = 0; n < 100'000; ++n, hashed = 0) {
-    index.insert(n);
+  const Hash hash{&hashed};
+  PartedTable<Table> table(Table(0, hash));
+  for (std::uint64_t n = 0; n < 100'000; ++n, hashed = 0) {
+    table.edit(hash(n)).insert(n);
     if (n > 10'000) most = std::max(most, hashed);  // it is in parts by then
   }
   CHECK(most < 1'000);
-  for (std::uint32_t n = 0; n < 100'000; n += 7) REQUIRE(index.find(n) == n);
+  for (std::uint64_t n = 0; n < 100'000; n += 7) REQUIRE(table.part(hash(n)).contains(n));
+}
+
+TEST_CASE("an index of numbers grows without a look at their keys, and tells keys of one hash apart") {
+  struct Of {
+    std::size_t* looks;
+    std::uint64_t key_at(std::uint32_t number) const { return ++*looks, number; }
+    static std::size_t hash(std::uint64_t key) { return key / 2 * 0x9E3779B97F4A7C15ULL; }
+    std::size_t hash_at(std::uint32_t number) const { return hash(key_at(number)); }
+  };
+  constexpr std::uint32_t kCount = 20'000;
+  std::size_t looks = 0;
+  NumberIndex<std::uint64_t, Of> index(Of{&looks});
+  for (std::uint32_t n = 0; n < kCount; ++n) index.insert(n);
+  CHECK(looks == kCount);
+  for (std::uint32_t n = 0; n < kCount; n += 3) index.erase(n);
+  for (std::uint32_t n = 0; n < kCount; ++n) REQUIRE(index.find(n) == (n % 3 == 0 ? kNoNumber : n));
 }
 
 }  // namespace

@@ -158,8 +158,9 @@ void OwnerSelector::find_able(const ChildKey& key, const ChildSpec& kind, std::v
   std::erase_if(out, [&](NodeId node) { return !is_able(node, kind); });
 }
 
-std::vector<NodeId> OwnerSelector::find_new(const ChildSpec& spec) {
-  std::vector<NodeId> out;
+std::span<const NodeId> OwnerSelector::find_new(const ChildSpec& spec) {
+  auto& out = found_new_;
+  out.clear();
   const auto key = key_of(spec.id, hash64(spec.id), spec);
   if (!balancer_.on()) {
     find(key, spec, out);

@@ -3,6 +3,7 @@
 // Membership::eligible_view.
 #pragma once
 
+#include <span>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -44,8 +45,8 @@ class OwnerSelector {
   void find(const ChildKey& key, const ChildSpec& kind, std::vector<NodeId>& out) const;
   /// Asks who knows best where so many new children go; the answer, if it comes, is a LoadBoard.
   bool ask_for_places(std::uint64_t number, std::size_t count) { return balancer_.ask(number, count); }
-  /// For a child that is about to be; with LoadRules they count as given.
-  std::vector<NodeId> find_new(const ChildSpec& spec);
+  /// For a child that is about to be; with LoadRules they count as given. Valid until the next call.
+  std::span<const NodeId> find_new(const ChildSpec& spec);
   /// A distribution that keeps data of its own hears of every child. True: the owners of others change by
   /// that.
   bool note(const Child& child, ChildEvent event);
@@ -85,6 +86,7 @@ class OwnerSelector {
   ZoneSpread zones_{};
   bool alike_ = true;  ///< all members offer the same types
   std::size_t replicas_ = 1;
+  std::vector<NodeId> found_new_{};
   // Since the last time that all owners were known:
   HashSet<NodeId, NodeIdHash> in_view_{};
   std::vector<NodeId> newcomers_{};

@@ -66,7 +66,9 @@ std::uint64_t OwnChanges::flush_specs() {
 /// another by itself, and whoever missed one asks for what is newer than the last that it has.
 void OwnChanges::flush_rows() {
   HashSet<Uid, UidHash> later;
+  later.reserve(rows_.size());
   std::vector<std::uint64_t> versions;
+  versions.reserve(rows_.size());
   for (auto at = rows_.size(); at-- > 0;)
     if (later.insert(rows_[at]).second) versions.push_back(published_version_ + 1 + at);
   const auto first = published_version_ + 1;
