@@ -51,10 +51,11 @@ void put_bytes(Json& out, const std::string& name, const Bytes& bytes) {
   out[name + "_hex"] = std::move(hex);
 }
 
-Bytes take_bytes(AdminArgs& args, const std::string& name) {
+/// `args` are those of `all`. Here a null is a value: that of an empty optional, for instance.
+Bytes take_bytes(AdminArgs& args, const Json& all, const std::string& name) {
   if (const auto hex = args.text_or(name + "_hex", {}); !hex.empty()) return bytes_in_hex(hex);
-  const auto json = args.take(name);
-  return json ? bytes_of(*json) : Bytes();
+  args.take(name);
+  return all.contains(name) ? bytes_of(all.at(name)) : Bytes();
 }
 
 /// The bytes are all that is left of it, and somebody may make sense of them.
@@ -107,7 +108,7 @@ Reminder reminder_of(const Json& json) {
   out.name = args.text("name");
   out.due = args.take("due_us").value_or(0).get<std::uint64_t>();
   out.message = args.text("message");
-  out.body = take_bytes(args, "body");
+  out.body = take_bytes(args, json, "body");
   args.done();
   return out;
 }
@@ -122,7 +123,7 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   const auto id = args.text("id");
   auto spec = spec_of(args.take("spec").value_or(Json::object()), index);
   spec.metadata = args.string_map("metadata").value_or(Metadata{});
-  if (const auto bytes = take_bytes(args, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
+  if (const auto bytes = take_bytes(args, json, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
   spec.durable = true;
   if (spec.id != id) args.refuse("spec", "is that of another child");
   if (const auto good = validate(spec); !good) args.refuse("spec", good.error().message);
@@ -130,7 +131,7 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   args.take("saved_us");
   Record record;
   const bool has_state = json.contains("state") || json.contains("state_hex");
-  record.state = take_bytes(args, "state");
+  record.state = take_bytes(args, json, "state");
   for (const auto& reminder : args.take("reminders").value_or(Json::array()))
     record.reminders.push_back(reminder_of(reminder));
   args.done();

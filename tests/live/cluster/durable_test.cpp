@@ -252,6 +252,19 @@ TEST_CASE("durable: a child with metadata that is not UTF-8 is exported and impo
   CHECK(exported(copy, "x").find("636166e9") != std::string::npos);  // its bytes, in hex
 }
 
+TEST_CASE("durable: a state and a reminder that are null are imported as that") {
+  ProcessCluster cluster;
+  use_store(cluster);
+  cluster.start("a");
+  const auto line = R"({"id": "ada", "spec": {"id": "ada", "type": "of_a_later_program"}, "state": null, )"
+                    R"("reminders": [{"name": "r", "due_us": 1, "message": "m", "body": null}]})";
+  const auto imported = cluster.ask("a", {"import", cluster.directory().write("null.jsonl", line)});
+  REQUIRE_MESSAGE(imported.exit == 0, imported.err);
+  const auto record = cluster.query("a", {"export"}).at(0);
+  CHECK(record.value("state", Json(0)).is_null());
+  CHECK(record.at("reminders").at(0).value("body", Json(0)).is_null());
+}
+
 TEST_CASE("durable: more records than fit into a message are imported and exported") {
   constexpr std::size_t kRecords = 20;
   ProcessCluster cluster;
