@@ -65,6 +65,11 @@ enum class WorkerExit : std::uint8_t {
   displaced,     ///< of a durable child: the store lets another one go on, or none
 };
 
+/// The worker has ended its child, too.
+constexpr bool ends_child(WorkerExit exit, Restart restart) {
+  return exit == WorkerExit::stop_self || (exit == WorkerExit::finished && restart != Restart::permanent);
+}
+
 namespace event {
 
 // -- network

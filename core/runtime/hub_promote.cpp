@@ -27,11 +27,20 @@ void put_parents_first(std::vector<ChildSpec>& specs) {
                    [&](const ChildSpec& a, const ChildSpec& b) { return depth[a.id] < depth[b.id]; });
 }
 
+/// By itself, when the node before did not listen any more.
+bool has_ended(const ChildInfo& child, const runtime::Legacy& legacy) {
+  return std::ranges::any_of(child.instances, [&](const Instance& instance) {
+    const auto exit = legacy.exits.find(instance.ref.serial);
+    return exit != legacy.exits.end() && protocol::ends_child(exit->second, child.spec.restart);
+  });
+}
+
 event::StartChildren brought_by(const runtime::HubNode& before, const runtime::Legacy& legacy) {
   event::StartChildren start;
   start.options.ensure = true;  // durable ones come back from the store by themselves
   start.brought = std::make_shared<std::map<std::string, event::Brought>>();
   for (auto& child : before.registry().list()) {
+    if (has_ended(child, legacy)) continue;
     auto& brought = (*start.brought)[child.spec.id];
     for (const auto& instance : child.instances) {
       brought.restarts = instance.generation.restarts;

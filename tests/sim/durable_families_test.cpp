@@ -129,4 +129,17 @@ TEST_CASE("durable families: an edited file starts a plain parent anew, and spar
   CHECK(family.book("a", "child") == "2");
 }
 
+TEST_CASE(
+    "durable families: nodes that follow their files by themselves erase no state for a plain section") {
+  Family family(1, true);
+  REQUIRE(family.book("a", "parent") == "1");
+  for (const auto& name : kNodes) family.cluster.crash(name);
+  family.cluster.add_node("a", {}, {}, [](HubConfig& config) {
+    config.static_children = {{.id = "parent", .type = "ledger"}};
+    config.follow_files = true;
+  });
+  family.cluster.run_for(30s);
+  CHECK(family.book("a", "parent") == "2");
+}
+
 }  // namespace durable_families_test

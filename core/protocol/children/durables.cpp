@@ -113,12 +113,13 @@ void Durables::on_going(const Child& child) {
   if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
 }
 
-void Durables::on_edited(const Child& child) const {
+void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
   auto record = *child.spec;
   auto spec = record.spec.whole();
   spec.metadata = *child.value->noted.metadata;
   record.spec = SharedSpec(std::move(spec));
+  editing_.insert(child.uid);
   ctx_.emit(effect::AskStore{store::Edit{child.uid, stored_spec(record)}});
 }
 
@@ -147,6 +148,10 @@ void Durables::on(event::StoreAnswered& answered) {
   if (const auto* erased = std::get_if<store::Erase>(&answered.request)) {
     if (erasing_.erase(erased->uid) != 0) events_.on_erased(erased->uid);
     return;
+  }
+  if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
+    editing_.extract(edit->uid);
+    return events_.on_edit_stored();
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
 }

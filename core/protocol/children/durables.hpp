@@ -30,6 +30,8 @@ class DurableEvents {
   virtual ~DurableEvents() = default;
   /// The store will let no instance of this child go on any more.
   virtual void on_erased(const Uid& uid) = 0;
+  /// The store has a change of metadata.
+  virtual void on_edit_stored() = 0;
   /// A static child of this file was stopped by hand.
   virtual void on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
   /// All that the store had before this node came is known.
@@ -68,7 +70,9 @@ class Durables {
   /// It goes on from its state as this one, which has another spec.
   void renew(const Child& child, const SpecRecord& heir);
   /// Somebody has changed its metadata.
-  void on_edited(const Child& child) const;
+  void on_edited(const Child& child);
+  /// And the store does not have that yet.
+  bool is_editing(const Uid& uid) const { return editing_.contains(uid); }
   /// Removed, but not yet in the store: it might come back.
   bool is_erasing(const Uid& uid) const { return !erasing_.empty() && erasing_.contains(uid); }
   /// The store let its worker here not go on.
@@ -129,6 +133,7 @@ class Durables {
   std::map<NodeId, Stranger> strangers_{};
   std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
+  std::multiset<Uid> editing_{};
   AwaitedErasures awaited_{};
   Vacancies vacancies_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()

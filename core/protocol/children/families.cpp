@@ -23,11 +23,12 @@ void Families::end(const Child& child) {
   }
 }
 
-void Families::on_crashed(const std::string& parent) {
+void Families::on_crashed(const std::string& parent, bool was_up) {
   if (mutated(Mutation::parent_crashes_alone)) return;
   for (const auto slot : registry_.children_of(parent)) {
     const auto* child = registry_.at(slot);
-    if (child != nullptr && child->spec && child->spec->spec.kind->crashes_with_parent) end(*child);
+    if (child == nullptr || !child->spec || !child->spec->spec.kind->crashes_with_parent) continue;
+    if (was_up || !child->durable()) end(*child);
   }
 }
 

@@ -20,8 +20,9 @@ class Families {
   Families(Context& context, Registry& registry, RegistrySync& registry_sync, Durables& durables)
       : ctx_(context), registry_(registry), registry_sync_(registry_sync), durables_(durables) {}
 
-  /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs.
-  void on_crashed(const std::string& parent);
+  /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs. If
+  /// it was not up, it is a start that fails.
+  void on_crashed(const std::string& parent, bool was_up);
   /// These have become live.
   void on_inserted(const std::vector<std::string>& ids);
   /// These have ceased to be.

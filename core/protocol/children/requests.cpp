@@ -20,7 +20,7 @@ SpecValue tried_again(const SpecValue& failed, NodeId by) {
 }  // namespace
 
 Requests::Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-                   OwnerSelector& owners, Placement& placement, const Durables& durables)
+                   OwnerSelector& owners, Placement& placement, Durables& durables)
     : ctx_(context),
       registry_(registry),
       membership_(membership),
@@ -138,9 +138,11 @@ void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
 }
 
 void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec&& spec) {
-  if (auto problem = parent_problem(spec)) return item_done(op, at, std::move(problem));
-  if (!std::exchange(op.items[at].announced, true)) ctx_.hook(hook::PreChildrenStart{{spec.id}});
   const auto brought = op.start.brought.extract(spec.id);
+  // What is brought has lived, perhaps without its parent.
+  if (auto problem = parent_problem(spec); problem && brought.empty())
+    return item_done(op, at, std::move(problem));
+  if (!std::exchange(op.items[at].announced, true)) ctx_.hook(hook::PreChildrenStart{{spec.id}});
   auto* child = create(std::move(spec), id, !brought.empty());
   if (child != nullptr && !brought.empty()) placement_.bring(child->uid, brought.mapped());
   if (child == nullptr && owners_.has_eligible()) {
@@ -441,6 +443,7 @@ void Requests::change_value(Token token, const std::string& child_id,
   durables_.on_edited(*child);
   auto id = open_op(Kind::change, token, std::chrono::seconds(10));
   ops_[id].begun = true;
+  ops_[id].changed = child->uid;
   touched_.push_back(id);
 }
 

@@ -21,7 +21,7 @@ namespace processhub::protocol {
 class Requests {
  public:
   Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-           OwnerSelector& owners, Placement& placement, const Durables& durables);
+           OwnerSelector& owners, Placement& placement, Durables& durables);
 
   void on(event::StartChildren start);
   void on(event::StopChildren stop);
@@ -118,6 +118,7 @@ class Requests {
     Start start{};
     Stop stop{};
     NodeId target{};  ///< of a move
+    Uid changed{};    ///< of a change
     TextSet seen{};   ///< ids that were met
     std::vector<Item> items{};
     UidIndex index{};               ///< the item of a child
@@ -181,7 +182,7 @@ class Requests {
   RegistrySync& registry_sync_;
   OwnerSelector& owners_;
   Placement& placement_;
-  const Durables& durables_;
+  Durables& durables_;
   std::map<std::uint32_t, Op> ops_{};
   HashMap<Uid, SmallVector<std::uint32_t, 1>, UidHash> followers_{};  ///< requests by what they follow
   std::vector<std::uint32_t> touched_{};

@@ -122,7 +122,10 @@ std::uint64_t Requests::confirmed() const {
   return have[needed - 1];
 }
 
-bool Requests::copies_confirmed(const Op& op) const { return confirmed() >= op.publication; }
+/// Of a change of a durable child the store has one, too.
+bool Requests::copies_confirmed(const Op& op) const {
+  return confirmed() >= op.publication && !durables_.is_editing(op.changed);
+}
 
 /// Which one tells others of this item.
 std::uint64_t Requests::publication_of(const Op& op, std::size_t item) {
@@ -132,13 +135,16 @@ std::uint64_t Requests::publication_of(const Op& op, std::size_t item) {
 }
 
 /// The deadline passed: each child that did not get done is undone, so that a late start message finds
-/// nothing to start. The others stay.
+/// nothing to start. The others stay, and so does a durable one: it may have answered somebody.
 bool Requests::time_out(Op& op, std::size_t& budget) {
   const auto upto = confirmed();
   const auto silence = durables_.silence();
+  const auto is_durable = [&](std::size_t item) {
+    const auto* child = registry_.find(op.items[item].uid);
+    return child != nullptr && child->durable();
+  };
   const auto why = [&](std::size_t item) {
-    const auto* child = silence.empty() ? nullptr : registry_.find(op.items[item].uid);
-    return child != nullptr && child->durable() ? ", " + silence : std::string();
+    return !silence.empty() && is_durable(item) ? ", " + silence : std::string();
   };
   const auto error = [&](std::size_t item, bool done) {
     const auto* verb = op.kind == Kind::start ? "start" : op.kind == Kind::stop ? "stop" : "move";
@@ -166,7 +172,8 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
     item.done = false;
     item_done(op, op.pass.timed_out,
               error(op.pass.timed_out, done));  // first: the removal would be taken for a lost conflict
-    if (op.kind == Kind::start && item.uid && !item.followed) registry_sync_.remove_spec(item.uid);
+    if (op.kind == Kind::start && item.uid && !item.followed && !is_durable(op.pass.timed_out))
+      registry_sync_.remove_spec(item.uid);
   }
   return op.pass.timed_out == op.items.size();
 }
@@ -243,7 +250,8 @@ void Requests::finish(std::uint32_t id, Op& op) {
   }
   if (op.kind == Kind::change) {
     const bool good = copies_confirmed(op);
-    const Error late{ErrorCode::timeout, "too few nodes confirmed the change in time"};
+    const std::string who = durables_.is_editing(op.changed) ? "the store has not" : "too few nodes";
+    const Error late{ErrorCode::timeout, who + " confirmed the change in time"};
     ctx_.emit(effect::CompleteVoid{op.token, good ? Result<void>{} : Result<void>{late}});
   }
   ops_.erase(id);

@@ -112,17 +112,20 @@ bool StaticChildren::is_first_node() const {
                      [&](NodeId peer) { return ctx_.self().name() < peer.name(); });
 }
 
+/// The child of this id, which lives, is durable and could not go on from its state with this spec.
+bool StaticChildren::is_of_another_kind(const ChildSpec& spec) const {
+  const auto* child = registry_.winner(spec.id);
+  return child->durable() && (!spec.durable || child->spec->spec.kind->type != spec.type);
+}
+
 bool StaticChildren::runs_otherwise(std::size_t index) const {
   const auto& spec = ctx_.config.static_children[index];
-  const auto* child = registry_.winner(spec.id);
-  if (child == nullptr) return false;
+  if (registry_.winner(spec.id) == nullptr) return false;
   const auto known = values_.find(spec.id);
   const bool same =
       known == values_.end() || known->second.stopped || known->second.spec_hash == spec_hashes_[index];
   // One that has outlived all nodes has no value that would tell.
-  const bool of_another_kind =
-      child->durable() && (!spec.durable || child->spec->spec.kind->type != spec.type);
-  return (!same || of_another_kind) && ours_to_start(spec.id);
+  return (!same || is_of_another_kind(spec)) && ours_to_start(spec.id);
 }
 
 /// Only once the node whose file had it is back without it: one that is away may still have it.
@@ -164,7 +167,7 @@ void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
 void StaticChildren::tell_changes(FileChanges found) {
   const auto before = std::exchange(told_, std::move(found)).count();
   if (told_.count() == 0) return;
-  if (ctx_.config.follow_files) return apply();
+  if (ctx_.config.follow_files) return apply(false);
   if (told_.count() == before) return;
   std::vector<Concern> concerns;
   list(told_, concerns);
@@ -190,9 +193,10 @@ bool StaticChildren::renew(std::size_t index) {
   return true;
 }
 
-void StaticChildren::apply() {
+void StaticChildren::apply(bool by_hand) {
   if (applying_) return;
   applying_ = Applying{};
+  applying_->by_hand = by_hand;
   applying_->chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
   go_on_applying(HubCore::kSlice);
 }
@@ -212,7 +216,11 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     if (!requests_.is_stopping(*registry_.winner(id))) applying.end(applying.chosen.emplace_back(id));
   };
   const auto choose_if_changed = [&](std::size_t index) {
-    if (runs_otherwise(index) && !renew(index)) choose(ctx_.config.static_children[index].id);
+    if (!runs_otherwise(index) || renew(index)) return;
+    const auto& spec = ctx_.config.static_children[index];
+    if (applying.by_hand || !is_of_another_kind(spec)) return choose(spec.id);
+    ctx_.note(LogPart::children, LogLevel::warn,
+              "would lose its state by what its file says now, hubctl apply does that", spec.id);
   };
   if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose)) return true;
   applying.pass.reset();

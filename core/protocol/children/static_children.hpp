@@ -51,7 +51,8 @@ class StaticChildren {
   const FileChanges& changes() const { return told_; }
   static void list(const FileChanges& found, std::vector<Concern>& out);
   /// Ends what does so now; what a file declares then starts as it is written there.
-  void apply();
+  /// `by_hand`: also a durable child that would lose its state by that.
+  void apply(bool by_hand);
   /// The next slice of that. True: there is more.
   bool go_on_applying(std::size_t count);
 
@@ -67,6 +68,7 @@ class StaticChildren {
   };
   struct Applying {
     std::optional<Pass> pass = Pass{};  ///< none: all are chosen
+    bool by_hand = false;
     std::vector<std::string> chosen{};
     std::deque<std::string> ending{};  ///< the chosen, and what belongs to them
     TextSet met{};                     ///< those
@@ -88,6 +90,7 @@ class StaticChildren {
   bool is_first_node() const;
   void begin();
   void start_if_missing(std::size_t index);
+  bool is_of_another_kind(const ChildSpec& spec) const;
   bool runs_otherwise(std::size_t index) const;
   bool runs_without_file(const StaticValue& value) const;
   void tell_changes(FileChanges found);

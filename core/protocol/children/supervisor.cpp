@@ -191,14 +191,18 @@ std::uint32_t Supervisor::save_again(std::uint32_t from) {
   return kNoNumber;
 }
 
+bool Supervisor::lives(const Uid& uid) const {
+  const auto* known = registry_.find(uid);
+  return known != nullptr && known->spec;
+}
+
 void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers) {
   by_uid_.erase(child.uid);
   by_serial_.erase(key_of(child.serial));
   end_succession(child.uid);
   const auto ended = std::move(child);
   children_.give_back(ended.number);
-  auto* known = registry_.find(ended.uid);
-  bool live = known != nullptr && known->spec;
+  const bool live = lives(ended.uid);
   if (ended.only_prepared) {
     --prepared_;
     return events_.on_stopped(ended, std::move(leftovers));
@@ -284,7 +288,7 @@ bool Supervisor::over_intensity(LocalChild& child) {
 void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
   ++ctx_.stats.worker_crashes;
   end_demotion(child);
-  events_.on_crashed(child);
+  events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
@@ -359,7 +363,9 @@ void Supervisor::on(event::WorkerDown& down) {
   }
   if (renewed && !ended) return renew(child, down);
   if (refuses_state(child, down)) return renew(child, down);
-  if ((child.state == LocalState::stopping && !renewed) || child.only_prepared)
+  // Also if it was told to move meanwhile: it must not go on elsewhere.
+  const bool for_good = ends_child(down.exit, child.spec->spec.kind->restart) && lives(child.uid);
+  if ((child.state == LocalState::stopping && !renewed && !for_good) || child.only_prepared)
     return forget(child, std::move(down.leftovers));
   bool permanent = child.spec->spec.kind->restart == Restart::permanent;
   auto id = child.spec->spec.id;  // the child may be gone after its event

@@ -72,8 +72,8 @@ class SupervisorEvents {
   virtual void on_start_failed(const LocalChild& child, const std::string& why) = 0;
   /// Over its intensity: the spec value is to say so.
   virtual void on_failed(const LocalChild& child, const std::string& why) = 0;
-  /// Its worker threw, whatever follows.
-  virtual void on_crashed(const LocalChild& child) = 0;
+  /// Its worker threw, whatever follows. `was_up`: not in its start.
+  virtual void on_crashed(const LocalChild& child, bool was_up) = 0;
   /// Normal end of a transient or temporary child, stop_self, or a temporary child's crash: remove the uid.
   virtual void on_finished(const LocalChild& child) = 0;
   /// Messages a crashed worker had not begun: they wait for its restart.
@@ -174,6 +174,7 @@ class Supervisor {
   void launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state = {},
               bool keep_state = false);
   void write_row(const LocalChild& child, InstanceState state);
+  bool lives(const Uid& uid) const;
   void forget(LocalChild& child, std::vector<PostedMessage> leftovers);
   void on_crash(LocalChild& child, const event::WorkerDown& down);
   bool over_intensity(LocalChild& child);

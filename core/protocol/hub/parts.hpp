@@ -146,7 +146,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(NodeId from, Reserve& m) { placement.on(from, m); }
   void on(NodeId from, ReserveReply& m) { placement.on(from, m); }
   void on(NodeId from, MoveRequest& m) { placement.on(from, m); }
-  void on(NodeId, StartFailed& m) { requests.on_start_failed(m.uid, m.why); }
+  void on(NodeId, StartFailed& m);
   void on(NodeId from, CallRequest& m) { calls.on(from, std::move(m)); }
   void on(NodeId from, CallReply& m) { calls.on(from, std::move(m)); }
   void on(NodeId, AdminRequest&) {}
@@ -269,7 +269,9 @@ class HubCore::Parts final : public Registry::Listener,
   void on_stopped(const LocalChild& child, std::vector<PostedMessage> leftovers) override;
   void on_start_failed(const LocalChild& child, const std::string& why) override;
   void on_failed(const LocalChild& child, const std::string& why) override;
-  void on_crashed(const LocalChild& child) override { families.on_crashed(child.spec->spec.id); }
+  void on_crashed(const LocalChild& child, bool was_up) override {
+    families.on_crashed(child.spec->spec.id, was_up);
+  }
   void on_finished(const LocalChild& child) override;
   void on_undelivered(std::vector<PostedMessage> messages, const std::string& id) override;
   void on_displaced(const LocalChild& child, const event::WorkerDown& down) override {
@@ -305,7 +307,7 @@ class HubCore::Parts final : public Registry::Listener,
   void remove_child(Child& child) override;
   void on_taken_over(const Child& child) override {
     const bool from_store = child.durable() && child.entries().empty();  // all nodes had ended
-    if (!from_store) families.on_crashed(child.spec->spec.id);
+    if (!from_store) families.on_crashed(child.spec->spec.id, true);
   }
   void on_durable_rivals(const Child& winner, const Child& loser) override {
     durables.judge_rivals(winner, loser);
@@ -314,6 +316,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
   // -- DurableEvents
   void on_erased(const Uid& uid) override;
+  void on_edit_stored() override { requests.on_acknowledged(); }
   void on_stopped_before(const ChildSpec& spec, NodeId by) override { statics.on_stopped_before(spec, by); }
   void on_store_read() override {
     own.settlement.note_change();
@@ -377,6 +380,7 @@ class HubCore::Parts final : public Registry::Listener,
  private:
   /// `by`: whose session brought a copy; no node: it came by itself.
   void take_publication(std::string_view frame, NodeId by);
+  void mark_failed(const Uid& uid, const std::string& id, const std::string& why);
   void pass_on_place(const Child& child);
   NodeId next_place(const Child& child) const;
   ChildReport report_child(const std::string& id);

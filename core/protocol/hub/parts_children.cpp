@@ -88,15 +88,29 @@ void HubCore::Parts::on_start_failed(const LocalChild& child, const std::string&
     on_failed(child, why);
 }
 
+/// The node that it failed on leaves the rest to this one. No request waits for a child of a file, nor
+/// for a durable one that was late.
+void HubCore::Parts::on(NodeId, StartFailed& m) {
+  requests.on_start_failed(m.uid, m.why);
+  const auto* child = registry.find(m.uid);
+  if (child == nullptr || !child->spec || child->value->failed) return;
+  const auto goes_on = [](const Entry& e) { return e.listed() && e.state != InstanceState::failed; };
+  if (std::ranges::none_of(child->entries(), goes_on)) mark_failed(m.uid, child->spec->spec.id, m.why);
+}
+
 void HubCore::Parts::on_failed(const LocalChild& child, const std::string& why) {
-  ctx.hook(hook::ChildFailed{child.spec->spec.id, why});
-  restarts.end(child.uid, Error{ErrorCode::start_failed, why});
-  auto* known = registry.find(child.uid);
+  mark_failed(child.uid, child.spec->spec.id, why);
+}
+
+void HubCore::Parts::mark_failed(const Uid& uid, const std::string& id, const std::string& why) {
+  ctx.hook(hook::ChildFailed{id, why});
+  restarts.end(uid, Error{ErrorCode::start_failed, why});
+  auto* known = registry.find(uid);
   if (known == nullptr) return;
   auto value = known->value->next(ctx.self());
   value.failed = true;
   value.why = why;
-  registry_sync.set_value(child.uid, value);
+  registry_sync.set_value(uid, value);
 }
 
 void HubCore::Parts::on_finished(const LocalChild& child) {

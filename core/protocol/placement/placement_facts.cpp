@@ -16,7 +16,7 @@ RunningFacts Placement::running_facts(const Child& child, const LocalChild& loca
   f.outlived = one_with_quorum && !mutated(Mutation::ignores_higher_generation) &&
                rows.outlive(local.generation(ctx_.self()));
   f.marked_failed = child.value->failed;
-  if (local.unstarted) {
+  if (local.unstarted && child.value->version == 0) {  // once it was marked, it has failed as any other
     const auto origin = child.uid.origin;
     f.unstarted = true;
     f.runs_elsewhere = roles_.replicated(child) && rows.run_elsewhere();

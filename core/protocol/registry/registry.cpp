@@ -1,6 +1,7 @@
 #include "core/protocol/registry/registry.hpp"
 
 #include <algorithm>
+#include <tuple>
 
 #include "core/hash.hpp"
 #include "core/protocol/mutation.hpp"
@@ -50,13 +51,15 @@ void erase_from(Standing& standing, NodeId node) {
     standing.entries.erase(standing.entries.begin() + (entry - standing.entries.data()));
 }
 
-}  // namespace
-
-bool wins_over(const Uid& a, const Uid& b) {
-  if (a.origin.incarnation() != b.origin.incarnation())
-    return a.origin.incarnation() < b.origin.incarnation();
-  return a < b;
+/// The child two nodes agree on when an id was started twice. A durable loser would be erased.
+bool wins_over(const Child& a, const Child& b) {
+  const auto rank = [](const Child& one) {
+    return std::tuple(!one.durable(), one.uid.origin.incarnation(), one.uid);
+  };
+  return rank(a) < rank(b);
 }
+
+}  // namespace
 
 const Entry* Child::entry_of(NodeId node) const {
   for (const auto& e : entries())
@@ -138,8 +141,7 @@ void Registry::release_if_empty(Child& child) {
 void Registry::index_id(Child& child) {
   auto next = by_id_.find(child.spec->spec.id);
   Slot before = kNoSlot;
-  while (next != kNoSlot && !wins_over(child.uid, slots_[next].uid))
-    before = std::exchange(next, slots_[next].loser);
+  while (next != kNoSlot && !wins_over(child, slots_[next])) before = std::exchange(next, slots_[next].loser);
   child.loser = next;
   child.loses = before != kNoSlot;
   if (child.loses) {

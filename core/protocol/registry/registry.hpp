@@ -223,7 +223,4 @@ class Registry {
   std::vector<std::string> removed_{};
 };
 
-/// The child two nodes agree on when an id was started twice.
-bool wins_over(const Uid& a, const Uid& b);
-
 }  // namespace processhub::protocol

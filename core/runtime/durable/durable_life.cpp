@@ -119,6 +119,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   left_.readable = record.has_value();
   if (!record) return;
   left_.recovered = saves_.stored = true;
+  ended_child_ = record->ended;
   calls_.memory.load(*record);
   const auto& lives = record->lives;
   const auto known = static_cast<std::ptrdiff_t>(std::min(lives.size(), kLives - 1));
@@ -341,7 +342,7 @@ Bytes DurableLife::to_save(const State& state) {
 void DurableLife::end_turn(const State& state, SteadyTime now) {
   if (!saves_.changed || saves_.under_way || refusal_ || (now < saves_.rests_until && !closed_)) return;
   auto bytes = std::make_shared<const Bytes>(
-      encode_record(to_save(state), calls_.memory, reminders_, lives_, publishers_));
+      encode_record(to_save(state), calls_.memory, reminders_, lives_, publishers_, ended_child_));
   saves_.changed = false;
   saves_.under_way = saves_.stored = true;
   ++saves_.revision;
@@ -386,6 +387,11 @@ void DurableLife::on_saved() {
   outbox_.erase(outbox_.begin(), outbox_.begin() + safe);
 }
 
+void DurableLife::end_child() {
+  ended_child_ = true;
+  change();
+}
+
 bool DurableLife::owes_messages() const {
   const auto is_owed = [this](const Held& held) {
     return held.revision <= saves_.revision && std::holds_alternative<Said>(held.what);
@@ -395,8 +401,8 @@ bool DurableLife::owes_messages() const {
 
 bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
   if (refusal_) return refusal_->outcome == store::Outcome::erased;
-  return exit == protocol::WorkerExit::stop_self ||
-         (exit == protocol::WorkerExit::stopped && reason == StopReason::user);
+  if (exit == protocol::WorkerExit::stopped) return reason == StopReason::user;
+  return exit == protocol::WorkerExit::stop_self || (exit == protocol::WorkerExit::finished && ended_child_);
 }
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {

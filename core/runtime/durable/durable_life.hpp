@@ -143,6 +143,10 @@ class DurableLife {
   /// It handles nothing more. False: it was before.
   bool close() { return !std::exchange(closed_, true); }
   bool closed() const { return closed_; }
+  /// Its worker ends the child. The next save says so: its node may die before the child is erased.
+  void end_child();
+  /// This life has, or the one whose record it has found.
+  bool has_ended_child() const { return ended_child_; }
   /// The store takes too long: it ends as if it had crashed. Any thread.
   void give_up() { given_up_.store(true); }
   bool given_up() const { return given_up_.load(); }
@@ -238,6 +242,7 @@ class DurableLife {
   std::atomic<bool> given_up_{false};
 
   bool closed_ = false;
+  bool ended_child_ = false;
   bool reminding_ = false;  ///< the last of reminded_ is in its handler
   bool starting_ = false;   ///< its code runs without a message
   Saves saves_{};

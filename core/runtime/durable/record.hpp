@@ -60,6 +60,7 @@ struct Record {
   std::vector<Reminder> reminders{};
   std::vector<KnownLife> lives{};            ///< the last ones, the latest behind
   std::vector<KnownPublisher> publishers{};  ///< likewise
+  bool ended = false;                        ///< by itself and for good: it only waits to be erased
 };
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
@@ -68,7 +69,8 @@ class CallMemory;
 Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
-                    const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers);
+                    const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
+                    bool ended);
 /// Nothing: these are no such bytes, or not those that were written.
 std::optional<Record> decode_record(std::string_view bytes);
 

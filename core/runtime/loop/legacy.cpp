@@ -14,6 +14,7 @@ std::vector<std::string> LegacyKeeper::unsaved() {
 
 void LegacyKeeper::take_from(protocol::event::WorkerDown& down, const Error& error) {
   unsaved_.erase(down.serial);
+  if (ids_.contains(down.serial)) legacy_.exits[down.serial] = down.exit;
   let_go(down.serial, down.leftovers, error);
 }
 

@@ -16,6 +16,7 @@ namespace processhub::runtime {
 /// What workers leave behind when their node ends with StopWorkers::with_state.
 struct Legacy {
   std::map<std::uint64_t, std::shared_ptr<const Bytes>> states{};  ///< by serial
+  std::map<std::uint64_t, protocol::WorkerExit> exits{};           ///< likewise
   std::vector<protocol::event::CastChild> casts{};                 ///< that no worker has handled
 };
 

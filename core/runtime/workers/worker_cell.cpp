@@ -82,11 +82,11 @@ void WorkerCell::end_with(protocol::WorkerExit exit, std::string why) {
 }
 
 void WorkerCell::finish() {
-  if (!ending_ && !follows()) end_with(protocol::WorkerExit::finished, {});
+  if (!ending_ && may_end()) end_with(protocol::WorkerExit::finished, {});
 }
 
 void WorkerCell::stop_self() {
-  if (!follows()) end_with(protocol::WorkerExit::stop_self, {});
+  if (may_end()) end_with(protocol::WorkerExit::stop_self, {});
 }
 
 void WorkerCell::send_cast(std::string_view to, std::string_view message, Bytes body) {

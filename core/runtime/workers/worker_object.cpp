@@ -222,6 +222,18 @@ void WorkerObject::run(const std::function<void()>& code) {
   durable_->run(code, [this] { return record(); });
 }
 
+/// What throws is undone by a crash. An end for good is not: the handler that asked for it would run again.
+void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason> reason) {
+  const bool for_good = protocol::ends_child(exit, spec_->kind->restart);
+  if (for_good) durable_->end_child();
+  if (!reason) return;
+  try {
+    run([&] { worker_->on_stop(*reason); });
+  } catch (...) {
+    if (!for_good) throw;
+  }
+}
+
 void WorkerObject::save_record() {
   durable_->end_turn([this] { return record(); }, clock());
   if (const auto save = durable_->next_save()) wake_by(*save);

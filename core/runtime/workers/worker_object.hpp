@@ -8,6 +8,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -81,6 +82,8 @@ class WorkerObject : public WorkerContext {
   Bytes record();
   /// Runs its class's code without a message: on_start, on_stop.
   void run(const std::function<void()>& code);
+  /// The last code of a durable life, which ends so; `reason`: none if on_stop is left out.
+  void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
   /// The end of a turn of a durable one: what it is now goes to the store.
   void save_record();
   /// When kStoreTimer has fired. False: a handler has thrown.
@@ -97,8 +100,10 @@ class WorkerObject : public WorkerContext {
   virtual const ChildSpec& spec() const { return *spec_->kind; }
   /// False: its thread was given up, and nobody hears it any more.
   virtual bool is_heard() const { return true; }
-  /// A passive instance of a durable child: nothing runs in it but reads, and it cannot end the child.
+  /// A passive instance of a durable child: nothing runs in it but reads.
   bool follows() const { return durable_ && durable_->passive(); }
+  /// By finish() or stop_self(). In on_stop it is decided how a life ends.
+  bool may_end() const { return !follows() && !(durable_ && durable_->closed()); }
   virtual SteadyTime clock() const = 0;
   /// A turn of this worker for the timer when it is due.
   virtual void arm(TimerId timer, SteadyTime due) = 0;

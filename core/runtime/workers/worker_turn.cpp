@@ -88,6 +88,8 @@ TurnEnd WorkerTurn::run_claimed() {
   if (auto* durable = cell_->durable()) {
     durable->begin_turn();
     if (durable->refusal() != nullptr) return end_life({protocol::WorkerExit::displaced, {}}, false);
+    if (durable->has_ended_child() && !cell_->begun.up)
+      return end_life({protocol::WorkerExit::stop_self, {}}, false);
   }
   if (!cell_->begun.up && !cell_->stopping) {
     began_ = true;
@@ -319,8 +321,9 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable) {
   bool saves = !crashed && cell_->begun.up && cell_->constructed();
   if (saves) {
     const auto step = user_code([&] {
-      if (ends && close(durable) && !engine_.gate().closed())
-        cell_->run([&] { cell_->worker().on_stop(stop_reason()); });
+      if (ends && close(durable))
+        cell_->run_last(ending != nullptr ? ending->exit : protocol::WorkerExit::stopped,
+                        engine_.gate().closed() ? std::nullopt : std::optional(stop_reason()));
       cell_->save_record();
     });
     if (step == Step::given_up) return come_back_late();

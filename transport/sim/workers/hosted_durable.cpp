@@ -36,13 +36,14 @@ bool HostedWorkers::has_tasks(const HostedWorker& worker) {
   return worker.durable() != nullptr && worker.durable()->has_tasks();
 }
 
-/// The beginning of a turn. True: the store lets it not go on, and it has ended.
+/// The beginning of a turn. True: the store, or its record, lets it not go on, and it has ended.
 bool HostedWorkers::is_refused(HostedWorker& worker) {
   auto* durable = worker.durable();
   if (durable == nullptr) return false;
   durable->begin_turn();
-  if (durable->refusal() == nullptr) return false;
-  end(worker, WorkerExit::displaced, {}, false);
+  const bool was_ended = durable->has_ended_child() && !log_of(worker).up;
+  if (durable->refusal() == nullptr && !was_ended) return false;
+  end(worker, durable->refusal() != nullptr ? WorkerExit::displaced : WorkerExit::stop_self, {}, false);
   return true;
 }
 
@@ -84,8 +85,10 @@ void HostedWorkers::close(HostedWorker& worker, WorkerExit exit) {
   if (durable->close()) {
     worker.state = HostedWorker::State::stopping;
     worker.ending = exit;
-    if (gates_open_) guarded([&] { worker.run([&] { worker.object()->on_stop(worker.stop_reason); }); });
     give_up_later(worker);
+    const auto reason = gates_open_ ? std::optional(worker.stop_reason) : std::nullopt;
+    if (const auto threw = guarded([&] { worker.run_last(exit, reason); }))
+      return end(worker, WorkerExit::crashed, *threw, false);
   }
   if (save(worker) && durable->safe()) end(worker, exit, {}, false);
 }

@@ -63,7 +63,7 @@ protocol::PostedMessage HostedWorker::drop_oldest() {
 // -- what the user's code asks for
 
 void HostedWorker::finish() {
-  if (!ending && !follows()) ending = protocol::WorkerExit::finished;
+  if (!ending && may_end()) ending = protocol::WorkerExit::finished;
 }
 
 void HostedWorker::send_cast(std::string_view to, std::string_view message, Bytes body) {

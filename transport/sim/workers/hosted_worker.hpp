@@ -58,7 +58,7 @@ class HostedWorker final : public runtime::WorkerObject {
   const std::string& hub_id() const override;
   void finish() override;
   void stop_self() override {
-    if (!follows()) ending = protocol::WorkerExit::stop_self;
+    if (may_end()) ending = protocol::WorkerExit::stop_self;
   }
   std::chrono::system_clock::time_point now() const override;
 

@@ -17,7 +17,7 @@ namespace {
 
 /// As the next life reads it.
 Record stored(const CallMemory& calls) {
-  auto record = runtime::decode_record(runtime::encode_record("state", calls, {}, {}, {}));
+  auto record = runtime::decode_record(runtime::encode_record("state", calls, {}, {}, {}, false));
   REQUIRE(record);
   return std::move(*record);
 }

@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include <atomic>
+#include <future>
 #include <optional>
 #include <string>
 #include <vector>
@@ -22,24 +23,30 @@ struct Pad    { std::int64_t bytes = 0;                       PROCESSHUB_FIELDS(
 struct Spoil  {                                               PROCESSHUB_FIELDS() };
 struct Pass   { std::string to{}; std::int64_t times = 0;     PROCESSHUB_FIELDS(to, times) };
 struct Give   { std::string to{};                             PROCESSHUB_FIELDS(to) };
+struct End    { bool on_stop_throws = false;                  PROCESSHUB_FIELDS(on_stop_throws) };
 struct Kept   { std::int64_t total = 0; std::string pad{};    PROCESSHUB_FIELDS(total, pad) };
 // clang-format on
 
 /// Tell what happens without a call, which would wake the worker.
 std::atomic<int> objects{0};
 std::atomic<std::int64_t> added{0};
+std::atomic<bool> on_stop_waits{false};
 
 class Keeper : public Worker {
  public:
   static void handlers(Handlers<Keeper>& h) {
     h.on<&Keeper::add>().on<&Keeper::get>().on<&Keeper::remind>().on<&Keeper::pad>();
-    h.on<&Keeper::spoil>().on<&Keeper::pass>().on<&Keeper::crash>().on<&Keeper::give>();
+    h.on<&Keeper::spoil>().on<&Keeper::pass>().on<&Keeper::crash>().on<&Keeper::give>().on<&Keeper::end>();
   }
   Keeper() { ++objects; }
   Keeper(const Keeper&) = delete;
   Keeper& operator=(const Keeper&) = delete;
   ~Keeper() override { --objects; }
   Kept& state() { return spoilt_ ? throw std::runtime_error("spoilt") : kept_; }
+  void on_stop(StopReason /*why*/) override {
+    on_stop_waits.wait(true);
+    if (on_stop_throws_) throw std::runtime_error("told to");
+  }
 
  private:
   Total add(const Add& m) {
@@ -56,6 +63,11 @@ class Keeper : public Worker {
     ++added;
     ctx().cast(m.to, Add{1});
   }
+  void end(const End& m) {
+    ++added;
+    on_stop_throws_ = m.on_stop_throws;
+    ctx().stop_self();
+  }
   void spoil(const Spoil&) {
     kept_.total = -1;
     spoilt_ = true;
@@ -69,6 +81,7 @@ class Keeper : public Worker {
 
   Kept kept_{};
   bool spoilt_ = false;
+  bool on_stop_throws_ = false;
 };
 
 struct Node {
@@ -136,6 +149,17 @@ TEST_CASE(
   CHECK(node.total() == 3);
   node.restart();
   CHECK(node.total() == 3);
+}
+
+TEST_CASE(
+    "durable on threads: an end for good is answered and holds, though on_stop throws or the hub ends") {
+  for (const bool throws : {false, true}) {
+    Node node;
+    REQUIRE(node.call(End{throws}));
+    node.restart();
+    REQUIRE(eventually([&] { return node.hub->active_of("other") && !node.hub->lookup("k"); }));
+    CHECK(added == 1);
+  }
 }
 
 TEST_CASE("durable on threads: a reminder wakes a passivated child, and outlives its node") {
@@ -289,6 +313,38 @@ TEST_CASE("durable on threads: promote keeps durable children, and what belongs 
   REQUIRE_MESSAGE(promoted.ok(), promoted.error().message);
   CHECK(node.total() == 5);
   CHECK(node.hub->call<Total>("plain", Get{}).get().value().total == 7);
+}
+
+TEST_CASE("durable on threads: promote keeps what belongs to a child that has outlived its parent") {
+  Node node;
+  REQUIRE(node.hub
+              ->ensure_children({{.id = "gone", .type = "keeper"},
+                                 {.id = "orphan", .type = "keeper", .parent = "gone", .durable = true}})
+              .get());
+  node.restart();
+  REQUIRE(eventually([&] { return node.hub->active_of("orphan").has_value(); }));
+  REQUIRE(node.hub->ensure_child({.id = "plain", .type = "keeper", .parent = "orphan"}).get());
+  REQUIRE(node.hub->call<Total>("plain", Add{7}).get());
+  const auto promoted = node.hub->promote("grown-up", "tcp://127.0.0.1:0");
+  REQUIRE_MESSAGE(promoted.ok(), promoted.error().message);
+  CHECK(node.hub->call<Total>("plain", Get{}).get().value().total == 7);
+}
+
+TEST_CASE("durable on threads: promote brings back no child that ends just then, durable or not") {
+  Node node;
+  REQUIRE(node.hub->ensure_child({.id = "plain", .type = "keeper"}).get());
+  on_stop_waits = true;
+  for (const char* id : {"k", "plain"}) REQUIRE(node.hub->cast(id, End{}));
+  CHECK(eventually([] { return added == 2; }));
+  auto promoted =
+      std::async(std::launch::async, [&] { return node.hub->promote("grown-up", "tcp://127.0.0.1:0"); });
+  // Until the node before takes no more requests.
+  CHECK(eventually(
+      [&] { return node.hub->update_metadata("nobody", {}).get().error().code == ErrorCode::stopped; }));
+  on_stop_waits = false;
+  on_stop_waits.notify_all();
+  REQUIRE(promoted.get());
+  CHECK(eventually([&] { return node.hub->active_of("other") && node.hub->list().size() == 1; }));
 }
 
 }  // namespace processhub::hub_test::durable_turns_test

@@ -35,8 +35,10 @@ TEST_CASE("record: no bit can change, and no end be lost, unnoticed") {
   auto record = decode_record("\x95" + Bytes(kFields)).value();
   SUBCASE("without publishers") {}
   SUBCASE("with publishers") { record.publishers = {{3, 4}}; }
+  SUBCASE("of a child that has ended") { record.ended = true; }
   const auto whole = encode_record(record);
   REQUIRE(encode_record(decode_record(whole).value()) == whole);
+  CHECK(decode_record(whole).value().ended == record.ended);
   for (std::size_t at = 0; at < whole.size(); ++at) {
     CAPTURE(at);
     CHECK_FALSE(decode_record(whole.substr(0, at)));
