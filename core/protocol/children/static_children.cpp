@@ -179,9 +179,8 @@ void StaticChildren::tell_changes(FileChanges found) {
 bool StaticChildren::renew(std::size_t index) {
   const auto& spec = ctx_.config.static_children[index];
   const auto* child = registry_.winner(spec.id);
-  if (child == nullptr || !spec.durable || !durables_.on()) return false;
+  if (child == nullptr || !child->durable() || !durables_.on() || is_of_another_kind(spec)) return false;
   auto now = child->spec->spec.whole();
-  if (!now.durable || now.type != spec.type) return false;
   auto wanted = spec;
   if (wanted.metadata.empty()) wanted.metadata = now.metadata;  // what was set since is kept
   now.metadata = wanted.metadata;

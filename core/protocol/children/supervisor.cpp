@@ -363,11 +363,11 @@ void Supervisor::on(event::WorkerDown& down) {
   }
   if (renewed && !ended) return renew(child, down);
   if (refuses_state(child, down)) return renew(child, down);
+  const bool for_good = ends_child(down.exit, child.spec->spec.kind->restart);
   // Also if it was told to move meanwhile: it must not go on elsewhere.
-  const bool for_good = ends_child(down.exit, child.spec->spec.kind->restart) && lives(child.uid);
-  if ((child.state == LocalState::stopping && !renewed && !for_good) || child.only_prepared)
+  const bool to_remove = for_good && lives(child.uid);
+  if ((child.state == LocalState::stopping && !renewed && !to_remove) || child.only_prepared)
     return forget(child, std::move(down.leftovers));
-  bool permanent = child.spec->spec.kind->restart == Restart::permanent;
   auto id = child.spec->spec.id;  // the child may be gone after its event
   switch (down.exit) {
     case WorkerExit::start_failed:
@@ -381,7 +381,8 @@ void Supervisor::on(event::WorkerDown& down) {
       }
       break;
     case WorkerExit::finished:
-      if (permanent) {
+    case WorkerExit::stop_self:
+      if (!for_good) {
         end_demotion(child);
         ++child.restarts;
         over_intensity(child);  // it never fails by that, but does not spin either
@@ -390,10 +391,6 @@ void Supervisor::on(event::WorkerDown& down) {
         child.state = LocalState::failed;  // nothing runs; the removal that follows forgets it
         events_.on_finished(child);
       }
-      break;
-    case WorkerExit::stop_self:
-      child.state = LocalState::failed;
-      events_.on_finished(child);
       break;
     case WorkerExit::crashed:
     case WorkerExit::stopped:
