@@ -29,29 +29,34 @@ bool DedicatedSignal::wait() {
   return !closed_;
 }
 
-namespace {
-std::unique_ptr<Passivation> passivation_of(const ChildSpec& spec) {
-  if (!spec.passivate_after) return nullptr;
-  auto out = std::make_unique<Passivation>();
-  out->after = *spec.passivate_after;
-  return out;
-}
-}  // namespace
-
 WorkerCell::WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::effect::StartWorker& start,
                        const WorkerClass* worker_class)
     : WorkerObject(start, worker_class),
       engine_(std::move(engine)),
-      life_{start.role, start.reason, start.generation.restarts, start.generation.epoch,
-            start.shutdown_timeout},
-      passivation(passivation_of(*start.spec->kind)),
+      shutdown_timeout_(start.shutdown_timeout),
+      epoch_(start.generation.epoch),
+      restarts_(start.generation.restarts),
+      role_(start.role),
+      start_reason_(start.reason),
       has_inline_handlers(worker_class &&
                           std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
                                       [](const HandlerEntry& h) { return h.run_inline; })) {
   begun.only_prepared = start.prepare;
+  if (const auto& after = start.spec->kind->passivate_after) extras().passivation = Passivation{*after};
+  if (dedicated()) extras();
 }
 
 WorkerCell::~WorkerCell() = default;
+
+WorkerCell::Extras& WorkerCell::extras() {
+  if (!extras_) extras_ = std::make_unique<Extras>();
+  return *extras_;
+}
+
+void WorkerCell::rest(ActivityStock& stock) {
+  std::erase_if(activity_->turn.owed, [](const auto& answer) { return answer->done(); });
+  if (activity_->is_over()) stock.put(std::move(activity_));
+}
 
 NodeId WorkerCell::node() const { return engine_->self(); }
 const std::string& WorkerCell::hub_id() const { return engine_->hub_id(); }
@@ -78,11 +83,12 @@ std::unique_ptr<HubAccess> WorkerCell::make_hub() { return std::make_unique<Work
 // -- what the user's code asks for
 
 void WorkerCell::end_with(protocol::WorkerExit exit, std::string why) {
-  ending_ = std::make_unique<Ending>(Ending{exit, std::move(why)});
+  if (!activity_) return;  // asked by its destructor, as the hub ends
+  activity_->turn.ending = std::make_unique<Ending>(Ending{exit, std::move(why)});
 }
 
 void WorkerCell::finish() {
-  if (!ending_ && may_end()) end_with(protocol::WorkerExit::finished, {});
+  if (ending() == nullptr && may_end()) end_with(protocol::WorkerExit::finished, {});
 }
 
 void WorkerCell::stop_self() {
@@ -118,7 +124,7 @@ void WorkerCell::unheard(const Error& error) {
 }
 
 void WorkerCell::begin_with(Result<ChildSpec> altered) {
-  altered_ = std::make_unique<const Result<ChildSpec>>(std::move(altered));
+  extras().altered = std::make_unique<const Result<ChildSpec>>(std::move(altered));
 }
 
 void WorkerCell::send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,
@@ -137,16 +143,16 @@ void WorkerCell::send_call(std::uint64_t call, std::string_view to, std::string_
 // -- the user's code
 
 void WorkerCell::construct() {
-  if (altered_ && !*altered_) throw std::runtime_error(altered_->error().message);
+  if (altered() != nullptr && !*altered()) throw std::runtime_error(altered()->error().message);
   WorkerObject::construct(begun.state_refused);
 }
 
 bool WorkerCell::free_to_freeze() {
   if (expects_answers() || merges_waiting.load() > 0) return false;
-  std::lock_guard lock(user_.lock);
-  if (!callers_) return true;
-  std::erase_if(callers_->open, [](const auto& answer) { return answer->done(); });
-  return callers_->open.empty();
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  std::erase_if(turn.owed, [](const auto& answer) { return answer->done(); });
+  return turn.owed.empty();
 }
 
 bool WorkerCell::free_to_sleep() {
@@ -154,97 +160,105 @@ bool WorkerCell::free_to_sleep() {
 }
 
 void WorkerCell::take_role(const RoleChange& change) {
-  life_.epoch = change.epoch;
-  life_.role = change.role;
+  epoch_ = change.epoch;
+  role_ = change.role;
   if (change.tell) worker().on_role(change.role);
 }
 
 // -- the turn lock
 
 void WorkerCell::show_batch() {
-  batch_.messages.store(batch_.items.messages(), std::memory_order_relaxed);
-  batch_.weight.store(batch_.items.weight(), std::memory_order_relaxed);
+  auto& turn = activity_->turn;
+  turn.messages.store(turn.batch.messages(), std::memory_order_relaxed);
+  turn.weight.store(turn.batch.weight(), std::memory_order_relaxed);
 }
 
 void WorkerCell::enter_user() {
-  std::lock_guard lock(user_.lock);
-  user_.inside = true;
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  turn.in_user_code = true;
 }
 
 bool WorkerCell::leave_user() {
-  std::lock_guard lock(user_.lock);
-  user_.inside = false;
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  turn.in_user_code = false;
   return !given_up();
 }
 
 std::unique_ptr<MailItem> WorkerCell::next_item(bool& given_up_now) {
-  std::lock_guard lock(user_.lock);
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
   given_up_now = given_up();
-  user_.inside = false;
+  turn.in_user_code = false;
   if (given_up_now) return nullptr;
-  auto item =
-      freeze.hold.load(std::memory_order_relaxed) ? batch_.items.pop_inner() : batch_.items.pop_front();
+  auto item = freeze.hold.load(std::memory_order_relaxed) ? turn.batch.pop_inner() : turn.batch.pop_front();
   show_batch();
-  user_.inside = item != nullptr;
+  turn.in_user_code = item != nullptr;
   return item;
 }
 
 bool WorkerCell::answering(const std::shared_ptr<CallerReply>& answer) {
-  std::lock_guard lock(user_.lock);
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
   if (given_up()) return false;
-  if (!callers_) callers_ = std::make_unique<Callers>();
-  callers_->current = answer;
+  turn.answering = answer;
   return true;
 }
 
 void WorkerCell::answered() {
-  std::lock_guard lock(user_.lock);
-  if (!callers_) return;  // given up: they have their answers
-  auto answer = std::exchange(callers_->current, nullptr);
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  auto answer = std::exchange(turn.answering, nullptr);
   if (!answer || answer->done()) return;
-  auto& open = callers_->open;
+  auto& open = turn.owed;
   if (open.size() == open.capacity()) std::erase_if(open, [](const auto& a) { return a->done(); });
   open.push_back(std::move(answer));
 }
 
 std::vector<std::shared_ptr<CallerReply>> WorkerCell::take_open_answers() {
-  std::lock_guard lock(user_.lock);
-  const auto callers = std::exchange(callers_, nullptr);
-  if (!callers) return {};
-  auto open = std::move(callers->open);
-  if (callers->current) open.push_back(std::move(callers->current));
+  if (!activity_) return {};
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  auto open = std::exchange(turn.owed, {});
+  if (turn.answering) open.push_back(std::exchange(turn.answering, nullptr));
   return open;
 }
 
 void WorkerCell::load_batch(MailQueue&& batch) {
-  std::lock_guard lock(user_.lock);
-  batch_.items = std::move(batch);
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  turn.batch = std::move(batch);
   show_batch();
 }
 
 bool WorkerCell::has_items() {
-  std::lock_guard lock(user_.lock);
-  return !batch_.items.empty();
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  return !turn.batch.empty();
 }
 
 MailQueue WorkerCell::unload_batch() {
-  std::lock_guard lock(user_.lock);
-  auto batch = std::exchange(batch_.items, {});
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  auto batch = std::exchange(turn.batch, {});
   show_batch();
   return batch;
 }
 
 std::unique_ptr<MailItem> WorkerCell::drop_oldest_of_batch() {
-  std::lock_guard lock(user_.lock);
-  auto item = batch_.items.drop_oldest_message();
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  auto item = turn.batch.drop_oldest_message();
   show_batch();
   return item;
 }
 
 bool WorkerCell::give_up() {
-  std::lock_guard lock(user_.lock);
-  if (!user_.inside) return false;
-  user_.given_up.store(true, std::memory_order_relaxed);
+  auto& turn = activity_->turn;
+  const std::lock_guard lock(turn.lock);
+  if (!turn.in_user_code) return false;
+  given_up_.store(true, std::memory_order_relaxed);
   return true;
 }
 

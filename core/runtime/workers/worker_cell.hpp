@@ -1,8 +1,8 @@
-// WorkerCell: one activation of a child on this machine: its place in the schedule, its mailbox and its
-// object. Who may touch what:
+// WorkerCell: one activation of a child on this machine: its place in the schedule, its object, and its
+// Activity while it has one. Who may touch what:
 //   "shard lock"  the lock of the worker's shard in WorkerTable
-//   "turn lock"   the cell's own small lock, between the thread in the worker's turn and whoever gives up on
-//   that thread "turn"        only the thread that made the state `running`
+//   "turn lock"   a small lock between the thread in the worker's turn and whoever gives up on that thread
+//   "turn"        only the thread that made the state `running`
 #pragma once
 
 #include <atomic>
@@ -10,17 +10,17 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <string_view>
-#include <thread>
 #include <vector>
 
 #include "core/protocol/effect.hpp"
 #include "core/runtime/calls/caller_reply.hpp"
 #include "core/runtime/loop/thread_roster.hpp"
+#include "core/runtime/workers/activity.hpp"
 #include "core/runtime/workers/mailbox.hpp"
 #include "core/runtime/workers/worker_object.hpp"
 #include "core/runtime/workers/worker_pool.hpp"
@@ -29,18 +29,6 @@
 namespace processhub::runtime {
 
 class WorkerEngine;
-
-/// Held for a few instructions; almost never contended.
-class SpinLock {
- public:
-  void lock() {
-    while (held_.exchange(true, std::memory_order_acquire)) std::this_thread::yield();
-  }
-  void unlock() { held_.store(false, std::memory_order_release); }
-
- private:
-  std::atomic<bool> held_{false};
-};
 
 /// A thread that runs turns.
 struct Runner {
@@ -76,7 +64,6 @@ enum class Freeze : std::uint8_t { no, with_state, without_state };
 struct FreezeOrder {
   std::atomic<Freeze> how{Freeze::no};
   std::atomic<bool> hold{false};  ///< takes no messages while it waits to be frozen
-  bool saving = false;            ///< shard lock; in save_state
 };
 
 /// Of a worker that is put away when it idles.
@@ -86,12 +73,6 @@ struct Passivation {
   std::chrono::steady_clock::time_point look_at{};  ///< whether it idles
   bool due = false;     ///< it idled for so long; the next turn puts it away, if nothing came since
   bool asleep = false;  ///< its object is gone, its state kept
-};
-
-/// How a worker's life is about to end, and why.
-struct Ending {
-  protocol::WorkerExit exit = protocol::WorkerExit::stopped;
-  std::string why{};
 };
 
 /// How far its start has come.
@@ -131,15 +112,15 @@ class WorkerCell final : public WorkerObject {
 
   // WorkerContext
   NodeId node() const override;
-  Generation generation() const override { return {life_.epoch, life_.restarts, node()}; }
-  Role role() const override { return life_.role; }
+  Generation generation() const override { return {epoch_, restarts_, node()}; }
+  Role role() const override { return role_; }
   const std::string& hub_id() const override;
   void finish() override;
   void stop_self() override;
 
   bool dedicated() const { return WorkerObject::spec().executor == Executor::dedicated; }
-  StartReason start_reason() const { return life_.reason; }
-  Duration shutdown_timeout() const { return life_.shutdown_timeout; }
+  StartReason start_reason() const { return start_reason_; }
+  Duration shutdown_timeout() const { return shutdown_timeout_; }
   /// A request is under way. Call what is returned, once and on any thread, when its answer is there: `then`
   /// is the turn that follows. Null: nobody would hear it.
   std::function<void()> expect(std::function<void()> then);
@@ -156,10 +137,10 @@ class WorkerCell final : public WorkerObject {
   bool free_to_sleep();
   bool has_items();
   void set_generation(const Generation& generation) {
-    life_.epoch = generation.epoch;
-    life_.restarts = generation.restarts;
+    epoch_ = generation.epoch;
+    restarts_ = generation.restarts;
   }
-  const Ending* ending() const { return ending_.get(); }
+  const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
   void end_with(protocol::WorkerExit exit, std::string why);
 
   // -- turn lock, taken inside. User code runs between enter_user() and leave_user().
@@ -174,44 +155,44 @@ class WorkerCell final : public WorkerObject {
   MailQueue unload_batch();
   std::unique_ptr<MailItem> drop_oldest_of_batch();
   bool give_up();  ///< true if the thread is in user code now: from then on it owns nothing but the object
-  bool given_up() const { return user_.given_up.load(std::memory_order_relaxed); }
+  bool given_up() const { return given_up_.load(std::memory_order_relaxed); }
 
   /// Messages that wait in the running batch; a hint for others.
-  std::uint32_t batch_messages() const { return batch_.messages.load(std::memory_order_relaxed); }
-  std::uint32_t batch_weight() const { return batch_.weight.load(std::memory_order_relaxed); }
+  std::uint32_t batch_messages() const { return activity_->turn.messages.load(std::memory_order_relaxed); }
+  std::uint32_t batch_weight() const { return activity_->turn.weight.load(std::memory_order_relaxed); }
 
-  bool asleep() const { return passivation && passivation->asleep; }  ///< shard lock, as the next one
+  // -- shard lock
+  /// Null: it has nothing to do. One that is running has one.
+  Activity* activity() const { return activity_.get(); }
+  Activity& activity_from(ActivityStock& stock) {
+    if (!activity_) activity_ = stock.take();
+    return *activity_;
+  }
+  /// Of an idle one: its activity goes back, if that is over.
+  void rest(ActivityStock& stock);
+  /// In its mailbox and in the running batch.
+  std::uint32_t messages() const { return activity_ ? activity_->inbox.messages() + batch_messages() : 0; }
+  DedicatedSignal* signal() const { return extras_ ? extras_->signal.get() : nullptr; }
+  void make_signal() { extras_->signal = std::make_unique<DedicatedSignal>(); }  ///< of a dedicated one
+  /// Null: it never sleeps.
+  Passivation* passivation() const {
+    return extras_ && extras_->passivation ? &*extras_->passivation : nullptr;
+  }
+  bool asleep() const { return passivation() != nullptr && passivation()->asleep; }
   bool gone() const { return state == CellState::gone; }
 
  private:
-  /// Who waits for an answer; few workers have any at a given time.
-  struct Callers {
-    std::shared_ptr<CallerReply> current{};            ///< of the message in its handler
-    std::vector<std::shared_ptr<CallerReply>> open{};  ///< of handlers that kept their Reply
-  };
-  /// What the running turn took from the mailbox.
-  struct Batch {
-    MailQueue items{};
-    std::atomic<std::uint32_t> messages{0};
-    std::atomic<std::uint32_t> weight{0};
-  };
-  /// Whether a thread is in the user's code.
-  struct UserCode {
-    SpinLock lock{};
-    bool inside = false;
-    std::atomic<bool> given_up{false};  ///< written under the lock
-  };
-  /// What it was started as.
-  struct Life {
-    Role role;  ///< turn
-    const StartReason reason;
-    std::uint32_t restarts;  ///< turn, and while frozen; so is the next one
-    std::uint64_t epoch;
-    const Duration shutdown_timeout;
+  /// What few workers have.
+  struct Extras {
+    std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; null: its spec is as it is
+    std::unique_ptr<DedicatedSignal> signal{};           ///< shard lock, as the next one; set once
+    std::optional<Passivation> passivation{};
   };
 
   void unheard(const Error& error) override;
-  const ChildSpec& spec() const override { return altered_ && *altered_ ? **altered_ : WorkerObject::spec(); }
+  const ChildSpec& spec() const override {
+    return altered() && *altered() ? **altered() : WorkerObject::spec();
+  }
   bool is_heard() const override { return !given_up(); }
   SteadyTime clock() const override { return std::chrono::steady_clock::now(); }
   void arm(TimerId timer, SteadyTime due) override;
@@ -225,40 +206,34 @@ class WorkerCell final : public WorkerObject {
   void send_broadcast(std::string_view tag, std::string_view message, Bytes body) override;
   void send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,
                  const CallOptions& options) override;
+  Extras& extras();
+  const Result<ChildSpec>* altered() const { return extras_ ? extras_->altered.get() : nullptr; }
   void show_batch();  ///< turn lock
 
-  // A node may run a hundred thousand cells: small members stand together, so that none is padded. What a
-  // turn touches for each message comes first, what senders touch last, and a cache line of others between.
-  UserCode user_{};  // the turn lock; it guards the next two
-  Batch batch_{};
-  std::unique_ptr<Callers> callers_{};
-  std::unique_ptr<Ending> ending_{};  // turn
+  // A node may run a million cells: small members stand together, so that none is padded.
   const std::shared_ptr<WorkerEngine> engine_;
+  std::unique_ptr<Extras> extras_{};      // set before the first turn
+  std::unique_ptr<Activity> activity_{};  // shard lock; it stays while the worker is running, or gone
+  const Duration shutdown_timeout_;
+  std::uint64_t epoch_;  // turn, and while frozen; so is the next one
+  std::uint32_t restarts_;
+  Role role_;  // turn
+  const StartReason start_reason_;
+  std::atomic<bool> given_up_{false};  // written under the turn lock
 
  public:
   // -- written under the shard lock, read by any thread
   std::atomic<bool> stopping{false};
+  std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
   FreezeOrder freeze{};
   std::atomic<std::uint16_t> merges_waiting{0};
-  std::atomic<bool> has_thread{false};    ///< `signal` is set
-  std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
+  std::atomic<bool> has_thread{false};  ///< signal() is set
 
- private:
-  Life life_;
-  std::unique_ptr<const Result<ChildSpec>> altered_{};  // turn; null: as it is
-
- public:
   // -- shard lock
-  const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
-  std::chrono::steady_clock::time_point stop_deadline{};
-  std::unique_ptr<DedicatedSignal> signal{};       ///< set once
-  const std::unique_ptr<Passivation> passivation;  ///< null: it never sleeps
-  MailQueue inbox{};
   CellState state = CellState::queued;
   StopReason stop_reason = StopReason::user;
   StartProgress begun{};
-  bool with_mail = false;    ///< in that list of its shard
-  bool large_batch = false;  ///< its last turn took half a mailbox or more
+  bool with_mail = false;  ///< in that list of its shard
   /// It takes messages from any thread: it is up, and does not stop.
   bool direct = false;
   const bool has_inline_handlers;

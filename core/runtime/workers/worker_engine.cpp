@@ -226,9 +226,11 @@ bool WorkerEngine::admits(const WorkerCell& cell, Path path) const {
 
 /// The last one may exceed the bytes; small ones have some room behind large ones.
 bool WorkerEngine::full(const WorkerCell& cell, const protocol::PostedMessage& message) const {
-  if (!cell.large_batch && !half_full(cell.inbox)) return false;  // without a look at what the turn writes
-  if (cell.inbox.messages() + cell.batch_messages() >= limits_.mailbox_limit) return true;
-  const auto waiting = (std::uint64_t{cell.inbox.weight()} + cell.batch_weight()) * 64;
+  const auto* activity = cell.activity();
+  // Without a look at what the turn writes.
+  if (activity == nullptr || (!activity->large_batch && !half_full(activity->inbox))) return false;
+  if (cell.messages() >= limits_.mailbox_limit) return true;
+  const auto waiting = (std::uint64_t{activity->inbox.weight()} + cell.batch_weight()) * 64;
   return waiting >=
          limits_.mailbox_bytes + (message.body.size() <= kSmallBody ? limits_.mailbox_bytes / 8 : 0);
 }
@@ -246,30 +248,30 @@ bool WorkerEngine::may_wait(const WorkerCell& cell, Path path) const {
 
 std::unique_ptr<MailItem> WorkerEngine::drop_oldest(WorkerCell& cell) {
   if (auto item = cell.drop_oldest_of_batch()) return item;
-  return cell.inbox.drop_oldest_message();
+  return cell.activity()->inbox.drop_oldest_message();
 }
 
 /// Ends with the lock released.
 void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol::PostedMessage& message,
                          EffectsLeft& left) {
+  auto& inbox = cell->activity_from(shard.activities).inbox;
   if (const auto* handler = inline_handler(*cell, message)) {
     if (const auto now = boot_now(); gate_.may_run(now)) {
       cell->state = CellState::running;
-      cell->runner = nullptr;
       WorkerTurn turn(*this, cell, nullptr);
       lock.unlock();
       return turn.run_inline(message, *handler, now, left);
     }
   }
-  cell->inbox.push_back(shard.stock.take(message));
+  inbox.push_back(shard.stock.take(message));
   for (auto taken = 1U; taken < turn_batch() && !left.empty(); ++taken, left.take()) {
     auto* next = left.next_to(cell->serial());
     if (next == nullptr || full(*cell, *next)) break;
-    cell->inbox.push_back(shard.stock.take(*next));
+    inbox.push_back(shard.stock.take(*next));
   }
   shard.note_mail(*cell);
   if (cell->state != CellState::idle) {
-    const bool held_up = cell->state == CellState::queued && cell->inbox.size() == kHeldUp;
+    const bool held_up = cell->state == CellState::queued && inbox.size() == kHeldUp;
     lock.unlock();
     if (held_up) pool_.rescue_own();
     return;
@@ -298,7 +300,7 @@ void WorkerEngine::enqueue(const CellPtr& cell, InnerWork work) {
   if (cell->gone() || closing()) return;
   auto item = shard.stock.take();
   std::visit([&](auto& w) { item->work = std::move(w); }, work);
-  cell->inbox.push_back(std::move(item));
+  cell->activity_from(shard.activities).inbox.push_back(std::move(item));
   if (cell->state != CellState::idle) return;
   cell->state = CellState::queued;
   lock.unlock();
@@ -320,7 +322,7 @@ void WorkerEngine::report(protocol::LogLevel level, std::string text) {
 // -- schedule
 
 void WorkerEngine::schedule(CellPtr cell) {
-  if (cell->has_thread.load(std::memory_order_acquire)) return cell->signal->raise();
+  if (cell->has_thread.load(std::memory_order_acquire)) return cell->signal()->raise();
   pool_.push(std::move(cell));
 }
 
@@ -338,26 +340,28 @@ bool WorkerEngine::claim(const CellPtr& cell, const Runner& runner) {
     if (!gate_.park(cell, stopping)) schedule(cell);
     return false;
   }
-  take_over(*cell, runner);
+  take_over(shard, *cell, runner);
   return true;
 }
 
 bool WorkerEngine::claim_for_end(const CellPtr& cell, const Runner& runner) {
-  std::lock_guard lock(table_.shard(cell->serial()).mutex);
+  auto& shard = table_.shard(cell->serial());
+  const std::lock_guard lock(shard.mutex);
   if (cell->state != CellState::queued) return false;
-  take_over(*cell, runner);
+  take_over(shard, *cell, runner);
   return true;
 }
 
-void WorkerEngine::take_over(WorkerCell& cell, const Runner& runner) const {
+void WorkerEngine::take_over(Shard& shard, WorkerCell& cell, const Runner& runner) const {
   cell.state = CellState::running;
-  cell.runner = &runner;
+  cell.activity_from(shard.activities).runner = &runner;
   load_batch(cell);
 }
 
 void WorkerEngine::load_batch(WorkerCell& cell) const {
-  cell.large_batch = half_full(cell.inbox);
-  cell.load_batch(std::exchange(cell.inbox, {}));
+  auto& activity = *cell.activity();
+  activity.large_batch = half_full(activity.inbox);
+  cell.load_batch(std::exchange(activity.inbox, {}));
 }
 
 /// A worker that keeps up with its sender would take the mailbox from it for every few messages, and each
@@ -372,7 +376,7 @@ bool WorkerEngine::let_mail_gather(const WorkerCell& cell, const Runner& runner)
     const auto until = std::chrono::steady_clock::now() + kPause;
     while (std::chrono::steady_clock::now() < until) std::this_thread::yield();
     const std::lock_guard lock(table_.shard(cell.serial()).mutex);
-    const auto before = std::exchange(waiting, cell.inbox.size());
+    const auto before = std::exchange(waiting, cell.activity()->inbox.size());
     if (waiting == before) return false;
   }
   return true;
@@ -382,7 +386,7 @@ bool WorkerEngine::let_mail_gather(const WorkerCell& cell, const Runner& runner)
 bool WorkerEngine::take_more(WorkerCell& cell, MailQueue& used) {
   auto& shard = table_.shard(cell.serial());
   const std::lock_guard lock(shard.mutex);
-  if (cell.inbox.empty() || cell.freeze.hold) return false;
+  if (cell.activity()->inbox.empty() || cell.freeze.hold) return false;
   shard.stock.put(used);
   load_batch(cell);
   shard.tell_waiting_senders();
@@ -396,18 +400,22 @@ void WorkerEngine::release(const CellPtr& cell, MailQueue used) {
   const bool rests = durable != nullptr && cell->freeze.how == Freeze::no && durable->rest();
   auto& shard = table_.shard(cell->serial());
   Lock lock(shard.mutex);
-  const Runner* runner = std::exchange(cell->runner, nullptr);
-  if (runner != nullptr) cell->inbox.prepend(cell->unload_batch());  // an inline turn has none
+  auto& activity = *cell->activity();
+  auto& inbox = activity.inbox;
+  const Runner* runner = std::exchange(activity.runner, nullptr);
+  activity.large_batch = false;
+  if (runner != nullptr) inbox.prepend(cell->unload_batch());  // an inline turn has none
   shard.stock.put(used);
   shard.tell_waiting_senders();
   const bool freezes =
       cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());  // asked for since it was looked
-  const bool waits = cell->freeze.hold ? cell->inbox.has_inner() : !cell->inbox.empty();
+  const bool waits = cell->freeze.hold ? inbox.has_inner() : !inbox.empty();
   const bool more = durable != nullptr && durable->has_tasks() ? true
                     : held                                     ? false
                            : waits || cell->stopping || cell->ending() || freezes;
   cell->state = more ? CellState::queued : CellState::idle;
-  if (cell->passivation) cell->passivation->last_used = std::chrono::steady_clock::now();
+  if (auto* passivation = cell->passivation()) passivation->last_used = std::chrono::steady_clock::now();
+  if (!more) cell->rest(shard.activities);
   lock.unlock();
   if (!more) return;
   if (runner && runner->run_queue) return pool_.push_last(*runner->run_queue, cell);
@@ -420,7 +428,7 @@ void WorkerEngine::mark_up(WorkerCell& cell) {
     cell.begun.up = true;
     cell.direct = !cell.stopping;
   }
-  if (cell.passivation) mark_awake(cell);
+  if (cell.passivation() != nullptr) mark_awake(cell);
 }
 
 bool WorkerEngine::judge_inline(WorkerCell& cell, Duration took) {
@@ -452,9 +460,11 @@ std::vector<protocol::PostedMessage> WorkerEngine::remove(WorkerCell& cell) {
   {
     std::lock_guard lock(shard.mutex);
     cell.state = CellState::gone;
-    cell.runner = nullptr;
-    left = cell.unload_batch();
-    left.append(std::exchange(cell.inbox, {}));
+    if (auto* activity = cell.activity()) {
+      activity->runner = nullptr;
+      left = cell.unload_batch();
+      left.append(std::exchange(activity->inbox, {}));
+    }
     if (auto it = shard.cells.find(cell.serial()); it != shard.cells.end()) {
       keep = std::move(it->second);
       shard.cells.erase(it);

@@ -137,7 +137,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void schedule(CellPtr cell);
   void reschedule(TurnGate::Cells cells);
 
-  void take_over(WorkerCell& cell, const Runner& runner) const;
+  void take_over(Shard& shard, WorkerCell& cell, const Runner& runner) const;
   void load_batch(WorkerCell& cell) const;
   std::vector<protocol::PostedMessage> remove(WorkerCell& cell);
 

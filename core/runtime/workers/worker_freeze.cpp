@@ -39,14 +39,15 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
     if (it == shard.cells.end() || it->second->freeze.how == Freeze::no) return;
     auto& cell = *it->second;
     cell.freeze.how = Freeze::no;
-    if (cell.freeze.hold.exchange(false) && cell.state == CellState::idle && !cell.inbox.empty()) {
+    const auto* activity = cell.activity();
+    const bool has_mail = activity != nullptr && !activity->inbox.empty();
+    if (cell.freeze.hold.exchange(false) && cell.state == CellState::idle && has_mail) {
       cell.state = CellState::queued;
       again = it->second;
     }
     goes_on.serial = serial;
-    goes_on.busy = !cell.freeze.saving;
-    goes_on.why =
-        cell.freeze.saving ? "save_state did not return in time" : "it waits for answers of its own";
+    goes_on.busy = activity == nullptr || !activity->saving;
+    goes_on.why = goes_on.busy ? "it waits for answers of its own" : "save_state did not return in time";
   }
   port_.call([&](WorkerEvents& events) { events.on_worker_frozen(std::move(goes_on)); });
   if (again) schedule(std::move(again));
@@ -70,7 +71,7 @@ bool WorkerEngine::park_prepared(WorkerCell& cell) {
     std::lock_guard lock(table_.shard(cell.serial()).mutex);
     if (cell.stopping) return false;
     cell.state = CellState::frozen;
-    cell.runner = nullptr;
+    cell.activity()->runner = nullptr;
   }
   port_.call([&](WorkerEvents& events) { events.on_worker_prepared(cell.serial()); });
   return true;
@@ -78,7 +79,7 @@ bool WorkerEngine::park_prepared(WorkerCell& cell) {
 
 bool WorkerEngine::begin_saving(WorkerCell& cell) {
   std::lock_guard lock(table_.shard(cell.serial()).mutex);
-  cell.freeze.saving = true;
+  cell.activity()->saving = true;
   return cell.freeze.how == Freeze::with_state;
 }
 
@@ -88,20 +89,21 @@ bool WorkerEngine::answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen
   {
     auto& shard = table_.shard(cell.serial());
     std::lock_guard lock(shard.mutex);
-    cell.freeze.saving = false;
+    auto& activity = *cell.activity();
+    activity.saving = false;
     cell.freeze.hold = false;
     if (cell.freeze.how.exchange(Freeze::no) == Freeze::no || cell.stopping) return false;  // cancelled
     if (is_frozen) {
       auto waiting = cell.unload_batch();
-      waiting.append(std::exchange(cell.inbox, {}));
+      waiting.append(std::exchange(activity.inbox, {}));
       while (auto item = waiting.pop_front()) {
         if (auto* message = std::get_if<protocol::PostedMessage>(&item->work))
           frozen.leftovers.push_back(std::move(*message));
         else
-          cell.inbox.push_back(std::move(item));
+          activity.inbox.push_back(std::move(item));
       }
       cell.state = CellState::frozen;
-      cell.runner = nullptr;
+      activity.runner = nullptr;
       shard.tell_waiting_senders();
     }
   }

@@ -9,7 +9,7 @@ using Clock = WorkerTimers::Clock;
 
 /// Shard lock. Only the newest time counts.
 void WorkerEngine::look_again_at(WorkerCell& cell, Clock::time_point when) {
-  cell.passivation->look_at = when;
+  cell.passivation()->look_at = when;
   timers_.arm({when, cell.serial(), kIdleCheck});
 }
 
@@ -20,7 +20,7 @@ void WorkerEngine::check_idle(const WorkerTimers::Entry& entry) {
   const auto it = shard.cells.find(entry.serial);
   if (it == shard.cells.end()) return;
   CellPtr cell = it->second;
-  auto& passivation = *cell->passivation;
+  auto& passivation = *cell->passivation();
   if (passivation.asleep || passivation.look_at != entry.due) return;
   const auto now = Clock::now();
   const auto due = passivation.last_used + passivation.after;
@@ -34,24 +34,24 @@ void WorkerEngine::check_idle(const WorkerTimers::Entry& entry) {
 }
 
 bool WorkerEngine::may_sleep(WorkerCell& cell) {
-  if (!cell.passivation) return false;
+  if (cell.passivation() == nullptr) return false;
   std::lock_guard lock(table_.shard(cell.serial()).mutex);
-  return std::exchange(cell.passivation->due, false) && cell.inbox.empty();
+  return std::exchange(cell.passivation()->due, false) && cell.activity()->inbox.empty();
 }
 
 void WorkerEngine::mark_asleep(WorkerCell& cell) {
   auto& shard = table_.shard(cell.serial());
   std::lock_guard lock(shard.mutex);
-  if (!std::exchange(cell.passivation->asleep, true) && !cell.gone()) ++shard.asleep;
+  if (!std::exchange(cell.passivation()->asleep, true) && !cell.gone()) ++shard.asleep;
 }
 
 void WorkerEngine::mark_awake(WorkerCell& cell) {
   const auto now = Clock::now();
   auto& shard = table_.shard(cell.serial());
   std::lock_guard lock(shard.mutex);
-  if (std::exchange(cell.passivation->asleep, false) && !cell.gone()) --shard.asleep;
-  cell.passivation->last_used = now;
-  look_again_at(cell, now + cell.passivation->after);
+  if (std::exchange(cell.passivation()->asleep, false) && !cell.gone()) --shard.asleep;
+  cell.passivation()->last_used = now;
+  look_again_at(cell, now + cell.passivation()->after);
 }
 
 }  // namespace processhub::runtime

@@ -199,7 +199,7 @@ void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
 void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const protocol::effect::StartWorker& start, std::function<void()> wake,
                                 std::uint64_t max_state) {
-  durable_ = std::make_unique<DurableLife>(start, std::move(store), std::move(wake), max_state);
+  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), max_state);
   if (start.tells_saves)
     durable_->tell_saves([this](store::Save save) {
       tell_core(protocol::event::StoreAnswered{std::move(save), {}});
@@ -261,14 +261,15 @@ void WorkerObject::forget_reminder(std::string_view name) {
 /// finds nothing due, and arms it again.
 void WorkerObject::wake_by(SteadyTime due) {
   constexpr std::chrono::milliseconds kAsGood{1};  // two clocks are not read at once
-  if (due + kAsGood >= store_timer_) return;
+  if (due + kAsGood >= durable_->timer) return;
   disarm_store_timer();
-  store_timer_ = due;
+  durable_->timer = due;
   arm(kStoreTimer, due);
 }
 
 void WorkerObject::disarm_store_timer() {
-  if (store_timer_ != SteadyTime::max()) disarm(kStoreTimer, std::exchange(store_timer_, SteadyTime::max()));
+  if (durable_ && durable_->timer != SteadyTime::max())
+    disarm(kStoreTimer, std::exchange(durable_->timer, SteadyTime::max()));
 }
 
 bool WorkerObject::run_reminders(const DurableLife::Handle& handle) {

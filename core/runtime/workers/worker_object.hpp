@@ -144,6 +144,10 @@ class WorkerObject : public WorkerContext {
     std::shared_ptr<const TopicMessage> topic{};
     std::unique_ptr<HubAccess> hub{};
   };
+  struct Durable final : DurableLife {
+    using DurableLife::DurableLife;
+    SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
+  };
   void catch_up();
   void wake_by(SteadyTime due);
   void disarm_store_timer();
@@ -159,8 +163,7 @@ class WorkerObject : public WorkerContext {
   const std::uint64_t serial_;
   const std::shared_ptr<const protocol::SharedSpec> spec_;
   std::shared_ptr<const Bytes> state_;  ///< to be loaded, or kept while it is passivated
-  std::unique_ptr<DurableLife> durable_{};
-  SteadyTime store_timer_ = SteadyTime::max();  ///< when it is due, if it is armed
+  std::unique_ptr<Durable> durable_{};
 };
 
 }  // namespace processhub::runtime

@@ -23,13 +23,16 @@ class WorkerTable {
     std::condition_variable room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};
+    ActivityStock activities{};
     std::uint64_t asleep = 0;  ///< of its workers
     /// Serials of those that may have messages: who looks at mailboxes does not go through a million idle
     /// ones.
     std::vector<std::uint64_t> with_mail{};
 
     void note_mail(WorkerCell& cell) {
-      if (!std::exchange(cell.with_mail, true)) with_mail.push_back(cell.serial());
+      if (cell.with_mail) return;
+      cell.with_mail = true;
+      with_mail.push_back(cell.serial());
     }
     /// Calls look(cell, messages) for each worker that has some.
     template <class Look>
@@ -38,7 +41,7 @@ class WorkerTable {
         const auto found = cells.find(serial);
         if (found == cells.end()) return true;
         auto& cell = *found->second;
-        const std::uint64_t messages = cell.inbox.messages() + cell.batch_messages();
+        const std::uint64_t messages = cell.messages();
         cell.with_mail = messages > 0;
         if (cell.with_mail) look(cell, messages);
         return !cell.with_mail;

@@ -58,11 +58,11 @@ bool WorkerEngine::hand_to_own_thread(const CellPtr& cell, const Runner& runner)
   {
     std::lock_guard lock(table_.shard(cell->serial()).mutex);
     if (closing() || cell->gone()) return true;
-    if (!cell->signal) {
+    if (cell->signal() == nullptr) {
       if (cell->stopping) return false;
-      cell->signal = std::make_unique<DedicatedSignal>();
+      cell->make_signal();
     } else {
-      cell->signal->raise();
+      cell->signal()->raise();
       return true;
     }
   }
@@ -71,7 +71,7 @@ bool WorkerEngine::hand_to_own_thread(const CellPtr& cell, const Runner& runner)
       self->run_dedicated_thread(cell, thread);
     });
     cell->has_thread.store(true, std::memory_order_release);
-    cell->signal->raise();
+    cell->signal()->raise();
   } catch (const std::system_error& e) {
     WorkerTurn(*this, cell, &runner).fail_start(std::string("no thread for a dedicated worker: ") + e.what());
   }
@@ -80,7 +80,7 @@ bool WorkerEngine::hand_to_own_thread(const CellPtr& cell, const Runner& runner)
 
 void WorkerEngine::run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread) {
   const Runner runner{nullptr, thread};
-  while (cell->signal->wait()) {
+  while (cell->signal()->wait()) {
     if (WorkerTurn(*this, cell, &runner).run() != TurnEnd::again) return;
   }
 }
@@ -96,8 +96,10 @@ void WorkerEngine::on_due(const WorkerTimers::Entry& entry) {
 void WorkerEngine::arm_stop_deadline(WorkerCell& cell) {
   const auto deadline = Clock::now() + stop_time(cell, limits_.shutdown_timeout);
   {
-    std::lock_guard lock(table_.shard(cell.serial()).mutex);
-    cell.stop_deadline = deadline;
+    auto& shard = table_.shard(cell.serial());
+    const std::lock_guard lock(shard.mutex);
+    if (cell.gone()) return;
+    cell.activity_from(shard.activities).stop_deadline = deadline;
   }
   timers_.arm({deadline, cell.serial(), kStopCheck});
 }
@@ -108,7 +110,8 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
   auto it = shard.cells.find(serial);
   if (it == shard.cells.end()) return;
   const CellPtr cell = it->second;
-  if (Clock::now() < cell->stop_deadline) return;  // on_stop has begun since, with a deadline of its own
+  // on_stop may have begun since, with a deadline of its own.
+  if (Clock::now() < cell->activity()->stop_deadline) return;
   const bool idle = cell->state == CellState::idle;
   if (cell->durable() != nullptr &&
       (idle || (cell->state == CellState::queued && cell->durable()->closed()))) {
@@ -135,9 +138,9 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
 /// Ends the life of a worker whose thread does not return from the user's code; false if it is not there.
 /// Releases the lock if so.
 bool WorkerEngine::give_up(Lock& lock, const CellPtr& cell, const std::string& why) {
-  const bool guest = cell->runner == nullptr;
+  const bool guest = cell->activity()->runner == nullptr;
   // Copied: once given up, the thread may come back and end.
-  const Runner runner = guest ? Runner{} : *cell->runner;
+  const Runner runner = guest ? Runner{} : *cell->activity()->runner;
   if (!cell->give_up()) return false;
   lock.unlock();
   if (!guest) roster_.abandon(runner.thread);
@@ -238,7 +241,7 @@ void WorkerEngine::shut_down() {
   pool_.close();
   for (const auto& cell : table_.all()) {
     std::lock_guard lock(table_.shard(cell->serial()).mutex);
-    if (cell->signal) cell->signal->close();
+    if (auto* signal = cell->signal()) signal->close();
   }
   release_waiting_senders();
   timers_.stop();

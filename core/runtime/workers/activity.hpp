@@ -1,0 +1,86 @@
+// Activity: what a worker has only while it has something to do: its mail, its turn, who waits for it. Most
+// workers of a node are idle, and share a few of these, which then stay in a cache. For the locks see
+// worker_cell.hpp.
+#pragma once
+
+#include <atomic>
+#include <chrono>
+#include <cstdint>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+#include <vector>
+
+#include "core/protocol/event.hpp"
+#include "core/runtime/calls/caller_reply.hpp"
+#include "core/runtime/workers/mailbox.hpp"
+
+namespace processhub::runtime {
+
+struct Runner;
+
+/// Held for a few instructions; almost never contended.
+class SpinLock {
+ public:
+  void lock() {
+    while (held_.exchange(true, std::memory_order_acquire)) std::this_thread::yield();
+  }
+  void unlock() { held_.store(false, std::memory_order_release); }
+
+ private:
+  std::atomic<bool> held_{false};
+};
+
+/// How a worker's life is about to end, and why.
+struct Ending {
+  protocol::WorkerExit exit = protocol::WorkerExit::stopped;
+  std::string why{};
+};
+
+struct Activity {
+  /// Written for each message that is handled. Turn lock.
+  struct alignas(64) Turn {
+    SpinLock lock{};
+    bool in_user_code = false;
+    MailQueue batch{};                       ///< what it took from the mailbox
+    std::atomic<std::uint32_t> messages{0};  ///< of the batch, as the next one: a hint for others
+    std::atomic<std::uint32_t> weight{0};
+    std::shared_ptr<CallerReply> answering{};          ///< the call in its handler
+    std::vector<std::shared_ptr<CallerReply>> owed{};  ///< of handlers that kept their Reply
+    std::unique_ptr<Ending> ending{};                  ///< turn
+  };
+
+  Turn turn{};
+  // -- shard lock; written for each message that is sent, so in a cache line of their own
+  MailQueue inbox{};
+  const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
+  std::chrono::steady_clock::time_point stop_deadline{};
+  bool large_batch = false;  ///< its turn took half a mailbox or more
+  bool saving = false;       ///< in save_state, to be frozen
+
+  /// Between two turns: nothing is lost if another worker gets it.
+  bool is_over() const {
+    return inbox.empty() && turn.owed.empty() && !turn.ending && stop_deadline == decltype(stop_deadline){};
+  }
+};
+
+/// Those that are over, for the next workers.
+class ActivityStock {
+ public:
+  std::unique_ptr<Activity> take() {
+    if (spare_.empty()) return std::make_unique<Activity>();
+    auto last = std::move(spare_.back());
+    spare_.pop_back();
+    return last;
+  }
+  void put(std::unique_ptr<Activity> over) {
+    if (spare_.size() < kKept) spare_.push_back(std::move(over));
+  }
+
+ private:
+  static constexpr std::size_t kKept = 64;
+  std::vector<std::unique_ptr<Activity>> spare_{};
+};
+
+}  // namespace processhub::runtime
