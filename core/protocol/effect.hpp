@@ -8,7 +8,7 @@
 
 #include "core/protocol/event.hpp"
 #include "core/protocol/one_of.hpp"
-#include "core/protocol/registry/shared_spec.hpp"
+#include "core/protocol/registry/spec_record.hpp"
 #include "core/text/log_levels.hpp"
 #include "processhub/hooks.hpp"
 
@@ -51,7 +51,7 @@ struct Publish {
 struct StartWorker {
   std::uint64_t serial = 0;
   Uid uid{};
-  std::shared_ptr<const SharedSpec> spec{};
+  SpecPtr spec{};
   Generation generation{};
   Role role = Role::active;
   StartReason reason = StartReason::first;

@@ -57,11 +57,10 @@ struct ChildChanges {
 
 /// The registry's answer about one id. What it points to is immutable, and may be read by other threads.
 struct ChildRecord {
-  std::shared_ptr<const SharedSpec> spec{};
-  Uid uid{};
-  std::shared_ptr<const ChildChanges> changes{};  ///< null: none
-  SmallVector<Instance, 1> instances{};           ///< the highest generation first
-  RunReason reason = RunReason::start;            ///< why the active one runs where it does
+  SpecPtr spec{};
+  CountedPtr<ChildChanges> changes{};    ///< null: none
+  SmallVector<Instance, 1> instances{};  ///< the highest generation first
+  RunReason reason = RunReason::start;   ///< why the active one runs where it does
 };
 
 struct RegistryChange {

@@ -22,16 +22,16 @@ void for_each_kind(F f) {
 
 SpecDelta rich_delta() {
   auto node = NodeId::of("node-a", 123456789);
-  auto spec = std::make_shared<SpecRecord>();
-  spec->uid = {node, 77};
+  SpecRecord spec;
+  spec.uid = {node, 77};
   ChildSpec child{.id = "child", .type = "counter"};
   child.args = Payload::raw(std::string(300, '\x01'));
   child.metadata = {{"k", "v"}, {"", std::string(70'000, 'm')}};
   child.max_restarts = 3;
-  spec->spec = SharedSpec(child);
-  spec->first = {node, NodeId::of("b", 1)};
+  spec.spec = SharedSpec(child);
+  spec.first = {node, NodeId::of("b", 1)};
   SpecDelta d;
-  d.added = {spec, spec};
+  d.added = {counted(spec), counted(spec)};
   d.removed = {{node, 1}, {NodeId{}, 2}};
   d.values = {{{node, 1}, SpecValue{2, node, true, "why", {}, {1, node, Metadata{{"a", "b"}}}, {}}}};
   d.statics = {{"s", 1, true, 2, node}};

@@ -124,7 +124,7 @@ TEST_CASE("durable families: an edited file starts a plain parent anew, and spar
   family.start_child_at("b");
   cluster.start("b", {{.id = "plain", .type = "ledger", .parent = "parent"}});
   boot_with("new");
-  CHECK(cluster.node("b").registry().at("parent")->spec->kind->tag == "new");
+  CHECK(cluster.node("b").registry().at("parent")->spec->spec.kind->tag == "new");
   CHECK(family.book("a", "plain") == "no_such_child");
   CHECK(family.book("a", "child") == "2");
 }

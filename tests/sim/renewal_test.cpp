@@ -76,7 +76,7 @@ class Shop : public LedgerCluster {
   }
   void check_edition(const std::string& edition) {
     for (const auto* node : cluster.running_nodes())
-      for (const auto& id : kDeclared) CHECK(node->registry().at(id)->spec->kind->tag == edition);
+      for (const auto& id : kDeclared) CHECK(node->registry().at(id)->spec->spec.kind->tag == edition);
   }
 
  private:

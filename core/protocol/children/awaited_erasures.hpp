@@ -7,7 +7,8 @@
 #include <cstddef>
 #include <deque>
 #include <map>
-#include <memory>
+#include <set>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -18,26 +19,25 @@ namespace processhub::protocol {
 
 class AwaitedErasures {
  public:
-  using Spec = std::shared_ptr<const SpecRecord>;
-
-  void add(const Spec& spec, Time now) {
-    specs_.emplace(spec->uid, spec);
+  void add(const SpecPtr& spec, Time now) {
+    if (specs_.emplace(spec->uid, spec).second) ids_.insert(spec->spec.id);
     order_.emplace_back(now, spec->uid);
   }
   void on_erased(const Uid& uid) {
-    specs_.erase(uid);
+    if (const auto found = specs_.find(uid); found != specs_.end()) take(found);
     under_way_ = true;
   }
+  bool has(std::string_view id) const { return ids_.contains(id); }
   /// After each look: those that this node erases itself. While erasures come, the others likely follow.
-  std::vector<Spec> take_overdue(Time now) {
+  std::vector<SpecPtr> take_overdue(Time now) {
     const auto patience = std::exchange(under_way_, false) ? kWhileOthersCome : kPatience;
-    std::vector<Spec> overdue;
+    std::vector<SpecPtr> overdue;
     for (std::size_t n = 0; n < kAtOnce && !order_.empty(); ++n, order_.pop_front()) {
       const auto& [since, uid] = order_.front();
       const auto found = specs_.find(uid);
       if (found == specs_.end()) continue;
       if (now - since < patience) break;
-      overdue.push_back(std::move(specs_.extract(found).mapped()));
+      overdue.push_back(take(found));
     }
     return overdue;
   }
@@ -47,7 +47,16 @@ class AwaitedErasures {
   static constexpr Duration kWhileOthersCome = std::chrono::minutes(1);
   static constexpr std::size_t kAtOnce = 2'000;  ///< more than a look brings
 
-  std::map<Uid, Spec> specs_{};
+  SpecPtr take(std::map<Uid, SpecPtr>::iterator found) {
+    const auto& id = found->second->spec.id;
+    auto own = ids_.lower_bound(id);
+    while (own->data() != id.data()) ++own;
+    ids_.erase(own);
+    return std::move(specs_.extract(found).mapped());
+  }
+
+  std::map<Uid, SpecPtr> specs_{};
+  std::multiset<std::string_view> ids_{};  ///< of these, which keep them
   std::deque<std::pair<Time, Uid>> order_{};
   bool under_way_ = false;
 };

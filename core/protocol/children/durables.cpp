@@ -115,7 +115,7 @@ void Durables::on_going(const Child& child) {
 
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
-  auto record = *child.spec;
+  SpecRecord record = *child.spec;
   auto spec = record.spec.whole();
   spec.metadata = *child.value->noted.metadata;
   record.spec = SharedSpec(std::move(spec));
@@ -176,15 +176,17 @@ void Durables::on_looked(const store::Answer& news) {
     return look();
   }
   take(news);
-  for (const auto& record : awaited_.take_overdue(ctx_.now))
+  for (const auto& record : awaited_.take_overdue(ctx_.now)) {
+    vacancies_.add(record->spec.id);
     erase(record->uid, record->spec.id, stored_spec(*record));
+  }
   since_ = std::max(since_, news.upto);
   if (!news.more && !read_) note_read();
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
+  next_look_ = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
   if (!news.more) events_.on_looked_for(vacancies_.close());
-  if (news.more || to_save_again_ != kNoNumber) return look();
-  next_look_ = ctx_.now + kLookEvery;
+  if (news.more || to_save_again_ != kNoNumber) look();
 }
 
 /// A store that was lost, or whose name has a slip, looks like a first start in all else.
@@ -200,7 +202,7 @@ void Durables::note_read() {
 void Durables::take(const store::Answer& news) {
   alive_ = news.alive;
   see_strangers();
-  std::vector<std::shared_ptr<const SpecRecord>> fresh;
+  std::vector<SpecPtr> fresh;
   for (const auto& row : news.rows) {
     auto* child = registry_.find(row.uid);
     const bool lives = child != nullptr && child->spec;

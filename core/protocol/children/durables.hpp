@@ -59,6 +59,8 @@ class Durables {
   bool knows_all() const { return read_ || !on(); }
   /// Of an id that the registry does not have. True: it may live all the same, and the store is asked.
   bool look_for(const std::string& id);
+  /// Of such an id, too. True: its child was removed, and the store may still have it.
+  bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
   void list(std::vector<Concern>& out) const;
   /// What the store has kept waiting for long; empty: it answers.
   std::string silence() const;

@@ -88,8 +88,8 @@ Child* Requests::create(ChildSpec&& spec, std::uint32_t op, bool here) {
   const auto owners = here ? std::span(&self, 1) : owners_.find_new(spec);
   if (owners.empty()) return nullptr;
   const auto uid = new_uid();
-  registry_sync_.add_spec(std::make_shared<SpecRecord>(
-      SpecRecord{uid, SharedSpec(std::move(spec)), {owners.begin(), owners.end()}}));
+  registry_sync_.add_spec(
+      counted(SpecRecord{uid, SharedSpec(std::move(spec)), {owners.begin(), owners.end()}}));
   auto* child = registry_.find(uid);
   if (child != nullptr) child->op = op;
   return child;
@@ -307,8 +307,7 @@ void Requests::begin_stop(std::uint32_t id, Op& op, const std::string& child_id)
   const auto slots = registry_.all_of(child_id);
   if (slots.empty()) {
     add_item(op, child_id);
-    return item_done(op, op.items.size() - 1,
-                     Error{ErrorCode::no_such_child, "no child '" + shortened(child_id) + "'"});
+    return stop_missing(op, op.items.size() - 1);
   }
   for (const auto slot : slots) {
     auto* child = registry_.at(slot);

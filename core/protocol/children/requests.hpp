@@ -44,6 +44,8 @@ class Requests {
   std::uint32_t end_all(std::vector<std::string> ids);
   /// That request has found the child of each of its ids.
   bool has_begun(std::uint32_t op) const { return !ops_.contains(op) || ops_.at(op).begun; }
+  /// The store has told what it knows of the ids that were looked for.
+  void on_looked_for();
   void on_acknowledged() { recheck_acks_ = true; }
   void on_view_changed();
   /// The answer to OwnerSelector::ask_for_places() with this number.
@@ -106,8 +108,9 @@ class Requests {
   };
   struct Stop {
     event::Select select = event::Select::ids;
-    std::vector<std::string> ids{};  ///< or the prefix, the tag, the parent
-    bool spares_durable = false;     ///< of what belongs to them
+    std::vector<std::string> ids{};     ///< or the prefix, the tag, the parent
+    bool spares_durable = false;        ///< of what belongs to them
+    std::vector<std::size_t> unsure{};  ///< items without a child, which the store may still have
     Family family{};
     StopResult result{};
   };
@@ -147,6 +150,7 @@ class Requests {
   void on_stopping_changed(Op& op, std::size_t item, const Child& child);
   void begin_stops(std::uint32_t id, Op& op, std::size_t& budget);
   void begin_stop(std::uint32_t id, Op& op, const std::string& child);
+  void stop_missing(Op& op, std::size_t item);
   std::size_t add_stop(std::uint32_t id, Op& op, Child& child);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
   static bool is_above(const Op& op, std::size_t item, std::size_t of);

@@ -5,6 +5,7 @@
 #include "core/call_status.hpp"
 #include "core/protocol/children/requests.hpp"
 #include "core/protocol/mutation.hpp"
+#include "core/text/shortened.hpp"
 
 namespace processhub::protocol {
 
@@ -59,6 +60,24 @@ void Requests::on_stopping_changed(Op& op, std::size_t item, const Child& child)
   item_done(op, item, std::nullopt);
   if (const auto up = op.stop.family.above.find(item); up != op.stop.family.above.end())
     release(op, up->second);
+}
+
+/// "No such child" is taken for "it is gone". A durable one is not, until the store has erased it.
+void Requests::stop_missing(Op& op, std::size_t item) {
+  const auto& id = id_of(op, item);
+  if (registry_.winner(id) != nullptr)
+    return item_done(op, item,
+                     Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
+  if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
+  item_done(op, item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
+}
+
+void Requests::on_looked_for() {
+  for (auto& [id, op] : ops_) {
+    if (op.stop.unsure.empty()) continue;
+    for (const auto item : std::exchange(op.stop.unsure, {})) stop_missing(op, item);
+    touched_.push_back(id);
+  }
 }
 
 void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child) {
@@ -144,7 +163,9 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
     return child != nullptr && child->durable();
   };
   const auto why = [&](std::size_t item) {
-    return !silence.empty() && is_durable(item) ? ", " + silence : std::string();
+    const auto& uid = op.items[item].uid;
+    const bool erased = op.kind == Kind::stop && (!uid || durables_.is_erasing(uid));
+    return !silence.empty() && (erased || is_durable(item)) ? ", " + silence : std::string();
   };
   const auto error = [&](std::size_t item, bool done) {
     const auto* verb = op.kind == Kind::start ? "start" : op.kind == Kind::stop ? "stop" : "move";

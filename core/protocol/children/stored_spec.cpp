@@ -12,18 +12,21 @@ std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record) {
   return std::make_shared<const Bytes>(std::move(bytes));
 }
 
-std::shared_ptr<SpecRecord> read_spec(const Bytes& stored) {
+SpecPtr read_spec(const Bytes& stored) {
   Reader r(stored);
-  auto record = std::make_shared<SpecRecord>();
-  get(r, *record);
-  return r.bad() ? nullptr : record;
+  SpecRecord record;
+  get(r, record);
+  return r.bad() ? nullptr : counted(std::move(record));
 }
 
-std::shared_ptr<SpecRecord> read_spec(const store::Row& row) {
-  auto record = row.spec ? read_spec(*row.spec) : nullptr;
-  if (!record || record->uid != row.uid || record->spec.id != row.id) return nullptr;
-  record->epoch_floor = std::max(record->epoch_floor, row.generation.epoch);
-  return record;
+SpecPtr read_spec(const store::Row& row) {
+  if (!row.spec) return nullptr;
+  Reader r(*row.spec);
+  SpecRecord record;
+  get(r, record);
+  if (r.bad() || record.uid != row.uid || record.spec.id != row.id) return nullptr;
+  record.epoch_floor = std::max(record.epoch_floor, row.generation.epoch);
+  return counted(std::move(record));
 }
 
 }  // namespace processhub::protocol

@@ -11,7 +11,7 @@ namespace processhub::protocol {
 
 std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record);
 /// Null: nobody here can read it.
-std::shared_ptr<SpecRecord> read_spec(const Bytes& stored);
-std::shared_ptr<SpecRecord> read_spec(const store::Row& row);
+SpecPtr read_spec(const Bytes& stored);
+SpecPtr read_spec(const store::Row& row);
 
 }  // namespace processhub::protocol

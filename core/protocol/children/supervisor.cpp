@@ -78,7 +78,7 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   effect::StartWorker start;
   start.serial = child.serial;
   start.uid = child.uid;
-  start.spec = std::shared_ptr<const SharedSpec>(child.spec, &child.spec->spec);
+  start.spec = child.spec;
   start.generation = child.generation(ctx_.self());
   start.role = child.role;
   start.reason = reason;

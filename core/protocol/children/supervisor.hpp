@@ -38,7 +38,7 @@ struct LocalChild {
   std::uint32_t number = 0;  ///< its place at the supervisor
   std::uint32_t restarts = 0;
   Uid uid{};
-  std::shared_ptr<const SpecRecord> spec{};
+  SpecPtr spec{};
   std::uint64_t serial = 0;
   std::uint64_t epoch = 0;
   Role role = Role::active;

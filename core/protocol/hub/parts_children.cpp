@@ -131,6 +131,7 @@ void HubCore::Parts::on_erased(const Uid& uid) {
 void HubCore::Parts::on_looked_for(const std::vector<std::string>& ids) {
   if (!ids.empty()) statics.look_again(ids);
   for (const auto& id : ids) calls.look_again(id);
+  requests.on_looked_for();
 }
 
 void HubCore::Parts::remove_child(Child& child) {

@@ -196,7 +196,7 @@ std::vector<Slot> Registry::children_of(std::string_view parent, Slot from, std:
   return out;
 }
 
-bool Registry::add_spec(std::shared_ptr<const SpecRecord> spec) {
+bool Registry::add_spec(SpecPtr spec) {
   const bool forgotten = mutated(Mutation::forgets_removed_starts) && find(spec->uid) == nullptr;
   if (!seen_.add(spec->uid) && !forgotten) {
     if (auto* known = find(spec->uid)) note_epoch(*known, spec->epoch_floor);
@@ -425,15 +425,13 @@ void Registry::touch(Child& child) {
 
 ChildRecord Registry::record_of(const Child& child, const std::function<bool(NodeId)>& is_up) const {
   ChildRecord record;
-  record.spec = std::shared_ptr<const SharedSpec>(child.spec, &child.spec->spec);
-  record.uid = child.uid;
+  record.spec = child.spec;
   const auto& value = *child.value;
   const auto& metadata = value.noted.metadata;
   if (metadata || value.failed || value.placement || tells_places_) {
     const auto placed = tells_places_ ? child.placed() : std::span<const NodeId>();
-    record.changes = std::make_shared<ChildChanges>(
-        ChildChanges{metadata, value.failed ? value.why : std::string(), value.placement,
-                     std::vector<NodeId>(placed.begin(), placed.end())});
+    record.changes = counted(ChildChanges{metadata, value.failed ? value.why : std::string(), value.placement,
+                                          std::vector<NodeId>(placed.begin(), placed.end())});
   }
   Generation latest;
   for (const auto& e : child.entries()) {

@@ -43,7 +43,7 @@ struct Child {
   bool placed_anew : 1 = false;  ///< where somebody wants it has changed: its owners are to be found again
   bool held_up : 1 = false;      ///< comes here when fewer others do
   Uid uid{};
-  std::shared_ptr<const SpecRecord> spec{};  ///< null: removed, or its spec is still on the way
+  SpecPtr spec{};  ///< null: removed, or its spec is still on the way
   Rare<SpecValue> value{};
   StandingPool::Ref standing{};  ///< changed by Registry only
   std::uint64_t serial = 0;      ///< of the worker, if there is one entry; it would make each standing unique
@@ -129,7 +129,7 @@ class Registry {
   const SeenSet& seen() const { return seen_; }
   void merge_seen(const std::vector<SeenDots>& seen) { seen_.merge(seen); }
   /// False if the uid was seen before (nothing changes then but the epoch floor).
-  bool add_spec(std::shared_ptr<const SpecRecord> spec);
+  bool add_spec(SpecPtr spec);
   /// Also covers the dot of a uid never seen.
   void remove_spec(const Uid& uid);
   /// True if `value` is newer than what is known.
@@ -185,7 +185,7 @@ class Registry {
   struct ById {
     const Slab<Child>* slots;
     std::string_view key_at(Slot slot) const { return (*slots)[slot].spec->spec.id; }
-    std::size_t hash_at(Slot slot) const { return (*slots)[slot].spec->spec.id_hash; }
+    std::size_t hash_at(Slot slot) const { return hash(key_at(slot)); }
     std::size_t hash(std::string_view id) const { return hash64(id); }
   };
 

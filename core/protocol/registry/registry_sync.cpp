@@ -21,7 +21,7 @@ RegistrySync::RegistrySync(Context& context, Registry& registry, Links& links, P
       comparison_(context, registry, publications, membership, events, {pulls_, acks_, tables_}),
       snapshots_(context, registry, links, publications, membership, own_, events) {}
 
-void RegistrySync::take_specs(const std::vector<std::shared_ptr<const SpecRecord>>& specs, bool pulled) {
+void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
   const auto& pools = ctx_.identity.pools;
   for (const auto& spec : specs) {
     if (!spec->uid || !registry_.add_spec(pools ? pools->specs.share(spec) : spec)) continue;

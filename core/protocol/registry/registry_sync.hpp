@@ -35,12 +35,12 @@ class RegistrySync {
                Membership& membership, RegistrySyncEvents& events);
 
   // -- facts of this node: stored at once, published with the next flush
-  void add_spec(std::shared_ptr<const SpecRecord> spec) { own_.add_spec(std::move(spec)); }
+  void add_spec(SpecPtr spec) { own_.add_spec(std::move(spec)); }
   void remove_spec(const Uid& uid) { own_.remove_spec(uid); }
   void set_value(const Uid& uid, const SpecValue& value) { own_.set_value(uid, value); }
   void set_static(const StaticValue& value) { own_.set_static(value); }
   /// From elsewhere than another node; all learn it there, and nothing is published.
-  void learn(const std::vector<std::shared_ptr<const SpecRecord>>& specs) { take_specs(specs, true); }
+  void learn(const std::vector<SpecPtr>& specs) { take_specs(specs, true); }
   /// This node's table. Unlisted rows (released, epoch 0) erase.
   void set_row(const TableRow& row) { own_.set_row(row); }
   /// As published; what changed since is told with the next flush.
@@ -98,7 +98,7 @@ class RegistrySync {
     Removals removals;
   };
 
-  void take_specs(const std::vector<std::shared_ptr<const SpecRecord>>& specs, bool pulled);
+  void take_specs(const std::vector<SpecPtr>& specs, bool pulled);
   void take_values(const std::vector<UidValue>& values);
   void take_table(NodeId from, const TablePart& part);
   void end_copy(NodeId node, std::size_t budget);

@@ -2,7 +2,7 @@
 // simulated cluster of a thousand nodes would keep a thousand equal ones of every child otherwise.
 #pragma once
 
-#include <memory>
+#include <utility>
 
 #include "core/protocol/containers.hpp"
 #include "core/protocol/registry/standing.hpp"
@@ -12,19 +12,16 @@ namespace processhub::protocol {
 
 class SpecPool {
  public:
-  using Shared = std::shared_ptr<const SpecRecord>;
-
   /// The copy that another hub holds already, if there is an equal one. A uid has one spec for ever; only
   /// what was reserved in the meantime differs.
-  Shared share(Shared spec) {
+  SpecPtr share(SpecPtr spec) {
     auto& known = specs_[spec->uid];
-    if (auto held = known.lock(); held && held->epoch_floor == spec->epoch_floor) return held;
-    known = spec;
-    return spec;
+    if (!known || known->epoch_floor != spec->epoch_floor) known = std::move(spec);
+    return known;
   }
 
  private:
-  HashMap<Uid, std::weak_ptr<const SpecRecord>, UidHash> specs_{};
+  HashMap<Uid, SpecPtr, UidHash> specs_{};
 };
 
 struct SharedPools {

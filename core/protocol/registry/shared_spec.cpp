@@ -4,8 +4,6 @@
 #include <tuple>
 #include <utility>
 
-#include "core/hash.hpp"
-
 namespace processhub::protocol {
 
 namespace {
@@ -42,7 +40,7 @@ class RecentKinds {
 
 }  // namespace
 
-SharedSpec::SharedSpec(ChildSpec&& spec) : id(std::move(spec.id)), id_hash(hash64(id)) {
+SharedSpec::SharedSpec(ChildSpec&& spec) : id(std::move(spec.id)) {
   spec.id.clear();
   static thread_local RecentKinds kinds;
   kind = kinds.take(std::move(spec));

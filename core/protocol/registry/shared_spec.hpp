@@ -2,7 +2,6 @@
 // then keep a few specs in memory, and copying one costs no more than copying its id. Any thread.
 #pragma once
 
-#include <cstdint>
 #include <memory>
 #include <string>
 
@@ -17,7 +16,6 @@ struct SharedSpec {
   explicit SharedSpec(const ChildSpec& spec) : SharedSpec(ChildSpec(spec)) {}
 
   std::string id{};
-  std::uint64_t id_hash = 0;              ///< of the id, the same on all machines
   std::shared_ptr<const ChildSpec> kind;  ///< the rest, with an empty id; never null
 
   /// With the id in its place.

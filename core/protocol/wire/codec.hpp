@@ -15,6 +15,7 @@
 #include <type_traits>
 #include <vector>
 
+#include "core/protocol/counted.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 
@@ -163,7 +164,7 @@ struct Codec<std::optional<T>> {
 template <class T>
 inline constexpr std::size_t kMemoryOf = sizeof(T);
 template <class T>
-inline constexpr std::size_t kMemoryOf<std::shared_ptr<const T>> = sizeof(T);
+inline constexpr std::size_t kMemoryOf<CountedPtr<T>> = sizeof(T);
 inline constexpr std::size_t kGrowth = 32;
 inline constexpr std::size_t kGrowthFree = 16 * 1024;
 

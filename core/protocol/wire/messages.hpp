@@ -15,6 +15,7 @@
 #include "core/protocol/membership/type_offers.hpp"
 #include "core/protocol/messaging/target.hpp"
 #include "core/protocol/one_of.hpp"
+#include "core/protocol/registry/spec_record.hpp"
 #include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "core/protocol/wire/durable_messages.hpp"
@@ -54,15 +55,6 @@ struct MemberRecord {
   std::uint64_t options = 0;  ///< digest of the cluster-wide ones in its configuration
   PROCESSHUB_FIELDS(id, router, pub, weight, zone, roles, status, status_version, refutation, declares, types,
                     joined, store, options)
-};
-
-/// The part of a spec that never changes.
-struct SpecRecord {
-  Uid uid{};
-  SharedSpec spec{};
-  SmallVector<NodeId, 2> first{};  ///< may start it unseen, with epoch 1
-  std::uint64_t epoch_floor = 0;   ///< reserved so far, as the sender knows
-  PROCESSHUB_FIELDS(uid, spec, first, epoch_floor)
 };
 
 /// What is remembered of an id that was declared as a static child: (spec hash, stopped) by (version,
@@ -178,7 +170,7 @@ struct Heartbeat {
 /// New, removed and changed specs.
 struct SpecDelta {
   static constexpr std::string_view name = "spec_delta";
-  std::vector<std::shared_ptr<const SpecRecord>> added{};
+  std::vector<SpecPtr> added{};
   std::vector<Uid> removed{};
   std::vector<UidValue> values{};
   std::vector<StaticValue> statics{};
@@ -290,7 +282,7 @@ struct PullChunk {
   std::uint64_t nonce = 0;
   bool last = false;
   std::uint64_t as_of = 0;  ///< publications up to this one are contained (last chunk)
-  std::vector<std::shared_ptr<const SpecRecord>> specs{};
+  std::vector<SpecPtr> specs{};
   std::vector<UidValue> values{};
   std::vector<StaticValue> statics{};
   std::vector<TablePart> tables{};
@@ -480,6 +472,15 @@ struct Codec<std::shared_ptr<const T>> {
     auto fresh = std::make_shared<T>();
     Codec<T>::get(r, *fresh);
     v = std::move(fresh);
+  }
+};
+template <class T>
+struct Codec<CountedPtr<T>> {
+  static void put(Writer& w, const CountedPtr<T>& v) { Codec<T>::put(w, *v); }
+  static void get(Reader& r, CountedPtr<T>& v) {
+    T fresh;
+    Codec<T>::get(r, fresh);
+    v = counted(std::move(fresh));
   }
 };
 }  // namespace detail

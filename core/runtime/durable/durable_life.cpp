@@ -73,7 +73,7 @@ class DurableLife::HeldReply final : public ReplySink {
 DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared_ptr<store::Store> store,
                          std::function<void()> wake, std::uint64_t max_state)
     : name_(new_name()),
-      claim_{start.uid, start.spec->id, start.stored_spec, start.generation},
+      claim_{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
       life_(hash64(start.uid.str() + ' ' + start.generation.str())),
       store_(std::move(store)),
       max_state_(max_state),

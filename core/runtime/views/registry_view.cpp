@@ -28,9 +28,8 @@ struct RegistryView::Row {
 /// One id, immutable, in one piece of memory: behind the object lie its instances, the highest generation
 /// first, and then the bytes of the id.
 struct RegistryView::Entry {
-  std::shared_ptr<const protocol::SharedSpec> spec{};
-  std::shared_ptr<const protocol::ChildChanges> changes{};
-  Uid uid{};
+  protocol::SpecPtr spec{};
+  protocol::CountedPtr<protocol::ChildChanges> changes{};
   std::uint32_t id_size = 0;
   std::uint32_t row_count : 31 = 0;
   std::uint32_t durable : 1 = 0;
@@ -43,10 +42,10 @@ struct RegistryView::Entry {
   static EntryPtr make(std::string_view id, protocol::ChildRecord&& record, FreeEntry free) {
     const auto& instances = record.instances;
     void* memory = free.from->allocate(size_with(instances.size(), id.size()), alignof(Entry));
-    auto* entry = new (memory) Entry{std::move(record.spec), std::move(record.changes), record.uid,
-                                     static_cast<std::uint32_t>(id.size())};
+    auto* entry = new (memory)
+        Entry{std::move(record.spec), std::move(record.changes), static_cast<std::uint32_t>(id.size())};
     entry->row_count = static_cast<std::uint32_t>(instances.size()) & 0x7fffffffU;
-    entry->durable = entry->spec->kind->durable ? 1 : 0;
+    entry->durable = entry->spec->spec.kind->durable ? 1 : 0;
     auto* row = reinterpret_cast<Row*>(entry + 1);
     for (const auto& i : instances)
       new (row++) Row{i.ref, i.generation.epoch, i.generation.restarts, i.role, i.state};
@@ -63,7 +62,7 @@ struct RegistryView::Entry {
   }
   /// For use outside the ReadSection.
   protocol::ChildRecord record() const {
-    protocol::ChildRecord out{spec, uid, changes, {}};
+    protocol::ChildRecord out{spec, changes, {}};
     for (const auto& row : rows()) out.instances.push_back(row.instance());
     return out;
   }
@@ -124,7 +123,8 @@ struct RegistryView::Table {
 };
 
 ChildInfo to_info(const protocol::ChildRecord& record) {
-  ChildInfo info{record.spec->whole(), record.uid, {record.instances.begin(), record.instances.end()}, {}};
+  ChildInfo info{
+      record.spec->spec.whole(), record.spec->uid, {record.instances.begin(), record.instances.end()}, {}};
   if (!record.changes) return info;
   if (record.changes->metadata) info.spec.metadata = *record.changes->metadata;
   info.failure = record.changes->failure;
@@ -218,9 +218,9 @@ void RegistryView::apply_some(std::span<protocol::RegistryChange> changes) {
 
 void RegistryView::put(const std::string& id, std::uint64_t hash, protocol::ChildRecord&& record) {
   const auto [known, before] = tables_[part_of(hash)].load()->find(id, hash);
-  const auto& parent = record.spec->kind->parent;
+  const auto& parent = record.spec->spec.kind->parent;
   static const std::string kNone;
-  note_parent(id, before != nullptr ? before->spec->kind->parent : kNone, parent);
+  note_parent(id, before != nullptr ? before->spec->spec.kind->parent : kNone, parent);
   auto entry = Entry::make(id, std::move(record), free_);
   if (auto* slot = known) {
     retired_entries_.add(EntryPtr(slot->entry.exchange(entry.release()), free_));
@@ -235,7 +235,7 @@ void RegistryView::erase(const std::string& id, std::uint64_t hash) {
   const auto [slot, before] = table.find(id, hash);
   if (slot == nullptr) return;
   --table.live;
-  note_parent(id, before->spec->kind->parent, {});
+  note_parent(id, before->spec->spec.kind->parent, {});
   retired_entries_.add(EntryPtr(slot->entry.exchange(nullptr), free_));
   size_.store(size() - 1, std::memory_order_relaxed);
 }
@@ -355,7 +355,8 @@ std::vector<protocol::ChildRecord> RegistryView::collect(Keep keep) const {
     out.reserve(kept.size());
     for (const auto* entry : kept) out.push_back(entry->record());
   }
-  std::sort(out.begin(), out.end(), [](const auto& a, const auto& b) { return a.spec->id < b.spec->id; });
+  std::sort(out.begin(), out.end(),
+            [](const auto& a, const auto& b) { return a.spec->spec.id < b.spec->spec.id; });
   return out;
 }
 
@@ -370,9 +371,9 @@ std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
   };
   const auto fits = [&](const Entry& entry) {
     const auto id = entry.id();
-    return id > filter.after && (!filter.on_top || is_on_top(entry.spec->kind->parent)) && filter.wants(id) &&
-           runs_on(entry.rows(), filter.only_on) &&
-           (filter.tag.empty() || entry.spec->kind->tag == filter.tag);
+    return id > filter.after && (!filter.on_top || is_on_top(entry.spec->spec.kind->parent)) &&
+           filter.wants(id) && runs_on(entry.rows(), filter.only_on) &&
+           (filter.tag.empty() || entry.spec->spec.kind->tag == filter.tag);
   };
   std::vector<std::string> out;
   {
@@ -384,7 +385,7 @@ std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
 }
 
 std::vector<ChildInfo> RegistryView::by_tag(std::string_view tag) const {
-  return to_infos(collect([&](const Entry& entry) { return entry.spec->kind->tag == tag; }));
+  return to_infos(collect([&](const Entry& entry) { return entry.spec->spec.kind->tag == tag; }));
 }
 
 std::string RegistryView::dump() const {

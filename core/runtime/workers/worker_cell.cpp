@@ -38,11 +38,12 @@ WorkerCell::WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::eff
       restarts_(start.generation.restarts),
       role_(start.role),
       start_reason_(start.reason),
+      dedicated_(start.spec->spec.kind->executor == Executor::dedicated),
       has_inline_handlers(worker_class &&
                           std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
                                       [](const HandlerEntry& h) { return h.run_inline; })) {
   begun.only_prepared = start.prepare;
-  if (const auto& after = start.spec->kind->passivate_after) extras().passivation = Passivation{*after};
+  if (const auto& after = start.spec->spec.kind->passivate_after) extras().passivation = Passivation{*after};
   if (dedicated()) extras();
 }
 
@@ -54,7 +55,8 @@ WorkerCell::Extras& WorkerCell::extras() {
 }
 
 void WorkerCell::rest(ActivityStock& stock) {
-  std::erase_if(activity_->turn.owed, [](const auto& answer) { return answer->done(); });
+  auto& owed = activity_->turn.owed;
+  while (!owed.empty() && owed.back()->done()) owed.pop_back();  // no look at all: there may be thousands
   if (activity_->is_over()) stock.put(std::move(activity_));
 }
 

@@ -55,9 +55,9 @@ WorkerEngine::WorkerEngine(const HubConfig& config, NodeId self, std::shared_ptr
 
 void WorkerEngine::start(const protocol::effect::StartWorker& start) {
   loop_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
-  const auto worker_class = start.keep_state ? state_keeper() : types_->find(start.spec->kind->type);
+  const auto worker_class = start.keep_state ? state_keeper() : types_->find(start.spec->spec.kind->type);
   auto cell = std::make_shared<WorkerCell>(shared_from_this(), start, worker_class.get());
-  if (start.spec->kind->durable && store_)
+  if (start.spec->spec.kind->durable && store_)
     cell->make_durable(
         store_, start,
         [engine = weak_from_this(), serial = start.serial] {
@@ -74,7 +74,7 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
   port_.call([&](WorkerEvents& events) {
     waits = events.alters_starts();
     if (!waits) return;
-    events.on_starting(*start.spec, [engine = shared_from_this(), cell](Result<ChildSpec> altered) {
+    events.on_starting(start.spec->spec, [engine = shared_from_this(), cell](Result<ChildSpec> altered) {
       engine->begin(cell, std::move(altered));
     });
   });

@@ -14,7 +14,8 @@ WorkerObject::WorkerObject(const protocol::effect::StartWorker& start, const Wor
 WorkerObject::~WorkerObject() = default;
 
 std::string WorkerObject::describe() const {
-  return "child '" + spec_->id + "' (type " + spec_->kind->type + ", serial " + std::to_string(serial_) + ")";
+  return "child '" + spec_->spec.id + "' (type " + spec_->spec.kind->type + ", serial " +
+         std::to_string(serial_) + ")";
 }
 
 WorkerObject::Own& WorkerObject::own() {
@@ -224,7 +225,7 @@ void WorkerObject::run(const std::function<void()>& code) {
 
 /// What throws is undone by a crash. An end for good is not: the handler that asked for it would run again.
 void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason> reason) {
-  const bool for_good = protocol::ends_child(exit, spec_->kind->restart);
+  const bool for_good = protocol::ends_child(exit, spec_->spec.kind->restart);
   if (for_good) durable_->end_child();
   if (!reason) return;
   try {

@@ -29,7 +29,7 @@ class WorkerObject : public WorkerContext {
   WorkerObject(const protocol::effect::StartWorker& start, const WorkerClass* worker_class);
   ~WorkerObject() override;
 
-  const std::string& id() const override { return spec_->id; }
+  const std::string& id() const override { return spec_->spec.id; }
   const Metadata& metadata() const override { return spec().metadata; }
   const TopicMessage* topic() const override { return own_ ? own_->topic.get() : nullptr; }
   HubAccess& hub() override;
@@ -97,7 +97,7 @@ class WorkerObject : public WorkerContext {
 
  protected:
   /// Of this life; without the id.
-  virtual const ChildSpec& spec() const { return *spec_->kind; }
+  virtual const ChildSpec& spec() const { return *spec_->spec.kind; }
   /// False: its thread was given up, and nobody hears it any more.
   virtual bool is_heard() const { return true; }
   /// A passive instance of a durable child: nothing runs in it but reads.
@@ -161,7 +161,7 @@ class WorkerObject : public WorkerContext {
   std::unique_ptr<Worker> worker_{};
   std::unique_ptr<Own> own_{};
   const std::uint64_t serial_;
-  const std::shared_ptr<const protocol::SharedSpec> spec_;
+  const protocol::SpecPtr spec_;
   std::shared_ptr<const Bytes> state_;  ///< to be loaded, or kept while it is passivated
   std::unique_ptr<Durable> durable_{};
 };

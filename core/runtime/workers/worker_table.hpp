@@ -34,13 +34,15 @@ class WorkerTable {
       cell.with_mail = true;
       with_mail.push_back(cell.serial());
     }
-    /// Calls look(cell, messages) for each worker that has some.
+    /// Calls look(cell, messages) for each worker that has some, and forgets the others.
     template <class Look>
     void for_each_with_mail(Look look) {
       std::erase_if(with_mail, [&](std::uint64_t serial) {
         const auto found = cells.find(serial);
         if (found == cells.end()) return true;
         auto& cell = *found->second;
+        // What it owed after its last turn may be answered by now, as a durable one's is.
+        if (cell.state == CellState::idle && cell.activity() != nullptr) cell.rest(activities);
         const std::uint64_t messages = cell.messages();
         cell.with_mail = messages > 0;
         if (cell.with_mail) look(cell, messages);

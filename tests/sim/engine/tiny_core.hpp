@@ -110,17 +110,17 @@ class TinyCore : public CorePort {
     auto& child = children_[spec.id];
     child.serial = bug_ == Bug::same_serial ? 1 : ++serial_;
     child.record = std::make_shared<protocol::ChildRecord>();
-    child.record->spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
-    child.record->uid = {identity_.self, bug_ == Bug::same_generation ? 1 : ++dots_};
+    const Uid uid{identity_.self, bug_ == Bug::same_generation ? 1 : ++dots_};
+    child.record->spec = protocol::counted(protocol::SpecRecord{uid, protocol::SharedSpec(std::move(spec))});
     list(child, child.serial);
-    fx.emplace_back(protocol::effect::StartWorker{
-        child.serial, child.record->uid, child.record->spec, {1, 0, identity_.self}});
+    fx.emplace_back(
+        protocol::effect::StartWorker{child.serial, uid, child.record->spec, {1, 0, identity_.self}});
   }
 
   void list(Child& child, std::uint64_t serial) {
     child.record->instances = {
         {{identity_.self, serial}, Role::active, InstanceState::running, {1, 0, identity_.self}}};
-    changes_.push_back({child.record->spec->id, *child.record});
+    changes_.push_back({child.record->spec->spec.id, *child.record});
   }
 
   void on(protocol::event::StopChildren& e, protocol::Effects& fx) {

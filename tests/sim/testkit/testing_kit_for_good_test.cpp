@@ -155,6 +155,38 @@ TEST_CASE("a start that too few nodes confirm in time does not erase what its du
   CHECK(jobs.add("j", 0) == 5);
 }
 
+TEST_CASE("for good: a stop that is asked again says 'no such child' only when the store has erased it") {
+  for (const std::string again_at : {"caller", "a"}) {
+    CAPTURE(again_at);
+    Jobs jobs;
+    jobs.run(true);
+    jobs.cut_store();
+    for (const auto& node : {std::string("caller"), again_at}) {
+      const auto error = jobs.stop(node, {"j"}).value().error();
+      CHECK(error.code == ph::ErrorCode::timeout);
+      CHECK(error.message.find("the store has not answered") != std::string::npos);
+    }
+    CHECK(jobs.stop(again_at, {"never"}).value().error().code == ph::ErrorCode::no_such_child);
+    jobs.heal();
+    REQUIRE(jobs.stop(again_at, {"j"}).value().error().code == ph::ErrorCode::no_such_child);
+    for (const auto* node : {"caller", "a", "b"}) jobs.crash(node);
+    for (const auto* node : {"caller", "a", "b"}) jobs.restart(node);
+    CHECK(jobs.is_gone());
+  }
+}
+
+TEST_CASE("for good: so it is at a node that reaches the store, when the one that was asked first does not") {
+  Jobs jobs;
+  jobs.run(true);
+  jobs.cut_store("caller");
+  REQUIRE(jobs.stop("caller", {"j"}, {.timeout = 50ms}).value().error().code == ph::ErrorCode::timeout);
+  REQUIRE(jobs.stop("a", {"j"}).value().error().code == ph::ErrorCode::no_such_child);
+  for (const auto* node : {"caller", "a", "b"}) jobs.crash(node);
+  jobs.heal();
+  for (const auto* node : {"caller", "a", "b"}) jobs.restart(node);
+  CHECK(jobs.is_gone());
+}
+
 TEST_CASE("a durable child whose start was late runs after all, or is shown as failed") {
   Jobs jobs;
   Job::script.cannot_start = "bad";

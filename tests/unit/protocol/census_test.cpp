@@ -20,10 +20,10 @@ TEST_CASE("children that no node runs, and that two run, are counted over the no
   Nobody nobody;
   Registry registry(nobody);
   const auto add = [&](std::uint64_t number, const char* id) {
-    auto spec = std::make_shared<SpecRecord>();
-    spec->uid = {kA, number};
-    spec->spec = SharedSpec({.id = id, .type = "counter"});
-    registry.add_spec(spec);
+    SpecRecord spec;
+    spec.uid = {kA, number};
+    spec.spec = SharedSpec({.id = id, .type = "counter"});
+    registry.add_spec(counted(std::move(spec)));
   };
   const auto list = [&](NodeId node, std::uint64_t number, InstanceState state, std::uint64_t version) {
     registry.put_row(node, {{kA, number}, version, 0, Role::active, state, 1}, version);
@@ -56,10 +56,10 @@ TEST_CASE("children whose worker type a node lacks are counted, unless they coul
   Nobody nobody;
   Registry registry(nobody);
   const auto add = [&](std::uint64_t number, ChildSpec kind) {
-    auto spec = std::make_shared<SpecRecord>();
-    spec->uid = {kA, number};
-    spec->spec = SharedSpec(std::move(kind));
-    registry.add_spec(spec);
+    SpecRecord spec;
+    spec.uid = {kA, number};
+    spec.spec = SharedSpec(std::move(kind));
+    registry.add_spec(counted(std::move(spec)));
   };
   add(1, {.id = "own", .type = "counter"});
   add(2, {.id = "of-others", .type = "mailer", .requires_role = "edge"});
@@ -85,10 +85,10 @@ TEST_CASE("a census takes a slice a turn, and who asks meanwhile gets the next o
   Registry registry(nobody);
   constexpr std::uint64_t kChildren = Census::kSlice + 1;
   for (std::uint64_t number = 1; number <= kChildren; ++number) {
-    auto spec = std::make_shared<SpecRecord>();
-    spec->uid = {kA, number};
-    spec->spec = SharedSpec({.id = std::to_string(number), .type = "counter"});
-    registry.add_spec(spec);
+    SpecRecord spec;
+    spec.uid = {kA, number};
+    spec.spec = SharedSpec({.id = std::to_string(number), .type = "counter"});
+    registry.add_spec(counted(std::move(spec)));
   }
   const Identity own;
   const std::vector<std::string> roles;

@@ -51,14 +51,24 @@ namespace processhub::memory_test {
 namespace {
 
 constexpr std::int64_t kChildren = 20'000;
-constexpr std::int64_t kBudgetLocal = 400;  // of the design; three times that is what this test allows
-constexpr std::int64_t kBudgetRemote = 200;
+// Who makes a child larger has to say so here.
+constexpr std::int64_t kMostLocal = 860;
+constexpr std::int64_t kMostRemote = 340;
 
 std::string id_of(std::int64_t number) { return "child-" + std::to_string(number); }
 
-class Idle : public Worker {};
+struct Ping {
+  int number = 0;
+  PROCESSHUB_FIELDS(number)
+};
 
-TEST_CASE("memory: an idle child stays below three times its budget, registry entry and spec included") {
+struct Idle : Worker {
+  static void handlers(Handlers<Idle>& h) { h.on<&Idle::ping>(); }
+  void ping(const Ping& /*ping*/) { ++pings; }
+  int pings = 0;
+};
+
+TEST_CASE("memory: an idle child stays below its limit with entry and spec, also after a call") {
   auto hub = Hub::start(hub_test::config(), WorkerTypes{}.add<Idle>("idle"));
   REQUIRE(hub);
   REQUIRE(hub->wait_joined(hub_test::kPatience));
@@ -74,12 +84,15 @@ TEST_CASE("memory: an idle child stays below three times its budget, registry en
   int changes = 0;
   CHECK(hub_test::eventually([&] {
     REQUIRE(hub->update_metadata(id_of(0), {{"changes", std::to_string(++changes)}}).get());
-    return each() < 3 * kBudgetLocal;
+    return each() < kMostLocal;
   }));
   MESSAGE("bytes of an idle child: ", each());
+  const auto uncalled = each();
+  for (std::int64_t i = 0; i < kChildren; ++i) REQUIRE(hub->call<void>(id_of(i), Ping{}).get());
+  CHECK(each() < uncalled + 32);  // the list of those with mail keeps its room
 }
 
-TEST_CASE("memory: an entry of a remote child stays below three times its budget") {
+TEST_CASE("memory: an entry of a remote child stays below its limit") {
   using namespace protocol;
   struct Nobody : Registry::Listener {
     void on_child_changed(Child&) override {}
@@ -89,12 +102,12 @@ TEST_CASE("memory: an entry of a remote child stays below three times its budget
   Registry registry(nobody);
   runtime::RegistryView view;
   for (std::int64_t i = 0; i < kChildren; ++i) {
-    auto spec = std::make_shared<SpecRecord>();
+    SpecRecord spec;
     const Uid uid{origin, static_cast<std::uint64_t>(i) + 1};
-    spec->uid = uid;
-    spec->spec = SharedSpec({.id = id_of(i), .type = "idle"});
-    spec->first = {origin};
-    registry.add_spec(std::move(spec));
+    spec.uid = uid;
+    spec.spec = SharedSpec({.id = id_of(i), .type = "idle"});
+    spec.first = {origin};
+    registry.add_spec(counted(std::move(spec)));
     registry.put_row(origin, {uid, 1, 0, Role::active, InstanceState::running, uid.counter}, uid.counter);
     registry.table(origin).version = uid.counter;
     view.apply(registry.take_changes([](NodeId) { return true; }));
@@ -102,7 +115,7 @@ TEST_CASE("memory: an entry of a remote child stays below three times its budget
   }
   view.apply({});
   const auto each = (live_bytes.load() - before) / kChildren;
-  CHECK(each < 5 * kBudgetRemote / 2);
+  CHECK(each < kMostRemote);
   MESSAGE("bytes of a remote entry: ", each);
 }
 
@@ -116,7 +129,8 @@ TEST_CASE("memory: a list in pages takes no more for each child of 40,000 than o
     std::vector<protocol::RegistryChange> changes;
     for (std::int64_t i = 0; i < children; ++i) {
       protocol::ChildRecord record;
-      record.spec = std::make_shared<protocol::SharedSpec>(ChildSpec{.id = id_of(i), .type = "idle"});
+      record.spec = protocol::counted(
+          protocol::SpecRecord{{}, protocol::SharedSpec(ChildSpec{.id = id_of(i), .type = "idle"})});
       changes.push_back({id_of(i), std::move(record)});
     }
     view.apply(std::move(changes));

@@ -73,7 +73,7 @@ void HookChecks::on_hook(const SimNode& node, const HookEvent& event) {
 }
 
 void HookChecks::on_start_worker(const SimNode& node, const protocol::effect::StartWorker& start) {
-  if (start.reason == StartReason::takeover) act(node, hand_over(start.spec->id, node.id()));
+  if (start.reason == StartReason::takeover) act(node, hand_over(start.spec->spec.id, node.id()));
 }
 
 void HookChecks::forget(NodeId node) {

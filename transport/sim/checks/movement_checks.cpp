@@ -32,8 +32,8 @@ std::optional<Violation> moved_without_need(SimCluster& cluster, QuietChecks& qu
   std::set<std::pair<Uid, NodeId>> durable_actives;
   for (const auto& [id, record] : running.front()->registry())
     for (const auto& i : record->instances)
-      if (record->spec->kind->durable && i.role == Role::active)
-        durable_actives.emplace(record->uid, i.ref.node);
+      if (record->spec->spec.kind->durable && i.role == Role::active)
+        durable_actives.emplace(record->spec->uid, i.ref.node);
   const auto before = cluster.workers().activations.size();
   const auto newcomer = cluster.add_node("newcomer", seeds).id();
   if (!quiet.settle(limit, Duration(0))) return {};  // told already

@@ -19,7 +19,7 @@ StrategySet build(const HubConfig& config, const StrategyCatalog& strategies) {
 }
 
 ChildKey key_of(const protocol::ChildRecord& record) {
-  const auto& spec = *record.spec;
+  const auto& spec = record.spec->spec;
   auto key = protocol::key_of(spec.id, hash64(spec.id), *spec.kind);
   if (!record.changes) return key;
   key.explicit_node = record.changes->placement;
@@ -71,7 +71,7 @@ std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& ki
 }
 
 std::vector<NodeId> OwnerOracle::owners(const protocol::ChildRecord& record) const {
-  return owners(key_of(record), *record.spec->kind);
+  return owners(key_of(record), *record.spec->spec.kind);
 }
 
 std::vector<NodeId> OwnerOracle::owners(std::string_view id) const {

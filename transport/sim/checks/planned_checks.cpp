@@ -251,9 +251,9 @@ std::optional<Violation> probe_at_rest(SimCluster& cluster) {
     for (const auto& [id, record] : node->registry()) {
       const bool runs =
           !record->instances.empty() && record->instances.front().state == InstanceState::running;
-      if (runs && !id.starts_with("probe-") && !record->spec->kind->durable) ids.push_back(id);
+      if (runs && !id.starts_with("probe-") && !record->spec->spec.kind->durable) ids.push_back(id);
       const auto serves = [](const Instance& i) { return i.role != Role::passive; };
-      if (runs && record->spec->kind->durable && std::ranges::any_of(record->instances, serves))
+      if (runs && record->spec->spec.kind->durable && std::ranges::any_of(record->instances, serves))
         sent.push_back(&cluster.call(node->name(), id, "book", fmt::format("@{}", ++number), kProbeTimeout));
     }
     const auto step = std::max<std::size_t>(1, ids.size() / kProbedChildren);

@@ -177,7 +177,7 @@ using Rows = std::map<std::string, std::shared_ptr<const protocol::ChildRecord>>
 
 bool same_children(const Rows& a, const Rows& b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(), [](const auto& one, const auto& other) {
-    return one.second->uid == other.second->uid && one.first == other.first;
+    return one.second->spec->uid == other.second->spec->uid && one.first == other.first;
   });
 }
 
@@ -196,9 +196,10 @@ std::optional<Violation> QuietChecks::check_registries(const Component& componen
       if (found == node->registry().end()) {
         return broken("I2", fmt::format("{} lists {}, {} does not", first->id().str(), id, node->id().str()));
       }
-      if (found->second->uid != record->uid) {
-        return broken("I2", fmt::format("{} knows {} as {}, {} as {}", first->id().str(), id,
-                                        record->uid.str(), node->id().str(), found->second->uid.str()));
+      if (found->second->spec->uid != record->spec->uid) {
+        return broken(
+            "I2", fmt::format("{} knows {} as {}, {} as {}", first->id().str(), id, record->spec->uid.str(),
+                              node->id().str(), found->second->spec->uid.str()));
       }
     }
     for (const auto& [id, record] : node->registry()) {
@@ -292,9 +293,9 @@ bool QuietChecks::was_let_go(const Component& component, const Uid& uid) const {
 
 std::optional<Violation> QuietChecks::check_child(const Component& component, const Records& records) {
   const auto& record = *records.front();
-  const auto& id = record.spec->id;
-  const auto& parent = record.spec->kind->parent;
-  if (!parent.empty() && !record.spec->kind->durable && !component.front()->registry().contains(parent))
+  const auto& id = record.spec->spec.id;
+  const auto& parent = record.spec->spec.kind->parent;
+  if (!parent.empty() && !record.spec->spec.kind->durable && !component.front()->registry().contains(parent))
     return broken("I1", fmt::format("{} belongs to {}, which is gone", id, parent));
   std::vector<NodeId> running;
   for (const auto& [activation, up] : workers_of(id)) running.push_back(activation->node);
@@ -303,12 +304,12 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
     return {};
   }
   // A temporary child does not outlive its node; its id goes once that life of the node cannot come back.
-  const bool temporary = record.spec->kind->restart == Restart::temporary;
-  if (temporary && record.instances.empty() && running.empty() && !was_let_go(component, record.uid))
+  const bool temporary = record.spec->spec.kind->restart == Restart::temporary;
+  if (temporary && record.instances.empty() && running.empty() && !was_let_go(component, record.spec->uid))
     return {};
   // Of the parts of a cut the store has let one go on.
   const auto follows = [](const auto& worker) { return worker.first->role == Role::passive; };
-  if (record.spec->kind->durable && std::ranges::all_of(workers_of(id), follows) &&
+  if (record.spec->spec.kind->durable && std::ranges::all_of(workers_of(id), follows) &&
       runs_in_another_part(record))
     return {};
   auto owners = has_quorum_ ? oracle_.owners(record) : std::vector<NodeId>();
@@ -347,7 +348,7 @@ bool QuietChecks::runs_in_another_part(const protocol::ChildRecord& record) cons
   return std::any_of(nodes.begin(), nodes.end(), [&](const SimNode* node) {
     bool runs = false;
     node->workers().each([&](const Activation& a, bool up) {
-      runs = runs || (up && a.uid == record.uid && a.role != Role::passive);
+      runs = runs || (up && a.uid == record.spec->uid && a.role != Role::passive);
     });
     return runs;
   });
@@ -356,7 +357,7 @@ bool QuietChecks::runs_in_another_part(const protocol::ChildRecord& record) cons
 /// Every node lists exactly the workers that run, with their role and generation.
 std::optional<Violation> QuietChecks::check_listing(const Component& component, const Records& records,
                                                     std::size_t owners) {
-  const auto& id = records.front()->spec->id;
+  const auto& id = records.front()->spec->spec.id;
   const auto& workers = workers_of(id);
   for (std::size_t at = 0; at < component.size(); ++at) {
     const auto& by = component[at]->id();
@@ -439,7 +440,7 @@ std::optional<Violation> QuietChecks::lost_fact() {
     }
     if (!fact.start && found != registry.end()) {
       return broken("I3", fmt::format("{} was acknowledged as stopped (#{}) and lives as {}", fact.id,
-                                      fact.operation, found->second->uid.str()));
+                                      fact.operation, found->second->spec->uid.str()));
     }
   }
   return {};

@@ -96,7 +96,7 @@ void SafetyChecks::check_activation(const SimNode& node, const Activation& known
   effect::StartWorker as_start;
   ChildSpec spec;
   spec.id = known.id;
-  as_start.spec = std::make_shared<const SharedSpec>(std::move(spec));
+  as_start.spec = counted(SpecRecord{{}, SharedSpec(std::move(spec))});
   as_start.uid = known.uid;
   as_start.serial = change.serial;
   as_start.generation = change.generation;
@@ -110,8 +110,8 @@ void SafetyChecks::check_generation(const SimNode& node, const effect::StartWork
       generations_.emplace(std::pair(start.uid, start.generation), std::pair(node.id(), start.serial));
   if (fresh || first->second == std::pair(node.id(), start.serial)) return;
   cluster_.report(
-      "I4", fmt::format("{} {} is activated twice as {}: worker {} of {} and worker {} of {}", start.spec->id,
-                        start.uid.str(), start.generation.str(), first->second.second,
+      "I4", fmt::format("{} {} is activated twice as {}: worker {} of {} and worker {} of {}",
+                        start.spec->spec.id, start.uid.str(), start.generation.str(), first->second.second,
                         first->second.first.str(), start.serial, node.id().str()));
 }
 
@@ -125,7 +125,8 @@ void SafetyChecks::check_agreed_view(const SimNode& node, const effect::StartWor
     if (other == nullptr || !other->workers().gates_open()) continue;
     if (other != &node && (!other->view().agreed || other->view().members != view.members)) continue;
     other->workers().each([&](const Activation& running, bool up) {
-      if (!up && start.spec->kind->durable) return;  // the store has yet to let it run, and may refuse it
+      if (!up && start.spec->spec.kind->durable)
+        return;  // the store has yet to let it run, and may refuse it
       const bool itself = other == &node && running.serial == start.serial;
       if (itself || running.uid != start.uid || running.role != Role::active) return;
       // The loser of a healed cut, which has yet to end, ran beside it before.
@@ -133,7 +134,7 @@ void SafetyChecks::check_agreed_view(const SimNode& node, const effect::StartWor
       cluster_.report(
           "I4",
           fmt::format("{} starts {} {} as {} while {} runs it as {} (worker {}) in the same agreed view",
-                      node.id().str(), start.spec->id, start.uid.str(), start.generation.str(),
+                      node.id().str(), start.spec->spec.id, start.uid.str(), start.generation.str(),
                       other->id().str(), running.generation.str(), running.serial));
     });
   }
@@ -195,7 +196,7 @@ void SafetyChecks::settle_acknowledged(const SimNode& node) {
     auto& fact = acknowledged_[index];
     if (cluster_.operations()[fact.operation - 1].node != node.id()) return false;
     if (auto own = node.registry().find(fact.id); fact.start && own != node.registry().end())
-      fact.uid = own->second->uid;
+      fact.uid = own->second->spec->uid;
     fact.holders.insert(node.id());  // who says so must remember it
     for (const auto* other : cluster_.running_nodes()) {
       auto found = other->registry().find(fact.id);
@@ -203,7 +204,7 @@ void SafetyChecks::settle_acknowledged(const SimNode& node) {
       // Who never listed a stopped child may not have heard of its start either: that is no memory of the
       // stop.
       const bool remembers =
-          fact.start ? knows && found->second->uid == fact.uid : !knows && other->ever_listed(fact.id);
+          fact.start ? knows && found->second->spec->uid == fact.uid : !knows && other->ever_listed(fact.id);
       if (remembers) fact.holders.insert(other->id());
     }
     check_copies(node, fact);

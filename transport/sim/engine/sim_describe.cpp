@@ -176,7 +176,7 @@ struct EffectText {
   }
   std::string operator()(const effect::Publish& e) { return fmt::format("publish {}", frame_text(e.frame)); }
   std::string operator()(const effect::StartWorker& e) {
-    return fmt::format("{} worker {} {} {} {} {}", e.prepare ? "prepare" : "start", e.serial, e.spec->id,
+    return fmt::format("{} worker {} {} {} {} {}", e.prepare ? "prepare" : "start", e.serial, e.spec->spec.id,
                        e.generation.str(), to_string(e.role), to_string(e.reason));
   }
   std::string operator()(const effect::StopWorker& e) {

@@ -126,14 +126,14 @@ void SimNode::cast(protocol::event::CastChild cast) {
 
 void SimNode::call(protocol::event::CallChild call) {
   const auto serial = call.retry || call.to ? 0 : direct_target(call.id);
-  if (serial == 0 || !registry().at(call.id)->spec->kind->durable) return submit(std::move(call));
+  if (serial == 0 || !registry().at(call.id)->spec->spec.kind->durable) return submit(std::move(call));
   const auto id = call.id;
   post(serial, id, direct_->open(std::move(call), {}, clock_.now()));
   loop_.wake();  // for its deadline
 }
 
 void SimNode::post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message) {
-  protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(id)->uid};
+  protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(id)->spec->uid};
   services_.observer.on_effect(*this, post);
   workers_->post(std::move(get<protocol::effect::Post>(post)));
 }

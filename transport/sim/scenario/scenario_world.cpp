@@ -142,7 +142,7 @@ void Scenario::show_child(const SimNode& node, const std::string& id) {
   auto found = node.registry().find(id);
   if (found == node.registry().end()) return print(fmt::format("{} knows no {}", node.name(), id));
   const auto& record = *found->second;
-  print(fmt::format("{} as {} sees it: {}", id, node.name(), record.uid.str()));
+  print(fmt::format("{} as {} sees it: {}", id, node.name(), record.spec->uid.str()));
   for (const auto& i : record.instances) {
     print(fmt::format("  {} {} {} generation {}.{}", i.ref.node.str(), to_string(i.role), to_string(i.state),
                       i.generation.epoch, i.generation.restarts));
@@ -150,7 +150,7 @@ void Scenario::show_child(const SimNode& node, const std::string& id) {
   if (record.changes && !record.changes->failure.empty())
     print(fmt::format("  failed: {}", record.changes->failure));
   const bool changed = record.changes && record.changes->metadata;
-  const auto& metadata = changed ? *record.changes->metadata : record.spec->kind->metadata;
+  const auto& metadata = changed ? *record.changes->metadata : record.spec->spec.kind->metadata;
   for (const auto& [key, value] : metadata) print(fmt::format("  {} = {}", key, value));
 }
 

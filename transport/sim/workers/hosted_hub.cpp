@@ -77,7 +77,7 @@ std::vector<ChildInfo> HostedHub::list(Scope scope) const {
   });
 }
 std::vector<ChildInfo> HostedHub::by_tag(std::string_view tag) const {
-  return host_.reader().list([&](const protocol::ChildRecord& r) { return r.spec->kind->tag == tag; });
+  return host_.reader().list([&](const protocol::ChildRecord& r) { return r.spec->spec.kind->tag == tag; });
 }
 std::vector<ChildInfo> HostedHub::children_of(std::string_view parent) const {
   return host_.reader().children_of(parent);

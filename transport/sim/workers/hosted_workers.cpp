@@ -61,13 +61,13 @@ std::optional<std::string> HostedWorkers::guarded(const std::function<void()>& c
 
 void HostedWorkers::start(const protocol::effect::StartWorker& start) {
   auto worker_class =
-      start.keep_state ? state_keeper() : classes_->of(site_.self.name()).find(start.spec->kind->type);
+      start.keep_state ? state_keeper() : classes_->of(site_.self.name()).find(start.spec->spec.kind->type);
   auto worker = std::make_unique<HostedWorker>(*this, start, std::move(worker_class));
   worker->activation = site_.log.begin(site_.self, start, now());
   worker->only_prepared = start.prepare;
   worker->shutdown_timeout = start.shutdown_timeout;
   auto& known = *(workers_[start.serial] = std::move(worker));
-  if (start.spec->kind->durable && site_.store) return claim(known, start);
+  if (start.spec->spec.kind->durable && site_.store) return claim(known, start);
   later(start.serial, site_.rng.between(Duration(0), site_.faults.worker.start_max),
         [this](HostedWorker& w) { come_up(w); });
 }

@@ -19,7 +19,7 @@ class MixedWorkers final : public NodeWorkers {
   explicit MixedWorkers(WorkerSite site);
 
   void start(const protocol::effect::StartWorker& start) override {
-    if (start.spec->kind->durable) is_durable_.insert(start.serial);
+    if (start.spec->spec.kind->durable) is_durable_.insert(start.serial);
     of(start.serial).start(start);
   }
   void stop(std::uint64_t serial, StopReason reason) override { of(serial).stop(serial, reason); }

@@ -17,7 +17,7 @@ std::size_t WorkerLog::begin(NodeId node, const protocol::effect::StartWorker& s
   Activation activation;
   activation.node = node;
   activation.serial = start.serial;
-  activation.id = start.spec->id;
+  activation.id = start.spec->spec.id;
   activation.uid = start.uid;
   activation.generation = start.generation;
   activation.role = start.prepare ? Role::none : start.role;

@@ -123,7 +123,7 @@ class NodeReader {
   virtual std::vector<ChildInfo> list(
       const std::function<bool(const protocol::ChildRecord&)>& fits) const = 0;
   std::vector<ChildInfo> children_of(std::string_view parent) const {
-    return list([&](const protocol::ChildRecord& r) { return r.spec->kind->parent == parent; });
+    return list([&](const protocol::ChildRecord& r) { return r.spec->spec.kind->parent == parent; });
   }
   virtual const protocol::ClusterSnapshot& cluster() const = 0;
 };

@@ -40,16 +40,16 @@ void SimWorkers::start(const protocol::effect::StartWorker& start) {
   worker.activation = site_.log.begin(site_.self, start, site_.scheduler.now());
   worker.spec = start.spec;
   worker.shutdown_timeout = start.shutdown_timeout;
-  log_of(worker).total = leading_number(start.state ? *start.state : start.spec->kind->args.bytes());
+  log_of(worker).total = leading_number(start.state ? *start.state : start.spec->spec.kind->args.bytes());
   worker.only_prepared = start.prepare;
   auto delay = site_.rng.between(Duration(0), site_.faults.worker.start_max);
-  if (start.spec->kind->type == "slow") delay += kSlow;
+  if (start.spec->spec.kind->type == "slow") delay += kSlow;
   later(start.serial, delay, [this, serial = start.serial](Worker& w) { come_up(serial, w); });
 }
 
 void SimWorkers::come_up(std::uint64_t serial, Worker& worker) {
   if (worker.state != State::starting) return;
-  const auto& type = worker.spec->kind->type;
+  const auto& type = worker.spec->spec.kind->type;
   if (type == "broken") return end(serial, worker, WorkerExit::start_failed, "this type never starts");
   if (type == "picky" && worker.only_prepared)
     return end(serial, worker, WorkerExit::start_failed, "load_state threw");
@@ -73,10 +73,10 @@ void SimWorkers::come_up(std::uint64_t serial, Worker& worker) {
 
 Duration SimWorkers::stop_time(const Worker& worker) {
   auto delay = site_.rng.between(Duration(0), site_.faults.worker.stop_max);
-  if (worker.spec->kind->type == "slow") delay += kSlow;
+  if (worker.spec->spec.kind->type == "slow") delay += kSlow;
   if (worker.busy_until > site_.scheduler.now())
     delay = std::max(delay, std::min(worker.busy_until - site_.scheduler.now(), worker.shutdown_timeout));
-  return worker.spec->kind->type == "stuck" ? std::max(delay, worker.shutdown_timeout) : delay;
+  return worker.spec->spec.kind->type == "stuck" ? std::max(delay, worker.shutdown_timeout) : delay;
 }
 
 void SimWorkers::stop(std::uint64_t serial, StopReason) {
@@ -86,7 +86,7 @@ void SimWorkers::stop(std::uint64_t serial, StopReason) {
   worker.state = State::stopping;
   later(serial, stop_time(worker), [this, serial](Worker& w) {
     end(serial, w, WorkerExit::stopped,
-        w.spec->kind->type == "stuck" ? "on_stop did not return in time" : "");
+        w.spec->spec.kind->type == "stuck" ? "on_stop did not return in time" : "");
   });
 }
 
@@ -136,7 +136,7 @@ void SimWorkers::cancel_freeze(std::uint64_t serial) {
   if (found == workers_.end() || !found->second.freeze) return;
   auto& worker = found->second;
   worker.freeze.reset();
-  const bool saving = worker.spec->kind->type == "endless";
+  const bool saving = worker.spec->spec.kind->type == "endless";
   site_.deliver(protocol::event::WorkerFrozen{
       serial, false, !saving, false, {}, saving ? "save_state did not return in time" : "it is busy", {}});
   next_turn(serial, worker);
@@ -155,12 +155,12 @@ void SimWorkers::resume(const protocol::effect::ResumeWorker& resume) {
   worker.state = State::starting;
   worker.only_prepared = false;
   auto delay = site_.rng.between(Duration(0), site_.faults.worker.start_max);
-  if (worker.spec->kind->type == "slow") delay += kSlow;
+  if (worker.spec->spec.kind->type == "slow") delay += kSlow;
   later(resume.serial, delay, [this, serial = resume.serial](Worker& w) { come_up(serial, w); });
 }
 
 void SimWorkers::freeze_now(std::uint64_t serial, Worker& worker) {
-  const auto& type = worker.spec->kind->type;
+  const auto& type = worker.spec->spec.kind->type;
   if (type == "endless") return;  // until it is cancelled
   const bool save = std::exchange(worker.freeze, {})->save;
   protocol::event::WorkerFrozen frozen{serial, true, false, save, {}, {}, {}};

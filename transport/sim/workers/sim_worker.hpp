@@ -44,7 +44,7 @@ class SimWorkers final : public NodeWorkers {
   enum class State : std::uint8_t { starting, up, frozen, prepared, stopping };
   struct Worker {
     std::size_t activation = 0;
-    std::shared_ptr<const protocol::SharedSpec> spec{};
+    protocol::SpecPtr spec{};
     State state = State::starting;
     Duration shutdown_timeout{};
     bool turn_due = false;

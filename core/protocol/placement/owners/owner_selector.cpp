@@ -12,7 +12,7 @@ namespace processhub::protocol {
 
 ChildKey key_of(const Child& child) {
   const auto& spec = child.spec->spec;
-  auto key = key_of(spec.id, spec.id_hash, *spec.kind);
+  auto key = key_of(spec.id, hash64(spec.id), *spec.kind);
   key.explicit_node = child.value->placement;
   key.placed = child.placed();
   if (const auto& metadata = child.value->noted.metadata) key.metadata = &*metadata;

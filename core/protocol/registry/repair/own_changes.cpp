@@ -17,7 +17,7 @@ std::size_t size_guess(const SpecRecord& s) {
   return n;
 }
 
-void OwnChanges::add_spec(std::shared_ptr<const SpecRecord> spec) {
+void OwnChanges::add_spec(SpecPtr spec) {
   specs_size_ += size_guess(*spec);
   specs_.added.push_back(spec);
   auto uid = spec->uid;

@@ -22,7 +22,7 @@ class OwnChanges {
   OwnChanges(Context& context, Registry& registry, Publications& publications, RegistrySyncEvents& events)
       : ctx_(context), registry_(registry), pubs_(publications), events_(events) {}
 
-  void add_spec(std::shared_ptr<const SpecRecord> spec);
+  void add_spec(SpecPtr spec);
   void remove_spec(const Uid& uid);
   void set_value(const Uid& uid, const SpecValue& value);
   void set_static(const StaticValue& value);

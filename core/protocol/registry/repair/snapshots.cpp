@@ -18,12 +18,12 @@ constexpr std::size_t kRowsPerChunk = 300;
 
 std::size_t entries_of(const PullChunk& chunk) { return chunk.specs.size() + chunk.values.size(); }
 
-std::shared_ptr<const SpecRecord> with_highest_epoch(const Child& child) {
+SpecPtr with_highest_epoch(const Child& child) {
   const auto highest = child.highest_epoch();
   if (highest <= child.spec->epoch_floor) return child.spec;
-  auto raised = std::make_shared<SpecRecord>(*child.spec);
-  raised->epoch_floor = highest;
-  return raised;
+  SpecRecord raised = *child.spec;
+  raised.epoch_floor = highest;
+  return counted(std::move(raised));
 }
 }  // namespace
 

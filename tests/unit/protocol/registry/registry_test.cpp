@@ -16,11 +16,11 @@ struct Nobody : Registry::Listener {
   void on_child_changed(Child&) override {}
 };
 
-std::shared_ptr<const SpecRecord> spec(NodeId origin, std::uint64_t counter, const std::string& id) {
-  auto s = std::make_shared<SpecRecord>();
-  s->uid = {origin, counter};
-  s->spec = SharedSpec({.id = id, .type = "counter"});
-  return s;
+SpecPtr spec(NodeId origin, std::uint64_t counter, const std::string& id) {
+  SpecRecord s;
+  s.uid = {origin, counter};
+  s.spec = SharedSpec({.id = id, .type = "counter"});
+  return counted(std::move(s));
 }
 
 TableRow row(const Uid& uid, std::uint64_t epoch, InstanceState state = InstanceState::running) {
@@ -51,7 +51,7 @@ TEST_CASE("a tag names its live children, also when their slots are used again")
   Registry r(nobody);
   const auto add = [&](std::uint64_t counter, const std::string& tag) {
     const ChildSpec child{.id = std::to_string(counter), .type = "counter", .tag = tag};
-    r.add_spec(std::make_shared<SpecRecord>(SpecRecord{{kA, counter}, SharedSpec(child)}));
+    r.add_spec(counted(SpecRecord{{kA, counter}, SharedSpec(child)}));
   };
   const auto ids = [&](std::string_view tag) {
     std::string all;

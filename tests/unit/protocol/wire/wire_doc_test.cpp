@@ -62,6 +62,8 @@ struct TypeText<std::optional<T>> {
   static std::string of(Structs& s) { return TypeText<T>::of(s) + " or nil"; }
 };
 template <class T>
+struct TypeText<CountedPtr<T>> : TypeText<T> {};
+template <class T>
 struct TypeText<std::shared_ptr<const T>> {
   static std::string of(Structs& s) { return TypeText<T>::of(s); }
 };

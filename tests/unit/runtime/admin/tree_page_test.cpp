@@ -30,7 +30,7 @@ class Family {
     ChildSpec spec{.id = id, .type = "counter"};
     spec.parent = parent;
     protocol::ChildRecord record;
-    record.spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
+    record.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     view_.apply({{id, record}});
   }
   void remove(const std::string& id) { view_.apply({{id, {}}}); }

@@ -316,7 +316,7 @@ struct Hosted {
     ChildSpec spec{.id = type + "-" + std::to_string(serial), .type = type, .executor = executor};
     protocol::effect::StartWorker s;
     s.serial = serial;
-    s.spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
+    s.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     s.generation = {3, 1, node()};
     s.shutdown_timeout = shutdown_timeout;
     host->start(s);

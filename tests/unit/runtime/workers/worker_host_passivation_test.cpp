@@ -86,7 +86,7 @@ struct Sleepers : Hosted {
     spec.passivate_after = 5ms;
     protocol::effect::StartWorker order;
     order.serial = 1;
-    order.spec = std::make_shared<protocol::SharedSpec>(std::move(spec));
+    order.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     order.generation = {3, 1, node()};
     host->start(order);
     if (type == "sleeper") REQUIRE(events.wait_up(1));
