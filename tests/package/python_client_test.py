@@ -2,7 +2,11 @@
 import asyncio
 import faulthandler
 import gc
+import os
+import pickle
+import random
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -57,6 +61,84 @@ async def a_slow_child_holds_up_no_other(endpoint):
         await slow
 
 
+def code_of(reply):
+    try:
+        reply.result()
+    except processhub.Error as error:
+        return error.code
+
+
+def what_waits_is_sent_as_it_was_and_only_in_time(endpoint):
+    with SharedClient(endpoint, connections=1) as client:
+        before = client.call('c2', 'get').result()['total']
+        client.call('c2', 'sleep', {'ms': 300})
+        late = client.call('c2', 'add', {'by': 1000}, timeout=0.01)
+        body = {}
+        for body['by'] in range(1, 11):
+            client.cast('c2', 'add', body)
+        assert client.call('c2', 'get', timeout=float('inf')).result()['total'] == before + 55
+        assert code_of(late) == 'overloaded'
+
+
+async def a_closed_or_forked_one_says_so(endpoint):
+    client = SharedClient(endpoint)
+    assert code_of(client.call('c0', 'get')) is None
+    if not (child := os.fork()):
+        os._exit(0 if code_of(client.call('c0', 'get')) == 'stopped' else 1)
+    assert os.waitpid(child, 0)[1] == 0
+    news = await client.subscribe('prices.>')
+    client.close()
+    client.close()
+    assert code_of(client.call('c0', 'get')) == 'stopped'
+    assert [message async for message in news] == []
+
+
+def a_subscriber_that_was_idle_gets_what_came(endpoint):
+    with processhub.Client(endpoint) as client, processhub.Client(endpoint) as publisher:
+        client.subscribe('raw')
+        publisher.publish('raw', 'bytes', [b'\xff'], reliable=True)
+        assert client._session._socket.poll(20_000)
+        client._session.last_used -= 2 * processhub.IDLE_LIMIT
+        body = client.next_message(20).body
+        publisher.publish('raw', 'bytes', body)
+        assert client.next_message(20).body == body == ['\udcff']
+
+
+def seeded_programs_are_different_callers(endpoint):
+    callers = set()
+    for _ in 'ab':
+        random.seed(42)
+        with processhub.Client(endpoint) as client:
+            callers.add(client._caller)
+    assert len(callers) == 2
+
+
+def a_node_that_hangs_is_left_and_a_slow_child_is_waited_for(build, folder):
+    def start(name, *more):
+        return subprocess.Popen([f'{build}/hubd', '--name', name, '--listen', 'tcp://127.0.0.1:0', '--plugin',
+                                 f'{build}/libcounter.so', '--store', f'sqlite:{folder}/hub.db', *more],
+                                stdout=subprocess.PIPE, text=True)
+
+    with start('a') as host:
+        try:
+            first = host.stdout.readline().split()[-1]
+            with processhub.Client(first) as client:
+                client.start({'id': 'kept', 'type': 'counter', 'durable': True})
+            with start('gate', '--seed', first, '--weight', '0') as gate:
+                try:
+                    second = gate.stdout.readline().split()[-1]
+                    with processhub.Client([second, first], timeout=20) as client:
+                        client.call('kept', 'sleep', {'ms': 5500}, timeout=30)
+                        assert client.endpoint == second
+                        gate.send_signal(signal.SIGSTOP)
+                        assert client.call('kept', 'add', {'by': 1}, timeout=30) == {'total': 1}
+                        assert client.endpoint == first
+                finally:
+                    gate.kill()
+        finally:
+            host.kill()
+
+
 def a_key_that_is_removed_ends_in_an_error(build, folder):
     for name in ('cluster', 'gone'):
         subprocess.run([f'{build}/hubctl', 'keygen', name, '--dir', folder], check=True, capture_output=True)
@@ -106,6 +188,11 @@ def main():
             in_threads(endpoint)
             asyncio.run(in_asyncio(endpoint))
             asyncio.run(a_slow_child_holds_up_no_other(endpoint))
+            what_waits_is_sent_as_it_was_and_only_in_time(endpoint)
+            asyncio.run(a_closed_or_forked_one_says_so(endpoint))
+            a_subscriber_that_was_idle_gets_what_came(endpoint)
+            seeded_programs_are_different_callers(endpoint)
+            assert pickle.loads(pickle.dumps(processhub.Error('timeout', 'late'))).delivered == 'unknown'
             faulthandler.dump_traceback_later(60)  # shows where it hangs
             one_that_is_never_closed_is_collected(endpoint)
         finally:
@@ -113,6 +200,7 @@ def main():
     assert node.returncode == 0
     with tempfile.TemporaryDirectory() as folder:
         a_key_that_is_removed_ends_in_an_error(build, Path(folder))
+        a_node_that_hangs_is_left_and_a_slow_child_is_waited_for(build, folder)
     print(f'threads and asyncio work ({time.monotonic() - began:.1f} s)')
 
 

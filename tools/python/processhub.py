@@ -6,14 +6,14 @@
 
 Needs processhub_session.py beside it, pyzmq and msgpack (Debian: python3-zmq, python3-msgpack). Used by
 one thread of one process at a time; processhub_shared.py is for many, and for asyncio. Talks to one node,
-and to the next one when it dies or leaves. No request is handled twice.
+and to the next one when it dies, hangs or leaves. No request is handled twice.
 Every request ends no later than its timeout, with a value or an Error whose `delivered` is 'no', 'yes' or 'unknown'.
 """
 
 import collections
 import os
-import random
 import re
+import secrets
 import struct
 import time
 from typing import Any, Callable
@@ -28,9 +28,11 @@ NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
 IDLE_LIMIT = 60.0  # a node forgets clients that it has not heard of for two minutes
 KEEP_ALIVE = 20.0  # between signs of life of one that only listens
 PATIENCE_WITH_ONE = 1.0
+LONGEST_TIMEOUT = 365 * 24 * 3600.0
 PATIENCE_WITH_SWEEPS = 2.0
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
+CLOSED = 'this client is closed, or this process was forked: make a client of its own here'
 
 CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_down', 'overloaded', 'partitioned', 'moved',
          'stopped', 'unknown', 'worker_crashed', 'no_reply', 'no_such_message', 'would_block', 'start_failed',
@@ -47,6 +49,9 @@ class Error(Exception):
     def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False) -> None:
         super().__init__(f'{code}: {text}')
         self.code, self.text, self.answer, self.answered = code, text, answer, answered
+
+    def __reduce__(self) -> Any:
+        return type(self), (self.code, self.text, self.answer, self.answered)
 
     @property
     def delivered(self) -> str:
@@ -92,7 +97,7 @@ class Client:
         self._process, self._context = os.getpid(), zmq.Context()
         self._session: Any = None
         self._number = 0
-        self._caller, self._last_call, self._has_store = random.getrandbits(64), 0, False
+        self._caller, self._last_call, self._has_store = secrets.randbits(64), 0, False
         self._died: set[int] = set()  # incarnations of nodes that were lost with the present call
         self._unanswered: set[str] = set()  # children whose last message was a cast
         self._patterns: set[str] = set()
@@ -223,7 +228,7 @@ class Client:
 
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:
-        """Any request of hubctl."""
+        """An admin request by its verb: docs/wire.md."""
         return self._ask(CONTROL, timeout, lambda number: pack([number, verb, pack(arguments)]))
 
     def list(self, timeout: float = 5.0) -> Any:
@@ -292,7 +297,8 @@ class Client:
     # -- how
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,
               lost: Error | None = None) -> bytes:
-        to, sort, name = child.encode(), message.encode(), b''
+        to, sort, name = child.encode(errors='surrogateescape'), message.encode(), b''
+        timeout = min(max(timeout, 0), LONGEST_TIMEOUT)
         if lost and not self._has_store:  # this node would take it for a new call
             raise lost
         if token and self._has_store and flags != SWEEP:
@@ -342,14 +348,14 @@ class Client:
 
     def _check_open(self) -> None:
         if os.getpid() != self._process or self._context.closed:
-            raise Error('stopped', 'this client is closed, or this process was forked: make a client of its own here')
+            raise Error('stopped', CLOSED)
 
     def _connected(self, deadline: float) -> Session:
         self._check_open()
-        if self._session and time.monotonic() - self._session.last_used > IDLE_LIMIT:
-            self._drop()
         if self._session:
             try:
+                if time.monotonic() - self._session.last_used > IDLE_LIMIT:
+                    self._learn(deadline)  # whether it still knows us; news that wait are read, too
                 self._session.pump(0)  # a connection that broke meanwhile shows here, before anything is sent
                 if not self._session.leaving:
                     return self._session
@@ -382,6 +388,7 @@ class Client:
         learnt = [node['endpoint'] for node in known if node['state'] not in ('leaving', 'left', 'down')]
         here, self._has_store = self._session.endpoint, self._session.has_store
         self._nodes = [n for n in dict.fromkeys([*learnt, *self._given]) if n != here] + [here]
+        self._session.is_only_way = len(self._nodes) == 1
 
     def _sweep(self, deadline: float) -> None:
         """The node leaves. No cast must be overtaken on another way: a question is answered where its child is."""

@@ -4,7 +4,7 @@ processhub.py is what programs use."""
 import collections
 import contextlib
 import os
-import random
+import secrets
 import struct
 import time
 import weakref
@@ -22,6 +22,7 @@ LEAVING, TOPIC_NEWS = 6, 34  # places in docs/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
+QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
 BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nobody listens there', zmq.EVENT_DISCONNECTED: 'the connection broke',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
 
@@ -31,7 +32,7 @@ _part = struct.Struct('<HI')
 
 def pack(value: Any) -> bytes:
     """As the nodes write: text and bytes alike are msgpack strings."""
-    return msgpack.packb(value, use_bin_type=False)
+    return msgpack.packb(value, use_bin_type=False, unicode_errors='surrogateescape')
 
 
 def unpack(data: bytes) -> Any:
@@ -60,7 +61,9 @@ class Session:
         self._sent, self._received, self._confirmed = [0, 0], [0, 0], [0, 0]
         self._partial = (bytearray(), bytearray())
         self._owe_ack = False
-        self.last_used = time.monotonic()
+        self.last_used = self._last_heard = time.monotonic()
+        self._asked_at: float | None = None
+        self.is_only_way = True  # then it is waited for, however long it is silent
         self._socket = context.socket(zmq.DEALER)
         self._socket.setsockopt(zmq.LINGER, 500)
         self._socket.setsockopt(zmq.RECONNECT_IVL, 10)
@@ -87,8 +90,8 @@ class Session:
             raise
 
     def _greet(self, deadline: float) -> None:
-        self._nonce = random.getrandbits(62) + 1
-        self._self = [f'python-{os.getpid()}-{random.getrandbits(32)}', time.time_ns() // 1000]
+        self._nonce = secrets.randbits(62) + 1
+        self._self = [f'python-{os.getpid()}-{secrets.randbits(32)}', time.time_ns() // 1000]
         hello = [VERSION, VERSION, '', 1, [self._self], '', 0, self._nonce]
         self._put(b'PH' + bytes([VERSION, HELLO]) + pack(hello))
         while not self._id:
@@ -127,18 +130,31 @@ class Session:
 
     def pump(self, deadline: float) -> None:
         """Waits for something to happen, at most until the deadline, and deals with it."""
-        ready = dict(self._poller.poll(int(max(0, (deadline - time.monotonic()) * 1000))))
+        ready = dict(self._poller.poll(int(max(0, min(deadline - time.monotonic(), QUIET) * 1000))))
         broke = self._watch() if self._monitor in ready else None
         while True:
             try:
                 frame = self._socket.recv(zmq.NOBLOCK)
             except zmq.Again:
                 break
+            self._last_heard, self._asked_at = time.monotonic(), None
             self._on_frame(frame)
         if broke:
             raise Broken(f'{self.endpoint}: {broke}')
         if self._owe_ack:
             self._emit(CONTROL, 0, 0)
+        if not self.is_only_way:
+            self._check_life()
+
+    def _check_life(self) -> None:
+        """A node that hangs, or whose machine is off, breaks no connection."""
+        now = time.monotonic()
+        if self._asked_at is not None and now - self._asked_at >= SILENT:
+            raise Broken(f'{self.endpoint} has not answered for {now - self._last_heard:.0f} s')
+        if self._asked_at is None and now - self._last_heard >= QUIET:
+            self._asked_at = now
+            head = _header.pack(b'PH', VERSION, SESSION, self._id, CONTROL, QUESTION, 0, *self._received)
+            self._put(head + struct.pack('<Q', 1))
 
     def _watch(self) -> str | None:
         broke = None

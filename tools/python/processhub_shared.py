@@ -14,13 +14,20 @@ Several processhub.Client do the work, each in a thread of its own.
 """
 
 import asyncio
+import contextlib
+import copy
+import os
 import time
 from concurrent.futures import Future, ThreadPoolExecutor, TimeoutError
 from typing import Any, AsyncIterator, Callable, Generator
 
-from processhub import Client, Error, TopicMessage
+from processhub import CLOSED, LONGEST_TIMEOUT, Client, Error, TopicMessage
 
 POLL = 0.5  # seconds after which a thread that waits for news sees that it should end
+
+
+def _too_late() -> Error:
+    return Error('overloaded', 'nothing was sent: requests before it took all its time')
 
 
 class Reply:
@@ -47,12 +54,12 @@ class Reply:
         return await future
 
     def _left(self) -> float:
-        return max(0.0, self._deadline - time.monotonic())
+        return min(max(0.0, self._deadline - time.monotonic()), LONGEST_TIMEOUT)
 
     def _give_up(self) -> None:
         """One that is under way ends by itself."""
         if self._future.cancel():
-            raise Error('overloaded', 'nothing was sent: requests before it took all its time')
+            raise _too_late()
 
 
 class _Lane:
@@ -62,20 +69,34 @@ class _Lane:
         self._connect = connect
         self._client: Client | None = None
         self._thread = ThreadPoolExecutor(1, 'processhub')
+        self._process = os.getpid()
 
     def give(self, method: str, *arguments: Any, timeout: float, **options: Any) -> Reply:
         deadline = time.monotonic() + timeout
-        return Reply(self._thread.submit(self._do, method, arguments, deadline, options), deadline)
+        arguments, options = copy.deepcopy((arguments, options))  # the caller may change them meanwhile
 
-    def _do(self, method: str, arguments: tuple[Any, ...], deadline: float, options: dict[str, Any]) -> Any:
-        if self._client is None:
-            self._client = self._connect(max(0.0, deadline - time.monotonic()))
-        left = max(0.0, deadline - time.monotonic())
-        return getattr(self._client, method)(*arguments, timeout=left, **options)
+        def do() -> Any:
+            if timeout > 0 and time.monotonic() >= deadline:
+                raise _too_late()
+            if self._client is None:
+                self._client = self._connect(max(0.0, deadline - time.monotonic()))
+            left = max(0.0, deadline - time.monotonic())
+            return getattr(self._client, method)(*arguments, timeout=left, **options)
+
+        return Reply(self._submit(do), deadline)
+
+    def _submit(self, work: Callable[[], Any]) -> 'Future[Any]':
+        if os.getpid() == self._process:
+            with contextlib.suppress(RuntimeError):  # it is shut down
+                return self._thread.submit(work)
+        refused: Future[Any] = Future()
+        refused.set_exception(Error('stopped', CLOSED))
+        return refused
 
     def close(self) -> None:
-        self._thread.submit(self._end)
-        self._thread.shutdown()
+        self._submit(self._end)
+        if os.getpid() == self._process:
+            self._thread.shutdown()
 
     def _end(self) -> None:
         if self._client is not None:
@@ -83,17 +104,21 @@ class _Lane:
 
 
 class SharedClient:
-    """`connections`: how many children can be called at once. The other arguments are those of Client."""
+    """`connections`: how many calls can be under way at once. The other arguments are those of Client."""
 
     def __init__(self, nodes: str | list[str], connections: int = 8, key_file: str | None = None,
                  server_key_file: str | None = None) -> None:
+        if connections < 1:
+            raise Error('invalid', f'connections is {connections}: it must be 1 or more')
         self._connect = lambda timeout: Client(nodes, key_file, server_key_file, timeout)
         self._cluster = _Lane(self._connect)
         self._children = [_Lane(self._connect) for _ in range(connections)]
         self._news: list[_Lane] = []
+        self._closed = False
 
     def close(self) -> None:
         """Waits for what is under way."""
+        self._closed = True
         for lane in [self._cluster, *self._children, *self._news]:
             lane.close()
 
@@ -126,7 +151,7 @@ class SharedClient:
         return self._cluster.give('publish', topic, message, body, reliable, timeout=timeout)
 
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Reply:
-        """Any request of hubctl."""
+        """An admin request by its verb: docs/wire.md."""
         return self._cluster.give('request', verb, timeout=timeout, **arguments)
 
     def list(self, timeout: float = 5.0) -> Reply:
@@ -146,6 +171,8 @@ class SharedClient:
 
     async def subscribe(self, *patterns: str, timeout: float = 5.0) -> AsyncIterator[TopicMessage]:
         """What is published from now on, until this is closed. Threads use a processhub.Client for it."""
+        if self._closed:
+            raise Error('stopped', CLOSED)
         lane = _Lane(self._connect)
         self._news.append(lane)
         await lane.give('subscribe', *patterns, timeout=timeout)
@@ -153,6 +180,13 @@ class SharedClient:
 
     async def _messages(self, lane: _Lane) -> AsyncIterator[TopicMessage]:
         while True:
-            news = await lane.give('next_message', timeout=POLL)
+            try:
+                news = await lane.give('next_message', timeout=POLL)
+            except Error as error:
+                if error.code == 'stopped':
+                    return
+                if error.code != 'overloaded':  # else its thread was late
+                    raise
+                continue
             if news is not None:
                 yield news
