@@ -40,7 +40,7 @@ struct Ending {
 
 struct Activity {
   /// Written for each message that is handled. Turn lock.
-  struct alignas(64) Turn {
+  struct alignas(128) Turn {
     SpinLock lock{};
     bool in_user_code = false;
     MailQueue batch{};                       ///< what it took from the mailbox
@@ -51,13 +51,13 @@ struct Activity {
     std::unique_ptr<Ending> ending{};                  ///< turn
   };
 
-  Turn turn{};
-  // -- shard lock; written for each message that is sent, so in a cache line of their own
+  // -- shard lock; written for each message that is sent, so far from the turn: caches fetch lines in pairs
   MailQueue inbox{};
   const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
   std::chrono::steady_clock::time_point stop_deadline{};
   bool large_batch = false;  ///< its turn took half a mailbox or more
   bool saving = false;       ///< in save_state, to be frozen
+  Turn turn{};
 
   /// Between two turns: nothing is lost if another worker gets it.
   bool is_over() const {
