@@ -38,13 +38,12 @@ WorkerCell::WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::eff
       restarts_(start.generation.restarts),
       role_(start.role),
       start_reason_(start.reason),
-      dedicated_(start.spec->spec.kind->executor == Executor::dedicated),
       has_inline_handlers(worker_class &&
                           std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
                                       [](const HandlerEntry& h) { return h.run_inline; })) {
   begun.only_prepared = start.prepare;
   if (const auto& after = start.spec->spec.kind->passivate_after) extras().passivation = Passivation{*after};
-  if (dedicated()) extras();
+  if (start.spec->spec.kind->executor == Executor::dedicated) extras();
 }
 
 WorkerCell::~WorkerCell() = default;

@@ -118,8 +118,8 @@ class WorkerCell final : public WorkerObject {
   void finish() override;
   void stop_self() override;
 
-  /// Without a look at the spec, which is in no cache.
-  bool dedicated() const { return dedicated_; }
+  /// Mostly without a look at the spec, which is in no cache.
+  bool dedicated() const { return extras_ && WorkerObject::spec().executor == Executor::dedicated; }
   StartReason start_reason() const { return start_reason_; }
   Duration shutdown_timeout() const { return shutdown_timeout_; }
   /// A request is under way. Call what is returned, once and on any thread, when its answer is there: `then`
@@ -220,7 +220,6 @@ class WorkerCell final : public WorkerObject {
   std::uint32_t restarts_;
   Role role_;  // turn
   const StartReason start_reason_;
-  const bool dedicated_;
   std::atomic<bool> given_up_{false};  // written under the turn lock
 
  public:
