@@ -47,7 +47,8 @@ LAYERS = [
 # Headers from outside and the places that may include them. Tests may include any.
 THIRD_PARTY = [
     (r'boost/pool/', ['core/runtime/views/entry_memory'], 'Boost.Pool only in entry_memory.hpp'),
-    (r'boost/(?!pool/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
+    (r'boost/smart_ptr/', ['core/protocol/counted'], 'Boost.SmartPtr only in counted.hpp'),
+    (r'boost/(?!pool/|smart_ptr/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
     (r'zmq(_addon)?\.hp?p?$', ['transport/zmq/', 'tools/hub-bench/', 'tools/peers/'],
      'ZeroMQ only in transport/zmq, tools/hub-bench and tools/peers'),
     (r'sqlite3\.h$', ['core/store/sqlite/', 'tools/hub-bench/'],

@@ -12,21 +12,17 @@ std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record) {
   return std::make_shared<const Bytes>(std::move(bytes));
 }
 
-SpecPtr read_spec(const Bytes& stored) {
+SpecPtr read_spec(const Bytes& stored, std::uint64_t epoch) {
   Reader r(stored);
   SpecRecord record;
   get(r, record);
+  record.epoch_floor = std::max(record.epoch_floor, epoch);
   return r.bad() ? nullptr : counted(std::move(record));
 }
 
 SpecPtr read_spec(const store::Row& row) {
-  if (!row.spec) return nullptr;
-  Reader r(*row.spec);
-  SpecRecord record;
-  get(r, record);
-  if (r.bad() || record.uid != row.uid || record.spec.id != row.id) return nullptr;
-  record.epoch_floor = std::max(record.epoch_floor, row.generation.epoch);
-  return counted(std::move(record));
+  auto record = row.spec ? read_spec(*row.spec, row.generation.epoch) : nullptr;
+  return record && record->uid == row.uid && record->spec.id == row.id ? record : nullptr;
 }
 
 }  // namespace processhub::protocol

@@ -10,8 +10,8 @@
 namespace processhub::protocol {
 
 std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record);
-/// Null: nobody here can read it.
-SpecPtr read_spec(const Bytes& stored);
+/// Null: nobody here can read it. `epoch`: one that was given out since.
+SpecPtr read_spec(const Bytes& stored, std::uint64_t epoch = 0);
 SpecPtr read_spec(const store::Row& row);
 
 }  // namespace processhub::protocol

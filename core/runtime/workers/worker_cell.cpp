@@ -55,7 +55,7 @@ WorkerCell::Extras& WorkerCell::extras() {
 
 void WorkerCell::rest(ActivityStock& stock) {
   auto& owed = activity_->turn.owed;
-  while (!owed.empty() && owed.back()->done()) owed.pop_back();  // no look at all: there may be thousands
+  while (!owed.empty() && owed.back()->done()) owed.pop_back();  // only the last: there may be thousands
   if (activity_->is_over()) stock.put(std::move(activity_));
 }
 
