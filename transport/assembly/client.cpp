@@ -254,11 +254,11 @@ Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
 Future<void> Client::migrate(std::string id, std::string node, ms timeout) {
   return impl_->ask<void>(
       "migrate", Json{{"id", std::move(id)}, {"node", std::move(node)}, {"timeout_ms", timeout.count()}},
-      timeout + kAnswerOnItsWay, assembly::read_nothing);
+      in_range(timeout) + kAnswerOnItsWay, assembly::read_nothing);
 }
 Future<void> Client::join(std::string endpoint, ms timeout) {
   return impl_->ask<void>("join", Json{{"endpoint", std::move(endpoint)}, {"timeout_ms", timeout.count()}},
-                          timeout + kAnswerOnItsWay, assembly::read_nothing);
+                          in_range(timeout) + kAnswerOnItsWay, assembly::read_nothing);
 }
 Future<void> Client::update_metadata(std::string id, const Metadata& metadata, ms timeout) {
   return impl_->ask<void>("metadata", Json{{"id", std::move(id)}, {"set", metadata}}, timeout,

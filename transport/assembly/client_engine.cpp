@@ -36,8 +36,8 @@ void ClientEngine::close() {
   }
   connected_.notify_all();
   poller_->wake();
-  if (thread_.joinable()) thread_.join();
-  if (!on_own_thread()) callbacks_.stop();
+  std::call_once(joined_, [this] { thread_.join(); });
+  if (!on_own_thread()) std::call_once(stopped_, [this] { callbacks_.stop(); });
 }
 
 Result<void> ClientEngine::submit(ClientRequest request) {
@@ -59,7 +59,7 @@ Result<void> ClientEngine::submit(ClientRequest request) {
 
 Result<void> ClientEngine::wait_connected(std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
-  connected_.wait_for(lock, timeout,
+  connected_.wait_for(lock, in_range(timeout),
                       [&] { return closing_ || shown_gateway_ || failure_.code == ErrorCode::refused; });
   if (shown_gateway_) return {};
   return {failure_.code, "nobody answered: " + failure_.message};
@@ -72,23 +72,25 @@ NodeId ClientEngine::node() const {
 }
 
 void ClientEngine::run() {
-  for (;;) {
-    {
-      std::lock_guard lock(mutex_);
-      if (closing_) break;
-    }
+  const auto closing = [this] {
+    const std::lock_guard lock(mutex_);
+    return closing_;
+  };
+  while (!closing()) {
     turn();
-    const auto wait = std::clamp(core_.next_deadline() - boot_now(), Duration::zero(), kLongestWait);
-    events_.clear();
-    poller_->wait(wait, events_);
-    for (auto& event : events_) on_event(event);
+    wait(kNever);
   }
-  std::deque<ClientRequest> unsent;
-  {
-    std::lock_guard lock(mutex_);
-    unsent.swap(submitted_);
-  }
-  core_.close(boot_now(), std::move(unsent));
+  // Whoever was told "ok" for a cast or a publication hears no more of it.
+  const auto until = boot_now() + Client::kPatience;
+  for (turn(); core_.has_unconfirmed() && boot_now() < until; turn()) wait(until);
+  core_.close(boot_now());
+}
+
+void ClientEngine::wait(Time until) {
+  const auto due = std::min(until, core_.next_deadline());
+  events_.clear();
+  poller_->wait(std::clamp(due - boot_now(), Duration::zero(), kLongestWait), events_);
+  for (auto& event : events_) on_event(event);
 }
 
 void ClientEngine::turn() {

@@ -69,8 +69,11 @@ class ClientEngine : private protocol::ClientPort {
 
   void run();
   void turn();
+  void wait(Time until);
   void on_event(ClientPoller::Event& event);
   void hand_out(std::shared_ptr<TopicMessage> message);
+  /// Null: the subscription has ended.
+  std::shared_ptr<const Client::TopicHandler> handler_of(SubscriptionId id) const;
 
   const runtime::HomeProcess home_{};
   const ClientConfig config_;
@@ -83,6 +86,8 @@ class ClientEngine : private protocol::ClientPort {
   std::deque<ClientRequest> submitted_{};
   std::size_t taken_ = 0;  ///< requests without an answer that the thread holds
   bool closing_ = false;
+  std::once_flag joined_{};   ///< its thread
+  std::once_flag stopped_{};  ///< that of the callbacks
   NodeId shown_gateway_{};
   protocol::Gateway last_gateway_{};  ///< also while there is none
   std::map<SubscriptionId, Subscription> subscriptions_{};

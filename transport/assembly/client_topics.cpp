@@ -36,6 +36,12 @@ void ClientEngine::remove_subscription(SubscriptionId id) {
   subscriptions_.erase(known);
 }
 
+std::shared_ptr<const Client::TopicHandler> ClientEngine::handler_of(SubscriptionId id) const {
+  const std::lock_guard lock(mutex_);
+  const auto known = subscriptions_.find(id);
+  return known != subscriptions_.end() ? known->second.handler : nullptr;
+}
+
 protocol::SubscribeArgs ClientEngine::subscriptions(bool changes) {
   protocol::SubscribeArgs args;
   args.change = changes;
@@ -70,7 +76,7 @@ void ClientEngine::on_news(protocol::TopicNews news) {
 
 void ClientEngine::hand_out(std::shared_ptr<TopicMessage> message) {
   struct Wanted {
-    std::shared_ptr<const Client::TopicHandler> handler{};
+    SubscriptionId id = 0;
     std::uint64_t dropped = 0;
   };
   std::vector<Wanted> wanted;
@@ -82,7 +88,7 @@ void ClientEngine::hand_out(std::shared_ptr<TopicMessage> message) {
           waiting_bytes_.load() >= kMostWaitingBytes) {
         ++subscription.dropped;
       } else {
-        wanted.push_back({subscription.handler, std::exchange(subscription.dropped, 0)});
+        wanted.push_back({id, std::exchange(subscription.dropped, 0)});
       }
     }
   }
@@ -94,10 +100,10 @@ void ClientEngine::hand_out(std::shared_ptr<TopicMessage> message) {
     }
     ++waiting_news_;
     waiting_bytes_ += told->body.size();
-    callbacks_.post([this, handler = std::move(to.handler), told = std::move(told)] {
+    callbacks_.post([this, id = to.id, told = std::move(told)] {
       --waiting_news_;
       waiting_bytes_ -= told->body.size();
-      (*handler)(*told);
+      if (const auto handler = handler_of(id)) (*handler)(*told);
     });
   }
 }

@@ -117,7 +117,7 @@ class PROCESSHUB_API Client {
                            PublishOptions options = {});
   /// Returns when a node has confirmed it: what is published from then on is delivered. The handler runs on
   /// the callback thread, in order. The subscription goes along to another node; what is published until it
-  /// is there shows as `missed`, as does what comes while 100,000 wait for handlers. Errors: invalid (the
+  /// is there may be lost, and so is what comes while 100,000 wait for handlers. Errors: invalid (the
   /// pattern), refused, timeout, stopped; then there is no subscription.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, ms timeout = kPatience);
@@ -161,8 +161,8 @@ class PROCESSHUB_API Client {
 
   /// The node that is asked when nothing better is known; none while there is no connection.
   NodeId node() const;
-  /// Ends the client: what is open ends `unknown`, later requests `stopped`. Waits for callbacks that run,
-  /// but for the one that calls it.
+  /// Ends the client: what is open ends `unknown`, later requests `stopped`. Waits up to kPatience for nodes
+  /// to confirm casts, broadcasts and publications; then for callbacks, but for the one that calls it.
   void close();
 
   class Impl;

@@ -30,6 +30,8 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   now_ = now;
   if (!fresh.empty()) last_used_ = now;
   expire();
+  look_at_silence();
+  leave_silent();
   keep_connected();
   choose_gateway();
   if (any_usable() != 0) {
@@ -45,6 +47,14 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
 
 std::size_t ClientCore::open_requests() const {
   return calls_.size() + waiting_.size() + later_.size() + ways_.held();
+}
+
+bool ClientCore::has_unconfirmed() const {
+  const auto one_way = [](const ClientRequest& request) { return !request.answer; };
+  bool held = false;
+  ways_.each_held([&](const ClientRequest& request) { held = held || one_way(request); });
+  return held || (!over_ && std::ranges::any_of(waiting_, one_way)) ||
+         std::ranges::any_of(links_, [](const auto& link) { return link.second.one_way; });
 }
 
 void ClientCore::route(ClientRequest request) {
@@ -71,6 +81,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   auto again = request.retry || request.number ? std::make_unique<ClientRequest>(request) : nullptr;
   bool sent = false;
   if (request.kind == ClientRequest::Kind::subscribe) {
+    subscribes_ = true;
     const bool changes = told_.knows_all(id, number);
     sent = link.session.request({number, "subscribe", encode(port_.subscriptions(changes))});
     if (!sent) told_.forget();
@@ -95,7 +106,10 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (!request.child.empty()) {
     if (auto* way = ways_.find(request.child)) way->last = number;
   }
-  if (!request.answer) return;
+  if (!request.answer) {
+    link.one_way = true;
+    return;
+  }
   calls_.add({id, request.deadline, std::move(request.child), number, std::move(request.answer), false,
               std::move(again)});
 }
@@ -174,6 +188,8 @@ void ClientCore::on_frame(Time now, LinkId id, std::string_view frame) {
   auto& session = found->second.session;
   const bool greeted = session.state() != ClientSession::State::greeting;
   session.on_frame(now_, frame);
+  found->second.silence.heard();
+  if (session.idle()) found->second.one_way = false;
   take_replies(id);
   if (session.leaving() && !one_node_) retire(id);
   if (session.state() == ClientSession::State::ended)
@@ -277,27 +293,20 @@ Time ClientCore::next_deadline() const {
     due = std::min(due, link.session.next_deadline());
     if (link.session.state() != ClientSession::State::open) due = std::min(due, link.give_up);
   }
+  if (!links_.empty()) due = std::min(due, next_look_);
   if (!later_.empty()) due = std::min(due, later_.begin()->first);
   if (over_ || (one_node_ && gateway_ != 0)) return due;
   return std::min(due, any_usable() != 0 ? members_due_ : next_try_);
 }
 
-void ClientCore::close(Time now, std::deque<ClientRequest> fresh) {
+void ClientCore::close(Time now) {
   now_ = now;
   const Error closed{ErrorCode::unknown, "the client was closed with the request in flight"};
   const Error unsent{ErrorCode::stopped, "the client was closed; nothing was sent"};
   for (const auto& [number, call] : calls_.all()) finish(call.answer, closed);
   for (const auto& request : waiting_) give_up(request, unsent);
   ways_.each_held([&](const ClientRequest& request) { give_up(request, unsent); });
-  for (const auto& request : fresh) finish(request.answer, unsent);
   for (const auto& [due, request] : later_) give_up(request, unsent);
-  // What was said last, casts above all, goes out before the goodbye.
-  const auto has_more = [](const auto& link) {
-    const auto& session = link.second.session;
-    return session.state() == ClientSession::State::open && session.next_deadline() == Time::zero();
-  };
-  do flush();
-  while (std::ranges::any_of(links_, has_more));
   for (auto& [id, link] : links_)
     if (auto bye = link.session.goodbye()) port_.send(id, *bye);
 }

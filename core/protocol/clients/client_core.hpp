@@ -17,6 +17,7 @@
 #include "core/protocol/clients/client_calls.hpp"
 #include "core/protocol/clients/client_request.hpp"
 #include "core/protocol/clients/client_session.hpp"
+#include "core/protocol/clients/node_silence.hpp"
 #include "core/protocol/clients/told_patterns.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 
@@ -66,8 +67,10 @@ class ClientCore {
   std::size_t open_requests() const;
   /// What became of each address. refused: none will ever let us in, timeout: one is there and says nothing.
   Error failure() const { return addresses_.failure(); }
+  /// Some message that gets no answer is not known to be at a node: close() would lose it without a word.
+  bool has_unconfirmed() const;
   /// Every request ends, and the nodes are told goodbye.
-  void close(Time now, std::deque<ClientRequest> unsent);
+  void close(Time now);
 
  private:
   struct Link {
@@ -75,6 +78,9 @@ class ClientCore {
     ClientSession session;
     Time give_up{};         ///< if it is not open by then
     bool retiring = false;  ///< its node is on its way out: nothing new goes there
+    Time heard_until{};     ///< of a retiring one: so long it is kept for its topics, if there is no other
+    bool one_way = false;   ///< since all was confirmed, it has carried a message that gets no answer
+    NodeSilence silence{};
   };
   using Open = ClientCalls::Open;
   using Way = ChildRoutes::Way;
@@ -91,6 +97,8 @@ class ClientCore {
   LinkId any_usable() const;
   void choose_gateway();
   void keep_connected();
+  void look_at_silence();
+  void leave_silent();
   void connect(const std::string& endpoint);
   void try_next();
   bool linked(const std::string& endpoint) const;
@@ -127,6 +135,7 @@ class ClientCore {
   LinkId gateway_ = 0;
   ClientAddresses addresses_;
   Time next_try_{};
+  Time next_look_{};
   std::map<NodeId, ClientMember> members_{};
   std::uint64_t members_request_ = 0;  ///< the open one
   Time members_due_{};
@@ -139,6 +148,7 @@ class ClientCore {
   CallNumbers numbers_{};
   Time began_{};
   ToldPatterns told_{};
+  bool subscribes_ = false;        ///< or has ever done so
   std::uint64_t subscribing_ = 0;  ///< number of the request that brings the subscriptions to a new gateway
 };
 

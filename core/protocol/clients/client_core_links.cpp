@@ -14,6 +14,7 @@ constexpr Duration kNothingUnderWay = std::chrono::seconds(10);     // of what w
 constexpr Duration kMembersAgain = std::chrono::milliseconds(250);  // sees a node that begins to leave
 // Who asks nothing only has to know addresses, for the day when its node goes. There may be hundreds.
 constexpr Duration kMembersWhileIdle = std::chrono::seconds(2);
+constexpr Duration kRetired = std::chrono::seconds(1);  // is kept for its topics, and not tried anew
 }  // namespace
 
 bool ClientCore::usable(LinkId id) const {
@@ -61,6 +62,35 @@ void ClientCore::keep_connected() {
   if (any_usable() == 0 && !over_ && now_ >= next_try_) try_next();
 }
 
+/// Asks who has been quiet. If one is silent, it looks for another that is not.
+void ClientCore::look_at_silence() {
+  if (now_ < next_look_) return;
+  next_look_ = now_ + NodeSilence::kLookEvery;
+  bool silent = false;
+  bool other = false;
+  for (auto& [id, link] : links_) {
+    if (!open_session(id)) continue;
+    link.silence.look(!link.session.idle());
+    silent = silent || link.silence.silent();
+    other = other || (usable(id) && !link.silence.silent());
+  }
+  for (auto& [id, link] : links_) {
+    if (!open_session(id) || !link.session.idle()) continue;
+    if (link.silence.is_due(!one_node_ && (silent || calls_.any_on(id))))
+      link.session.request({++last_number_, "nodes", {}});
+  }
+  if (silent && !other && !one_node_) try_next();
+}
+
+/// Only for one that speaks. If none does, the fault may be here, and what waits may still be answered.
+void ClientCore::leave_silent() {
+  const auto silent = [](const auto& link) { return link.second.silence.silent(); };
+  const auto speaks = [this](const auto& link) { return usable(link.first) && link.second.silence.speaks(); };
+  const auto link = std::ranges::find_if(links_, silent);
+  if (link != links_.end() && !one_node_ && std::ranges::any_of(links_, speaks))
+    drop(link->first, {ErrorCode::unknown, link->second.endpoint + " has gone silent"});
+}
+
 void ClientCore::try_next() {
   next_try_ = now_ + kNextAddressAfter;
   const auto* endpoint = addresses_.next(now_, [this](const std::string& e) { return linked(e); });
@@ -99,7 +129,8 @@ bool ClientCore::open_session(LinkId id) const {
 void ClientCore::retire(LinkId id) {
   auto& link = links_.at(id);
   if (std::exchange(link.retiring, true)) return;
-  addresses_.bar(link.endpoint, now_ + std::chrono::seconds(1));
+  link.heard_until = now_ + kRetired;
+  addresses_.bar(link.endpoint, link.heard_until);
   members_due_ = {};
   ways_.each_under_way(id, [this](const std::string& child, Way& way) { drain(child, way, 0); });
 }
@@ -138,8 +169,8 @@ void ClientCore::retire_links() {
   for (const auto& [id, link] : links_) {
     if (!link.retiring) continue;
     const bool busy = calls_.any_on(id);
-    const bool still_heard =
-        gateway_ != 0 && subscribing_ != 0;  // until the next one tells what is published
+    // Until the next one tells what is published.
+    const bool still_heard = gateway_ != 0 ? subscribing_ != 0 : subscribes_ && now_ < link.heard_until;
     if (!busy && !still_heard && link.session.idle()) done.push_back(id);
   }
   for (const auto id : done) {
