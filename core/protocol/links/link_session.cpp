@@ -199,10 +199,11 @@ void LinkSession::flush(Time now, const Emit& emit) {
 
 /// The window grows while it is what limits the sender, and shrinks when frames wait for each other on the
 /// way. Of what was sent twice nobody knows which of the two was confirmed.
-void LinkSession::learn(Time now, Out& out, const Sent& last, std::uint64_t bytes) {
+void LinkSession::learn(Time now, Out& out, const Sent& last, std::uint64_t bytes, bool behind_loss) {
   if (last.again) return;
   const auto took = now - last.when;
-  round_trip_ = round_trip_ == Duration::zero() ? took : (round_trip_ * 7 + took) / 8;
+  // It has waited for a repetition. As a round trip that would make each next repetition later.
+  if (!behind_loss) round_trip_ = round_trip_ == Duration::zero() ? took : (round_trip_ * 7 + took) / 8;
   quickest_ = std::min(quickest_, took);
   if (took > quickest_ + limits_.window_delay) {
     if (now - out.shrunk >= took) {
@@ -218,8 +219,10 @@ void LinkSession::learn(Time now, Out& out, const Sent& last, std::uint64_t byte
 void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
   auto& out = lanes_[static_cast<int>(lane)];
   Sent last;
+  bool behind_loss = false;
   std::uint64_t bytes = 0;
   while (!out.unacked.empty() && out.unacked.front().seq <= ack) {
+    behind_loss = behind_loss || last.again;
     last = std::move(out.unacked.front());
     out.unacked.pop_front();
     bytes += last.frame.size();
@@ -229,7 +232,7 @@ void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
   if (bytes == 0) return;
   out.under_way -= bytes;
   out.waits_since = now;
-  learn(now, out, last, bytes);
+  learn(now, out, last, bytes, behind_loss);
   refused_wait_ = Duration::zero();
   waiting_since_ = all_confirmed() ? kNever : now;
   wait_for_progress(now);

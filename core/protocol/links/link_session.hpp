@@ -161,7 +161,7 @@ class LinkSession {
   void on_ack(Time now, Lane lane, std::uint64_t ack);
   void on_bare_frame(Time now, const SessionHeader& header, std::string_view rest);
   void on_answer(Time now, std::uint64_t number, bool gap);
-  void learn(Time now, Out& out, const Sent& last, std::uint64_t bytes);
+  void learn(Time now, Out& out, const Sent& last, std::uint64_t bytes, bool behind_loss);
   bool has_room(const Out& out) const;
   bool all_confirmed() const;
   void ask(Time now, const Emit& emit);

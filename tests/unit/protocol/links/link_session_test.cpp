@@ -320,6 +320,22 @@ TEST_CASE(
   CHECK(p.a.next_deadline() == p.now + milliseconds(5));
 }
 
+TEST_CASE("the time that a frame waits behind a lost one does not delay the next repetition") {
+  SessionPair p;
+  for (const char* text : {"lost", "waits"}) {
+    CHECK(p.a.send_raw(Lane::data, 3, text));
+    p.flush();
+  }
+  p.to_b.pop_front();
+  p.now += milliseconds(900);
+  p.settle();
+  REQUIRE(p.got == std::vector<std::string>{"lost", "waits"});
+  REQUIRE(p.a.resends() == 1);
+  CHECK(p.a.send_raw(Lane::data, 3, "next"));
+  p.flush();
+  CHECK(p.a.next_deadline() == p.now + SessionLimits{}.ask_after);
+}
+
 TEST_CASE("both ends compute the same session id and a fresh nonce changes it") {
   CHECK(session_id(1, 2, 30, 40) == session_id(2, 1, 40, 30));
   CHECK(session_id(1, 2, 30, 40) != session_id(1, 3, 30, 40));
