@@ -28,9 +28,12 @@ namespace {
 constexpr std::chrono::milliseconds kAnswerOnItsWay{500};
 constexpr std::chrono::milliseconds kLongestWait = std::chrono::hours(24);
 
-Time deadline_in(std::chrono::milliseconds time) {
-  return runtime::boot_now() + std::clamp(time, std::chrono::milliseconds(0), kLongestWait);
+/// Nodes refuse a timeout beyond 32 bits.
+std::chrono::milliseconds bounded(std::chrono::milliseconds time) {
+  return std::clamp(time, std::chrono::milliseconds(0), kLongestWait);
 }
+
+Time deadline_in(std::chrono::milliseconds time) { return runtime::boot_now() + bounded(time); }
 
 }  // namespace
 
@@ -102,8 +105,9 @@ class Client::Impl {
     return Future<void>(answered);
   }
   Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {
-    return assembly::stop_in_parts(parts_of("stop", kAnswerOnItsWay),
-                                   Json{{what, std::move(value)}, {"timeout_ms", options.timeout.count()}});
+    return assembly::stop_in_parts(
+        parts_of("stop", kAnswerOnItsWay),
+        Json{{what, std::move(value)}, {"timeout_ms", bounded(options.timeout).count()}});
   }
 
  private:
@@ -215,7 +219,7 @@ void Client::unsubscribe(SubscriptionId subscription) {
 
 Future<StartResult> Client::start_children(std::vector<ChildSpec> specs, StartOptions options) {
   for (auto& spec : specs) apply(options, spec);
-  Json arguments{{"timeout_ms", options.timeout.count()},
+  Json arguments{{"timeout_ms", bounded(options.timeout).count()},
                  {"check_existing", options.check_existing},
                  {"rollback", options.on_failure == OnFailure::rollback}};
   if (options.ensure) arguments["ensure"] = true;  // which older nodes do not know
@@ -253,12 +257,14 @@ Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
 }
 Future<void> Client::migrate(std::string id, std::string node, ms timeout) {
   return impl_->ask<void>(
-      "migrate", Json{{"id", std::move(id)}, {"node", std::move(node)}, {"timeout_ms", timeout.count()}},
-      in_range(timeout) + kAnswerOnItsWay, assembly::read_nothing);
+      "migrate",
+      Json{{"id", std::move(id)}, {"node", std::move(node)}, {"timeout_ms", bounded(timeout).count()}},
+      bounded(timeout) + kAnswerOnItsWay, assembly::read_nothing);
 }
 Future<void> Client::join(std::string endpoint, ms timeout) {
-  return impl_->ask<void>("join", Json{{"endpoint", std::move(endpoint)}, {"timeout_ms", timeout.count()}},
-                          in_range(timeout) + kAnswerOnItsWay, assembly::read_nothing);
+  return impl_->ask<void>("join",
+                          Json{{"endpoint", std::move(endpoint)}, {"timeout_ms", bounded(timeout).count()}},
+                          bounded(timeout) + kAnswerOnItsWay, assembly::read_nothing);
 }
 Future<void> Client::update_metadata(std::string id, const Metadata& metadata, ms timeout) {
   return impl_->ask<void>("metadata", Json{{"id", std::move(id)}, {"set", metadata}}, timeout,

@@ -88,7 +88,12 @@ class Future {
   std::optional<Result<T>> wait_for(std::chrono::duration<Rep, Period> time) const {
     std::unique_lock lock(state_->mutex);
     if (!state_->value && detail::inside_worker()) return std::nullopt;
-    state_->ready.wait_for(lock, time, [&] { return state_->value.has_value(); });
+    const auto answered = [&] { return state_->value.has_value(); };
+    // The clock would overflow with the max() or min() of a duration.
+    if (std::chrono::duration<double>(time) >= std::chrono::years(100))
+      state_->ready.wait(lock, answered);
+    else if (time.count() > 0)
+      state_->ready.wait_for(lock, time, answered);
     return state_->value;
   }
   /// Calls `callback` once with the answer: at once on this thread if it is there, else on the hub's callback

@@ -47,7 +47,7 @@ LoopMeters ClusterView::meters() const {
 
 bool ClusterView::wait_joined(std::chrono::milliseconds timeout) const {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, timeout, [&] { return ended_ || snapshot_->joined; });
+  changed_.wait_for(lock, in_range(timeout), [&] { return ended_ || snapshot_->joined; });
   return !ended_ && snapshot_->joined;
 }
 
