@@ -32,6 +32,7 @@ LONGEST_TIMEOUT = 365 * 24 * 3600.0
 PATIENCE_WITH_SWEEPS = 2.0
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
+MOST_NUMBERS = 100_000  # topics whose messages are counted
 CLOSED = 'this client is closed, or this process was forked: make a client of its own here'
 
 CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_down', 'overloaded', 'partitioned', 'moved',
@@ -74,6 +75,11 @@ def _pack_message(body: Any) -> bytes:
     return pack({} if body is None else body)
 
 
+def _matches(pattern: str, topic: str) -> bool:
+    tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
+    return re.fullmatch(r'\.'.join(tokens), topic) is not None
+
+
 def _key(path: Any, name: str) -> bytes:
     with open(path, encoding='utf-8') as file:
         found = re.search(rf'^\s*{name}\s*=\s*"?([^"\s]{{40}})"?\s*$', file.read(), re.MULTILINE)
@@ -100,7 +106,7 @@ class Client:
         self._caller, self._last_call, self._has_store = secrets.randbits(64), 0, False
         self._died: set[int] = set()  # incarnations of nodes that were lost with the present call
         self._unanswered: set[str] = set()  # children whose last message was a cast
-        self._patterns: set[str] = set()
+        self._patterns: dict[str, float] = {}  # since when each is wanted
         self._told: set[str] | None = None  # what our node knows of them; None: it is told all
         self._queue: Any = collections.deque()
         self._orders: Any = {}
@@ -170,10 +176,10 @@ class Client:
 
     def subscribe(self, *patterns: str, timeout: float = 5.0) -> None:
         """`*` is one token, `>` at the end one or more. What is published from now on comes out of next_message()."""
-        self._want(self._patterns | set(patterns), timeout)
+        self._want(self._patterns.keys() | patterns, timeout)
 
     def unsubscribe(self, *patterns: str, timeout: float = 5.0) -> None:
-        self._want(self._patterns - set(patterns), timeout)
+        self._want(self._patterns.keys() - patterns, timeout)
 
     def next_message(self, timeout: float = 5.0) -> TopicMessage | None:
         """A TopicMessage, or None if none comes in time. Goes on with another node when its own dies or leaves."""
@@ -197,12 +203,13 @@ class Client:
         def request(number: int) -> bytes:  # by then our node may be another one, which knows less
             return pack([number, 'subscribe', self._wish(patterns)])
 
+        asked = time.monotonic()
         try:
             answer = self._ask(CONTROL, timeout, request)
         except Error:
             self._told = None
             raise
-        self._patterns = patterns
+        self._patterns = {pattern: self._patterns.get(pattern, asked) for pattern in patterns}
         self._note_told(answer)
 
     def _wish(self, patterns: set[str]) -> bytes:
@@ -211,8 +218,14 @@ class Client:
         new, gone = sorted(patterns - self._told), sorted(self._told - patterns)
         return pack({'patterns': new, 'change': True, 'gone': gone})
 
+    def _resume(self, greeted: float) -> bytes:
+        """The next node goes on where the last one stopped. A list: older nodes skip its end."""
+        ages = [int((greeted - since) * 1e6) for since in self._patterns.values()]
+        had = [[*who, order] for (who, reliable), order in self._orders.items() if reliable]
+        return pack([[*self._patterns], False, [], ages, had])
+
     def _note_told(self, answer: Any) -> None:
-        self._told = self._patterns if answer and answer.get('changes') else None
+        self._told = set(self._patterns) if answer and answer.get('changes') else None
 
     def _news(self, body: bytes) -> TopicMessage | None:
         topic, message, content, number, order, reliable, publisher, missed = msgpack.unpackb(body, raw=True)[:8]
@@ -220,11 +233,18 @@ class Client:
         if order <= self._orders.get((who, reliable), 0):
             return None  # two nodes told it
         self._orders[who, reliable] = order
-        last = self._numbers.get((who, reliable, topic), 0)
-        self._numbers[who, reliable, topic] = number
-        missed = number - last - 1 if last and number > last else missed
+        if len(self._numbers) >= MOST_NUMBERS:
+            self._numbers.clear()
+        last, then = self._numbers.get((who, reliable, topic), (0, 0.0))
+        self._numbers[who, reliable, topic] = number, time.monotonic()
+        if 0 < last < number and (number == last + 1 or self._is_wanted_since(topic, then)):
+            missed = number - last - 1
         told = unpack(content) if content else None
         return TopicMessage(topic, message.decode(), told, who, number, missed, reliable)
+
+    def _is_wanted_since(self, topic: str, then: float) -> bool:
+        """What is published between two subscriptions is not missed."""
+        return any(since <= then and _matches(pattern, topic) for pattern, since in self._patterns.items())
 
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:
@@ -369,10 +389,11 @@ class Client:
                 try:
                     one = min(deadline, time.monotonic() + PATIENCE_WITH_ONE)
                     self._session = Session(self._context, node, self._keys, self._queue, one)
+                    greeted = time.monotonic()
                     self._learn(deadline)
                     self._told = None
                     if self._patterns:
-                        self._note_told(self._quick('subscribe', self._wish(self._patterns), deadline))
+                        self._note_told(self._quick('subscribe', self._resume(greeted), deadline))
                     return self._session
                 except Broken as broken:
                     if not why or time.monotonic() < deadline:  # an attempt that was cut short says nothing

@@ -14,6 +14,7 @@ namespace {
 
 using runtime::boot_now;
 constexpr Duration kLongestWait = std::chrono::hours(1);
+constexpr Duration kForOtherNodes = std::chrono::seconds(1);  // that answer waits behind the node's callbacks
 
 }  // namespace
 
@@ -59,10 +60,14 @@ Result<void> ClientEngine::submit(ClientRequest request) {
 
 Result<void> ClientEngine::wait_connected(std::chrono::milliseconds timeout) {
   std::unique_lock lock(mutex_);
-  connected_.wait_for(lock, in_range(timeout),
-                      [&] { return closing_ || shown_gateway_ || failure_.code == ErrorCode::refused; });
-  if (shown_gateway_) return {};
-  return {failure_.code, "nobody answered: " + failure_.message};
+  const auto until = std::chrono::steady_clock::now() + in_range(timeout);
+  connected_.wait_until(lock, until,
+                        [&] { return closing_ || shown_gateway_ || failure_.code == ErrorCode::refused; });
+  if (!shown_gateway_) return {failure_.code, "nobody answered: " + failure_.message};
+  // Until it knows the others, it would be lost with its first node.
+  connected_.wait_until(lock, std::min(until, std::chrono::steady_clock::now() + kForOtherNodes),
+                        [&] { return closing_ || knows_nodes_; });
+  return {};
 }
 
 NodeId ClientEngine::node() const {
@@ -142,6 +147,7 @@ void ClientEngine::on_gateway(protocol::Gateway gateway) {
   {
     std::lock_guard lock(mutex_);
     shown_gateway_ = gateway.node;
+    knows_nodes_ = core_.knows_nodes();
     if (gateway.node) last_gateway_ = gateway;
     failure_ = core_.failure();
   }

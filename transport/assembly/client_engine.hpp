@@ -13,7 +13,6 @@
 #include <set>
 #include <string>
 #include <thread>
-#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -89,6 +88,7 @@ class ClientEngine : private protocol::ClientPort {
   std::once_flag joined_{};   ///< its thread
   std::once_flag stopped_{};  ///< that of the callbacks
   NodeId shown_gateway_{};
+  bool knows_nodes_ = false;
   protocol::Gateway last_gateway_{};  ///< also while there is none
   std::map<SubscriptionId, Subscription> subscriptions_{};
   std::map<std::string, std::uint32_t> patterns_{};  ///< of how many subscriptions
@@ -98,9 +98,6 @@ class ClientEngine : private protocol::ClientPort {
 
   // The thread's own.
   protocol::ClientCore core_;
-  // Of what was published: the newest of each publisher, and under each topic; reliable ones for themselves.
-  std::map<std::pair<NodeId, bool>, std::uint64_t> orders_{};
-  std::map<std::tuple<NodeId, bool, std::string>, std::uint64_t> numbers_{};
   std::atomic<std::size_t> waiting_news_{0};   ///< for handlers
   std::atomic<std::size_t> waiting_bytes_{0};  ///< of their bodies
   std::vector<ClientPoller::Event> events_{};

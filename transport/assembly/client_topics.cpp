@@ -11,7 +11,6 @@ namespace processhub::assembly {
 namespace {
 constexpr std::size_t kMostWaiting = 100'000;
 constexpr std::size_t kMostWaitingBytes = 64 << 20;  // which the last ones may exceed
-constexpr std::size_t kMostNumbers = 100'000;
 }  // namespace
 
 SubscriptionId ClientEngine::add_subscription(std::string pattern, Client::TopicHandler handler) {
@@ -57,14 +56,8 @@ protocol::SubscribeArgs ClientEngine::subscriptions(bool changes) {
 }
 
 void ClientEngine::on_news(protocol::TopicNews news) {
-  auto& order = orders_[{news.publisher, news.reliable}];
-  if (news.order <= order) return;
-  order = news.order;
-  if (numbers_.size() >= kMostNumbers) numbers_.clear();
-  auto& last = numbers_[{news.publisher, news.reliable, news.topic}];
   auto message = std::make_shared<TopicMessage>();
-  message->missed = last == 0 || news.number <= last ? news.missed : news.number - last - 1;
-  last = news.number;
+  message->missed = news.missed;
   message->topic = std::move(news.topic);
   message->message = std::move(news.message);
   message->body = std::move(news.body);

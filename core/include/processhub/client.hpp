@@ -116,9 +116,10 @@ class PROCESSHUB_API Client {
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});
   /// Returns when a node has confirmed it: what is published from then on is delivered. The handler runs on
-  /// the callback thread, in order. The subscription goes along to another node; what is published until it
-  /// is there may be lost, and so is what comes while 100,000 wait for handlers. Errors: invalid (the
-  /// pattern), refused, timeout, stopped; then there is no subscription.
+  /// the callback thread, in order. The subscription goes along to another node, which goes on with the
+  /// reliable messages where the last one stopped. What comes while 100,000 wait for handlers is dropped, and
+  /// shows as `missed`. Errors: invalid (the pattern), refused, timeout, stopped; then there is no
+  /// subscription.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler, ms timeout = kPatience);
   void unsubscribe(SubscriptionId subscription);

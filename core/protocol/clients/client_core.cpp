@@ -81,10 +81,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   auto again = request.retry || request.number ? std::make_unique<ClientRequest>(request) : nullptr;
   bool sent = false;
   if (request.kind == ClientRequest::Kind::subscribe) {
-    subscribes_ = true;
-    const bool changes = told_.knows_all(id, number);
-    sent = link.session.request({number, "subscribe", encode(port_.subscriptions(changes))});
-    if (!sent) told_.forget();
+    sent = subscribe(id, number);
   } else if (request.kind == ClientRequest::Kind::admin) {
     sent = link.session.request({number, std::move(request.name), std::move(request.body)});
   } else {
@@ -188,6 +185,7 @@ void ClientCore::on_frame(Time now, LinkId id, std::string_view frame) {
   auto& session = found->second.session;
   const bool greeted = session.state() != ClientSession::State::greeting;
   session.on_frame(now_, frame);
+  if (!greeted) found->second.greeted = now_;
   found->second.silence.heard();
   if (session.idle()) found->second.one_way = false;
   take_replies(id);
@@ -198,10 +196,12 @@ void ClientCore::on_frame(Time now, LinkId id, std::string_view frame) {
 }
 
 void ClientCore::take_replies(LinkId id) {
-  auto& session = links_.at(id).session;
+  auto& link = links_.at(id);
+  auto& session = link.session;
   while (auto reply = session.take_call_reply()) on_call_reply(id, std::move(*reply));
   while (auto reply = session.take_reply()) on_admin_reply(std::move(*reply));
-  while (auto news = session.take_news()) port_.on_news(std::move(*news));
+  while (auto news = session.take_news())
+    if (link.tells_topics && heard_.take(*news, now_)) port_.on_news(std::move(*news));
 }
 
 void ClientCore::on_call_reply(LinkId id, CallReply reply) {
@@ -230,6 +230,7 @@ void ClientCore::on_admin_reply(AdminReply reply) {
   if (reply.request == members_request_ && members_request_ != 0) {
     members_request_ = 0;
     if (reply.code == 0) on_members(reply.body);
+    if (!std::exchange(members_answered_, true)) tell_gateway();
     return;
   }
   if (reply.request == subscribing_) subscribing_ = 0;
@@ -359,15 +360,29 @@ void ClientCore::connect(const std::string& endpoint) {
   links_.emplace(id, Link{endpoint, ClientSession(self_, port_.fresh_nonce(), one_node_), give_up});
 }
 
+/// A node that was left behind lacks the new patterns: what it tells would pass over their messages.
+bool ClientCore::subscribe(LinkId id, std::uint64_t number) {
+  subscribes_ = true;
+  for (auto& [other, link] : links_) link.tells_topics = other == id;
+  const auto args = port_.subscriptions(told_.knows_all(id, number));
+  heard_.want(args, now_);
+  const bool sent = links_.at(id).session.request({number, "subscribe", encode(args)});
+  if (!sent) told_.forget();
+  return sent;
+}
+
 void ClientCore::subscribe_at_gateway() {
   subscribing_ = 0;
   if (gateway_ == 0) return;
   const auto all = port_.subscriptions(false);
+  heard_.want(all, now_);
   if (all.patterns.empty()) return;
   subscribing_ = ++last_number_;
   told_.forget();
   told_.knows_all(gateway_, subscribing_);
-  links_.at(gateway_).session.request({subscribing_, "subscribe", encode(all)});
+  auto& link = links_.at(gateway_);
+  link.tells_topics = true;
+  link.session.request({subscribing_, "subscribe", encode(heard_.resume(link.greeted))});
 }
 
 }  // namespace processhub::protocol

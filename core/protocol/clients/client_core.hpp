@@ -17,6 +17,7 @@
 #include "core/protocol/clients/client_calls.hpp"
 #include "core/protocol/clients/client_request.hpp"
 #include "core/protocol/clients/client_session.hpp"
+#include "core/protocol/clients/heard_topics.hpp"
 #include "core/protocol/clients/node_silence.hpp"
 #include "core/protocol/clients/told_patterns.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
@@ -47,6 +48,7 @@ class ClientPort {
   virtual void on_gateway(Gateway gateway) = 0;
   /// What is subscribed to; or only what has changed since this was asked last.
   virtual SubscribeArgs subscriptions(bool changes) = 0;
+  /// Each once.
   virtual void on_news(TopicNews news) = 0;
 };
 
@@ -63,6 +65,8 @@ class ClientCore {
   /// `code`: refused if that address will never let us in.
   void on_down(Time now, LinkId link, const std::string& why, ErrorCode code = ErrorCode::node_down);
   Time next_deadline() const;
+  /// A node has answered the question for the others, or none is needed.
+  bool knows_nodes() const { return one_node_ || members_answered_; }
   /// Requests without an answer.
   std::size_t open_requests() const;
   /// What became of each address. refused: none will ever let us in, timeout: one is there and says nothing.
@@ -81,6 +85,8 @@ class ClientCore {
     Time heard_until{};     ///< of a retiring one: so long it is kept for its topics, if there is no other
     bool one_way = false;   ///< since all was confirmed, it has carried a message that gets no answer
     NodeSilence silence{};
+    Time greeted{};             ///< when its node's hello came
+    bool tells_topics = false;  ///< its node has been sent all patterns
   };
   using Open = ClientCalls::Open;
   using Way = ChildRoutes::Way;
@@ -111,6 +117,7 @@ class ClientCore {
   void on_admin_reply(AdminReply reply);
   void follow(LinkId from, const Open& call, NodeId at);
   void drop(LinkId id, const Error& why);
+  bool subscribe(LinkId id, std::uint64_t number);
   void subscribe_at_gateway();
   void flush();
   void expire();
@@ -138,6 +145,7 @@ class ClientCore {
   Time next_look_{};
   std::map<NodeId, ClientMember> members_{};
   std::uint64_t members_request_ = 0;  ///< the open one
+  bool members_answered_ = false;
   Time members_due_{};
   Time last_used_{};  ///< when a request came last
   ChildRoutes ways_{};
@@ -148,6 +156,7 @@ class ClientCore {
   CallNumbers numbers_{};
   Time began_{};
   ToldPatterns told_{};
+  HeardTopics heard_{};
   bool subscribes_ = false;        ///< or has ever done so
   std::uint64_t subscribing_ = 0;  ///< number of the request that brings the subscriptions to a new gateway
 };

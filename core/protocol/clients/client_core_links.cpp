@@ -102,6 +102,7 @@ void ClientCore::ask_for_members() {
   if (!idle) members_due_ = std::min(members_due_, now_ + kMembersAgain);
   if (gateway_ == 0 || one_node_ || now_ < members_due_) return;
   members_due_ = now_ + (idle ? kMembersWhileIdle : kMembersAgain);
+  if (members_request_ != 0) return;  // on a slow line each answer would be that of an older question
   members_request_ = ++last_number_;
   links_.at(gateway_).session.request({members_request_, "nodes", {}});
 }

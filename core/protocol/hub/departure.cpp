@@ -15,7 +15,7 @@ constexpr Duration kLastWait = std::chrono::seconds(1);
 
 Departure::Departure(Context& context, Links& links, Membership& membership, RegistrySync& registry_sync,
                      Supervisor& supervisor, Quorum& quorum, Placement& placement, Requests& requests,
-                     CallRouter& calls, Commands& commands)
+                     CallRouter& calls, Topics& topics, Commands& commands)
     : ctx_(context),
       links_(links),
       membership_(membership),
@@ -25,6 +25,7 @@ Departure::Departure(Context& context, Links& links, Membership& membership, Reg
       placement_(placement),
       requests_(requests),
       calls_(calls),
+      topics_(topics),
       commands_(commands) {}
 
 void Departure::on(const event::LeaveCluster& e) {
@@ -51,6 +52,7 @@ Time Departure::next_deadline() const {
 }
 
 void Departure::check() {
+  answer_farewells();
   if (!token_) return;
   const bool late = ctx_.now >= until_;
   if (!said_) {
@@ -86,8 +88,10 @@ bool Departure::said_farewell() {
   constexpr Duration kPatience = std::chrono::seconds(3);  // with nodes that do not know this message
   if (farewell_until_ == kNever) {
     farewell_until_ = ctx_.now + kPatience;
-    for (auto peer : membership_.up_peers())
+    for (auto peer : membership_.up_peers()) {
+      topics_.tell_mark(peer);
       if (links_.send(peer, Lane::control, Farewell{})) farewells_.insert(peer);
+    }
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = calls_.open_calls() == 0 || membership_.up_peers().empty();
@@ -97,7 +101,17 @@ bool Departure::said_farewell() {
 void Departure::on(NodeId from, const Farewell& m) {
   if (m.answer) return static_cast<void>(farewells_.erase(from));
   calls_.avoid(from);
-  links_.send(from, Lane::data, Farewell{true});
+  leavers_.insert(from);
+  answer_farewells();
+}
+
+/// Only its publisher can be asked for a reliable message, so that has to stay until all are here.
+void Departure::answer_farewells() {
+  std::erase_if(leavers_, [this](NodeId leaver) {
+    if (!topics_.has_all_of(leaver) && membership_.is_up(leaver)) return false;
+    links_.send(leaver, Lane::data, Farewell{true});
+    return true;
+  });
 }
 
 void Departure::say_leave() {

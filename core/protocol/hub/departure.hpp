@@ -17,6 +17,7 @@
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/topics/topics.hpp"
 
 namespace processhub::protocol {
 
@@ -24,7 +25,7 @@ class Departure {
  public:
   Departure(Context& context, Links& links, Membership& membership, RegistrySync& registry_sync,
             Supervisor& supervisor, Quorum& quorum, Placement& placement, Requests& requests,
-            CallRouter& calls, Commands& commands);
+            CallRouter& calls, Topics& topics, Commands& commands);
 
   void on(const event::LeaveCluster& e);
   void on(NodeId from, const Farewell& m);
@@ -40,6 +41,7 @@ class Departure {
  private:
   bool is_ready();
   bool said_farewell();
+  void answer_farewells();
   void end_rest();
   void say_leave();
   void end();
@@ -53,12 +55,14 @@ class Departure {
   Placement& placement_;
   Requests& requests_;
   CallRouter& calls_;
+  Topics& topics_;
   Commands& commands_;
   std::optional<Token> token_{};
   Time until_{kNever};
   bool rest_ends_ = false;        ///< drain_timeout has passed
   Result<void> left_as_{};        ///< what leaving came to
   std::set<NodeId> farewells_{};  ///< that have not been answered
+  std::set<NodeId> leavers_{};    ///< whose farewell this node has yet to answer
   Time farewell_until_{kNever};
   bool said_ = false;  ///< that it leaves
   bool left_ = false;

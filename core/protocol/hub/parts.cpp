@@ -53,7 +53,7 @@ HubCore::Parts::Own::Own(Parts& hub)
       commands(hub.ctx, hub.quorum, settlement),
       redistribution(hub.ctx, commands),
       departure(hub.ctx, hub.links, hub.membership, hub.registry_sync, hub.supervisor, hub.quorum,
-                hub.placement, hub.requests, hub.calls, commands),
+                hub.placement, hub.requests, hub.calls, hub.topics, commands),
       last_words(hub.ctx, hub.registry, hub.membership),
       stall_guard(hub.ctx, hub.registry, hub.membership, hub.hearing, hub.registry_sync, hub.supervisor,
                   hub.quorum, hub.placement, departure),

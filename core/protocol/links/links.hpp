@@ -124,6 +124,8 @@ class Links {
   }
 
   bool has_client(std::uint64_t client) const { return clients_.contains(client); }
+  /// When its hello was answered; now, if it has gone.
+  Time client_greeted(std::uint64_t client) const;
 
   void on(const event::LinkFrame& frame);
   void on(const event::RouteFrame& frame);
@@ -178,8 +180,9 @@ class Links {
   struct Client {
     RouteId route = 0;
     LinkSession session;
+    Time greeted{};
     Time last_heard{};
-    bool calls = false;  ///< it sent messages for children
+    bool calls = false;  ///< it sent messages for children or subscribers
     PrincipalPtr who{};
     std::uint64_t refused = 0;  ///< messages
   };

@@ -11,6 +11,11 @@ namespace {
 constexpr std::size_t kMaxClients = 1024;
 constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call gets into a full node
 constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
+
+/// To whoever has a tag or a subscription.
+bool carries_message(const AdminRequest& request) {
+  return request.verb == "broadcast" || request.verb == "broadcast-all" || request.verb == "publish";
+}
 }  // namespace
 
 void Links::on_client_hello(RouteId route, const PrincipalPtr& who, const Hello& h) {
@@ -19,13 +24,18 @@ void Links::on_client_hello(RouteId route, const PrincipalPtr& who, const Hello&
   if (!make_room(h)) return refuse_one_too_many(route, h);
   auto nonce = fresh_nonce();
   auto id = session_id(nonce, h.nonce, ctx_.self().hash(), h.self.id.hash());
-  clients_.try_emplace(id, Client{route, LinkSession(id, limits()), ctx_.now, false, who});
+  clients_.try_emplace(id, Client{route, LinkSession(id, limits()), ctx_.now, ctx_.now, false, who});
   auto answer = own_hello();
   answer.nonce = nonce;
   answer.echo_nonce = h.nonce;
   answer.link_token = id;  // a client in another language need not know how it is made
   ctx_.emit(effect::SendRoute{route, hello_frame(answer)});
   if (leaving_) send_client(id, Leaving{ctx_.self(), 0});
+}
+
+Time Links::client_greeted(std::uint64_t client) const {
+  const auto found = clients_.find(client);
+  return found == clients_.end() ? ctx_.now : found->second.greeted;
 }
 
 void Links::send_clients_away() {
@@ -77,6 +87,7 @@ void Links::on_client_frame(Client& client, std::uint64_t key, const SessionHead
       if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
     } else {
       auto& request = get<AdminRequest>(*message);
+      client.calls = client.calls || carries_message(request);
       if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
     }
   });
@@ -96,8 +107,7 @@ bool Links::may_send(Client& client, const CallRequest& call) {
 /// Messages to whoever has a tag or a subscription. All other requests are checked where their arguments are
 /// read.
 bool Links::may_send(Client& client, const AdminRequest& request) {
-  constexpr std::array<std::string_view, 4> kMessages{"broadcast", "broadcast-all", "publish", "subscribe"};
-  if (std::find(kMessages.begin(), kMessages.end(), request.verb) == kMessages.end()) return true;
+  if (!carries_message(request) && request.verb != "subscribe") return true;
   const auto no = refusal(client.who.get(), Right::call, request.verb, {});
   if (!no) return true;
   note_refused(client, *no);

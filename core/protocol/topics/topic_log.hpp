@@ -8,6 +8,8 @@
 #include <map>
 #include <memory>
 
+#include "core/protocol/wire/topic_messages.hpp"
+#include "processhub/time.hpp"
 #include "processhub/topic.hpp"
 
 namespace processhub::protocol {
@@ -15,6 +17,10 @@ namespace processhub::protocol {
 /// What subscribers are handed. `order` counts all of its publisher, reliable ones for themselves.
 struct NumberedTopic final : TopicMessage {
   std::uint64_t order = 0;
+  Time came{};  ///< to this node
+
+  /// As it was published.
+  TopicNews news() const { return {topic, message, body, number, order, reliable, {}, 0}; }
 };
 
 class TopicLog {

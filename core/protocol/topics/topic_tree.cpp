@@ -57,6 +57,12 @@ void TopicTree::remove_all(const Subscriber& subscriber) {
   patterns_.erase(known);
 }
 
+const std::set<std::string>& TopicTree::patterns_of(const Subscriber& subscriber) const {
+  static const std::set<std::string> none;
+  const auto known = patterns_.find(subscriber);
+  return known == patterns_.end() ? none : known->second;
+}
+
 void TopicTree::collect(const Node& node, std::string_view rest, bool any_left, std::set<Subscriber>& out) {
   if (!any_left) {
     out.insert(node.here.begin(), node.here.end());

@@ -24,7 +24,7 @@ class TopicTree {
   bool knows(const Subscriber& subscriber) const { return patterns_.contains(subscriber); }
   /// Each once, in order.
   std::set<Subscriber> match(std::string_view topic) const;
-  const std::map<Subscriber, std::set<std::string>>& patterns() const { return patterns_; }
+  const std::set<std::string>& patterns_of(const Subscriber& subscriber) const;
 
  private:
   struct Node {

@@ -1,14 +1,10 @@
 #include "core/protocol/topics/topics.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <memory>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
-
-#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -17,18 +13,12 @@ namespace {
 constexpr std::size_t kReplayBytes = 256 << 10;  // in one answer
 constexpr std::size_t kMaxEarly = 10'000;        // that wait for one before them
 constexpr std::size_t kMaxNames = 100'000;       // topics that are counted
-constexpr std::ptrdiff_t kMaxPatterns = 1'000;   // of one client
 constexpr Duration kAskForMissed = std::chrono::milliseconds(200);
 constexpr Duration kFirstMark = std::chrono::milliseconds(50);
 constexpr Duration kLastMark = std::chrono::seconds(5);
 
 std::size_t size_of(const TopicNews& news) {
   return sizeof(TopicNews) + news.topic.size() + news.message.size() + news.body.size();
-}
-
-/// As it was published.
-TopicNews news_of(const NumberedTopic& m) {
-  return {m.topic, m.message, m.body, m.number, m.order, m.reliable, {}, 0};
 }
 
 }  // namespace
@@ -61,44 +51,6 @@ Result<void> Topics::publish(event::PublishTopic&& e) {
 void Topics::on(const event::UnsubscribeTopic& e) {
   if (e.pattern.empty()) return tree_.remove_all({e.kind, e.key});
   tree_.remove({e.kind, e.key}, e.pattern);
-}
-
-// -- clients
-
-bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
-  const bool subscribe = request.verb == "subscribe";
-  if (!subscribe && request.verb != "publish") return false;
-  const auto done = subscribe ? on_client_subscribe(client, request) : on_client_publish(request);
-  auto reply = reply_to(request, done);
-  if (subscribe && done) reply.body = encode_named(Subscribed{true});
-  links_.send_client(client, reply);
-  return true;
-}
-
-Result<void> Topics::on_client_subscribe(std::uint64_t client, AdminRequest& request) {
-  const auto args = decode<SubscribeArgs>(request.args);
-  if (!args) return args.error();
-  for (const auto& pattern : args->patterns)
-    if (auto good = check_topic_pattern(pattern); !good) return good;
-  const Subscriber subscriber{SubscriberKind::client, client};
-  static const std::set<std::string> none;
-  const auto known = args->change ? tree_.patterns().find(subscriber) : tree_.patterns().end();
-  const auto& kept = known == tree_.patterns().end() ? none : known->second;
-  const auto among = [&kept](const std::string& pattern) { return kept.contains(pattern); };
-  const auto fresh = std::count_if(args->patterns.begin(), args->patterns.end(), std::not_fn(among));
-  const auto gone = std::count_if(args->gone.begin(), args->gone.end(), among);
-  if (std::ssize(kept) + fresh - gone > kMaxPatterns)
-    return {ErrorCode::overloaded, "a client may subscribe to 1,000 patterns"};
-  if (!args->change) tree_.remove_all(subscriber);
-  for (const auto& pattern : args->gone) tree_.remove(subscriber, pattern);
-  for (const auto& pattern : args->patterns) tree_.add(subscriber, pattern);
-  return {};
-}
-
-Result<void> Topics::on_client_publish(AdminRequest& request) {
-  auto args = decode<PublishArgs>(request.args);
-  if (!args) return args.error();
-  return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable});
 }
 
 // -- from others
@@ -165,7 +117,7 @@ void Topics::on(NodeId from, const TopicAsk& ask) {
   replay.before_your_time = replay.first == since && since > ask.from;
   std::size_t bytes = 0;
   own_.after(ctx_.self(), replay.first - 1, [&](const auto& item) {
-    replay.news.push_back(news_of(*item));
+    replay.news.push_back(item->news());
     bytes += size_of(replay.news.back());
     return bytes < kReplayBytes;
   });
@@ -190,7 +142,16 @@ void Topics::on(NodeId from, TopicReplay&& replay) {
 /// A newcomer gets what is published from now on; one whose session only broke, what it lacks.
 void Topics::on_session_up(NodeId peer) {
   since_.try_emplace(peer, reliable_);
+  tell_mark(peer);
+}
+
+void Topics::tell_mark(NodeId peer) {
   if (reliable_ > 0) links_.send(peer, Lane::control, TopicMark{reliable_});
+}
+
+bool Topics::has_all_of(NodeId peer) const {
+  const auto stream = streams_.find(peer);
+  return stream == streams_.end() || stream->second.taken >= stream->second.known;
 }
 
 /// What was published there may still be waited for by a worker that moves.
@@ -217,6 +178,7 @@ void Topics::tick() {
   for (auto& [from, stream] : streams_)
     if (ctx_.now >= stream.ask_due) look_for_gap(from, stream);
   look_at_listeners();
+  catch_up();
   if (ctx_.now < mark_due_) return;
   publications_.publish(TopicMark{reliable_});
   mark_wait_ = std::min(mark_wait_ * 2, kLastMark);
@@ -224,7 +186,7 @@ void Topics::tick() {
 }
 
 Time Topics::next_deadline() const {
-  if (!leaving_.empty() || !have_left_.empty()) return Time::zero();
+  if (!leaving_.empty() || !have_left_.empty() || !catch_ups_.empty()) return Time::zero();
   auto due = unplaced_.empty() ? mark_due_ : std::min(mark_due_, unplaced_.begin()->first);
   for (const auto& [from, stream] : streams_) due = std::min(due, stream.ask_due);
   return due;
@@ -260,6 +222,7 @@ void Topics::deliver(NodeId publisher, Stream* stream, TopicNews&& news) {
   told->missed = missed;
   told->reliable = news.reliable;
   told->order = news.order;
+  told->came = ctx_.now;
   if (told->reliable) (stream != nullptr ? others_ : own_).add(told);
   for (const auto& subscriber : wanted_by) hand_out(subscriber, told);
 }
@@ -270,14 +233,9 @@ void Topics::hand_out(const Subscriber& to, const std::shared_ptr<const Numbered
       return ctx_.emit(effect::TopicDelivery{to.second, told});
     case SubscriberKind::worker:
       return hand_to_worker(to.second, told);
-    case SubscriberKind::client: {
-      auto copy = news_of(*told);
-      copy.publisher = told->publisher;
-      copy.missed = told->missed;
-      if (links_.send_client(to.second, copy, Lane::data, Sending::in_flow(0))) return;
-      if (!links_.has_client(to.second)) return tree_.remove_all(to);
-      ++ctx_.stats.topics_missed;  // it reads too slowly, and will see the gap
-    }
+    case SubscriberKind::client:
+      if (told->reliable && catch_ups_.contains(to.second)) return;  // it waits in the log
+      return send_to_client(to.second, *told);
   }
 }
 

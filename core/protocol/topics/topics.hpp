@@ -15,6 +15,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/publications.hpp"
+#include "core/protocol/topics/catch_up.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 #include "processhub/topic.hpp"
@@ -38,6 +39,10 @@ class Topics {
   void on(NodeId from, const TopicAsk& ask);
   void on(NodeId from, TopicReplay&& replay);
   void on_session_up(NodeId peer);
+  /// How many reliable ones were published here: it asks for those that it lacks.
+  void tell_mark(NodeId peer);
+  /// Of its reliable ones none is known to be missing.
+  bool has_all_of(NodeId peer) const;
   void on_left(NodeId peer);
   /// That life of the node cannot come back.
   void forget(NodeId peer);
@@ -105,6 +110,8 @@ class Topics {
   Result<void> publish(event::PublishTopic&& publish);
   Result<void> on_client_publish(AdminRequest& request);
   Result<void> on_client_subscribe(std::uint64_t client, AdminRequest& request);
+  void catch_up();
+  void send_to_client(std::uint64_t client, const NumberedTopic& told);
   void take_reliable(NodeId from, Stream& stream, TopicNews&& news);
   static void keep_early(Stream& stream, TopicNews&& news);
   void take_early(NodeId from, Stream& stream);
@@ -135,6 +142,7 @@ class Topics {
   TopicLog others_{};
   std::map<NodeId, std::uint64_t> since_{};  ///< how many reliable ones there were when a node was met
   std::map<NodeId, Stream> streams_{};
+  std::map<std::uint64_t, CatchUp> catch_ups_{};  ///< by client
   Time mark_due_ = kNever;
   Duration mark_wait_{};
   std::map<std::uint64_t, Listener> listeners_{};        ///< by serial

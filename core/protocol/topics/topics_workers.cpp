@@ -79,13 +79,13 @@ void Topics::begin(std::uint64_t serial, Listener& listener) {
   listener.to = {};
   for (auto& message : std::exchange(listener.undone, {}))
     ctx_.emit(effect::Post{serial, std::move(message), listener.uid});
-  const auto found = tree_.patterns().find({SubscriberKind::worker, serial});
-  if (found == tree_.patterns().end()) return;
+  const auto& patterns = tree_.patterns_of({SubscriberKind::worker, serial});
+  if (patterns.empty()) return;
   const auto hand_out = [&](const TopicLog& log, NodeId publisher) {
     const auto had = listener.had.find(publisher);
     log.after(publisher, had == listener.had.end() ? 0 : had->second, [&](const auto& item) {
       const auto wants = [&](const std::string& pattern) { return topic_matches(pattern, item->topic); };
-      if (std::any_of(found->second.begin(), found->second.end(), wants)) post(serial, listener.uid, item);
+      if (std::ranges::any_of(patterns, wants)) post(serial, listener.uid, item);
       return true;
     });
   };

@@ -65,12 +65,23 @@ struct TopicPlace {
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.
 
+/// The last reliable message that a client has had of a node.
+struct ClientHad {
+  std::string name{};
+  std::uint64_t incarnation = 0;
+  std::uint64_t order = 0;
+  PROCESSHUB_FIELDS(name, incarnation, order)
+};
 /// Everything the client wants from now on; or what has changed, to a node that takes that.
 struct SubscribeArgs {
   std::vector<std::string> patterns{};
   bool change = false;
   std::vector<std::string> gone{};
-  PROCESSHUB_FIELDS(patterns, change, gone)
+  /// Of one that comes from another node: for how many µs it had wanted each pattern when this node's hello
+  /// came. The two share no clock, and a request may be long on its way.
+  std::vector<std::int64_t> ages{};
+  std::vector<ClientHad> had{};
+  PROCESSHUB_FIELDS(patterns, change, gone, ages, had)
 };
 /// The answer to it.
 struct Subscribed {

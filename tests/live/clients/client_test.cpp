@@ -4,6 +4,7 @@
 #include <processhub/processhub.hpp>
 #include <set>
 #include <string>
+#include <thread>
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/counter_messages.hpp"
@@ -274,6 +275,47 @@ TEST_CASE("client: messages to one child keep their order, and thousands of call
       REQUIRE(total->total == round * 1'001);
     }
   }
+}
+
+TEST_CASE("client: its last casts arrive, whether it is destroyed or closed by two threads") {
+  ProcessCluster cluster;
+  cluster.start(std::vector<std::string>{"a"});
+  auto client = connect_to(cluster);
+  start_counters(client, 1);
+  for (int i = 0; i < 20; ++i) {
+    auto brief = connect_to(cluster);
+    REQUIRE(brief.cast("c0", Add{1}).ok());
+    if (i % 2 == 0) continue;
+    const std::jthread other([&] { brief.close(); });
+    brief.close();
+  }
+  const auto total = client.call<Total>("c0", Get{}).get();
+  REQUIRE(total.ok());
+  CHECK(total->total == 20);
+}
+
+TEST_CASE("client: knows the other nodes when connect returns") {
+  ProcessCluster cluster;
+  cluster.start(std::vector<std::string>{"a", "b"});
+  auto client = Client::connect({.nodes = {cluster.endpoint("a")}});
+  REQUIRE(client.ok());
+  cluster.kill("a");
+  CHECK(eventually([&] { return client->node().name() == "b"; }));
+}
+
+TEST_CASE("client: the longest timeouts do not overflow") {
+  constexpr auto kForEver = std::chrono::milliseconds::max();
+  ProcessCluster cluster;
+  cluster.start(std::vector<std::string>{"a", "b"});
+  auto client = Client::connect({.nodes = {cluster.endpoint("a")}, .connect_timeout = kForEver});
+  REQUIRE(client.ok());
+  REQUIRE(client->start_child({.id = "c0", .type = "counter"}, {.timeout = kForEver}).get().ok());
+  for (const char* node : {"a", "b"}) CHECK(client->migrate("c0", node, kForEver).get().ok());
+  CHECK(client->join(cluster.endpoint("b"), kForEver).get().ok());
+  const auto slow = client->call_raw("c0", "sleep", encode(Sleep{50}), kForEver).wait_for(kForEver);
+  REQUIRE(slow.has_value());
+  CHECK(slow->ok());
+  CHECK(client->stop_child("c0", {.timeout = kForEver}).get().ok());
 }
 
 }  // namespace client_test

@@ -15,9 +15,14 @@ with processhub.Client([endpoint]) as client:
     client.subscribe('gone.>')
     client.subscribe('cpp.>')
     client.unsubscribe('gone.>')
-    print('subscribed', flush=True)
     for n in range(count):
         client.publish('py.x', 'tick', [n], reliable=True)
+    for wanted in True, False, True:
+        (client.subscribe if wanted else client.unsubscribe)('own.*.>')
+        client.publish('own.x.y.z', 'tick', [0])
+        if wanted and client.next_message(20).missed:
+            raise SystemExit('what it did not want counts as missed')
+    print('subscribed', flush=True)
     heard = []
     while len(heard) < count:
         message = client.next_message(20)

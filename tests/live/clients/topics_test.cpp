@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <atomic>
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <mutex>
 #include <processhub/processhub.hpp>
 #include <string>
@@ -107,41 +109,56 @@ TEST_CASE(
   CHECK(in_client.size() == before);
 }
 
-TEST_CASE("topics: a client's subscription goes along when its node leaves, and when it is killed") {
-  Heard heard;  // outlives the subscriber, which may get more until its end
+TEST_CASE("topics: a client has each reliable message though its nodes leave, are killed and freeze") {
   ProcessCluster cluster;
-  cluster.start({"a", "b", "c"});
-  auto publisher = connect_to(cluster, "c");
-  ClientConfig config;
-  for (const char* node : {"a", "b"}) config.nodes.push_back(cluster.endpoint(node));
-  auto subscriber = Client::connect(config);
-  REQUIRE(subscriber.ok());
-  REQUIRE(subscriber->subscribe("ticks.>", [&](const TopicMessage& m) { heard.add(m); }).ok());
-  std::int64_t n = 0;
-  const auto arrives = [&] {
-    return eventually([&] {
-      const auto last = ++n;
-      if (!publisher.publish("ticks.x", Tick{last}, {.reliable = true}).ok()) return false;
-      const auto numbers = heard.numbers();
-      return !numbers.empty() && numbers.back() + 20 > last;
-    });
-  };
-  CHECK(arrives());
-  const std::string first(subscriber->node().name());
-  CHECK(cluster.terminate(first) == 0);
-  CHECK(eventually([&] { return subscriber->node().name() != first && subscriber->node(); }));
-  CHECK(arrives());
-  const std::string second(subscriber->node().name());
-  if (second != "c") {
-    cluster.kill(second);
-    CHECK(eventually([&] { return subscriber->node().name() != second && subscriber->node(); }));
-    CHECK(arrives());
+  cluster.start({"a", "b", "c", "d"});
+  auto hub = live::start_hub(cluster, "here");
+  REQUIRE(eventually([&] { return hub.nodes().size() == 5; }));
+  const std::map<std::string, std::function<void()>> ends{{"a", [&] { CHECK(cluster.terminate("a") == 0); }},
+                                                          {"b", [&] { cluster.kill("b"); }},
+                                                          {"c", [&] { cluster.pause("c"); }}};
+  for (const auto& end : ends) {
+    CAPTURE(end.first);
+    Heard heard;  // outlives the subscriber
+    auto subscriber = connect_to(cluster, end.first);
+    REQUIRE(subscriber.subscribe("ticks." + end.first, [&](const TopicMessage& m) { heard.add(m); }).ok());
+    std::int64_t last = 0;
+    const auto publish = [&] {
+      for (int i = 0; i < 500; ++i)
+        REQUIRE(hub.publish("ticks." + end.first, Tick{++last}, {.reliable = true}).ok());
+    };
+    publish();
+    end.second();
+    publish();
+    CHECK(eventually([&] { return heard.size() >= 1'000; }));
+    CHECK(heard.numbers() == up_to(last));
+    CHECK(heard.missed() == 0);
   }
-  const auto numbers = heard.numbers();
-  for (std::size_t i = 1; i < numbers.size(); ++i) CHECK(numbers[i] > numbers[i - 1]);
 }
 
-TEST_CASE("topics: a Python client publishes and subscribes") {
+TEST_CASE("topics: what waits for a client's handler is dropped with its subscription") {
+  Heard ended;
+  Heard stays;
+  const Promise<void> unsubscribed;
+  ProcessCluster cluster;
+  cluster.start(std::vector<std::string>{"a"});
+  auto client = connect_to(cluster, "a");
+  const auto first = client.subscribe("t", [&](const TopicMessage& m) {
+    ended.add(m);
+    unsubscribed.future().wait_for(live::patience(20s));
+  });
+  REQUIRE(first.ok());
+  REQUIRE(client.subscribe("t", [&](const TopicMessage& m) { stays.add(m); }).ok());
+  for (std::int64_t i = 1; i <= 20; ++i) REQUIRE(client.publish("t", Tick{i}).ok());
+  REQUIRE(client.nodes().get().ok());
+  REQUIRE(eventually([&] { return ended.size() == 1; }));
+  client.unsubscribe(*first);
+  unsubscribed.complete({});
+  CHECK(eventually([&] { return stays.size() == 20; }));
+  CHECK(ended.size() == 1);
+}
+
+TEST_CASE("topics: a Python client publishes, and has each reliable message though its node is killed") {
   std::atomic<int> from_python{0};
   ProcessCluster cluster;
   cluster.start(std::vector<std::string>{"a", "b"});
@@ -158,10 +175,14 @@ TEST_CASE("topics: a Python client publishes and subscribes") {
     return;
   }
   REQUIRE(*ready == "subscribed");
-  for (std::int64_t i = 1; i <= 50; ++i) REQUIRE(hub.publish("cpp.x", Tick{i}, {.reliable = true}).ok());
+  CHECK(eventually([&] { return from_python == 50; }));
+  for (std::int64_t i = 1; i <= 50; ++i) {
+    if (i == 25) cluster.pause("a");
+    REQUIRE(hub.publish("cpp.x", Tick{i}, {.reliable = true}).ok());
+  }
+  cluster.kill("a");
   CHECK(python.read_line(live::patience(20s)) == "heard 50");
   CHECK(python.wait_exit(live::patience(20s)) == 0);
-  CHECK(eventually([&] { return from_python == 50; }));
 }
 
 namespace {

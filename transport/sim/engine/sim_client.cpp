@@ -58,12 +58,12 @@ Bytes members_for_client(const protocol::ClusterSnapshot& cluster) {
 }
 
 SimClient::SimClient(Scheduler& scheduler, SimNetwork& network, const std::string& name,
-                     const std::vector<std::string>& nodes, Rng rng)
+                     const std::vector<std::string>& nodes, Rng rng, bool one_node)
     : scheduler_(scheduler),
       network_(network),
       rng_(rng),
       host_(network.host(name)),
-      core_(NodeId::of(name, 1), endpoints(nodes), *this) {
+      core_(NodeId::of(name, 1), endpoints(nodes), *this, one_node) {
   network_.attach(host_, [this](protocol::Event event) {
     inbox_.push_back(std::move(event));
     wake();
@@ -93,6 +93,18 @@ void SimClient::cast(std::string id, std::string message, Bytes body, protocol::
       scheduler_.now() + kCastPatience,    nullptr};
   request.to = std::move(to);
   submit(std::move(request));
+}
+
+void SimClient::publish(const protocol::PublishArgs& what) {
+  submit({.kind = protocol::ClientRequest::Kind::admin,
+          .name = "publish",
+          .body = encode(what),
+          .deadline = scheduler_.now() + kCastPatience});
+}
+
+void SimClient::subscribe(std::vector<std::string> patterns) {
+  patterns_ = std::move(patterns);
+  submit({.kind = protocol::ClientRequest::Kind::subscribe, .deadline = scheduler_.now() + kCastPatience});
 }
 
 void SimClient::submit(protocol::ClientRequest request) {

@@ -24,7 +24,7 @@ class SimClient : private protocol::ClientPort {
   using Done = std::function<void(const Result<Bytes>&)>;
 
   SimClient(Scheduler& scheduler, SimNetwork& network, const std::string& name,
-            const std::vector<std::string>& nodes, Rng rng);
+            const std::vector<std::string>& nodes, Rng rng, bool one_node);
   ~SimClient() override;
   SimClient(const SimClient&) = delete;
   SimClient& operator=(const SimClient&) = delete;
@@ -33,6 +33,12 @@ class SimClient : private protocol::ClientPort {
   void call(std::string id, std::string message, Bytes body, Duration timeout, bool retry,
             protocol::TargetPtr to, Done done);
   void cast(std::string id, std::string message, Bytes body, protocol::TargetPtr to);
+  void publish(const protocol::PublishArgs& what);
+  /// All that it wants from now on.
+  void subscribe(std::vector<std::string> patterns);
+  const std::vector<protocol::TopicNews>& heard() const { return heard_; }
+  NodeId gateway() const { return gateway_; }
+  bool has_unconfirmed() const { return !fresh_.empty() || core_.has_unconfirmed(); }
 
  private:
   Result<void> connect(LinkId link, const std::string& endpoint) override;
@@ -41,9 +47,9 @@ class SimClient : private protocol::ClientPort {
   std::uint64_t fresh_nonce() override { return rng_.next() >> 1; }
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& answer) override;
   void finish(const protocol::ClientAnswer& answer, Result<Bytes> result) override;
-  void on_gateway(protocol::Gateway) override {}
-  protocol::SubscribeArgs subscriptions(bool) override { return {}; }
-  void on_news(protocol::TopicNews) override {}
+  void on_gateway(protocol::Gateway gateway) override { gateway_ = gateway.node; }
+  protocol::SubscribeArgs subscriptions(bool) override { return {patterns_}; }
+  void on_news(protocol::TopicNews news) override { heard_.push_back(std::move(news)); }
 
   void submit(protocol::ClientRequest request);
   void wake();
@@ -58,6 +64,9 @@ class SimClient : private protocol::ClientPort {
   protocol::ClientCore core_;
   std::deque<protocol::Event> inbox_{};
   std::deque<protocol::ClientRequest> fresh_{};
+  std::vector<std::string> patterns_{};
+  std::vector<protocol::TopicNews> heard_{};
+  NodeId gateway_{};
   bool turn_due_ = false;
   std::uint64_t alarm_ = 0;
   Time alarm_at_ = kNever;

@@ -68,12 +68,14 @@ SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::st
   return *slot;
 }
 
-void SimCluster::add_client(const std::string& name, const std::vector<std::string>& nodes) {
+SimClient& SimCluster::add_client(const std::string& name, const std::vector<std::string>& nodes,
+                                  bool one_node) {
   if (has_node(name)) throw std::invalid_argument(fmt::format("'{}' is the name of a node", name));
   note("client " + name);
   // Its luck is its own: nodes have the same with and without clients.
-  clients_[name] =
-      std::make_unique<SimClient>(scheduler_, network_, name, nodes, Rng(options_.seed ^ hash64(name)));
+  clients_[name] = std::make_unique<SimClient>(scheduler_, network_, name, nodes,
+                                               Rng(options_.seed ^ hash64(name)), one_node);
+  return *clients_[name];
 }
 
 SimNode& SimCluster::node(std::string_view name) {

@@ -123,7 +123,8 @@ class SimCluster : private NodeObserver {
   std::vector<const SimNode*> running_nodes() const;
   /// A program that is no node and knows these addresses (hosts). What can be called takes its name as a
   /// node's.
-  void add_client(const std::string& name, const std::vector<std::string>& nodes);
+  SimClient& add_client(const std::string& name, const std::vector<std::string>& nodes,
+                        bool one_node = false);
   bool has_client(std::string_view name) const { return clients_.contains(name); }
   const SimNode* find(NodeId id) const;  ///< null unless that very incarnation runs
 
