@@ -8,29 +8,17 @@
 #include <cstdint>
 #include <memory>
 #include <string>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/caller_reply.hpp"
 #include "core/runtime/workers/mailbox.hpp"
+#include "core/runtime/workers/spin_lock.hpp"
 
 namespace processhub::runtime {
 
 struct Runner;
-
-/// Held for a few instructions; almost never contended.
-class SpinLock {
- public:
-  void lock() {
-    while (held_.exchange(true, std::memory_order_acquire)) std::this_thread::yield();
-  }
-  void unlock() { held_.store(false, std::memory_order_release); }
-
- private:
-  std::atomic<bool> held_{false};
-};
 
 /// How a worker's life is about to end, and why.
 struct Ending {

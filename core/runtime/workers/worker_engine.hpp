@@ -118,7 +118,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     std::chrono::microseconds inline_limit;
     std::chrono::microseconds shutdown_timeout;
   };
-  using Lock = std::unique_lock<std::mutex>;
+  using Lock = std::unique_lock<SpinLock>;
   using Shard = WorkerTable::Shard;
 
   // Admission.

@@ -11,6 +11,7 @@
 
 #include "core/protocol/containers.hpp"
 #include "core/protocol/indexes.hpp"
+#include "core/runtime/workers/spin_lock.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
 
 namespace processhub::runtime {
@@ -18,9 +19,9 @@ namespace processhub::runtime {
 class WorkerTable {
  public:
   struct alignas(64) Shard {
-    std::mutex mutex{};
+    SpinLock mutex{};
     protocol::HashMap<std::uint64_t, CellPtr> cells{};
-    std::condition_variable room{};  ///< somebody waits for room in a mailbox of this shard
+    std::condition_variable_any room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};
     ActivityStock activities{};
