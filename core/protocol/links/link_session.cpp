@@ -184,8 +184,7 @@ void LinkSession::flush(Time now, const Emit& emit) {
     emit_numbered(kFlagAnswer, std::exchange(to_answer_, 0), emit);
     sent = true;
   }
-  bool due =
-      now >= ack_due_ || unacked_in_ >= kAckEvery || bytes_in_ >= kAckBytes || in_[0].gap || in_[1].gap;
+  bool due = now >= ack_due_ || unacked_in_ >= kAckEvery || bytes_in_ >= kAckBytes || has_gap();
   if (!sent && unacked_in_ > 0 && due) {
     emit(bare_ack());
     sent = true;

@@ -117,6 +117,8 @@ class LinkSession {
   Bytes bare_ack() const;
   /// Nothing queued and nothing unacknowledged.
   bool idle() const;
+  /// Frames of the peer wait here for one before them.
+  bool has_gap() const { return in_[0].gap || in_[1].gap; }
   std::uint64_t queued_bytes(Lane lane) const {
     const auto& out = lanes_[static_cast<int>(lane)];
     return out.bytes + out.long_bytes;

@@ -46,7 +46,8 @@ void Links::send_clients_away() {
 bool Links::clients_gone() const {
   return std::none_of(clients_.begin(), clients_.end(), [&](const auto& entry) {
     const auto& client = entry.second;
-    const bool may_call = client.calls || client.session.queued_bytes(Lane::control) > 0;
+    const bool may_call =
+        client.calls || client.session.has_gap() || client.session.queued_bytes(Lane::control) > 0;
     return may_call && ctx_.now - client.last_heard < kQuietClient;
   });
 }

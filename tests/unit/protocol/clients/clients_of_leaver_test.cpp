@@ -78,5 +78,25 @@ TEST_CASE("clients: a node does not leave before they know, and takes none after
   CHECK(late.why() == "refused: this node has left the cluster");
 }
 
+TEST_CASE("clients: a node does not leave while it lacks the first message of one") {
+  Leaver node;
+  node.run(milliseconds(1));
+  ClientSession client(NodeId::of("client", 1), 11);
+  node.hear(milliseconds(2), 1, client);
+  node.tell(milliseconds(2), 1, client);
+  CallRequest cast;
+  cast.id = "child";
+  REQUIRE(client.call(cast));
+  std::vector<Bytes> lost;
+  client.flush(milliseconds(2), lost);
+  REQUIRE(client.call(cast));
+  node.leave(milliseconds(3));
+  node.run(milliseconds(3));
+  node.tell(milliseconds(4), 1, client);
+  REQUIRE(client.leaving());
+  for (int ms = 5; ms < 100; ++ms) node.hear(milliseconds(ms), 1, client);
+  CHECK_FALSE(node.left);
+}
+
 }  // namespace
 }  // namespace processhub::protocol::clients_of_leaver_test
