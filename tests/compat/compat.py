@@ -5,6 +5,7 @@ The cluster is rolled from OLD to NEW and back, node by node, while its children
 and no sum is wrong. On the way both versions of hubctl ask nodes of both: no field of the old one's JSON is
 missing. The ledger program of OLD writes all the time, and finds each entry once and in order.
 The Python client of OLD asks each node. The demo of OLD runs on new nodes, with its files and its program.
+The clients of NEW subscribe at an old node, and go on at the next one.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 """
 import collections
@@ -181,6 +182,25 @@ with processhub.Client(['{endpoint}']) as client:
     check(f'the old Python client: {done.stderr}', done.returncode == 0)
 
 
+def subscribe_at_old_nodes(cluster, old, new):
+    program, first = cluster.folder / 'subscriber', cluster.endpoints['a']
+    subprocess.run(['g++', '-std=c++20', Path(__file__).with_name('subscriber.cpp'), '-o', program,
+                    f'-I{sources_of(new)}/core/include', '-DMSGPACK_NO_BOOST',
+                    f'-L{new}', f'-Wl,-rpath,{new}', '-lprocesshub'], check=True)
+    with processhub.Client(first) as python, \
+            subprocess.Popen([program, first], stdout=subprocess.PIPE, text=True) as cpp:
+        python.subscribe('news')
+        said = cpp.stdout.readline()
+        check(f'the new C++ client subscribes: {said}', said == 'subscribed\n')
+        cluster.stop('a')
+        while cpp.poll() is None:  # an old node tells only what comes after the subscription
+            python.publish('news', 'tick', reliable=True)
+            check('the new Python client hears the next node', python.next_message(20))
+        check('the new C++ client hears the next node', cpp.returncode == 0)
+    cluster.start('a', old)
+    print('new clients subscribe at old nodes')
+
+
 def run_old_demo(folder, old, new):
     """Its script reads the tables of the new hubctl."""
     mixed = folder / 'mixed'
@@ -224,6 +244,7 @@ def main():
         go_on_from_store(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
+        subscribe_at_old_nodes(cluster, old, new)
         first = cluster.endpoints['a']
         started = run(old, first, 'start', 'c', '--count', str(CHILDREN), '--type', 'counter', '--tag', 'red')
         check(f'children start: {started.stderr}', started.returncode == 0)

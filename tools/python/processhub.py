@@ -218,11 +218,16 @@ class Client:
         new, gone = sorted(patterns - self._told), sorted(self._told - patterns)
         return pack({'patterns': new, 'change': True, 'gone': gone})
 
-    def _resume(self, greeted: float) -> bytes:
-        """The next node goes on where the last one stopped. A list: older nodes skip its end."""
+    def _resume(self, greeted: float, deadline: float) -> Any:
+        """The next node goes on where the last one stopped. An old one refuses that, and begins now."""
         ages = [int((greeted - since) * 1e6) for since in self._patterns.values()]
         had = [[*who, order] for (who, reliable), order in self._orders.items() if reliable]
-        return pack([[*self._patterns], False, [], ages, had])
+        try:
+            return self._quick('subscribe', pack([[*self._patterns], False, [], ages, had]), deadline)
+        except Broken as why:
+            if not isinstance(why.__cause__, Error) or why.__cause__.code != 'no_such_message':
+                raise
+        return self._quick('subscribe', self._wish(set(self._patterns)), deadline)
 
     def _note_told(self, answer: Any) -> None:
         self._told = set(self._patterns) if answer and answer.get('changes') else None
@@ -393,7 +398,7 @@ class Client:
                     self._learn(deadline)
                     self._told = None
                     if self._patterns:
-                        self._note_told(self._quick('subscribe', self._resume(greeted), deadline))
+                        self._note_told(self._resume(greeted, deadline))
                     return self._session
                 except Broken as broken:
                     if not why or time.monotonic() < deadline:  # an attempt that was cut short says nothing

@@ -12,6 +12,12 @@ namespace {
 constexpr Duration kNoConnection = std::chrono::seconds(2);      // until that address is tried again
 constexpr Duration kDrainAgain = std::chrono::milliseconds(50);  // after its question has failed
 constexpr Duration kLostAgain = std::chrono::milliseconds(10);  // until a call whose node is lost is repeated
+
+/// A subscription as the oldest nodes take it: they refuse fields that they do not know.
+struct OnlyPatterns {
+  std::vector<std::string> patterns{};
+  PROCESSHUB_FIELDS(patterns)
+};
 }  // namespace
 
 Result<void> check_size(const ClientRequest& request, const Gateway& to) {
@@ -233,8 +239,12 @@ void ClientCore::on_admin_reply(AdminReply reply) {
     if (!std::exchange(members_answered_, true)) tell_gateway();
     return;
   }
-  if (reply.request == subscribing_) subscribing_ = 0;
   told_.on_reply(reply);
+  if (reply.request == subscribing_) {
+    subscribing_ = 0;
+    const bool cannot_resume = static_cast<ErrorCode>(reply.code) == ErrorCode::no_such_message;
+    if (cannot_resume && gateway_ != 0) subscribe(gateway_, ++last_number_);
+  }
   const auto call = calls_.take(reply.request);
   if (!call) return;
   reply.body.insert(reply.body.begin(), static_cast<char>(reply.code));
@@ -366,7 +376,8 @@ bool ClientCore::subscribe(LinkId id, std::uint64_t number) {
   for (auto& [other, link] : links_) link.tells_topics = other == id;
   const auto args = port_.subscriptions(told_.knows_all(id, number));
   heard_.want(args, now_);
-  const bool sent = links_.at(id).session.request({number, "subscribe", encode(args)});
+  auto wish = args.change ? encode(args) : encode(OnlyPatterns{args.patterns});
+  const bool sent = links_.at(id).session.request({number, "subscribe", std::move(wish)});
   if (!sent) told_.forget();
   return sent;
 }
