@@ -367,6 +367,47 @@ TEST_CASE("topics: a worker that is restarted, or whose node leaves, goes on whe
   }
 }
 
+TEST_CASE("topics: a worker that moves gets nothing old of a node that is gone") {
+  diary().clear();
+  auto options = Trip::options(1, "cold_swap");
+  options.config.purge_interval = 5s;
+  testing::Cluster cluster(options);
+  cluster.add_nodes({"a", "gone"});
+  REQUIRE(cluster.settle());
+  const auto publish_and_go = [&] {
+    REQUIRE(cluster.start("a", {{.id = "counting", .type = "counting"}}));
+    REQUIRE(cluster.migrate("a", "counting", "gone"));
+    cluster.run_for(30ms);
+    REQUIRE(cluster.stop("a", {"counting"}));
+    SUBCASE("it dies") { cluster.crash("gone"); }
+    SUBCASE("it leaves") { REQUIRE(cluster.leave("gone")); }
+  };
+  const auto subscribe_at_b = [&] {
+    cluster.run_for(2s);  // so a and b do not purge together
+    cluster.add_nodes({"b"});
+    REQUIRE(cluster.settle());
+    REQUIRE(cluster.start("a", {{.id = "mover", .type = "mover"}}));
+  };
+  SUBCASE("one node never met it") {
+    publish_and_go();
+    subscribe_at_b();
+    REQUIRE(cluster.runs_on("mover").front() == "b");
+  }
+  SUBCASE("one node forgets it first") {
+    subscribe_at_b();
+    REQUIRE(cluster.migrate("a", "mover", "b"));
+    publish_and_go();
+    cluster.restart("gone");
+    CHECK(diary().size() >= 10);
+  }
+  const auto heard = diary().size();
+  for (int i = 0; i < 250; ++i) {  // until both have forgotten it
+    REQUIRE(cluster.migrate("a", "mover", i % 2 == 0 ? "a" : "b"));
+    cluster.run_for(300ms);
+  }
+  CHECK(diary().size() == heard);
+}
+
 TEST_CASE("topics: whoever subscribes again has missed nothing meanwhile") {
   for (const bool reliable : {false, true}) {
     World world(5);

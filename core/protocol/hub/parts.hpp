@@ -197,7 +197,7 @@ class HubCore::Parts final : public Registry::Listener,
   void on(NodeId from, TopicAsk& m) { topics.on(from, m); }
   void on(NodeId from, TopicReplay& m) { topics.on(from, std::move(m)); }
   void on(NodeId, TopicPlace& m) {
-    topics.on(m, supervisor.find(m.uid));
+    topics.on(m, supervisor.find(m.uid), [this](NodeId node) { return membership.is_up(node); });
     if (const auto* child = registry.find(m.uid)) pass_on_place(*child);
   }
 

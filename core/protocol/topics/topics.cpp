@@ -170,8 +170,7 @@ void Topics::on_left(NodeId peer) {
 }
 
 void Topics::forget(NodeId peer) {
-  streams_.erase(peer);
-  others_.forget(peer);
+  if (const auto stream = streams_.find(peer); stream != streams_.end()) stream->second.over = true;
 }
 
 void Topics::tick() {
@@ -223,6 +222,7 @@ void Topics::deliver(NodeId publisher, Stream* stream, TopicNews&& news) {
   told->reliable = news.reliable;
   told->order = news.order;
   told->came = ctx_.now;
+  if (told->reliable && stream != nullptr) stream->last_came = ctx_.now;
   if (told->reliable) (stream != nullptr ? others_ : own_).add(told);
   for (const auto& subscriber : wanted_by) hand_out(subscriber, told);
 }

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -44,7 +45,7 @@ class Topics {
   /// Of its reliable ones none is known to be missing.
   bool has_all_of(NodeId peer) const;
   void on_left(NodeId peer);
-  /// That life of the node cannot come back.
+  /// That life of the node cannot come back. What it published last stays for workers that move just now.
   void forget(NodeId peer);
   void purge();
   void tick();
@@ -67,7 +68,7 @@ class Topics {
   /// It belongs there by now.
   void on_elsewhere(const Uid& uid, NodeId node);
   /// `local`: the child here, if there is one.
-  void on(const TopicPlace& place, const LocalChild* local);
+  void on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up);
 
  private:
   using Name = std::pair<bool, std::string>;  ///< reliable or not, and the topic
@@ -81,6 +82,8 @@ class Topics {
     /// The newest under each topic: of reliable ones, and of others that somebody here wants.
     std::map<Name, std::uint64_t> numbers{};
     Time ask_due = kNever;
+    Time last_came{};   ///< of the reliable ones
+    bool over = false;  ///< that life of the node cannot come back
   };
   /// By publisher: all reliable ones up to this order.
   using Had = std::map<NodeId, std::uint64_t>;
@@ -129,7 +132,8 @@ class Topics {
   void end(Listener& listener, std::vector<PostedMessage>& leftovers);
   void begin(std::uint64_t serial, Listener& listener);
   void look_at_listeners();
-  void tell_place(const Uid& uid, const Had& had, NodeId to);
+  void tell_place(const Uid& uid, Had had, NodeId to);
+  Had read_place(const TopicPlace& place, const std::function<bool(NodeId)>& is_up) const;
 
   Context& ctx_;
   Publications& publications_;

@@ -170,17 +170,35 @@ void Topics::on_undelivered(const event::Undelivered& back) {
     take_back(parted->second.had, news);
 }
 
-/// No life followed.
+/// Places of children whose next life has not come, and nodes whose messages no life waits for.
 void Topics::purge() {
   std::erase_if(parted_, [&](const auto& item) { return ctx_.now >= item.second.until; });
+  std::erase_if(streams_, [&](const auto& item) {
+    const bool old = item.second.over && ctx_.now >= item.second.last_came + kKept;
+    if (old) others_.forget(item.first);
+    return old;
+  });
 }
 
 // -- to and from other nodes
 
-void Topics::tell_place(const Uid& uid, const Had& had, NodeId to) {
+/// Names each publisher that this node knows, also one that began after the worker had ended.
+void Topics::tell_place(const Uid& uid, Had had, NodeId to) {
+  for (const auto& [publisher, order] : had_by_now({})) had.try_emplace(publisher, 0);
   TopicPlace place{uid, {}};
   for (const auto& [publisher, order] : had) place.had.push_back({publisher, order});
   links_.send(to, Lane::control, place);
+}
+
+/// A publisher that is not named has just begun, or it is gone: the other node never met it, or has forgotten
+/// it. Then nothing of it is owed.
+Topics::Had Topics::read_place(const TopicPlace& place, const std::function<bool(NodeId)>& is_up) const {
+  Had had;
+  for (const auto& one : place.had) had[one.publisher] = one.order;
+  for (const auto& [publisher, stream] : streams_)
+    if (!is_up(publisher) && ctx_.now > stream.last_came + kPlacePatience)
+      had.try_emplace(publisher, stream.taken);
+  return had;
 }
 
 void Topics::hand_over(const LocalChild& child, NodeId to) {
@@ -206,9 +224,8 @@ void Topics::on_elsewhere(const Uid& uid, NodeId node) {
   leaving_.push_back(uid);
 }
 
-void Topics::on(const TopicPlace& place, const LocalChild* local) {
-  Had had;
-  for (const auto& one : place.had) had[one.publisher] = one.order;
+void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
+  auto had = read_place(place, is_up);
   const auto at = local == nullptr ? listeners_.end() : listeners_.find(local->serial);
   if (at == listeners_.end()) {
     const auto parted = parted_.find(place.uid);

@@ -55,7 +55,7 @@ struct TopicHad {
 };
 
 /// A child that has subscribed, and comes to the receiver, has had the reliable ones up to these. Of a
-/// publisher that is not named it has had none.
+/// publisher that is not named it has had none, or that one is long gone.
 struct TopicPlace {
   static constexpr std::string_view name = "topic_place";
   Uid uid{};
