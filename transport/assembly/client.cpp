@@ -281,6 +281,8 @@ Future<std::vector<ChildInfo>> Client::by_tag(std::string_view tag, ms timeout) 
   return impl_->list("tag", Json{{"tag", std::string(tag)}}, timeout);
 }
 Future<std::vector<ChildInfo>> Client::children_of(std::string_view parent, ms timeout) {
+  if (parent.empty())
+    return Future<std::vector<ChildInfo>>(std::vector<ChildInfo>());  // a node would list all
   return impl_->list("list", Json{{"parent", std::string(parent)}}, timeout);
 }
 Future<std::vector<NodeInfo>> Client::nodes(bool include_down, ms timeout) {

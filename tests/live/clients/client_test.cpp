@@ -114,6 +114,7 @@ TEST_CASE("client: a list of thousands comes in pages and is given as one") {
   REQUIRE_MESSAGE(all.ok(), all.error().message);
   REQUIRE(all->size() == specs.size());
   for (std::size_t i = 0; i < specs.size(); ++i) CHECK((*all)[i].spec.id == specs[i].id);
+  CHECK(client.children_of("").get()->empty());
   CHECK(client.children_of("c10000").get()->size() == specs.size() - 1);
 }
 
