@@ -67,9 +67,9 @@ class PROCESSHUB_API Client {
   }
   template <class R, class M>
   Future<R> call(std::string_view id, const M& message, const CallOptions& options) {
-    const auto answered = std::make_shared<detail::TypedCall<R>>();
+    auto answered = std::make_shared<detail::TypedCall<R>>();
     call_then(id, message_name<M>(), encode(message), options, false, answered);
-    return Future<R>(answered);
+    return Future<R>(std::move(answered));
   }
   /// Asks every instance that runs, as the asked node knows them.
   template <class R, class M>

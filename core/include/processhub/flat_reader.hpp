@@ -43,7 +43,7 @@ class FlatReader {
 
   /// False: the bytes are something else, and `value` may have a part of them.
   template <Flat T>
-  bool read(T& value) {
+  [[gnu::flatten]] bool read(T& value) {
     const auto all = [this](auto&... field) {
       return tag() == kArray + sizeof...(field) && (get(field) && ...);
     };

@@ -57,7 +57,7 @@ struct ReturningHandler {
     auto& self = static_cast<W&>(worker);
     if constexpr (std::is_void_v<R>) {
       (self.*Method)(*message);
-      answer(d, answer_of(Result<void>(), d.named_reply));
+      if (d.reply) answer(d, answer_of(Result<void>(), d.named_reply));
     } else {
       const auto& result = (self.*Method)(*message);
       if (d.reply) answer(d, answer_of(result, d.named_reply));  // nobody needs that of a cast encoded

@@ -179,9 +179,9 @@ class PROCESSHUB_API Hub {
   }
   template <class R, class M>
   Future<R> call(std::string_view id, const M& message, const CallOptions& options) {
-    const auto answered = std::make_shared<detail::TypedCall<R>>();
+    auto answered = std::make_shared<detail::TypedCall<R>>();
     call_then(id, message_name<M>(), encode(message), options, answered);
-    return Future<R>(answered);
+    return Future<R>(std::move(answered));
   }
   /// To every child with the tag, each once. Errors only if the command queue is full.
   template <class M>

@@ -46,10 +46,11 @@ class Gathering {
   }
   Bytes take() {
     if (large_.empty()) return {small_.data(), used_};
-    return std::move(large_.append(small_.data(), used_));
+    return take_large();
   }
 
  private:
+  [[gnu::noinline]] Bytes take_large() { return std::move(large_.append(small_.data(), used_)); }
   [[gnu::noinline]] void spill(const char* data, std::size_t size) {
     large_.reserve(large_.size() + used_ + size + small_.size());
     large_.append(small_.data(), std::exchange(used_, 0)).append(data, size);
@@ -58,13 +59,27 @@ class Gathering {
   std::size_t used_ = 0;
   Bytes large_{};  ///< comes before
 };
+
+template <class T>
+Bytes packed(const T& value) {
+  Gathering sink;
+  if constexpr (travels<T>()) msgpack::pack(sink, value);
+  return sink.take();
+}
+/// Left to itself, g++ calls a function for each few bytes. Only for flat types, whose code stays short.
+template <class T>
+[[gnu::flatten]] Bytes packed_flat(const T& value) {
+  return packed(value);
+}
 }  // namespace detail
 
 template <class T>
 Bytes encode(const T& value) {
-  detail::Gathering sink;
-  if constexpr (detail::travels<T>()) msgpack::pack(sink, value);
-  return sink.take();
+  if constexpr (detail::Flat<T>) {
+    return detail::packed_flat(value);
+  } else {
+    return detail::packed(value);
+  }
 }
 
 namespace detail {

@@ -95,9 +95,12 @@ class Result {
 
  private:
   T& checked() {
-    if (!ok())
-      throw std::logic_error("processhub::Result: value() of a failure: " + std::get_if<1>(&state_)->message);
+    if (!ok()) throw_failure();
     return *std::get_if<0>(&state_);
+  }
+  /// Apart, so that checked() is inlined.
+  [[noreturn, gnu::cold]] void throw_failure() const {
+    throw std::logic_error("processhub::Result: value() of a failure: " + std::get<1>(state_).message);
   }
   std::variant<T, Error> state_;
 };
