@@ -39,8 +39,8 @@ void QuorumOptions::wrong(const std::string& key, const std::string& expected) {
   const auto* text = given(key);
   if (mistake_) return;
   mistake_ = std::make_unique<Error>(
-      ErrorCode::invalid,
-      key + (text == nullptr ? " is missing" : " is '" + *text + "'") + ", expected " + expected);
+      Error{ErrorCode::invalid,
+            key + (text == nullptr ? " is missing" : " is '" + *text + "'") + ", expected " + expected});
 }
 
 std::size_t QuorumOptions::number(const std::string& key, std::size_t otherwise, std::size_t most) {

@@ -50,8 +50,9 @@ TEST_CASE("load_balancer: the active instances are spread evenly over equal node
     const auto active = active_ones(factor);
     CHECK(active.size() == 4);
     std::size_t all = 0;
-    for (const auto& [node, count] : active) {
-      CAPTURE(node);
+    for (const auto& node : active) {
+      CAPTURE(node.first);
+      const auto count = node.second;
       all += count;
       CHECK(count > 0.7 * kChildren / 4);
       CHECK(count < 1.3 * kChildren / 4);

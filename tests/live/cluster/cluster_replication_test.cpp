@@ -113,9 +113,9 @@ TEST_CASE(
   cluster.start(kSix);
   start_children(cluster);
   require_replicated(cluster, kSix, 2, 1);
-  for (const auto& [node, count] : actives(cluster, "b")) {
-    CHECK_MESSAGE(count > 110, node);
-    CHECK_MESSAGE(count < 230, node);
+  for (const auto& node : actives(cluster, "b")) {
+    CHECK_MESSAGE(node.second > 110, node.first);
+    CHECK_MESSAGE(node.second < 230, node.first);
   }
 
   cluster.kill("c");

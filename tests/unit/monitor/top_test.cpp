@@ -176,9 +176,9 @@ TEST_CASE("top: commands lead to every page, a wrong one is told") {
       {"locks", {Sight::locks, ""}},       {"links now", {Sight::links, ""}},
       {"doctor", {Sight::doctor, ""}},     {"events x", {Sight::events, "x"}},
       {"nodes", {Sight::nodes, ""}}};
-  for (const auto& [text, wish] : all) {
-    top.command(text);
-    CHECK_MESSAGE(top.model.wish() == wish, text);
+  for (const auto& one : all) {
+    top.command(one.first);
+    CHECK_MESSAGE(top.model.wish() == one.second, one.first);
   }
   top.command("viws");
   CHECK(top.shows("no such command: viws"));

@@ -186,7 +186,9 @@ TEST_CASE("the shared key is changed node by node: with both, a node talks to th
   const std::vector<HubConfig> steps = {keys.shared("cluster"), with_second("cluster", "node-a"),
                                         with_second("node-a", "cluster"), keys.shared("node-a")};
   for (std::size_t i = 0; i + 1 < steps.size(); ++i) {
-    for (const auto& [one, other] : {std::pair(i, i + 1), std::pair(i + 1, i), std::pair(i, i)}) {
+    for (const auto& both : {std::pair(i, i + 1), std::pair(i + 1, i), std::pair(i, i)}) {
+      const auto one = both.first;
+      const auto other = both.second;
       CAPTURE(one);
       CAPTURE(other);
       Node server(steps[one]);
