@@ -17,7 +17,7 @@ namespace {
 
 struct System {
   std::string name{};
-  std::vector<std::string> command{};  ///< begins with the program, which lies beside this one
+  std::vector<std::string> command{};  ///< begins with the program, as seen from this one
   bool has_workers = false;
 };
 
@@ -27,6 +27,8 @@ const std::vector<System>& systems() {
                                           {"bare design, pool", {"peer-bare", "pool"}, true},
                                           {"ProcessHub, inline", {"peer-processhub"}, true},
                                           {"ProcessHub, pool", {"peer-processhub", "pool"}, true},
+                                          {"profiled, inline", {"../profiled/peer-processhub"}, true},
+                                          {"profiled, pool", {"../profiled/peer-processhub", "pool"}, true},
                                           {"gRPC", {"peer-grpc"}},
                                           {"CAF", {"peer-caf"}, true},
                                           {"NATS", {"peer-nats"}},
@@ -42,7 +44,7 @@ std::vector<System> systems_here() {
     if (!std::filesystem::exists(program)) {
       std::fprintf(
           stderr,
-          "hub-bench: %s is left out: there is no %s (`tools/dev bench --peers` installs what it needs)\n",
+          "hub-bench: %s is left out: there is no %s (`tools/dev bench --peers` brings what it needs)\n",
           system.name.c_str(), program.c_str());
       continue;
     }

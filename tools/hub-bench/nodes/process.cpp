@@ -9,6 +9,7 @@
 #include <array>
 #include <cerrno>
 #include <csignal>
+#include <cstdlib>
 #include <stdexcept>
 #include <system_error>
 #include <utility>
@@ -17,6 +18,8 @@
 
 namespace processhub::hub_bench {
 namespace {
+
+constexpr int kExitPatienceMs = 60'000;
 
 struct Pipe {
   int read = -1;
@@ -63,8 +66,13 @@ Process::Process(Process&& other) noexcept
       pending_(std::move(other.pending_)) {}
 
 Process::~Process() {
-  kill();
   if (to_ >= 0) ::close(to_);
+  // Counts for a profile are written when a process exits, which it does at the end of its input.
+  if (pid_ >= 0 && std::getenv("PH_NODES_EXIT") != nullptr) {
+    pollfd end{from_, 0, 0};
+    ::poll(&end, 1, kExitPatienceMs);
+  }
+  kill();
   if (from_ >= 0) ::close(from_);
 }
 
