@@ -19,20 +19,22 @@ struct System {
   std::string name{};
   std::vector<std::string> command{};  ///< begins with the program, as seen from this one
   bool has_workers = false;
+  bool optional = false;  ///< of another build
 };
 
 const std::vector<System>& systems() {
-  static const std::vector<System> all = {{"raw ZeroMQ", {"peer-zeromq"}},
-                                          {"bare design, inline", {"peer-bare"}},
-                                          {"bare design, pool", {"peer-bare", "pool"}, true},
-                                          {"ProcessHub, inline", {"peer-processhub"}, true},
-                                          {"ProcessHub, pool", {"peer-processhub", "pool"}, true},
-                                          {"profiled, inline", {"../profiled/peer-processhub"}, true},
-                                          {"profiled, pool", {"../profiled/peer-processhub", "pool"}, true},
-                                          {"gRPC", {"peer-grpc"}},
-                                          {"CAF", {"peer-caf"}, true},
-                                          {"NATS", {"peer-nats"}},
-                                          {"Redis", {"peer-redis"}}};
+  static const std::vector<System> all = {
+      {"raw ZeroMQ", {"peer-zeromq"}},
+      {"bare design, inline", {"peer-bare"}},
+      {"bare design, pool", {"peer-bare", "pool"}, true},
+      {"ProcessHub, inline", {"peer-processhub"}, true},
+      {"ProcessHub, pool", {"peer-processhub", "pool"}, true},
+      {"profiled, inline", {"../profiled/peer-processhub"}, true, true},
+      {"profiled, pool", {"../profiled/peer-processhub", "pool"}, true, true},
+      {"gRPC", {"peer-grpc"}},
+      {"CAF", {"peer-caf"}, true},
+      {"NATS", {"peer-nats"}},
+      {"Redis", {"peer-redis"}}};
   return all;
 }
 
@@ -42,9 +44,10 @@ std::vector<System> systems_here() {
   for (auto system : systems()) {
     const auto program = own_folder() / system.command.front();
     if (!std::filesystem::exists(program)) {
+      if (system.optional) continue;
       std::fprintf(
           stderr,
-          "hub-bench: %s is left out: there is no %s (`tools/dev bench --peers` brings what it needs)\n",
+          "hub-bench: %s is left out: there is no %s (`tools/dev bench --peers` installs what it needs)\n",
           system.name.c_str(), program.c_str());
       continue;
     }
