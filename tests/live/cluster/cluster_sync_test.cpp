@@ -60,7 +60,8 @@ TEST_CASE(
     "a node that missed every publication about 1,000 children has the same registry an interval later") {
   live::RelayLab lab(live::RelayLab::Publications::apart);
   auto& cluster = lab.cluster();
-  cluster.set_flags({"--distribution", "guided"}, {});
+  // Who hears no publication for suspect_after asks for them over its sessions, and would miss nothing.
+  cluster.set_flags({"--distribution", "guided", "--suspect_after", "60s"}, {});
   cluster.start(kSix);
   // None of them is its own: who owns a child has to act before a request is answered.
   const auto start_on = [&](const std::string& node, const std::string& prefix) {
