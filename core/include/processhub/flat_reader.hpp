@@ -27,7 +27,7 @@ concept FlatField = WholeNumber<T> || SameAsAny<T, bool, double, std::string>;
 /// Fields of a message, as their types say.
 struct AreFlat {
   template <class... F>
-  auto operator()(F&...) const {
+  auto operator()(const F&...) const {
     constexpr std::size_t kMost = 15;  // of an array that says its size in its first byte
     constexpr bool kFlat = sizeof...(F) <= kMost && (FlatField<F> && ...);
     return std::bool_constant<kFlat>{};

@@ -125,4 +125,11 @@ TEST_CASE("flat reader: a user's own adaptor is not passed by") {
   CHECK(ph::decode<Doubled>(ph::encode(Doubled{21})).value().number == 42);
 }
 
+struct Bits {
+  int few : 4 = 3;
+  PROCESSHUB_FIELDS(few)
+};
+
+TEST_CASE("a message with a bit-field can be sent") { CHECK(processhub::encode(Bits{}) == "\x91\x03"); }
+
 }  // namespace flat_reader_test
