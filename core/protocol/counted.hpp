@@ -8,13 +8,19 @@
 
 namespace processhub::protocol {
 
+/// To any object that counts its owners: by this base, or by intrusive_ptr_add_ref() and _release().
 template <class T>
-struct Counted final : T, boost::intrusive_ref_counter<Counted<T>> {
+using IntrusivePtr = boost::intrusive_ptr<T>;
+template <class T>
+using CountsOwners = boost::intrusive_ref_counter<T>;
+
+template <class T>
+struct Counted final : T, CountsOwners<Counted<T>> {
   explicit Counted(T&& value) : T(std::move(value)) {}
 };
 
 template <class T>
-using CountedPtr = boost::intrusive_ptr<const Counted<T>>;
+using CountedPtr = IntrusivePtr<const Counted<T>>;
 
 template <class T>
 CountedPtr<T> counted(T value) {

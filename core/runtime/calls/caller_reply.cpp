@@ -5,12 +5,12 @@
 namespace processhub::runtime {
 namespace {
 
-void pass_on(EventPort& port, protocol::ReplyRef to, const std::shared_ptr<ReplySink>& sink,
+void pass_on(EventPort* port, protocol::ReplyRef to, const std::shared_ptr<ReplySink>& sink,
              Result<Bytes>&& answer) {
   if (sink) {
     sink->finish(std::move(answer));
   } else if (to) {
-    port.call([&](WorkerEvents& events) { events.on_answer(to, std::move(answer)); });
+    port->call([&](WorkerEvents& events) { events.on_answer(to, std::move(answer)); });
   }
 }
 
@@ -22,11 +22,11 @@ void CallerReply::finish(Result<Bytes> answer) {
   if (!answer && answer.error().code == ErrorCode::no_reply && std::uncaught_exceptions() > 0) {
     answer = Error{ErrorCode::worker_crashed, "the handler threw"};
   }
-  pass_on(*port_, to_, std::exchange(sink_, nullptr), std::move(answer));
+  pass_on(port_, to_, std::exchange(sink_, nullptr), std::move(answer));
 }
 
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer) {
-  pass_on(port, std::exchange(message.reply, {}), std::exchange(message.sink, nullptr), std::move(answer));
+  pass_on(&port, std::exchange(message.reply, {}), std::exchange(message.sink, nullptr), std::move(answer));
 }
 
 }  // namespace processhub::runtime

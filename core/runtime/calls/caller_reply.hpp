@@ -9,6 +9,7 @@
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/open_reply.hpp"
 #include "core/runtime/loop/event_port.hpp"
+#include "core/runtime/workers/cell_ptr.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -17,15 +18,17 @@ namespace processhub::runtime {
 /// call `worker_crashed`.
 class CallerReply final : public OpenReply {
  public:
-  CallerReply(std::shared_ptr<EventPort> port, protocol::ReplyRef to, std::shared_ptr<ReplySink> sink)
-      : port_(std::move(port)), to_(to), sink_(std::move(sink)) {}
+  /// Takes the sink of `call`. Without one the answer needs `port`, which lives as long as `cell`.
+  CallerReply(EventPort& port, const CellPtr& cell, protocol::PostedMessage& call)
+      : port_(&port), cell_(call.sink ? nullptr : cell), to_(call.reply), sink_(std::move(call.sink)) {}
 
   void finish(Result<Bytes> answer) override;
   bool done() const override { return done_.load(std::memory_order_relaxed); }
   void abandon() override { done_.store(true); }
 
  private:
-  std::shared_ptr<EventPort> port_;
+  EventPort* port_;
+  CellPtr cell_;
   protocol::ReplyRef to_;
   std::shared_ptr<ReplySink> sink_;
   std::atomic<bool> done_{false};

@@ -43,13 +43,15 @@ struct Activity {
   MailQueue inbox{};
   const Runner* runner = nullptr;  ///< while running; null: a thread that delivered to an inline handler
   std::chrono::steady_clock::time_point stop_deadline{};
-  bool large_batch = false;  ///< its turn took half a mailbox or more
-  bool saving = false;       ///< in save_state, to be frozen
+  std::shared_ptr<const Bytes> first_state{};  ///< what it is started with, until its turn loads it
+  bool large_batch = false;                    ///< its turn took half a mailbox or more
+  bool saving = false;                         ///< in save_state, to be frozen
   Turn turn{};
 
   /// Between two turns: nothing is lost if another worker gets it.
   bool is_over() const {
-    return inbox.empty() && turn.owed.empty() && !turn.ending && stop_deadline == decltype(stop_deadline){};
+    return inbox.empty() && !first_state && turn.owed.empty() && !turn.ending &&
+           stop_deadline == decltype(stop_deadline){};
   }
 };
 

@@ -3,21 +3,19 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 #include <mutex>
 #include <utility>
 #include <vector>
 
 #include "core/runtime/loop/clock.hpp"
+#include "core/runtime/workers/cell_ptr.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
 
-class WorkerCell;
-
 class TurnGate {
  public:
-  using Cells = std::vector<std::shared_ptr<WorkerCell>>;
+  using Cells = std::vector<CellPtr>;
 
   /// By order, or because nothing may run at all (no quorum): who has to stop then ends without a last turn.
   bool closed() const {
@@ -32,7 +30,7 @@ class TurnGate {
   bool lets_pass(bool stopping) const { return may_run() || (stopping && closed()); }
 
   /// Keeps the worker until the gate changes; false (nothing kept) if it may pass by now.
-  bool park(const std::shared_ptr<WorkerCell>& cell, bool stopping) {
+  bool park(const CellPtr& cell, bool stopping) {
     std::lock_guard lock(mutex_);
     // Announced before the last look, so that set_alive_until either is seen by it or sees the announcement.
     parked_.fetch_add(1);

@@ -10,48 +10,23 @@
 
 namespace processhub::runtime {
 
-void DedicatedSignal::raise() {
-  std::lock_guard lock(mutex_);
-  raised_ = true;
-  changed_.notify_one();
+void intrusive_ptr_add_ref(const WorkerCell* cell) { cell->owners_.fetch_add(1, std::memory_order_relaxed); }
+
+void intrusive_ptr_release(const WorkerCell* cell) {
+  if (cell->owners_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete cell;
 }
 
-void DedicatedSignal::close() {
-  std::lock_guard lock(mutex_);
-  closed_ = true;
-  changed_.notify_one();
-}
-
-bool DedicatedSignal::wait() {
-  std::unique_lock lock(mutex_);
-  changed_.wait(lock, [this] { return raised_ || closed_; });
-  raised_ = false;
-  return !closed_;
-}
-
-WorkerCell::WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::effect::StartWorker& start,
-                       const WorkerClass* worker_class)
-    : WorkerObject(start, worker_class),
-      engine_(std::move(engine)),
-      shutdown_timeout_(start.shutdown_timeout),
+WorkerCell::WorkerCell(SetupPtr setup, const protocol::effect::StartWorker& start)
+    : WorkerObject(start),
+      setup_(std::move(setup)),
       epoch_(start.generation.epoch),
       restarts_(start.generation.restarts),
       role_(start.role),
-      start_reason_(start.reason),
-      has_inline_handlers(worker_class &&
-                          std::any_of(worker_class->handlers.begin(), worker_class->handlers.end(),
-                                      [](const HandlerEntry& h) { return h.run_inline; })) {
+      start_reason_(start.reason) {
   begun.only_prepared = start.prepare;
-  if (const auto& after = start.spec->spec.kind->passivate_after) extras().passivation = Passivation{*after};
-  if (start.spec->spec.kind->executor == Executor::dedicated) extras();
 }
 
 WorkerCell::~WorkerCell() = default;
-
-WorkerCell::Extras& WorkerCell::extras() {
-  if (!extras_) extras_ = std::make_unique<Extras>();
-  return *extras_;
-}
 
 void WorkerCell::rest(ActivityStock& stock) {
   auto& owed = activity_->turn.owed;
@@ -59,25 +34,25 @@ void WorkerCell::rest(ActivityStock& stock) {
   if (activity_->is_over()) stock.put(std::move(activity_));
 }
 
-NodeId WorkerCell::node() const { return engine_->self(); }
-const std::string& WorkerCell::hub_id() const { return engine_->hub_id(); }
+NodeId WorkerCell::node() const { return engine().self(); }
+const std::string& WorkerCell::hub_id() const { return engine().hub_id(); }
 
 // -- what WorkerObject needs of its surroundings
 
-void WorkerCell::arm(TimerId timer, SteadyTime due) { engine_->timers().arm({due, serial(), timer}); }
-void WorkerCell::disarm(TimerId timer, SteadyTime due) { engine_->timers().disarm({due, serial(), timer}); }
+void WorkerCell::arm(TimerId timer, SteadyTime due) { engine().timers().arm({due, serial(), timer}); }
+void WorkerCell::disarm(TimerId timer, SteadyTime due) { engine().timers().disarm({due, serial(), timer}); }
 void WorkerCell::watch(MonitorId monitor, std::string_view id) {
-  engine_->port().call([&](WorkerEvents& events) { events.monitor_from_worker(serial(), monitor, id); });
+  engine().port().call([&](WorkerEvents& events) { events.monitor_from_worker(serial(), monitor, id); });
 }
 void WorkerCell::watch_family(MonitorId monitor) {
-  engine_->port().call(
+  engine().port().call(
       [&](WorkerEvents& events) { events.monitor_family_from_worker(serial(), monitor, id()); });
 }
 void WorkerCell::unwatch(MonitorId monitor) {
-  engine_->port().call([&](WorkerEvents& events) { events.unmonitor_from_worker(serial(), monitor); });
+  engine().port().call([&](WorkerEvents& events) { events.unmonitor_from_worker(serial(), monitor); });
 }
 void WorkerCell::tell_core(protocol::Event event) {
-  engine_->port().call([&](WorkerEvents& events) { events.event_from_worker(std::move(event)); });
+  engine().port().call([&](WorkerEvents& events) { events.event_from_worker(std::move(event)); });
 }
 std::unique_ptr<HubAccess> WorkerCell::make_hub() { return std::make_unique<WorkerHub>(*this); }
 
@@ -98,45 +73,45 @@ void WorkerCell::stop_self() {
 
 void WorkerCell::send_cast(std::string_view to, std::string_view message, Bytes body) {
   if (given_up()) return;
-  engine_->port().call(
+  engine().port().call(
       [&](WorkerEvents& events) { events.cast_from_worker(to, message, std::move(body), {}); });
 }
 
 void WorkerCell::send_broadcast(std::string_view tag, std::string_view message, Bytes body) {
   if (given_up()) return;
-  engine_->port().call(
+  engine().port().call(
       [&](WorkerEvents& events) { events.broadcast_from_worker(tag, message, std::move(body), false); });
 }
 
 std::function<void()> WorkerCell::expect(std::function<void()> then) {
-  auto cell = given_up() ? nullptr : engine_->find(serial());
+  auto cell = given_up() ? nullptr : engine().find(serial());
   if (!cell) return nullptr;
   const auto call = expect_answer([then = std::move(then)](const Result<Bytes>&) { then(); });
-  return [cell = std::move(cell), call] { cell->engine_->enqueue(cell, CallAnswered{call, Bytes{}}); };
+  return [cell = std::move(cell), call] { cell->engine().enqueue(cell, CallAnswered{call, Bytes{}}); };
 }
 
 void WorkerCell::tell(const std::function<void(WorkerEvents&)>& what) {
-  if (!given_up()) engine_->port().call(what);
+  if (!given_up()) engine().port().call(what);
 }
 
 void WorkerCell::unheard(const Error& error) {
-  engine_->report(protocol::LogLevel::warn,
+  engine().report(protocol::LogLevel::warn,
                   describe() + ": nobody looked at a request that failed: " + error.message);
 }
 
 void WorkerCell::begin_with(Result<ChildSpec> altered) {
-  extras().altered = std::make_unique<const Result<ChildSpec>>(std::move(altered));
+  setup_->altered = std::make_unique<const Result<ChildSpec>>(std::move(altered));
 }
 
 void WorkerCell::send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,
                            const CallOptions& options) {
-  auto cell = given_up() ? nullptr : engine_->find(serial());
+  auto cell = given_up() ? nullptr : engine().find(serial());
   if (!cell) return;
   // The continuation stays here: it must run, or be destroyed, on this worker's turns only.
   auto done = [cell = std::move(cell), call](Result<Bytes> answer) {
-    cell->engine_->enqueue(cell, CallAnswered{call, std::move(answer)});
+    cell->engine().enqueue(cell, CallAnswered{call, std::move(answer)});
   };
-  engine_->port().call([&](WorkerEvents& events) {
+  engine().port().call([&](WorkerEvents& events) {
     events.call_from_worker(to, message, std::move(body), options, std::move(done));
   });
 }
@@ -145,7 +120,13 @@ void WorkerCell::send_call(std::uint64_t call, std::string_view to, std::string_
 
 void WorkerCell::construct() {
   if (altered() != nullptr && !*altered()) throw std::runtime_error(altered()->error().message);
-  WorkerObject::construct(begun.state_refused);
+  auto& kept = asleep() ? passivation()->state : activity_->first_state;
+  WorkerObject::construct(std::move(kept), begun.state_refused);
+}
+
+void WorkerCell::put_away(Bytes kept) {
+  WorkerObject::put_away();
+  passivation()->state = std::make_shared<const Bytes>(std::move(kept));
 }
 
 bool WorkerCell::free_to_freeze() {

@@ -7,12 +7,10 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -21,6 +19,8 @@
 #include "core/runtime/calls/caller_reply.hpp"
 #include "core/runtime/loop/thread_roster.hpp"
 #include "core/runtime/workers/activity.hpp"
+#include "core/runtime/workers/cell_ptr.hpp"
+#include "core/runtime/workers/cell_setup.hpp"
 #include "core/runtime/workers/mailbox.hpp"
 #include "core/runtime/workers/worker_object.hpp"
 #include "core/runtime/workers/worker_pool.hpp"
@@ -28,27 +28,10 @@
 
 namespace processhub::runtime {
 
-class WorkerEngine;
-
 /// A thread that runs turns.
 struct Runner {
   WorkerPool::RunQueue* run_queue = nullptr;  ///< null: the thread of a dedicated worker
   ThreadRoster::Id thread = 0;
-};
-
-/// How the thread of a dedicated worker is told that there is something to do.
-class DedicatedSignal {
- public:
-  void raise();
-  void close();
-  /// False once closed.
-  bool wait();
-
- private:
-  std::mutex mutex_{};
-  std::condition_variable changed_{};
-  bool raised_ = false;
-  bool closed_ = false;
 };
 
 enum class CellState : std::uint8_t {
@@ -66,19 +49,9 @@ struct FreezeOrder {
   std::atomic<bool> hold{false};  ///< takes no messages while it waits to be frozen
 };
 
-/// Of a worker that is put away when it idles.
-struct Passivation {
-  std::chrono::milliseconds after{};
-  std::chrono::steady_clock::time_point last_used{};
-  std::chrono::steady_clock::time_point look_at{};  ///< whether it idles
-  bool due = false;     ///< it idled for so long; the next turn puts it away, if nothing came since
-  bool asleep = false;  ///< its object is gone, its state kept
-};
-
 /// How far its start has come.
 struct StartProgress {
   bool only_prepared = false;  ///< on_start waits for resume
-  bool claimed = false;        ///< of a durable one: the store has answered
   bool up = false;             ///< on_start has returned
   bool state_refused = false;  ///< turn; its class could not read it
 };
@@ -106,8 +79,7 @@ class InlineRecord {
 
 class WorkerCell final : public WorkerObject {
  public:
-  WorkerCell(std::shared_ptr<WorkerEngine> engine, const protocol::effect::StartWorker& start,
-             const WorkerClass* worker_class);
+  WorkerCell(SetupPtr setup, const protocol::effect::StartWorker& start);
   ~WorkerCell() override;
 
   // WorkerContext
@@ -118,10 +90,13 @@ class WorkerCell final : public WorkerObject {
   void finish() override;
   void stop_self() override;
 
-  /// Mostly without a look at the spec, which is in no cache.
-  bool dedicated() const { return extras_ && WorkerObject::spec().executor == Executor::dedicated; }
+  WorkerEngine& engine() const { return *setup_->engine; }
+  const WorkerClass* worker_class() const override { return setup_->worker_class; }
+  bool has_inline_handlers() const { return setup_->has_inline_handlers; }
+  bool dedicated() const { return setup_->dedicated; }
+  std::atomic<bool>& has_thread() const { return setup_->has_thread; }  ///< signal() is set
   StartReason start_reason() const { return start_reason_; }
-  Duration shutdown_timeout() const { return shutdown_timeout_; }
+  Duration shutdown_timeout() const { return setup_->shutdown_timeout; }
   /// A request is under way. Call what is returned, once and on any thread, when its answer is there: `then`
   /// is the turn that follows. Null: nobody would hear it.
   std::function<void()> expect(std::function<void()> then);
@@ -131,6 +106,8 @@ class WorkerCell final : public WorkerObject {
 
   // -- turn: the user's code. Each may throw whatever the user throws.
   void construct();
+  /// The object goes; the next one loads this.
+  void put_away(Bytes kept);
   void take_role(const RoleChange& change);
   /// It waits for no answer and owes none.
   bool free_to_freeze();
@@ -173,22 +150,18 @@ class WorkerCell final : public WorkerObject {
   void rest(ActivityStock& stock);
   /// In its mailbox and in the running batch.
   std::uint32_t messages() const { return activity_ ? activity_->inbox.messages() + batch_messages() : 0; }
-  DedicatedSignal* signal() const { return extras_ ? extras_->signal.get() : nullptr; }
-  void make_signal() { extras_->signal = std::make_unique<DedicatedSignal>(); }  ///< of a dedicated one
+  DedicatedSignal* signal() const { return setup_->signal.get(); }
+  void make_signal() { setup_->signal = std::make_unique<DedicatedSignal>(); }  ///< of a dedicated one
   /// Null: it never sleeps.
   Passivation* passivation() const {
-    return extras_ && extras_->passivation ? &*extras_->passivation : nullptr;
+    return setup_->passivation.after.count() > 0 ? &setup_->passivation : nullptr;
   }
-  bool asleep() const { return passivation() != nullptr && passivation()->asleep; }
+  bool asleep() const { return setup_->passivation.asleep; }
   bool gone() const { return state == CellState::gone; }
 
  private:
-  /// What few workers have.
-  struct Extras {
-    std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; null: its spec is as it is
-    std::unique_ptr<DedicatedSignal> signal{};           ///< shard lock, as the next one; set once
-    std::optional<Passivation> passivation{};
-  };
+  friend void intrusive_ptr_add_ref(const WorkerCell* cell);
+  friend void intrusive_ptr_release(const WorkerCell* cell);
 
   void unheard(const Error& error) override;
   const ChildSpec& spec() const override {
@@ -207,17 +180,15 @@ class WorkerCell final : public WorkerObject {
   void send_broadcast(std::string_view tag, std::string_view message, Bytes body) override;
   void send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,
                  const CallOptions& options) override;
-  Extras& extras();
-  const Result<ChildSpec>* altered() const { return extras_ ? extras_->altered.get() : nullptr; }
+  const Result<ChildSpec>* altered() const { return setup_->altered.get(); }
   void show_batch();  ///< turn lock
 
   // A node may run a million cells: small members stand together, so that none is padded.
-  const std::shared_ptr<WorkerEngine> engine_;
-  std::unique_ptr<Extras> extras_{};      // set before the first turn
+  const SetupPtr setup_;
   std::unique_ptr<Activity> activity_{};  // shard lock; it stays while the worker is running, or gone
-  const Duration shutdown_timeout_;
-  std::uint64_t epoch_;  // turn, and while frozen; so is the next one
+  std::uint64_t epoch_;                   // turn, and while frozen; so is the next one
   std::uint32_t restarts_;
+  mutable std::atomic<std::uint32_t> owners_{0};
   Role role_;  // turn
   const StartReason start_reason_;
   std::atomic<bool> given_up_{false};  // written under the turn lock
@@ -228,16 +199,14 @@ class WorkerCell final : public WorkerObject {
   std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
   FreezeOrder freeze{};
   std::atomic<std::uint16_t> merges_waiting{0};
-  std::atomic<bool> has_thread{false};  ///< signal() is set
 
   // -- shard lock
   CellState state = CellState::queued;
   StopReason stop_reason = StopReason::user;
   StartProgress begun{};
-  bool with_mail = false;  ///< in that list of its shard
-  /// It takes messages from any thread: it is up, and does not stop.
-  bool direct = false;
-  const bool has_inline_handlers;
+  bool claimed : 1 = false;            ///< of a durable one: the store has answered
+  bool with_mail : 1 = false;          ///< in that list of its shard
+  bool direct : 1 = false;             ///< it takes messages from any thread: it is up, and does not stop
   InlineRecord inlines{};              ///< changed in turns, read while idle
   std::uint32_t sender_paused_at = 0;  ///< turn; `handled` when it last let mail gather in vain
 };

@@ -55,8 +55,9 @@ WorkerEngine::WorkerEngine(const HubConfig& config, NodeId self, std::shared_ptr
 
 void WorkerEngine::start(const protocol::effect::StartWorker& start) {
   loop_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
-  const auto worker_class = start.keep_state ? state_keeper() : types_->find(start.spec->spec.kind->type);
-  auto cell = std::make_shared<WorkerCell>(shared_from_this(), start, worker_class.get());
+  bool altered = false;  // by hooks that see it first
+  port_.call([&](WorkerEvents& events) { altered = events.alters_starts(); });
+  const CellPtr cell(new WorkerCell(setup_for(start, altered), start));
   if (start.spec->spec.kind->durable && store_)
     cell->make_durable(
         store_, start,
@@ -68,17 +69,24 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
   {
     Lock lock(shard.mutex);
     if (closing()) return;
-    shard.cells.emplace(start.serial, cell);
+    if (start.state) cell->activity_from(shard.activities).first_state = start.state;
+    shard.cells.insert(cell);
   }
-  bool waits = false;  // for the hooks that see it first
+  if (!altered) return first_turn(cell);
   port_.call([&](WorkerEvents& events) {
-    waits = events.alters_starts();
-    if (!waits) return;
-    events.on_starting(start.spec->spec, [engine = shared_from_this(), cell](Result<ChildSpec> altered) {
-      engine->begin(cell, std::move(altered));
-    });
+    events.on_starting(start.spec->spec,
+                       [cell](Result<ChildSpec> spec) { cell->engine().begin(cell, std::move(spec)); });
   });
-  if (!waits) first_turn(cell);
+}
+
+SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, bool altered) {
+  const auto& kind = *start.spec->spec.kind;
+  const auto* worker_class = (start.keep_state ? state_keeper() : types_->find(kind.type)).get();
+  const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, start)); };
+  if (altered || kind.passivate_after || kind.executor == Executor::dedicated) return make();
+  auto& shared = setups_[worker_class];
+  if (!shared || shared->shutdown_timeout != start.shutdown_timeout) shared = make();
+  return shared;
 }
 
 /// A durable one begins when the store has given it its state.
@@ -94,8 +102,9 @@ void WorkerEngine::wake(std::uint64_t serial) {
     std::lock_guard lock(shard.mutex);
     const auto known = shard.cells.find(serial);
     if (known == shard.cells.end()) return;
-    cell = known->second;
-    const bool unclaimed = cell->state == CellState::queued && !std::exchange(cell->begun.claimed, true);
+    cell = *known;
+    const bool unclaimed = cell->state == CellState::queued && !cell->claimed;
+    if (unclaimed) cell->claimed = true;
     if (closing() || (cell->state != CellState::idle && !unclaimed))
       return;  // it looks at the end of its turn
     cell->state = CellState::queued;
@@ -117,8 +126,8 @@ void WorkerEngine::stop(std::uint64_t serial, StopReason reason) {
   auto& shard = table_.shard(serial);
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
-  if (it == shard.cells.end() || it->second->stopping) return;
-  CellPtr cell = it->second;
+  if (it == shard.cells.end() || (*it)->stopping) return;
+  CellPtr cell = *it;
   cell->stop_reason = reason;
   cell->stopping = true;
   cell->direct = false;
@@ -188,18 +197,18 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
   Lock lock(shard.mutex);
   for (;;) {
     auto it = shard.cells.find(serial);
-    if (it == shard.cells.end() || !admits(*it->second, path)) return false;
-    if (!full(*it->second, message)) {
-      admit(lock, shard, it->second, message, left);
+    if (it == shard.cells.end() || !admits(**it, path)) return false;
+    if (!full(**it, message)) {
+      admit(lock, shard, *it, message, left);
       return true;
     }
-    if (limits_.policy == MailboxPolicy::block && may_wait(*it->second, path)) {
+    if (limits_.policy == MailboxPolicy::block && may_wait(**it, path)) {
       ++shard.waiting_for_room;
       shard.room.wait(lock);
       --shard.waiting_for_room;
       continue;
     }
-    const CellPtr cell = it->second;
+    const CellPtr cell = *it;
     if (limits_.policy == MailboxPolicy::drop_oldest) {
       MailQueue dropped;
       while (full(*cell, message)) {
@@ -285,7 +294,7 @@ void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol
 /// The handler to run right here, if the gate allows it.
 const HandlerEntry* WorkerEngine::inline_handler(const WorkerCell& cell,
                                                  const protocol::PostedMessage& message) const {
-  if (!cell.has_inline_handlers || cell.state != CellState::idle || cell.durable() != nullptr ||
+  if (!cell.has_inline_handlers() || cell.state != CellState::idle || cell.durable() != nullptr ||
       !cell.begun.up || cell.asleep())
     return nullptr;
   if (!cell.inlines.allowed()) return nullptr;
@@ -322,7 +331,7 @@ void WorkerEngine::report(protocol::LogLevel level, std::string text) {
 // -- schedule
 
 void WorkerEngine::schedule(CellPtr cell) {
-  if (cell->has_thread.load(std::memory_order_acquire)) return cell->signal()->raise();
+  if (cell->has_thread().load(std::memory_order_acquire)) return cell->signal()->raise();
   pool_.push(std::move(cell));
 }
 
@@ -466,7 +475,7 @@ std::vector<protocol::PostedMessage> WorkerEngine::remove(WorkerCell& cell) {
       left.append(std::exchange(activity->inbox, {}));
     }
     if (auto it = shard.cells.find(cell.serial()); it != shard.cells.end()) {
-      keep = std::move(it->second);
+      keep = *it;
       shard.cells.erase(it);
       if (cell.asleep()) --shard.asleep;
     }

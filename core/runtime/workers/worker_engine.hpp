@@ -132,6 +132,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   std::unique_ptr<MailItem> drop_oldest(WorkerCell& cell);
 
   // Schedule.
+  SetupPtr setup_for(const protocol::effect::StartWorker& start, bool altered);
   void begin(const CellPtr& cell, Result<ChildSpec> altered);
   void first_turn(const CellPtr& cell);
   void schedule(CellPtr cell);
@@ -173,6 +174,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   WorkerCounters counters_{};
   TurnGate gate_{};
   WorkerTable table_{};
+  protocol::HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the newest shared one
   WorkerPool pool_;
   WorkerTimers timers_{};
   ThreadRoster roster_{};

@@ -8,8 +8,8 @@
 
 namespace processhub::runtime {
 
-WorkerObject::WorkerObject(const protocol::effect::StartWorker& start, const WorkerClass* worker_class)
-    : class_(worker_class), serial_(start.serial), spec_(start.spec), state_(start.state) {}
+WorkerObject::WorkerObject(const protocol::effect::StartWorker& start)
+    : serial_(start.serial), spec_(start.spec) {}
 
 WorkerObject::~WorkerObject() = default;
 
@@ -143,16 +143,15 @@ std::uint64_t WorkerObject::expect_answer(std::function<void(Result<Bytes>)> the
 
 // -- the user's code
 
-void WorkerObject::construct(bool& state_refused) {
-  worker_ = make_worker(spec(), class_, node());
+void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
+  worker_ = make_worker(spec(), worker_class(), node());
   attach(*worker_, this);
   state_refused = durable_ != nullptr;
-  auto state = std::exchange(state_, nullptr);
   if (!state && durable_) state = durable_->take_state();
   state_refused = false;
-  if (!state || !class_->load) return;
+  if (!state || !worker_class()->load) return;
   state_refused = true;
-  class_->load(*worker_, *state);
+  worker_class()->load(*worker_, *state);
   state_refused = false;
 }
 
@@ -192,7 +191,7 @@ void WorkerObject::run_monitor(const MonitorNews& news) {
 
 void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
   if (follows()) return durable_->follow(revision, state);
-  if (class_->merge) class_->merge(*worker_, state);
+  if (worker_class()->merge) worker_class()->merge(*worker_, state);
 }
 
 // -- of a durable one
@@ -212,11 +211,13 @@ void WorkerObject::catch_up() {
   worker_->on_stop(StopReason::passivation);
   destroy();
   bool state_refused = false;
-  construct(state_refused);
+  construct(nullptr, state_refused);
   worker_->on_start(StartReason::activation);
 }
 
-Bytes WorkerObject::record() { return class_->record ? class_->record(*worker_) : class_->save(*worker_); }
+Bytes WorkerObject::record() {
+  return worker_class()->record ? worker_class()->record(*worker_) : worker_class()->save(*worker_);
+}
 
 void WorkerObject::run(const std::function<void()>& code) {
   if (!durable_) return code();
@@ -280,10 +281,9 @@ bool WorkerObject::run_reminders(const DurableLife::Handle& handle) {
                                  handle);
 }
 
-void WorkerObject::put_away(Bytes state) {
+void WorkerObject::put_away() {
   drop_object();
   if (durable_) durable_->put_away();
-  state_ = std::make_shared<const Bytes>(std::move(state));
 }
 
 void WorkerObject::destroy() {

@@ -1,4 +1,4 @@
-// WorkerObject: one instance of a user's class, and the WorkerContext that it sees: its state, its timers,
+// WorkerObject: one instance of a user's class, and the WorkerContext that it sees: its timers,
 // the calls it waits for, the children it monitors. The same for a worker on a thread (WorkerCell) and for
 // one in the simulator, which bring the clock, the mailbox and the way to the hub. Turns of the worker only.
 #pragma once
@@ -26,7 +26,7 @@ class WorkerObject : public WorkerContext {
  public:
   using SteadyTime = std::chrono::steady_clock::time_point;
 
-  WorkerObject(const protocol::effect::StartWorker& start, const WorkerClass* worker_class);
+  explicit WorkerObject(const protocol::effect::StartWorker& start);
   ~WorkerObject() override;
 
   const std::string& id() const override { return spec_->spec.id; }
@@ -54,15 +54,15 @@ class WorkerObject : public WorkerContext {
   void forget_reminder(std::string_view name) override;
 
   std::uint64_t serial() const { return serial_; }
-  const WorkerClass* worker_class() const { return class_; }
-  std::string describe() const;  ///< for reports
+  virtual const WorkerClass* worker_class() const = 0;  ///< null: unknown type
+  std::string describe() const;                         ///< for reports
   bool constructed() const { return worker_ != nullptr; }
   Worker& worker() { return *worker_; }
 
   // -- the user's code: each may throw whatever the user throws
-  /// Builds the object and loads the state that it was given, or that was kept. `state_refused`: its class
+  /// Builds the object and loads `state`; if that is null, what the store gave. `state_refused`: its class
   /// could not read it.
-  void construct(bool& state_refused);
+  void construct(std::shared_ptr<const Bytes> state, bool& state_refused);
   void run_timer(TimerId timer);
   void run_continuation(CallAnswered& answered);
   void run_monitor(const MonitorNews& news);
@@ -91,11 +91,10 @@ class WorkerObject : public WorkerContext {
 
   /// Of the message that is being handled.
   void set_topic(std::shared_ptr<const TopicMessage> topic) { own().topic = std::move(topic); }
-  /// Keeps the state; the object goes.
-  void put_away(Bytes state);
-  const Bytes& kept_state() const { return *state_; }
 
  protected:
+  /// The object goes, until the next construct().
+  void put_away();
   /// Of this life; without the id.
   virtual const ChildSpec& spec() const { return *spec_->spec.kind; }
   /// False: its thread was given up, and nobody hears it any more.
@@ -157,12 +156,10 @@ class WorkerObject : public WorkerContext {
                     std::function<void()> action);
   MonitorId add_monitor(std::function<void(const ChildNews&)> then);
 
-  const WorkerClass* const class_;  ///< null: unknown type
   std::unique_ptr<Worker> worker_{};
   std::unique_ptr<Own> own_{};
   const std::uint64_t serial_;
   const protocol::SpecPtr spec_;
-  std::shared_ptr<const Bytes> state_;  ///< to be loaded, or kept while it is passivated
   std::unique_ptr<Durable> durable_{};
 };
 

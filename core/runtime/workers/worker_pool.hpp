@@ -15,10 +15,9 @@
 #include <mutex>
 #include <vector>
 
-namespace processhub::runtime {
+#include "core/runtime/workers/cell_ptr.hpp"
 
-class WorkerCell;
-using CellPtr = std::shared_ptr<WorkerCell>;
+namespace processhub::runtime {
 
 class WorkerPool {
  public:

@@ -17,10 +17,19 @@
 namespace processhub::runtime {
 
 class WorkerTable {
+  /// Hash and equality. A cell knows its serial: a map would be twice as large.
+  struct BySerial {
+    using is_transparent = void;
+    static std::uint64_t of(std::uint64_t serial) { return serial; }
+    static std::uint64_t of(const CellPtr& cell) { return cell->serial(); }
+    std::size_t operator()(const auto& one) const { return absl::Hash<std::uint64_t>()(of(one)); }
+    bool operator()(const auto& a, const auto& b) const { return of(a) == of(b); }
+  };
+
  public:
   struct alignas(64) Shard {
     SpinLock mutex{};
-    protocol::HashMap<std::uint64_t, CellPtr> cells{};
+    protocol::HashSet<CellPtr, BySerial, BySerial> cells{};
     std::condition_variable_any room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};
@@ -41,7 +50,7 @@ class WorkerTable {
       std::erase_if(with_mail, [&](std::uint64_t serial) {
         const auto found = cells.find(serial);
         if (found == cells.end()) return true;
-        auto& cell = *found->second;
+        auto& cell = **found;
         // What it owed after its last turn may be answered by now, as a durable one's is.
         if (cell.state == CellState::idle && cell.activity() != nullptr) cell.rest(activities);
         const std::uint64_t messages = cell.messages();
@@ -65,13 +74,13 @@ class WorkerTable {
     auto& s = shard(serial);
     std::lock_guard lock(s.mutex);
     auto it = s.cells.find(serial);
-    return it == s.cells.end() ? nullptr : it->second;
+    return it == s.cells.end() ? nullptr : *it;
   }
   std::vector<CellPtr> all() {
     std::vector<CellPtr> cells;
     for (auto& s : shards_) {
       std::lock_guard lock(s.mutex);
-      for (const auto& [serial, cell] : s.cells) cells.push_back(cell);
+      cells.insert(cells.end(), s.cells.begin(), s.cells.end());
     }
     return cells;
   }

@@ -252,8 +252,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     return fine;
   }
 
-  const auto answer = std::make_shared<CallerReply>(std::shared_ptr<EventPort>(cell_, &engine_.port()),
-                                                    message.reply, std::exchange(message.sink, nullptr));
+  const auto answer = std::make_shared<CallerReply>(engine_.port(), cell_, message);
   if (!cell_->answering(answer)) {
     answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
     return true;
@@ -358,7 +357,7 @@ TurnEnd WorkerTurn::freeze() {
   protocol::event::WorkerFrozen frozen{cell_->serial(), true, false, false, {}, {}, {}};
   const bool wanted = engine_.begin_saving(*cell_);
   if (wanted && cell_->asleep()) {
-    frozen.state = cell_->kept_state();
+    frozen.state = *cell_->passivation()->state;
     frozen.has_state = frozen.frozen = true;
   } else if (wanted && *save) {
     const auto step = user_code([&] { frozen.state = (*save)(cell_->worker()); });

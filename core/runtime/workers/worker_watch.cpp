@@ -70,7 +70,7 @@ bool WorkerEngine::hand_to_own_thread(const CellPtr& cell, const Runner& runner)
     roster_.spawn([self = shared_from_this(), cell](ThreadRoster::Id thread) {
       self->run_dedicated_thread(cell, thread);
     });
-    cell->has_thread.store(true, std::memory_order_release);
+    cell->has_thread().store(true, std::memory_order_release);
     cell->signal()->raise();
   } catch (const std::system_error& e) {
     WorkerTurn(*this, cell, &runner).fail_start(std::string("no thread for a dedicated worker: ") + e.what());
@@ -109,7 +109,7 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
   if (it == shard.cells.end()) return;
-  const CellPtr cell = it->second;
+  const CellPtr cell = *it;
   // on_stop may have begun since, with a deadline of its own.
   if (Clock::now() < cell->activity()->stop_deadline) return;
   const bool idle = cell->state == CellState::idle;
@@ -266,6 +266,7 @@ void WorkerEngine::drop_everything() {
   for (const auto& cell : table_.all()) drop(cell);
   pool_.clear();
   gate_.clear();
+  setups_.clear();  // they own this engine
 }
 
 void WorkerEngine::drop(const CellPtr& cell) {

@@ -20,11 +20,12 @@ void HostedReply::finish(Result<Bytes> answer) {
 
 HostedWorker::HostedWorker(HostedWorkers& host, const protocol::effect::StartWorker& start,
                            std::shared_ptr<const WorkerClass> worker_class)
-    : WorkerObject(start, worker_class.get()),
+    : WorkerObject(start),
       host_(host),
       generation_(start.generation),
       role_(start.role),
-      class_(std::move(worker_class)) {}
+      class_(std::move(worker_class)),
+      kept_(start.state) {}
 
 HostedWorker::~HostedWorker() = default;
 

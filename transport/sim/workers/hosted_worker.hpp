@@ -77,7 +77,14 @@ class HostedWorker final : public runtime::WorkerObject {
   /// Takes the oldest message out of the mailbox; there must be one.
   protocol::PostedMessage drop_oldest();
 
-  void construct() { WorkerObject::construct(state_refused); }
+  const WorkerClass* worker_class() const override { return class_.get(); }
+  void construct() { WorkerObject::construct(std::move(kept_), state_refused); }
+  /// The object goes; the next one loads this.
+  void put_away(Bytes kept) {
+    WorkerObject::put_away();
+    kept_ = std::make_shared<const Bytes>(std::move(kept));
+  }
+  const Bytes& kept_state() const { return *kept_; }
   /// It waits for no answer and owes none.
   bool free_to_freeze();
   /// Nothing would be lost with its object but its state.
@@ -123,6 +130,7 @@ class HostedWorker final : public runtime::WorkerObject {
   Generation generation_;
   Role role_;
   const std::shared_ptr<const WorkerClass> class_;  ///< null: unknown type
+  std::shared_ptr<const Bytes> kept_;               ///< for the next object to load
 };
 
 }  // namespace processhub::sim

@@ -9,7 +9,7 @@ namespace turn_gate_test {
 using processhub::Time;
 using processhub::runtime::TurnGate;
 
-const std::shared_ptr<processhub::runtime::WorkerCell> kSomebody{};
+const processhub::runtime::CellPtr kSomebody{};
 
 TEST_CASE("a gate that closes while somebody who has to stop goes to wait does not keep that one") {
   TurnGate gate;

@@ -116,6 +116,19 @@ TEST_CASE("an idle worker saves its state and its object goes, and the next mess
   }
 }
 
+TEST_CASE("a worker sleeps by itself, whatever others of its class do that start before and after it") {
+  Sleepers t;
+  t.start_up(2, "sleeper", Executor::pooled, {});
+  t.start_idler();
+  t.start_up(3, "sleeper", Executor::pooled, {});
+  for (const std::uint64_t serial : {1, 2, 3}) t.said(t.call(serial, Say{std::to_string(serial)}));
+  REQUIRE(t.log->wait_for("saves 1"));
+  for (const std::uint64_t serial : {3, 2, 1})
+    CHECK(t.said(t.call(serial, Now{})).text == std::to_string(serial));
+  CHECK_FALSE(t.log->has("saves 2"));
+  CHECK_FALSE(t.log->has("saves 3"));
+}
+
 TEST_CASE(
     "a worker stays awake while it has a timer, owes an answer or works, and sleeps when that is over") {
   Sleepers t;

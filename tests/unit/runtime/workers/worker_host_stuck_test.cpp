@@ -95,6 +95,17 @@ TEST_CASE("a worker whose turn does not return is reported, ended and its pool t
   CHECK(t.events.downs_of(1) == 1);
 }
 
+TEST_CASE("a worker has its own time to stop, whatever others of its class have") {
+  Hangers t;
+  t.start_up(3, "on_stop", Executor::pooled, 40ms);
+  t.start_up(4, "on_stop", Executor::pooled, kShort);
+  for (const std::uint64_t serial : {3, 4}) t.host->stop(serial, StopReason::user);
+  CHECK(t.events.wait_down(3).why == "did not stop within 40 ms");
+  CHECK(t.events.wait_down(4).why == "did not stop within 30 ms");
+  t.door->open();
+  CHECK(t.log->wait_for("destroyed", 2));
+}
+
 TEST_CASE("a dedicated worker that does not return is left behind") {
   Hangers t;
   t.start_up(1, "handler", Executor::dedicated, kShort);

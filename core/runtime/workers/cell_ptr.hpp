@@ -1,0 +1,14 @@
+// CellPtr: owns a WorkerCell together with others, in one word. Any thread.
+#pragma once
+
+#include "core/protocol/counted.hpp"
+
+namespace processhub::runtime {
+
+class WorkerCell;
+void intrusive_ptr_add_ref(const WorkerCell* cell);
+void intrusive_ptr_release(const WorkerCell* cell);
+
+using CellPtr = protocol::IntrusivePtr<WorkerCell>;
+
+}  // namespace processhub::runtime
