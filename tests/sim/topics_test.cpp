@@ -253,6 +253,14 @@ class Counting : public Worker {
   void tell(const Tell&) { over = true; }
 };
 
+class Once : public Worker {
+ public:
+  static void handlers(Handlers<Once>& h) { h.on<&Once::tell>(); }
+
+ private:
+  void tell(const Tell& /*tell*/) { ctx().publish("counts.other", Count{1}, {.reliable = true}); }
+};
+
 /// What the child heard in all its lives, wherever they were.
 std::vector<std::string>& diary() {
   static std::vector<std::string> lines;
@@ -291,7 +299,7 @@ struct Trip {
   static testing::ClusterOptions options(std::uint64_t seed, const std::string& migration) {
     testing::ClusterOptions out;
     out.seed = seed;
-    out.types.add<Counting>("counting").add<Mover>("mover");
+    out.types.add<Counting>("counting").add<Mover>("mover").add<Once>("once");
     out.config.migration.name = migration;
     return out;
   }
@@ -406,6 +414,39 @@ TEST_CASE("topics: a worker that moves gets nothing old of a node that is gone")
     cluster.run_for(300ms);
   }
   CHECK(diary().size() == heard);
+}
+
+TEST_CASE("topics: of a publisher that only its next node heard, a worker gets what came since it listens") {
+  for (const std::string migration : {"cold_swap", "hot_swap"}) {
+    for (const bool listened : {true, false}) {
+      CAPTURE(migration);
+      CAPTURE(listened);
+      diary().clear();
+      testing::Cluster cluster(Trip::options(1, migration));
+      cluster.add_nodes({"a", "b", "c", "gone"});
+      REQUIRE(cluster.settle());
+      const auto listen = [&] {
+        REQUIRE(cluster.start("b", {{.id = "mover", .type = "mover"}}));
+        REQUIRE(cluster.runs_on("mover").front() != "a");
+        REQUIRE(cluster.migrate("b", "mover", "b"));
+      };
+      if (listened) listen();
+      REQUIRE(cluster.start("a", {{.id = "once", .type = "once"}}));
+      REQUIRE(cluster.migrate("a", "once", "gone"));
+      cluster.cut("gone", "b");
+      cluster.cut("gone", "c");
+      REQUIRE(cluster.cast("gone", "once", Tell{}));
+      cluster.run_for(10ms);
+      cluster.crash("gone");
+      cluster.run_for(listened ? 5s : 50ms);
+      if (!listened) listen();
+      REQUIRE(cluster.migrate("a", "mover", "c"));
+      REQUIRE(diary().empty());
+      REQUIRE(cluster.migrate("a", "mover", "a"));
+      cluster.run_for(2s);
+      CHECK(diary().size() == (listened ? 1 : 0));
+    }
+  }
 }
 
 TEST_CASE("topics: whoever subscribes again has missed nothing meanwhile") {

@@ -49,6 +49,15 @@ class TopicLog {
     const auto log = logs_.find(publisher);
     return log == logs_.end() ? otherwise : log->second.front()->order;
   }
+  /// The same of those that came at that time or later.
+  std::uint64_t first_since(NodeId publisher, Time time, std::uint64_t otherwise) const {
+    const auto log = logs_.find(publisher);
+    if (log == logs_.end()) return otherwise;
+    const auto& items = log->second;
+    const auto later =
+        std::partition_point(items.begin(), items.end(), [&](const Item& i) { return i->came < time; });
+    return later == items.end() ? otherwise : (*later)->order;
+  }
   /// In order, from the first after this one on, while visit(item) says true.
   template <class Visit>
   void after(NodeId publisher, std::uint64_t order, Visit visit) const {

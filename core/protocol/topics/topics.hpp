@@ -95,6 +95,7 @@ class Topics {
     bool begun = false;   ///< it is posted what comes; before, that stays in the logs
     Had had{};            ///< before it begins all that it had; then what has yet to come here
     Had back{};           ///< all before the first that came back
+    Time since{};         ///< its child listens, in this life and earlier ones
     Time until = kNever;  ///< then it is not told any more what it had elsewhere
     NodeId to{};          ///< its child goes on there
     /// What a durable worker had handled, and perhaps not saved, when it ended. `had` is behind these, and
@@ -104,6 +105,7 @@ class Topics {
   /// Of a child without a worker here.
   struct Parted {
     Had had{};
+    Time since{};
     Time until{};
     NodeId to{};
     bool placed = true;  ///< false: it moved on before it was told here what it had; that follows it
@@ -132,8 +134,8 @@ class Topics {
   void end(Listener& listener, std::vector<PostedMessage>& leftovers);
   void begin(std::uint64_t serial, Listener& listener);
   void look_at_listeners();
-  void tell_place(const Uid& uid, Had had, NodeId to);
-  Had read_place(const TopicPlace& place, const std::function<bool(NodeId)>& is_up) const;
+  void tell_place(const Uid& uid, Had had, Time since, NodeId to);
+  Had read_place(const TopicPlace& place, Time since, const std::function<bool(NodeId)>& is_up) const;
 
   Context& ctx_;
   Publications& publications_;

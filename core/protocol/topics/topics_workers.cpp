@@ -13,6 +13,8 @@ namespace {
 constexpr Duration kPlacePatience = std::chrono::seconds(1);
 /// For the next life of a worker.
 constexpr Duration kKept = std::chrono::minutes(1);
+/// Of a publisher that is gone. The worker may have had older ones, on a node that has forgotten it since.
+constexpr Duration kOldestOwed = kKept / 2;
 }  // namespace
 
 std::uint64_t Topics::come_here(NodeId publisher) const {
@@ -48,6 +50,7 @@ void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
   if (!fresh) return;
   auto& listener = at->second;
   listener.uid = child->uid;
+  listener.since = ctx_.now;
   if (child->state == LocalState::running) {  // from now on
     listener.up = listener.placed = listener.begun = true;
     return;
@@ -55,6 +58,7 @@ void Topics::on(const event::SubscribeTopic& e, const LocalChild* child) {
   auto before = parted_.extract(child->uid);
   if (!before.empty() && ctx_.now < before.mapped().until) {
     listener.had = std::move(before.mapped().had);
+    listener.since = before.mapped().since;
     listener.undone = std::move(before.mapped().undone);
     listener.placed = before.mapped().placed;
   } else {
@@ -154,8 +158,9 @@ void Topics::on_worker_down(std::uint64_t serial, std::vector<PostedMessage>& le
   unplaced_.erase({listener.until, serial});
   end(listener, leftovers);
   if (listener.to && listener.placed) return;  // told
-  parted_[listener.uid] = {std::move(listener.had), ctx_.now + kKept, listener.to, listener.placed,
-                           std::move(listener.undone)};
+  parted_[listener.uid] = {std::move(listener.had), listener.since,
+                           ctx_.now + kKept,        listener.to,
+                           listener.placed,         std::move(listener.undone)};
 }
 
 void Topics::on_undelivered(const event::Undelivered& back) {
@@ -183,21 +188,22 @@ void Topics::purge() {
 // -- to and from other nodes
 
 /// Names each publisher that this node knows, also one that began after the worker had ended.
-void Topics::tell_place(const Uid& uid, Had had, NodeId to) {
+void Topics::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
   for (const auto& [publisher, order] : had_by_now({})) had.try_emplace(publisher, 0);
-  TopicPlace place{uid, {}};
+  TopicPlace place{uid, {}, ctx_.now - since};
   for (const auto& [publisher, order] : had) place.had.push_back({publisher, order});
   links_.send(to, Lane::control, place);
 }
 
-/// A publisher that is not named has just begun, or it is gone: the other node never met it, or has forgotten
-/// it. Then nothing of it is owed.
-Topics::Had Topics::read_place(const TopicPlace& place, const std::function<bool(NodeId)>& is_up) const {
+/// A publisher that is not named has just begun, or it is gone and the other node never heard it. Then only
+/// what came while the child listened is owed.
+Topics::Had Topics::read_place(const TopicPlace& place, Time since,
+                               const std::function<bool(NodeId)>& is_up) const {
   Had had;
   for (const auto& one : place.had) had[one.publisher] = one.order;
   for (const auto& [publisher, stream] : streams_)
-    if (!is_up(publisher) && ctx_.now > stream.last_came + kPlacePatience)
-      had.try_emplace(publisher, stream.taken);
+    if (!is_up(publisher))
+      had.try_emplace(publisher, others_.first_since(publisher, since, stream.taken + 1) - 1);
   return had;
 }
 
@@ -205,7 +211,8 @@ void Topics::hand_over(const LocalChild& child, NodeId to) {
   const auto at = listeners_.find(child.serial);
   if (at == listeners_.end() || at->second.begun) return;
   at->second.to = to;
-  if (at->second.placed) tell_place(child.uid, place_before(at->second.undone, at->second.had), to);
+  if (at->second.placed)
+    tell_place(child.uid, place_before(at->second.undone, at->second.had), at->second.since, to);
 }
 
 void Topics::on_gone(const Uid& uid, NodeId to) {
@@ -225,25 +232,27 @@ void Topics::on_elsewhere(const Uid& uid, NodeId node) {
 }
 
 void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
-  auto had = read_place(place, is_up);
+  const auto since = ctx_.now - std::min(place.age.value_or(kOldestOwed), kOldestOwed);
+  auto had = read_place(place, since, is_up);
   const auto at = local == nullptr ? listeners_.end() : listeners_.find(local->serial);
   if (at == listeners_.end()) {
     const auto parted = parted_.find(place.uid);
     if (parted != parted_.end() && !parted->second.placed && parted->second.to != NodeId() &&
         parted->second.to != ctx_.self()) {
-      tell_place(place.uid, had, parted->second.to);  // it was here only for a moment
+      tell_place(place.uid, had, since, parted->second.to);  // it was here only for a moment
       return static_cast<void>(parted_.erase(parted));
     }
     const bool comes = local == nullptr || local->state != LocalState::running || local->follows();
-    if (comes) parted_[place.uid] = {std::move(had), ctx_.now + kKept, {}, true};
+    if (comes) parted_[place.uid] = {std::move(had), since, ctx_.now + kKept, {}, true};
     return;
   }
   auto& listener = at->second;
   if (listener.placed) return;
   unplaced_.erase({listener.until, at->first});
   listener.had = std::move(had);
+  listener.since = since;
   listener.placed = true;
-  if (listener.to) tell_place(place.uid, listener.had, listener.to);
+  if (listener.to) tell_place(place.uid, listener.had, since, listener.to);
   if (listener.up) begin(at->first, listener);
 }
 
@@ -252,7 +261,8 @@ void Topics::look_at_listeners() {
   for (const auto& uid : std::exchange(have_left_, std::exchange(leaving_, {}))) {
     const auto parted = parted_.find(uid);
     if (parted == parted_.end() || !parted->second.placed || !parted->second.to) continue;
-    tell_place(uid, place_before(parted->second.undone, parted->second.had), parted->second.to);
+    tell_place(uid, place_before(parted->second.undone, parted->second.had), parted->second.since,
+               parted->second.to);
     parted_.erase(parted);
   }
   while (!unplaced_.empty() && unplaced_.begin()->first <= ctx_.now) {

@@ -2,12 +2,14 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
+#include "processhub/time.hpp"
 
 namespace processhub::protocol {
 
@@ -60,7 +62,8 @@ struct TopicPlace {
   static constexpr std::string_view name = "topic_place";
   Uid uid{};
   std::vector<TopicHad> had{};
-  PROCESSHUB_FIELDS(uid, had)
+  std::optional<Duration> age{};  ///< for so long it has listened, at least; older versions do not say
+  PROCESSHUB_FIELDS(uid, had, age)
 };
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.
