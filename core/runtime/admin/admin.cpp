@@ -302,8 +302,7 @@ void records(AdminAsked& r) {
   const auto after = r.args.text_or("after", {});
   const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
   r.args.done();
-  // The next id there can be: none has a control character.
-  read_records(r.hub.store(), {after.empty() ? after : after + '\x01', most}, r.answer);
+  read_records(r.hub.store(), after, most, r.answer);
 }
 
 void stored(AdminAsked& r) {

@@ -65,7 +65,7 @@ void note_damage(Json& out, const char* column, const Bytes* bytes) {
   out["damaged"][column] = std::move(hex);
 }
 
-Json to_json(const store::Row& row) {
+Json to_json(const store::Row& row, const std::optional<Record>& record) {
   Json out{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}};
   if (const auto record = protocol::read_spec(row)) {
     const auto spec = record->spec.whole();
@@ -75,7 +75,6 @@ Json to_json(const store::Row& row) {
   } else {
     note_damage(out, "spec", row.spec.get());
   }
-  const auto record = row.record ? decode_record(*row.record) : std::nullopt;
   if (row.record && !record) note_damage(out, "record", row.record.get());
   if (!record) return out;
   put_bytes(out, "state", record->state);
@@ -190,11 +189,20 @@ void describe_record(store::Store* store, const std::string& id, const AnswerAdm
   });
 }
 
-void read_records(store::Store* store, store::Read which, const AnswerAdmin& answer) {
+void read_records(store::Store* store, const std::string& after, std::uint32_t most,
+                  const AnswerAdmin& answer) {
   if (lacks_store(store, answer)) return;
-  store->ask(std::move(which), [answer](const store::Answer& read) {
+  // The next id there can be: none has a control character.
+  const store::Read next{after.empty() ? after : after + '\x01', most};
+  store->ask(next, [store, most, answer](const store::Answer& read) {
     Json out{{"children", Json::array()}, {"more", read.more}};
-    for (const auto& row : read.rows) out["children"].push_back(printable(to_json(row)));
+    for (const auto& row : read.rows) {
+      const auto record = row.record ? decode_record(*row.record) : std::nullopt;
+      // One that has ended only waits to be erased, and an import would bring it back.
+      if (!record || !record->ended) out["children"].push_back(printable(to_json(row, record)));
+    }
+    // Who asks goes on behind the last one that it got.
+    if (read.more && out["children"].empty()) return read_records(store, read.rows.back().id, most, answer);
     answer({0, bytes_of(out)});
   });
 }

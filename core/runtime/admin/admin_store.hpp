@@ -15,7 +15,9 @@ using AnswerAdmin = std::function<void(AdminResult)>;
 
 /// Which revision of its record is there, since when and by whom.
 void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
-void read_records(store::Store* store, store::Read which, const AnswerAdmin& answer);
+/// Of the living children behind an id; empty: from the first on.
+void read_records(store::Store* store, const std::string& after, std::uint32_t most,
+                  const AnswerAdmin& answer);
 /// As read_records() gives them. They live from then on: nodes learn of them in the store. Throws BadRequest
 /// for what is no record; then nothing has been stored.
 void import_records(store::Store* store, const Json& records, const AnswerAdmin& answer);

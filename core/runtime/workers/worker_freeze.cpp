@@ -18,8 +18,8 @@ void WorkerEngine::freeze(const protocol::effect::FreezeWorker& order) {
   auto& shard = table_.shard(order.serial);
   Lock lock(shard.mutex);
   const auto it = shard.cells.find(order.serial);
-  if (it == shard.cells.end() || (*it)->stopping) return;
-  CellPtr cell = *it;
+  if (it == shard.cells.end() || it->second->stopping) return;
+  CellPtr cell = it->second;
   if (cell->state == CellState::frozen) return;
   cell->freeze.how = order.save ? Freeze::with_state : Freeze::without_state;
   cell->freeze.hold = order.hold;
@@ -36,14 +36,14 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
     auto& shard = table_.shard(serial);
     std::lock_guard lock(shard.mutex);
     const auto it = shard.cells.find(serial);
-    if (it == shard.cells.end() || (*it)->freeze.how == Freeze::no) return;
-    auto& cell = **it;
+    if (it == shard.cells.end() || it->second->freeze.how == Freeze::no) return;
+    auto& cell = *it->second;
     cell.freeze.how = Freeze::no;
     const auto* activity = cell.activity();
     const bool has_mail = activity != nullptr && !activity->inbox.empty();
     if (cell.freeze.hold.exchange(false) && cell.state == CellState::idle && has_mail) {
       cell.state = CellState::queued;
-      again = *it;
+      again = it->second;
     }
     goes_on.serial = serial;
     goes_on.busy = activity == nullptr || !activity->saving;
@@ -57,8 +57,8 @@ void WorkerEngine::resume(const protocol::effect::ResumeWorker& resume) {
   auto& shard = table_.shard(resume.serial);
   Lock lock(shard.mutex);
   const auto it = shard.cells.find(resume.serial);
-  if (it == shard.cells.end() || (*it)->state != CellState::frozen) return;
-  CellPtr cell = *it;
+  if (it == shard.cells.end() || it->second->state != CellState::frozen) return;
+  CellPtr cell = it->second;
   cell->set_generation(resume.generation);
   cell->begun.only_prepared = false;
   cell->state = CellState::queued;

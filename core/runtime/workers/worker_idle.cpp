@@ -19,7 +19,7 @@ void WorkerEngine::check_idle(const WorkerTimers::Entry& entry) {
   Lock lock(shard.mutex);
   const auto it = shard.cells.find(entry.serial);
   if (it == shard.cells.end()) return;
-  CellPtr cell = *it;
+  CellPtr cell = it->second;
   auto& passivation = *cell->passivation();
   if (passivation.asleep || passivation.look_at != entry.due) return;
   const auto now = Clock::now();

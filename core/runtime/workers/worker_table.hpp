@@ -17,19 +17,10 @@
 namespace processhub::runtime {
 
 class WorkerTable {
-  /// Hash and equality. A cell knows its serial: a map would be twice as large.
-  struct BySerial {
-    using is_transparent = void;
-    static std::uint64_t of(std::uint64_t serial) { return serial; }
-    static std::uint64_t of(const CellPtr& cell) { return cell->serial(); }
-    std::size_t operator()(const auto& one) const { return absl::Hash<std::uint64_t>()(of(one)); }
-    bool operator()(const auto& a, const auto& b) const { return of(a) == of(b); }
-  };
-
  public:
   struct alignas(64) Shard {
     SpinLock mutex{};
-    protocol::HashSet<CellPtr, BySerial, BySerial> cells{};
+    protocol::HashMap<std::uint64_t, CellPtr> cells{};
     std::condition_variable_any room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};
@@ -50,7 +41,7 @@ class WorkerTable {
       std::erase_if(with_mail, [&](std::uint64_t serial) {
         const auto found = cells.find(serial);
         if (found == cells.end()) return true;
-        auto& cell = **found;
+        auto& cell = *found->second;
         // What it owed after its last turn may be answered by now, as a durable one's is.
         if (cell.state == CellState::idle && cell.activity() != nullptr) cell.rest(activities);
         const std::uint64_t messages = cell.messages();
@@ -74,13 +65,13 @@ class WorkerTable {
     auto& s = shard(serial);
     std::lock_guard lock(s.mutex);
     auto it = s.cells.find(serial);
-    return it == s.cells.end() ? nullptr : *it;
+    return it == s.cells.end() ? nullptr : it->second;
   }
   std::vector<CellPtr> all() {
     std::vector<CellPtr> cells;
     for (auto& s : shards_) {
       std::lock_guard lock(s.mutex);
-      cells.insert(cells.end(), s.cells.begin(), s.cells.end());
+      for (const auto& [serial, cell] : s.cells) cells.push_back(cell);
     }
     return cells;
   }
