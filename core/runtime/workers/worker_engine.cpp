@@ -70,7 +70,7 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
     Lock lock(shard.mutex);
     if (closing()) return;
     if (start.state) cell->activity_from(shard.activities).first_state = start.state;
-    shard.cells.insert(cell);
+    shard.cells.emplace_hint(shard.cells.end(), start.serial, cell);
   }
   if (!altered) return first_turn(cell);
   port_.call([&](WorkerEvents& events) {
@@ -102,7 +102,7 @@ void WorkerEngine::wake(std::uint64_t serial) {
     std::lock_guard lock(shard.mutex);
     const auto known = shard.cells.find(serial);
     if (known == shard.cells.end()) return;
-    cell = *known;
+    cell = known->second;
     const bool unclaimed = cell->state == CellState::queued && !cell->claimed;
     if (unclaimed) cell->claimed = true;
     if (closing() || (cell->state != CellState::idle && !unclaimed))
@@ -126,8 +126,8 @@ void WorkerEngine::stop(std::uint64_t serial, StopReason reason) {
   auto& shard = table_.shard(serial);
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
-  if (it == shard.cells.end() || (*it)->stopping) return;
-  CellPtr cell = *it;
+  if (it == shard.cells.end() || it->second->stopping) return;
+  CellPtr cell = it->second;
   cell->stop_reason = reason;
   cell->stopping = true;
   cell->direct = false;
@@ -197,18 +197,18 @@ bool WorkerEngine::deliver(std::uint64_t serial, protocol::PostedMessage& messag
   Lock lock(shard.mutex);
   for (;;) {
     auto it = shard.cells.find(serial);
-    if (it == shard.cells.end() || !admits(**it, path)) return false;
-    if (!full(**it, message)) {
-      admit(lock, shard, *it, message, left);
+    if (it == shard.cells.end() || !admits(*it->second, path)) return false;
+    if (!full(*it->second, message)) {
+      admit(lock, shard, it->second, message, left);
       return true;
     }
-    if (limits_.policy == MailboxPolicy::block && may_wait(**it, path)) {
+    if (limits_.policy == MailboxPolicy::block && may_wait(*it->second, path)) {
       ++shard.waiting_for_room;
       shard.room.wait(lock);
       --shard.waiting_for_room;
       continue;
     }
-    const CellPtr cell = *it;
+    const CellPtr cell = it->second;
     if (limits_.policy == MailboxPolicy::drop_oldest) {
       MailQueue dropped;
       while (full(*cell, message)) {
@@ -475,7 +475,7 @@ std::vector<protocol::PostedMessage> WorkerEngine::remove(WorkerCell& cell) {
       left.append(std::exchange(activity->inbox, {}));
     }
     if (auto it = shard.cells.find(cell.serial()); it != shard.cells.end()) {
-      keep = *it;
+      keep = std::move(it->second);
       shard.cells.erase(it);
       if (cell.asleep()) --shard.asleep;
     }

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "core/protocol/containers.hpp"
-#include "core/protocol/indexes.hpp"
 #include "core/runtime/workers/spin_lock.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
 
@@ -20,7 +19,8 @@ class WorkerTable {
  public:
   struct alignas(64) Shard {
     SpinLock mutex{};
-    protocol::HashMap<std::uint64_t, CellPtr> cells{};
+    /// Ordered: serials count up, so a start writes where the last one did, and nothing is ever rehashed.
+    protocol::CompactMap<std::uint64_t, CellPtr> cells{};
     std::condition_variable_any room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};
@@ -55,10 +55,7 @@ class WorkerTable {
     }
   };
 
-  /// Serials follow each other, and shards of one size would all grow at the same child.
-  Shard& shard(std::uint64_t serial) {
-    return shards_[protocol::UnevenParts<kShards>::of(serial * 0x9E3779B97F4A7C15ULL)];
-  }
+  Shard& shard(std::uint64_t serial) { return shards_[serial % kShards]; }
   std::array<Shard, 64>& shards() { return shards_; }
 
   CellPtr find(std::uint64_t serial) {

@@ -109,7 +109,7 @@ void WorkerEngine::check_stop(std::uint64_t serial) {
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
   if (it == shard.cells.end()) return;
-  const CellPtr cell = *it;
+  const CellPtr cell = it->second;
   // on_stop may have begun since, with a deadline of its own.
   if (Clock::now() < cell->activity()->stop_deadline) return;
   const bool idle = cell->state == CellState::idle;
