@@ -98,7 +98,7 @@ class MailQueue {
     if (!item) return item;
     head_ = std::move(item->next);
     prefetch(head_.get());
-    __builtin_prefetch(item->next_body);
+    prefetch(item->next_body);
     --size_;
     if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
       --messages_;
