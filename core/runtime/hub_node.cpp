@@ -283,11 +283,11 @@ void HubNode::note_queued(std::string_view kind, std::string_view id, std::strin
                                             std::string(id) + "', trace " + trace->str());
 }
 
-Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes body,
+Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&& body,
                            protocol::TargetPtr to) {
   if (auto* life = DurableLife::speaking()) {
     life->say([this, id = std::string(id), message = std::string(message), body = std::move(body),
-               to = std::move(to)] { note_lost(id, message, cast(id, message, body, to)); });
+               to = std::move(to)] { note_lost(id, message, cast(id, message, Bytes(body), to)); });
     return {};
   }
   auto trace = trace_of_call();
@@ -421,7 +421,7 @@ void HubNode::note_lost(std::string_view to, std::string_view message, const Res
   shared_.hooks.emit(hook::DeadLetter{std::string(to), std::string(message), sent.error().message});
 }
 
-void HubNode::cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) {
+void HubNode::cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) {
   note_lost(id, message, cast(id, message, std::move(body), protocol::target_of(to)));
 }
 

@@ -82,7 +82,7 @@ class HubNode final : private WorkerEvents {
   /// Hands over something without an answer.
   Result<void> tell(protocol::Event event);
 
-  Result<void> cast(std::string_view id, std::string_view message, Bytes body, protocol::TargetPtr to = {});
+  Result<void> cast(std::string_view id, std::string_view message, Bytes&& body, protocol::TargetPtr to = {});
   Result<void> broadcast(std::string_view tag, std::string_view message, Bytes body, bool everyone = false);
   struct OutgoingCall {
     std::string_view id{};
@@ -127,7 +127,7 @@ class HubNode final : private WorkerEvents {
   void on_worker_prepared(std::uint64_t serial) override;
   void on_worker_down(protocol::event::WorkerDown down) override;
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
-  void cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) override;
+  void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
   void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                              bool everyone) override;
   void event_from_worker(protocol::Event event) override;

@@ -71,7 +71,7 @@ void WorkerCell::stop_self() {
   if (may_end()) end_with(protocol::WorkerExit::stop_self, {});
 }
 
-void WorkerCell::send_cast(std::string_view to, std::string_view message, Bytes body) {
+void WorkerCell::send_cast(std::string_view to, std::string_view message, Bytes&& body) {
   if (given_up()) return;
   engine().port().call(
       [&](WorkerEvents& events) { events.cast_from_worker(to, message, std::move(body), {}); });

@@ -176,7 +176,7 @@ class WorkerCell final : public WorkerObject {
   void unwatch(MonitorId monitor) override;
   void tell_core(protocol::Event event) override;
   std::unique_ptr<HubAccess> make_hub() override;
-  void send_cast(std::string_view to, std::string_view message, Bytes body) override;
+  void send_cast(std::string_view to, std::string_view message, Bytes&& body) override;
   void send_broadcast(std::string_view tag, std::string_view message, Bytes body) override;
   void send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,
                  const CallOptions& options) override;

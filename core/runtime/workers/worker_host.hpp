@@ -33,7 +33,7 @@ class WorkerEvents {
   virtual void on_worker_down(protocol::event::WorkerDown down) = 0;
   virtual void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) = 0;
   /// A worker sends to another child: straight to a local one, else through the loop.
-  virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes body, To to) = 0;
+  virtual void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) = 0;
   virtual void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                                      bool everyone) = 0;
   /// A worker publishes, subscribes to topics, or has been saved.

@@ -37,7 +37,7 @@ HubAccess& WorkerObject::hub() {
 void WorkerObject::cast_raw(std::string_view to, std::string_view message, Bytes body) {
   if (!durable_) return send_cast(to, message, std::move(body));
   durable_->say([this, to = std::string(to), message = std::string(message), body = std::move(body)] {
-    send_cast(to, message, body);
+    send_cast(to, message, Bytes(body));
   });
 }
 

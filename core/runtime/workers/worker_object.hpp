@@ -112,7 +112,7 @@ class WorkerObject : public WorkerContext {
   virtual void unwatch(MonitorId monitor) = 0;  ///< 0: all of them
   virtual void tell_core(protocol::Event event) = 0;
   virtual std::unique_ptr<HubAccess> make_hub() = 0;
-  virtual void send_cast(std::string_view to, std::string_view message, Bytes body) = 0;
+  virtual void send_cast(std::string_view to, std::string_view message, Bytes&& body) = 0;
   virtual void send_broadcast(std::string_view tag, std::string_view message, Bytes body) = 0;
   /// `call`: the CallAnswered that the answer is to be.
   virtual void send_call(std::uint64_t call, std::string_view to, std::string_view message, Bytes body,

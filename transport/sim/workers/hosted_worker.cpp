@@ -67,7 +67,7 @@ void HostedWorker::finish() {
   if (!ending && may_end()) ending = protocol::WorkerExit::finished;
 }
 
-void HostedWorker::send_cast(std::string_view to, std::string_view message, Bytes body) {
+void HostedWorker::send_cast(std::string_view to, std::string_view message, Bytes&& body) {
   host_.cast(to, message, std::move(body));
 }
 

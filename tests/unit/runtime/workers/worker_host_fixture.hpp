@@ -160,7 +160,7 @@ class Recorder : public WorkerEvents {
   void broadcast_from_worker(std::string_view, std::string_view, Bytes, bool) override {}
   void monitor_family_from_worker(std::uint64_t, MonitorId, std::string_view) override {}
   AdminHub& hub() override { throw std::logic_error("this fixture has no hub"); }
-  void cast_from_worker(std::string_view to, std::string_view message, Bytes body, To) override {
+  void cast_from_worker(std::string_view to, std::string_view message, Bytes&& body, To) override {
     PostedMessage m{std::string(message), std::move(body), false, {}, {}};
     host->deliver(routes.at(std::string(to)), std::move(m));
   }
