@@ -52,7 +52,7 @@ namespace {
 
 constexpr std::int64_t kChildren = 20'000;
 // Who makes a child larger has to say so here.
-constexpr std::int64_t kMostLocal = 780;
+constexpr std::int64_t kMostLocal = 730;
 constexpr std::int64_t kMostRemote = 340;
 
 std::string id_of(std::int64_t number) { return "child-" + std::to_string(number); }
