@@ -17,7 +17,7 @@ elseif(PROCESSHUB_PROFILE STREQUAL "use")
 else()
   message(FATAL_ERROR "PROCESSHUB_PROFILE is '${PROCESSHUB_PROFILE}': use record, use or nothing")
 endif()
-# With more inlining g++ 12 sees false paths in the moves of std::variant, and behind the null test of an intrusive_ptr.
+# With more inlining g++ 12 sees false paths in the moves of std::variant.
 foreach(part ph_core_fast ph_strategies ph_zmq)
-  target_compile_options(${part} PRIVATE ${ph_profile_flags} -Wno-maybe-uninitialized -Wno-stringop-overflow)
+  target_compile_options(${part} PRIVATE ${ph_profile_flags} -Wno-maybe-uninitialized)
 endforeach()

@@ -24,14 +24,12 @@ bool DedicatedSignal::wait() {
   return !closed_;
 }
 
-CellSetup::CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type,
-                     const protocol::effect::StartWorker& start)
+CellSetup::CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind)
     : has_inline_handlers(type != nullptr && std::ranges::any_of(type->handlers, &HandlerEntry::run_inline)),
-      dedicated(start.spec->spec.kind->executor == Executor::dedicated),
+      dedicated(kind.executor == Executor::dedicated),
       engine(std::move(of)),
-      worker_class(type),
-      shutdown_timeout(start.shutdown_timeout) {
-  if (const auto& after = start.spec->spec.kind->passivate_after) passivation.after = *after;
+      worker_class(type) {
+  if (kind.passivate_after) passivation.after = *kind.passivate_after;
 }
 
 }  // namespace processhub::runtime

@@ -10,7 +10,7 @@
 #include <mutex>
 
 #include "core/protocol/counted.hpp"
-#include "core/protocol/effect.hpp"
+#include "processhub/child.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -43,15 +43,13 @@ struct Passivation {
 };
 
 struct CellSetup : protocol::CountsOwners<CellSetup> {
-  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type,
-            const protocol::effect::StartWorker& start);
+  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind);
 
   const bool has_inline_handlers;
   const bool dedicated;
   std::atomic<bool> has_thread{false};  ///< `signal` is set
   const std::shared_ptr<WorkerEngine> engine;
-  const WorkerClass* const worker_class;  ///< null: unknown type
-  const Duration shutdown_timeout;
+  const WorkerClass* const worker_class;               ///< null: unknown type
   std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; null: its spec is as it is
   std::unique_ptr<DedicatedSignal> signal{};           ///< shard lock; set once
   Passivation passivation{};                           ///< shard lock

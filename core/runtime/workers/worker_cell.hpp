@@ -96,7 +96,10 @@ class WorkerCell final : public WorkerObject {
   bool dedicated() const { return setup_->dedicated; }
   std::atomic<bool>& has_thread() const { return setup_->has_thread; }  ///< signal() is set
   StartReason start_reason() const { return start_reason_; }
-  Duration shutdown_timeout() const { return setup_->shutdown_timeout; }
+  /// Zero: the hub's.
+  Duration shutdown_timeout() const {
+    return WorkerObject::spec().shutdown_timeout.value_or(std::chrono::milliseconds(0));
+  }
   /// A request is under way. Call what is returned, once and on any thread, when its answer is there: `then`
   /// is the turn that follows. Null: nobody would hear it.
   std::function<void()> expect(std::function<void()> then);
@@ -148,6 +151,11 @@ class WorkerCell final : public WorkerObject {
   }
   /// Of an idle one: its activity goes back, if that is over.
   void rest(ActivityStock& stock);
+  void stop_for(StopReason reason) {
+    stop_reason = reason;
+    stopping = true;
+    direct = false;
+  }
   /// In its mailbox and in the running batch.
   std::uint32_t messages() const { return activity_ ? activity_->inbox.messages() + batch_messages() : 0; }
   DedicatedSignal* signal() const { return setup_->signal.get(); }

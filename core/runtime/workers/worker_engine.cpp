@@ -82,10 +82,10 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
 SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, bool altered) {
   const auto& kind = *start.spec->spec.kind;
   const auto* worker_class = (start.keep_state ? state_keeper() : types_->find(kind.type)).get();
-  const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, start)); };
+  const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, kind)); };
   if (altered || kind.passivate_after || kind.executor == Executor::dedicated) return make();
   auto& shared = setups_[worker_class];
-  if (!shared || shared->shutdown_timeout != start.shutdown_timeout) shared = make();
+  if (!shared) shared = make();
   return shared;
 }
 
@@ -127,11 +127,9 @@ void WorkerEngine::stop(std::uint64_t serial, StopReason reason) {
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
   if (it == shard.cells.end() || it->second->stopping) return;
-  CellPtr cell = it->second;
-  cell->stop_reason = reason;
-  cell->stopping = true;
-  cell->direct = false;
+  it->second->stop_for(reason);
   shard.tell_waiting_senders();
+  CellPtr cell = it->second;
   if (cell->state == CellState::running) {
     lock.unlock();
     return arm_stop_deadline(*cell);

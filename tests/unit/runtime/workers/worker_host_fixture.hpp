@@ -314,11 +314,11 @@ struct Hosted {
   void start(std::uint64_t serial, const std::string& type, Executor executor = Executor::pooled,
              Duration shutdown_timeout = 10s) {
     ChildSpec spec{.id = type + "-" + std::to_string(serial), .type = type, .executor = executor};
+    spec.shutdown_timeout = std::chrono::ceil<std::chrono::milliseconds>(shutdown_timeout);
     protocol::effect::StartWorker s;
     s.serial = serial;
     s.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     s.generation = {3, 1, node()};
-    s.shutdown_timeout = shutdown_timeout;
     host->start(s);
   }
   void start_up(std::uint64_t serial, const std::string& type, Executor executor = Executor::pooled,
