@@ -67,8 +67,8 @@ void note_damage(Json& out, const char* column, const Bytes* bytes) {
 
 Json to_json(const store::Row& row, const std::optional<Record>& record) {
   Json out{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}};
-  if (const auto record = protocol::read_spec(row)) {
-    const auto spec = record->spec.whole();
+  if (const auto stored = protocol::read_spec(row)) {
+    const auto spec = stored->spec.whole();
     out["spec"] = spec_json(spec);
     out["metadata"] = spec.metadata;
     if (!spec.args.bytes().empty()) put_bytes(out, "args", spec.args.bytes());
