@@ -109,59 +109,93 @@ class TextSet {
   PartedTable<HashSet<std::string_view, TextHash>> texts_{};
 };
 
-/// Finds numbers by a key that is stored with what they number: some fourteen bytes each, where a map would
+/// Finds numbers by a key that is stored with what they number: some fifteen bytes each, where a map would
 /// keep a second copy of every key. `Of` knows the key of a number and the hash of either. Half of the hash
-/// stays with the number, so a table grows without a look at the keys, which are in no cache.
+/// stays with the number, so a table grows without a look at the keys, which are in no cache. With linear
+/// probing a look-up waits for one page of memory; in a HashSet it waits for three.
 template <class Key, class Of>
 class NumberIndex {
  public:
-  explicit NumberIndex(Of of) : of_(of), numbers_(Table(0, Hash{}, Equal{of})) {}
+  explicit NumberIndex(Of of) : of_(of) {}
 
   std::uint32_t find(const Key& key) const {
-    const Wanted wanted{&key, half(of_.hash(key))};
-    const auto& part = numbers_.part(Hash()(wanted));
-    const auto it = part.find(wanted);
-    return it == part.end() ? kNoNumber : it->number;
+    const auto hash = half(of_.hash(key));
+    const auto& part = parts_[part_of(hash)];
+    if (part.used == 0) return kNoNumber;
+    const auto has_key = [&](Item item) { return item.hash == hash && of_.key_at(item.number) == key; };
+    return part.items[part.probe(hash, has_key)].number;
   }
   /// It is looked for soon.
-  void prefetch(const Key& key) const { numbers_.prefetch(Wanted{&key, half(of_.hash(key))}); }
+  void prefetch(const Key& key) const {
+    const auto hash = half(of_.hash(key));
+    const auto& part = parts_[part_of(hash)];
+    if (part.used > 0) __builtin_prefetch(&part.items[part.wrap(hash)]);
+    asm volatile("");  // as in PartedTable
+  }
   /// The key of `number` must not be here yet, and must not change while it is.
   void insert(std::uint32_t number) {
     const Item item{number, half(of_.hash_at(number))};
-    numbers_.edit(Hash()(item)).insert(item);
+    parts_[part_of(item.hash)].insert(item);
     ++size_;
   }
   void erase(std::uint32_t number) {
     const Item item{number, half(of_.hash_at(number))};
-    size_ -= numbers_.edit(Hash()(item)).erase(item);
+    if (parts_[part_of(item.hash)].erase(item)) --size_;
   }
   std::size_t size() const { return size_; }
 
  private:
   struct Item {
-    std::uint32_t number;
-    std::uint32_t hash;
+    std::uint32_t number = kNoNumber;
+    std::uint32_t hash = 0;
   };
-  struct Wanted {
-    const Key* key;
-    std::uint32_t hash;
+  struct Part {
+    std::vector<Item> items{};  ///< none or a power of two; a quarter or more is free
+    std::size_t used = 0;
+
+    std::size_t wrap(std::size_t at) const { return at & (items.size() - 1); }
+    /// The place of the first that fits, or the free one where it would be.
+    std::size_t probe(std::uint32_t hash, const auto& fits) const {
+      auto at = wrap(hash);
+      while (items[at].number != kNoNumber && !fits(items[at])) at = wrap(at + 1);
+      return at;
+    }
+    std::size_t place_of(Item item) const {
+      return probe(item.hash, [&](Item other) { return other.number == item.number; });
+    }
+    void insert(Item item) {
+      if (++used * 4 > items.size() * 3) {
+        const auto size = std::max<std::size_t>(8, 2 * items.size());
+        for (const auto old : std::exchange(items, std::vector<Item>(size)))
+          if (old.number != kNoNumber) items[place_of(old)] = old;
+      }
+      items[place_of(item)] = item;
+    }
+    bool erase(Item item) {
+      if (used == 0) return false;
+      auto gap = place_of(item);
+      if (items[gap].number == kNoNumber) return false;
+      // A probe ends at a gap: those whose probes pass this one move into it.
+      for (auto at = wrap(gap + 1); items[at].number != kNoNumber; at = wrap(at + 1)) {
+        if (wrap(at - items[at].hash) < wrap(at - gap)) continue;
+        items[gap] = items[at];
+        gap = at;
+      }
+      items[gap] = {};
+      --used;
+      return true;
+    }
   };
-  static std::uint32_t half(std::uint64_t hash) { return static_cast<std::uint32_t>(hash ^ (hash >> 32)); }
-  struct Hash {
-    using is_transparent = void;
-    std::size_t operator()(const auto& item) const { return item.hash * 0x9E3779B97F4A7C15ULL; }
-  };
-  struct Equal {
-    using is_transparent = void;
-    Of of;
-    bool operator()(Item a, Item b) const { return a.number == b.number; }
-    bool operator()(Item a, Wanted b) const { return a.hash == b.hash && of.key_at(a.number) == *b.key; }
-    bool operator()(Wanted a, Item b) const { return (*this)(b, a); }
-  };
-  using Table = HashSet<Item, Hash, Equal>;
+  static constexpr std::size_t kParts = 256;
+  static std::uint32_t half(std::uint64_t hash) {
+    return static_cast<std::uint32_t>((hash * 0x9E3779B97F4A7C15ULL) >> 32);
+  }
+  static std::size_t part_of(std::uint32_t hash) {
+    return UnevenParts<kParts>::of(std::uint64_t{hash} << 32);
+  }
 
   Of of_;
-  PartedTable<Table> numbers_;
+  std::array<Part, kParts> parts_{};
   std::size_t size_ = 0;
 };
 

@@ -9,6 +9,7 @@
 #include <deque>
 #include <map>
 #include <random>
+#include <set>
 #include <string>
 
 #include "core/protocol/indexes.hpp"
@@ -120,6 +121,30 @@ TEST_CASE("an index of numbers grows without a look at their keys, and tells key
   CHECK(looks == kCount);
   for (std::uint32_t n = 0; n < kCount; n += 3) index.erase(n);
   for (std::uint32_t n = 0; n < kCount; ++n) REQUIRE(index.find(n) == (n % 3 == 0 ? kNoNumber : n));
+}
+
+TEST_CASE("an index of numbers finds what a set finds, also where many keys have one hash") {
+  struct Of {
+    static std::uint64_t key_at(std::uint32_t number) { return number; }
+    static std::size_t hash(std::uint64_t key) { return key / 5; }
+    static std::size_t hash_at(std::uint32_t number) { return hash(number); }
+  };
+  std::mt19937 random(1);
+  for (const std::uint32_t keys : {10, 3'000, 20'000}) {
+    NumberIndex<std::uint64_t, Of> index(Of{});
+    std::set<std::uint32_t> model;
+    for (std::uint32_t step = 0; step < 10 * keys; ++step) {
+      const auto n = static_cast<std::uint32_t>(random() % keys);
+      REQUIRE(index.find(n) == (model.contains(n) ? n : kNoNumber));
+      if (random() % 2 == 0) {
+        index.erase(n);  // also one that is not there
+        model.erase(n);
+      } else if (model.insert(n).second) {
+        index.insert(n);
+      }
+    }
+    CHECK(index.size() == model.size());
+  }
 }
 
 }  // namespace
