@@ -449,6 +449,31 @@ TEST_CASE("topics: of a publisher that only its next node heard, a worker gets w
   }
 }
 
+TEST_CASE("topics: a worker that moves gets nothing from before its first node joined") {
+  for (const std::string next : {"publisher", "other"}) {
+    for (const bool cut : {false, true}) {
+      CAPTURE(next);
+      CAPTURE(cut);
+      diary().clear();
+      testing::Cluster cluster(Trip::options(1, "cold_swap"));
+      cluster.add_nodes({"publisher", "other"});
+      REQUIRE(cluster.settle());
+      REQUIRE(cluster.start("publisher", {{.id = "once", .type = "once"}}));
+      REQUIRE(cluster.migrate("publisher", "once", "publisher"));
+      REQUIRE(cluster.cast("publisher", "once", Tell{}));
+      cluster.run_for(5s);
+      cluster.add_nodes({"b"});
+      if (cut) cluster.cut("publisher", "b");
+      cluster.run_for(cut ? 3s : 20ms);
+      REQUIRE(cluster.start("b", {{.id = "mover", .type = "mover"}}));
+      REQUIRE(cluster.runs_on("mover").front() == "b");
+      REQUIRE(cluster.migrate("other", "mover", next));
+      cluster.run_for(2s);
+      CHECK(diary().empty());
+    }
+  }
+}
+
 TEST_CASE("topics: whoever subscribes again has missed nothing meanwhile") {
   for (const bool reliable : {false, true}) {
     World world(5);
