@@ -6,6 +6,8 @@
 #include <boost/smart_ptr/intrusive_ref_counter.hpp>
 #include <utility>
 
+#include "core/pooled.hpp"
+
 namespace processhub::protocol {
 
 /// To any object that counts its owners: by this base, or by intrusive_ptr_add_ref() and _release().
@@ -15,7 +17,7 @@ template <class T>
 using CountsOwners = boost::intrusive_ref_counter<T>;
 
 template <class T>
-struct Counted final : T, CountsOwners<Counted<T>> {
+struct Counted final : T, CountsOwners<Counted<T>>, Pooled<Counted<T>> {
   explicit Counted(T&& value) : T(std::move(value)) {}
 };
 

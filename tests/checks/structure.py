@@ -46,7 +46,7 @@ LAYERS = [
 
 # Headers from outside and the places that may include them. Tests may include any.
 THIRD_PARTY = [
-    (r'boost/pool/', ['core/runtime/views/entry_memory'], 'Boost.Pool only in entry_memory.hpp'),
+    (r'boost/pool/', ['core/pooled_memory'], 'Boost.Pool only in pooled_memory.hpp'),
     (r'boost/smart_ptr/', ['core/protocol/counted'], 'Boost.SmartPtr only in counted.hpp'),
     (r'boost/(?!pool/|smart_ptr/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
     (r'zmq(_addon)?\.hp?p?$', ['transport/zmq/', 'tools/hub-bench/', 'tools/peers/'],

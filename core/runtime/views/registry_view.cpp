@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/hash.hpp"
-#include "core/runtime/views/entry_memory.hpp"
+#include "core/pooled_memory.hpp"
 
 namespace processhub::runtime {
 
@@ -167,7 +167,7 @@ std::string dump_lines(const ChildInfo& child) {
   return out;
 }
 
-RegistryView::RegistryView() : memory_(std::make_unique<EntryMemory>()) {
+RegistryView::RegistryView() : memory_(std::make_unique<PooledMemory>()) {
   for (auto& table : tables_) table.store(std::make_unique<Table>(kSmallest).release());
 }
 

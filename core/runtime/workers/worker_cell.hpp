@@ -15,6 +15,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/pooled.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/runtime/calls/caller_reply.hpp"
 #include "core/runtime/loop/thread_roster.hpp"
@@ -77,7 +78,7 @@ class InlineRecord {
   std::uint8_t since_overrun_ = kClose;
 };
 
-class WorkerCell final : public WorkerObject {
+class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
  public:
   WorkerCell(SetupPtr setup, const protocol::effect::StartWorker& start);
   ~WorkerCell() override;

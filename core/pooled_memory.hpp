@@ -1,6 +1,6 @@
-// EntryMemory: where the entries of the registry's view lie. They are replaced often, and end in no order: on
-// the common heap their holes would slow down every allocation of the loop, and the standard library's pool
-// searches for them, the longer the more there are. One thread.
+// PooledMemory: for what a node has millions of. On the common heap they leave holes all over it, which glibc
+// hands out in turn: every later allocation of the loop would wait for memory. The standard library's pool
+// searches for its holes, the longer the more there are. One thread.
 #pragma once
 
 #include <boost/pool/pool.hpp>
@@ -9,18 +9,18 @@
 #include <memory_resource>
 #include <new>
 
-namespace processhub::runtime {
+namespace processhub {
 
-class EntryMemory final : public std::pmr::memory_resource {
+class PooledMemory final : public std::pmr::memory_resource {
  public:
-  EntryMemory() {
+  PooledMemory() {
     for (auto size = kStep; size <= kLargest; size += kStep) pools_.emplace_back(size, kFirst, kMostAtOnce);
   }
 
  private:
   static constexpr std::size_t kStep = 8;  ///< of sizes, and their alignment
   static constexpr std::size_t kLargest = 512;
-  static constexpr std::size_t kFirst = 32;  ///< entries that a pool makes room for
+  static constexpr std::size_t kFirst = 32;  ///< pieces that a pool makes room for
   static constexpr std::size_t kMostAtOnce = 1'024;
 
 #ifdef __SANITIZE_ADDRESS__
@@ -49,4 +49,4 @@ class EntryMemory final : public std::pmr::memory_resource {
   std::deque<boost::pool<>> pools_{};
 };
 
-}  // namespace processhub::runtime
+}  // namespace processhub
