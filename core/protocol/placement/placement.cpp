@@ -127,7 +127,7 @@ void Placement::reconsider_all() {
 }
 
 bool Placement::work(std::size_t budget) {
-  answer_early();
+  answer_early(budget);
   reservations_.work(budget);
   if (search_.has_work() && search_.visit(budget * 4, [&](Child& child) { recompute(child); }))
     on_owners_found();
@@ -172,7 +172,7 @@ void Placement::flush() {
 
 void Placement::on_session_end(NodeId peer) {
   reservations_.on_session_end(peer);
-  early_.erase(peer);
+  early_.forget(peer);
   moves_.on_session_end(peer);
 }
 

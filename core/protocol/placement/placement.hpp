@@ -6,7 +6,6 @@
 
 #include <cstdint>
 #include <deque>
-#include <map>
 #include <memory>
 #include <set>
 #include <vector>
@@ -18,6 +17,7 @@
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/child_queue.hpp"
+#include "core/protocol/placement/early_requests.hpp"
 #include "core/protocol/placement/instance_roles.hpp"
 #include "core/protocol/placement/instances.hpp"
 #include "core/protocol/placement/move_news.hpp"
@@ -113,7 +113,8 @@ class Placement final : private ReservationEvents {
   Time next_deadline() const;
   bool busy() const { return search_.running() || reservations_.has_work() || (active_ && !queue_.empty()); }
   bool has_work() const {
-    return search_.has_work() || reservations_.has_work() || (active_ && !queue_.empty());
+    return search_.has_work() || reservations_.has_work() || may_answer_early() ||
+           (active_ && !queue_.empty());
   }
   bool replicated() const { return roles_.replicated(); }  ///< a child may have several instances
   std::size_t waiting() const { return queue_.waiting() + moves_.held_up(); }
@@ -155,7 +156,9 @@ class Placement final : private ReservationEvents {
   // -- moves
   void end_move(const Uid& uid);
   void ask_for_next(std::size_t most = 1);
-  void answer_early();
+  bool knows_owners() const { return !search_.running() && membership_.agreed(); }
+  bool may_answer_early() const { return !early_.empty() && knows_owners(); }
+  void answer_early(std::size_t budget);
   bool is_wanted_by(const Child& child, NodeId node) const;
   bool still_here(const Child& child, NodeId to) const;
 
@@ -190,8 +193,8 @@ class Placement final : private ReservationEvents {
   bool active_ = true;
   bool moves_held_ = false;
   bool keeps_without_heir_ = false;
-  std::set<NodeId> asked_after_{};         ///< nodes that are gone, under this view
-  std::map<NodeId, MoveRequest> early_{};  ///< came before the view was agreed; the latest of each node
+  std::set<NodeId> asked_after_{};  ///< nodes that are gone, under this view
+  EarlyRequests early_{};
 };
 
 }  // namespace processhub::protocol

@@ -89,11 +89,11 @@ void Placement::on_reserved(ReservedBatch& batch) {
     auto* child = registry_.find(uid);
     if (child != nullptr && child->placed_anew) recompute(*child);
   }
-  // Not so when they were reserved: all have yet to be asked.
+  // Not so when they were reserved: all have yet to be asked. At once, since such a child runs nowhere.
   std::erase_if(batch.items, [&](const auto& item) {
     auto* child = registry_.find(item.first);
     if (batch.everywhere || child == nullptr || !must_ask_all(*child)) return false;
-    wait(*child);
+    enqueue(*child);
     return true;
   });
   if (good) announce_takeovers(batch);

@@ -205,10 +205,12 @@ void Placement::on_started(const LocalChild& local) {
   if (moves_.arrive(local.uid)) ask_for_next();
 }
 
-/// Whoever sees a new view a moment earlier asks a moment too early.
-void Placement::answer_early() {
-  if (early_.empty() || search_.running() || !membership_.agreed()) return;
-  for (auto& [from, request] : std::exchange(early_, {})) on(from, request);
+void Placement::answer_early(std::size_t budget) {
+  while (budget > 0 && may_answer_early()) {
+    const auto [from, request] = early_.take(budget);
+    budget -= request.items.size();
+    on(from, request);
+  }
 }
 
 /// Of several instances the one here goes first to whoever is to be active, and to others once its role has
@@ -223,8 +225,9 @@ bool Placement::is_wanted_by(const Child& child, NodeId node) const {
 
 void Placement::on(NodeId from, const MoveRequest& request) {
   if (!active_) return;  // asked again while it is still wanted
-  if (search_.running() || !membership_.agreed()) {
-    early_[from] = request;
+  if (!knows_owners()) {
+    for (const auto& item : request.items)
+      if (registry_.find(item.uid) != nullptr) early_.keep(from, item);
     return;
   }
   std::vector<std::string> ids;
