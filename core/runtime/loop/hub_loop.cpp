@@ -248,7 +248,7 @@ Error HubLoop::ending() const {
   return {ErrorCode::stopped, "the hub stopped"};
 }
 
-/// Until `done`, at most the longest shutdown_timeout and a second.
+/// Until `done`, at most the hub's shutdown_timeout and a second.
 void HubLoop::wait_for_workers(const std::function<bool()>& done) {
   see_time();
   const auto deadline = now_ + Duration(world_.config.shutdown_timeout) + std::chrono::seconds(1);
