@@ -19,6 +19,11 @@ void ChangeLog::keep(std::size_t most) {
     blocks_.pop_front();
     forgotten_ = 0;
   }
+  // A node has a log for each member, and most are short: they shall not grow to a whole block.
+  if (blocks_.size() == 1 && forgotten_ > size_ / 4) {
+    auto& only = blocks_.front();
+    only.erase(only.begin(), only.begin() + static_cast<std::ptrdiff_t>(std::exchange(forgotten_, 0)));
+  }
 }
 
 void ChangeLog::restart(std::uint64_t version) {

@@ -68,6 +68,20 @@ struct Idle : Worker {
   int pings = 0;
 };
 
+TEST_CASE("memory: a log of changes takes room for what it keeps, not for what went through it") {
+  const Uid row{NodeId::of("a", 1), 1};
+  for (const std::size_t kept : {8, 100, 1'000, 10'000}) {
+    const auto before = live_bytes.load();
+    protocol::ChangeLog log;
+    for (std::uint64_t version = 1; version <= 40'000; ++version) {
+      log.add(version, row);
+      log.keep(kept);
+    }
+    const auto taken = live_bytes - before;
+    CHECK(taken <= static_cast<std::int64_t>(3 * kept * sizeof(protocol::ChangeLog::Change)));
+  }
+}
+
 TEST_CASE("memory: an idle child stays below its limit with entry and spec, also after a call") {
   auto hub = Hub::start(hub_test::config(), WorkerTypes{}.add<Idle>("idle"));
   REQUIRE(hub);

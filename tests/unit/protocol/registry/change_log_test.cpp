@@ -38,5 +38,19 @@ TEST_CASE("a log tells which rows changed after a version, in pieces, as far bac
   CHECK(since(20'000) == 0);
 }
 
+TEST_CASE("a short log has its latest changes, however many went through it") {
+  constexpr std::uint64_t kKept = 10;
+  ChangeLog log;
+  std::vector<ChangeLog::Change> latest;
+  for (std::uint64_t n = 1; n <= 100; ++n) {
+    log.add(n, {kA, n});
+    log.keep(kKept);
+    latest.emplace_back(n, Uid{kA, n});
+    if (latest.size() > kKept) latest.erase(latest.begin());
+    REQUIRE(log.reaches(n - latest.size()));
+    CHECK(log.since(n - latest.size(), 0, 2 * kKept) == latest);
+  }
+}
+
 }  // namespace
 }  // namespace processhub::protocol::change_log_test
