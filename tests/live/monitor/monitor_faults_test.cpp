@@ -241,8 +241,11 @@ TEST_CASE(
   CHECK(eventually([&] { return lab.monitor({"check", "--nagios"}).exit == 0; }, std::chrono::seconds(30)));
   CHECK(lab.monitor({"doctor"}).exit == 0);
   const auto past = lab.monitor({"doctor"}).json();
+  INFO(past.dump(1));
   for (const std::string check : {"wrong_key", "silent_node", "lock_held"})
     CHECK(std::any_of(past.begin(), past.end(), [&](const Json& one) { return one.at("check") == check; }));
+  // The others have looked whether c listens since, which hides nothing.
+  CHECK(past.dump().find("key refused") != std::string::npos);
   for (const auto& one : past) CHECK_MESSAGE(one.at("severity") == "ok", one.dump());
 }
 
