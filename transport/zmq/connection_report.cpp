@@ -45,6 +45,11 @@ void ConnectionHistory::note_failure(std::string what) {
   note_problem(std::move(what));
 }
 
+void ConnectionHistory::note_break_off(std::string what) {
+  ++failed;
+  if (problem.empty() || problem == what) note_problem(std::move(what));
+}
+
 void ConnectionHistory::note_problem(std::string what) {
   problem = std::move(what);
   problem_at = std::chrono::steady_clock::now();

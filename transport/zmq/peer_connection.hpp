@@ -47,6 +47,8 @@ struct ConnectionHistory {
   SteadyTime problem_at{};
 
   void note_failure(std::string what);
+  /// A failure that replaces no other problem: a health check, or a peer's probe, shall not hide a wrong key.
+  void note_break_off(std::string what);
   void note_problem(std::string what);  ///< that is no failure of the other side
   void copy_to(ConnectionInfo& out) const;
 };

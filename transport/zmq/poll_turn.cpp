@@ -113,10 +113,8 @@ void ZmqTransport::read_server_monitor(Server& server) {
     if (!is_handshake_failure(event->what)) continue;
     ++counters_.failed_handshakes;
     const std::string why = describe_handshake_failure(*event);
-    // A health check, or a peer's probe, shall not hide a wrong key.
-    const auto& last = server.history.problem;
-    if (event->what == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL && !last.empty() && last != why)
-      ++server.history.failed;
+    if (event->what == ZMQ_EVENT_HANDSHAKE_FAILED_NO_DETAIL)
+      server.history.note_break_off(why);
     else
       server.history.note_failure(why);
     note_problem(fmt::format("someone at {}: {}", event->endpoint, why));

@@ -154,8 +154,7 @@ Time Placement::next_deadline() const {
 }
 
 bool Placement::settled() const {
-  if (!membership_.joined() || search_.running() || !membership_.agreed() || quorum_.must_wait())
-    return false;
+  if (!membership_.joined() || !knows_owners() || quorum_.must_wait()) return false;
   if (mutated(Mutation::starts_before_tables)) return true;
   return registry_sync_.tables_current();
 }
