@@ -83,6 +83,10 @@ BANS = [
     (r'\bstd::(map|set)\s*<[^<>,]*\*\s*[,>]', 'orders by pointer; the order differs from run to run'),
     (r'\bzmq\b|\bzmq_\w+', 'knows ZeroMQ; the core only knows its transport port'),
 ]
+LIBRARY = ['core/', 'transport/']
+LIBRARY_BANS = [
+    (r'\bthis_thread::yield\b|\bsched_yield\b', 'costs a time slice on a busy machine; spin briefly, then sleep'),
+]
 
 NOTES = re.compile(r'\b(' + '|'.join(['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', 'HA' + 'CK']) + r')\b')
 NOTES_SUFFIXES = CPP | {'.py', '.sh', '.cmake', '.in', '.ini', ''}
@@ -162,6 +166,7 @@ class Checker:
 
     def bans(self):
         self.match_lines('bans', DETERMINISTIC, BANS)
+        self.match_lines('bans', LIBRARY, LIBRARY_BANS)
 
     def tests_do_not_sleep(self):
         pattern = r'\b(sleep_for|sleep_until|usleep|nanosleep)\b|(?<![\w.>:])sleep\s*\('

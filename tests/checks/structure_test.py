@@ -147,6 +147,11 @@ class Bans(unittest.TestCase):
     def test_other_folders_are_free(self):
         self.assertEqual(findings_of('bans', {'core/runtime/a.cpp': '\n'.join(self.BAD)}), [])
 
+    def test_no_yield_in_the_library(self):
+        for line in ['std::this_thread::yield();', '::sched_yield();']:
+            self.assertIn('core/runtime/a.cpp:1: [bans]', findings_of('bans', {'core/runtime/a.cpp': line})[0])
+            self.assertEqual(findings_of('bans', {'tests/unit/a.cpp': line}), [])
+
     def test_no_sleep_in_tests(self):
         bad = {'tests/live/a.cpp': 'int a;\nstd::this_thread::sleep_for(1s);\n'}
         self.assertIn('tests/live/a.cpp:2:', findings_of('tests_do_not_sleep', bad)[0])

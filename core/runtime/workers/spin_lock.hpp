@@ -6,6 +6,8 @@
 #include <chrono>
 #include <thread>
 
+#include "core/runtime/workers/spin.hpp"
+
 namespace processhub::runtime {
 
 class SpinLock {
@@ -20,23 +22,17 @@ class SpinLock {
   /// In the end it sleeps: a holder that has lost its core, perhaps to this very thread, must get it back.
   [[gnu::noinline]] void wait() {
     constexpr unsigned kSpins = 64;
-    constexpr unsigned kYields = 16;
+    constexpr unsigned kPauses = 16;
+    constexpr std::chrono::microseconds kPause{1};
     constexpr std::chrono::microseconds kSleep{20};
     for (unsigned looks = 0; held_.load(std::memory_order_relaxed) || !try_lock(); ++looks) {
       if (looks < kSpins)
-        pause();
-      else if (looks < kSpins + kYields)
-        std::this_thread::yield();
+        spin_once();
+      else if (looks < kSpins + kPauses)
+        spin_for(kPause);
       else
         std::this_thread::sleep_for(kSleep);
     }
-  }
-  static void pause() {
-#if defined(__x86_64__)
-    __builtin_ia32_pause();
-#elif defined(__aarch64__)
-    asm volatile("isb");
-#endif
   }
 
   std::atomic<bool> held_{false};

@@ -8,6 +8,7 @@
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/workers/mailbox_full.hpp"
+#include "core/runtime/workers/spin.hpp"
 #include "core/runtime/workers/worker_turn.hpp"
 
 namespace processhub::runtime {
@@ -380,8 +381,7 @@ bool WorkerEngine::let_mail_gather(const WorkerCell& cell, const Runner& runner)
   std::uint32_t waiting = 0;
   for (int pause = 0; pause < kPauses && waiting < kEnough; ++pause) {
     if (runner.run_queue != nullptr && pool_.has_work_for(*runner.run_queue)) break;
-    const auto until = std::chrono::steady_clock::now() + kPause;
-    while (std::chrono::steady_clock::now() < until) std::this_thread::yield();
+    spin_for(kPause);
     const std::lock_guard lock(table_.shard(cell.serial()).mutex);
     const auto before = std::exchange(waiting, cell.activity()->inbox.size());
     if (waiting == before) return false;

@@ -1,8 +1,10 @@
 #include "core/runtime/workers/worker_pool.hpp"
 
 #include <algorithm>
-#include <thread>
+#include <chrono>
 #include <utility>
+
+#include "core/runtime/workers/spin.hpp"
 
 namespace processhub::runtime {
 namespace {
@@ -10,7 +12,7 @@ namespace {
 constexpr std::uint32_t kSeatUsesInARow = 16;    // then the run queue gets its turn
 constexpr std::uint32_t kSharedQueueEvery = 31;  // so that a busy run queue cannot starve the shared queue
 constexpr std::size_t kGrab = 32;  // workers taken over at once from the shared queue or another run queue
-constexpr int kSearchRounds = 40;  // each gives the CPU away once; about 20 us before a thread sleeps
+constexpr std::chrono::microseconds kSearch{20};  // before a thread sleeps: about what it takes to wake one
 
 struct Seat {
   WorkerPool* pool = nullptr;
@@ -182,12 +184,13 @@ CellPtr WorkerPool::steal(RunQueue& thief) {
 }
 
 CellPtr WorkerPool::search(RunQueue& run_queue) {
-  for (int round = 0; round < kSearchRounds && !closed_.load(std::memory_order_relaxed); ++round) {
-    if (looks_busy())
-      if (auto cell = find(run_queue)) return cell;
-    std::this_thread::yield();
-  }
-  return nullptr;
+  CellPtr cell;
+  const auto found = [&] {
+    if (looks_busy()) cell = find(run_queue);
+    return cell != nullptr;
+  };
+  spin_until(found, kSearch);
+  return cell;
 }
 
 // Nobody is lost between looking and sleeping: a thread looks no more, and counts itself as idle, before its

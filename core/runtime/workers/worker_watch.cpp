@@ -18,6 +18,7 @@ constexpr auto kTickBusy = 5ms;  // bounds how long a worker sits behind a handl
 constexpr auto kTickIdle = 100ms;
 constexpr auto kSlowTurn = 1s;  // a pooled handler that takes longer is reported
 constexpr auto kCheckAgain = 10ms;
+constexpr auto kTurnEnds = 20us;  // of a thread that has left its handler
 constexpr auto kMailboxesEvery = 1s;
 
 std::string ms_text(std::chrono::nanoseconds time) {
@@ -277,7 +278,7 @@ void WorkerEngine::drop(const CellPtr& cell) {
       return;
     if (cell->state != CellState::running) break;
     lock.unlock();
-    std::this_thread::yield();
+    std::this_thread::sleep_for(kTurnEnds);
   }
   const Error stopped{ErrorCode::stopped, "the hub stopped"};
   for (auto& message : remove(*cell)) discard(*cell, message, stopped);

@@ -141,7 +141,7 @@ TEST_CASE(
   world.start("reader", "b", Executor::pooled);
   world.start("stuck", "b", Executor::dedicated);
   REQUIRE(world.client->cast("stuck", Hold{fifo}).ok());
-  const auto calls = calls_to_make(60);
+  const auto calls = calls_to_make(300);  // they outlast a few time slices of other programs
   const auto drive = [&](const std::string& to, std::uint64_t each_ms) {
     const auto begin = live::Clock::now();
     const auto drove = world.client->call<Drove>("on-a", Drive{to, calls, each_ms}, 120s).get();
