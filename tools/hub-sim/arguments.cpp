@@ -73,7 +73,7 @@ po::options_description described() {
   options.add_options()("help", "this text")                                                       //
       ("version", "the version of this program")                                                   //
       ("seeds", text()->default_value("1000"), "how many seeds")                                   //
-      ("from", text()->default_value("1"), "the first seed")                                       //
+      ("from", text()->default_value("1"), "the first seed; with --scale the only one")            //
       ("nodes", text()->default_value("3..7"), "how many nodes a cluster starts with, A..B")       //
       ("minutes", text(), "stop after so many minutes of real time, however many seeds are left")  //
       ("seconds", text(), "virtual seconds with faults, per seed (default: 8 to 20)")              //
@@ -130,6 +130,7 @@ void read_runs(const po::variables_map& values, Arguments& out) {
   out.shrink_plan = text_of(values, "shrink-plan");
   if (values.contains("scale")) {
     out.scale.emplace();
+    out.scale->seed = out.runner.first;
     out.scale->nodes = read_between("scale", text_of(values, "scale"), 4, 10'000);
     out.scale->children = read_between("children", text_of(values, "children"), 1, 10'000'000);
     out.scale->synchronization = text_of(values, "synchronization");
