@@ -145,7 +145,7 @@ void RegistrySync::on(NodeId from, const PullChunk& chunk) {
 bool RegistrySync::end_pull(PullEnd& end, std::size_t budget) {
   if (!end.removals.work(budget) || !copies_.empty()) return false;
   if (pulls_.nonce(end.from) != end.nonce) return true;
-  pulls_.on_answered(end.from, end.nonce);
+  pulls_.on_answered(end.from);
   comparison_.make_complete(end.from, end.as_of);
   pulls_.again(end.from, pubs_.has_gap(end.from));
   comparison_.compare_awaited();

@@ -1,5 +1,6 @@
 #include "core/protocol/registry/repair/pulls.hpp"
 
+#include <utility>
 #include <vector>
 
 #include "core/protocol/mutation.hpp"
@@ -17,7 +18,16 @@ void Pulls::pull(NodeId id, bool values) {
     peer.again = true;
     return;
   }
-  send(id, peer);
+  // Asked now, it would send all that is on its way already.
+  if (brings_all_ && !peer.complete)
+    deferred_.insert(id);
+  else
+    send(id, peer);
+}
+
+void Pulls::send_deferred() {
+  if (brings_all_) return;
+  for (const auto id : std::exchange(deferred_, {})) pull(id, false);
 }
 
 void Pulls::ask_for_gap(NodeId peer) {
@@ -29,13 +39,16 @@ void Pulls::ask_for_gap(NodeId peer) {
 void Pulls::refresh(NodeId id) {
   auto& peer = peers_[id];
   peer.complete = false;
+  peer.values = true;
   set(id, peer, 0);
-  pull(id, true);
+  send(id, peer);
 }
 
 void Pulls::set(NodeId id, Peer& peer, std::uint64_t nonce) {
   peer.nonce = nonce;
   copying_.erase(id);
+  deferred_.erase(id);
+  if (id == brings_all_) brings_all_ = {};
   if (nonce == 0)
     pulling_.erase(id);
   else
@@ -51,25 +64,26 @@ void Pulls::send(NodeId id, Peer& peer) {
   p.static_digest = events_.static_digest();
   p.all_values = peer.values;
   // A newcomer, and a side of a cut, gets all from one.
-  p.others = ctx_.gossips() && !peer.complete && !told_all_;
-  if (p.others) asked_all_ = p.nonce;
+  p.others = ctx_.gossips() && !peer.complete && !told_all_ && !brings_all_;
   for (const auto& [node, table] : registry_.tables()) {
     if (node != ctx_.self()) p.tables.push_back({node, table.version});
   }
   set(id, peer, p.nonce);
+  if (p.others) brings_all_ = id;
   peer.heard = ctx_.now;
   peer.again = false;
   peer.values = false;
   links_.send(id, Lane::control, p);
 }
 
-void Pulls::on_answered(NodeId peer, std::uint64_t nonce) {
+void Pulls::on_answered(NodeId peer) {
+  told_all_ = told_all_ || peer == brings_all_;
   set(peer, peers_[peer], 0);
-  told_all_ = told_all_ || nonce == asked_all_;
 }
 
 void Pulls::again(NodeId id, bool has_gap) {
   if (auto& peer = peers_[id]; peer.again || has_gap) send(id, peer);
+  send_deferred();
 }
 
 std::uint64_t Pulls::nonce(NodeId peer) const {
@@ -97,6 +111,7 @@ void Pulls::on_session_end(NodeId id) {
 }
 
 void Pulls::tick() {
+  send_deferred();  // the one that was to bring everything may be gone
   for (auto id : std::vector<NodeId>(pulling_.begin(), pulling_.end())) {
     auto& peer = peers_[id];
     // The session delivers; only a peer that lost our request (a session that ended) needs asking again.

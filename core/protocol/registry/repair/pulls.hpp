@@ -19,7 +19,7 @@ class Pulls {
   Pulls(Context& context, Registry& registry, Links& links, RegistrySyncEvents& events)
       : ctx_(context), registry_(registry), links_(links), events_(events) {}
 
-  /// Now, or again when the open one is answered.
+  /// Now, or again when the open one is answered. An incomplete peer waits while another brings everything.
   void pull(NodeId peer, bool values);
   /// A publication of the peer was missed.
   void ask_for_gap(NodeId peer);
@@ -28,11 +28,11 @@ class Pulls {
   /// The answer goes on: a large one may take any time.
   void on_progress(NodeId peer) { peers_[peer].heard = ctx_.now; }
   /// The last part of the answer is here. What was found missing meanwhile is asked for by again().
-  void on_answered(NodeId peer, std::uint64_t nonce);
+  void on_answered(NodeId peer);
   void again(NodeId peer, bool has_gap);
 
   std::uint64_t nonce(NodeId peer) const;  ///< of the open pull from it, 0: none
-  bool any() const { return !pulling_.empty(); }
+  bool any() const { return !pulling_.empty() || !deferred_.empty(); }
   bool complete(NodeId peer) const;
   void set_complete(NodeId peer) { peers_[peer].complete = true; }
 
@@ -57,6 +57,7 @@ class Pulls {
     bool complete = false;
   };
   void send(NodeId id, Peer& peer);
+  void send_deferred();
   void set(NodeId id, Peer& peer, std::uint64_t nonce);
 
   Context& ctx_;
@@ -64,11 +65,12 @@ class Pulls {
   Links& links_;
   RegistrySyncEvents& events_;
   NodeMap<Peer> peers_{};
-  std::set<NodeId> pulling_{};  ///< there is an open pull from them
+  std::set<NodeId> pulling_{};   ///< there is an open pull from them
+  std::set<NodeId> deferred_{};  ///< they are asked when the pull from brings_all_ has ended
   std::map<NodeId, NodeId> copying_{};
   std::uint64_t last_nonce_ = 0;
-  std::uint64_t asked_all_ = 0;  ///< nonce of the latest pull that asks for the tables of all
-  bool told_all_ = false;        ///< one of these was answered since ask_for_all()
+  NodeId brings_all_{};    ///< the open pull from it asks for the tables of all
+  bool told_all_ = false;  ///< such a pull was answered since ask_for_all()
 };
 
 }  // namespace processhub::protocol
