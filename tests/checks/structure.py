@@ -85,7 +85,8 @@ BANS = [
 ]
 LIBRARY = ['core/', 'transport/']
 LIBRARY_BANS = [
-    (r'\bthis_thread::yield\b|\bsched_yield\b', 'costs a time slice on a busy machine; spin briefly, then sleep'),
+    (r'\bthis_thread::yield\b|\bsched_yield\b',
+     'costs a time slice on a busy machine; spin briefly, then sleep'),
 ]
 
 NOTES = re.compile(r'\b(' + '|'.join(['TO' + 'DO', 'FIX' + 'ME', 'XX' + 'X', 'HA' + 'CK']) + r')\b')

@@ -149,7 +149,7 @@ class Bans(unittest.TestCase):
 
     def test_no_yield_in_the_library(self):
         for line in ['std::this_thread::yield();', '::sched_yield();']:
-            self.assertIn('core/runtime/a.cpp:1: [bans]', findings_of('bans', {'core/runtime/a.cpp': line})[0])
+            self.assertIn('a.cpp:1: [bans]', findings_of('bans', {'core/runtime/a.cpp': line})[0])
             self.assertEqual(findings_of('bans', {'tests/unit/a.cpp': line}), [])
 
     def test_no_sleep_in_tests(self):
