@@ -27,8 +27,8 @@ ph::sim::ClusterOptions gossiping(std::uint64_t seed) {
 /// The first milliseconds of a join, in each of which so many children start.
 class Join {
  public:
-  Join(std::uint64_t seed, std::size_t starts_a_ms) : cluster_(gossiping(seed)) {
-    cluster_.add_node("seed", {});
+  Join(std::uint64_t seed, std::size_t starts_a_ms, double weight_of_sender = 1) : cluster_(gossiping(seed)) {
+    cluster_.add_node("seed", {}, {}, [=](ph::HubConfig& config) { config.weight = weight_of_sender; });
     for (std::size_t i = 1; i < kNodes; ++i) cluster_.add_node("node-" + std::to_string(i), {"seed"});
     cluster_.run_for(1s);
     start(6'000);
@@ -92,6 +92,14 @@ TEST_CASE("gossip: a newcomer asks the others when the node that sends it the re
     join.cluster().pause("seed");
     join.require_done_in(6s);
   }
+}
+
+// The loss of a node that ran children makes the newcomer ask all others anyway.
+TEST_CASE("gossip: a newcomer asks the others at once, also if the lost sender ran no child") {
+  Join join(1, kNodes, 0);
+  join.cluster().crash("seed");
+  join.cluster().run_for(100ms);
+  CHECK(join.newcomer_knows_all());
 }
 
 }  // namespace gossip_join_test
