@@ -7,6 +7,7 @@ set(ph_config_dir "${CMAKE_INSTALL_LIBDIR}/cmake/processhub")
 install(TARGETS processhub EXPORT processhub-targets
   LIBRARY DESTINATION "${CMAKE_INSTALL_LIBDIR}" COMPONENT library NAMELINK_COMPONENT development
   INCLUDES DESTINATION "${CMAKE_INSTALL_INCLUDEDIR}")
+install(TARGETS processhub-report RUNTIME DESTINATION "${CMAKE_INSTALL_LIBDIR}/${ph_reporter_folder}" COMPONENT library)
 
 # ---- development: headers, the test kit, and what finds them
 install(TARGETS processhub_testing EXPORT processhub-targets

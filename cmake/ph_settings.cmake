@@ -29,6 +29,14 @@ if(PROCESSHUB_SANITIZE)
 endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
+# Programs built with an older interface must not load a newer one: before 1.0 a minor version may change it.
+set(ph_soversion "${PROJECT_VERSION_MAJOR}")
+if(PROJECT_VERSION_MAJOR EQUAL 0)
+  set(ph_soversion "0.${PROJECT_VERSION_MINOR}")
+endif()
+# Beside the installed library; each interface version has its own reporter.
+set(ph_reporter_folder "processhub-${ph_soversion}")
+
 # Everything that runs lies side by side in the root of the build folder, and finds its libraries there.
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")
 set(CMAKE_LIBRARY_OUTPUT_DIRECTORY "${PROJECT_BINARY_DIR}")

@@ -2,13 +2,9 @@
 
 set(ph_shared_stub "${PROJECT_BINARY_DIR}/processhub_shared.cpp")
 file(CONFIGURE OUTPUT "${ph_shared_stub}" CONTENT "// The shared library consists of the static ones, whole.\n")
-# Programs built with an older interface must not load a newer one: before 1.0 a minor version may change it.
-set(ph_soversion "${PROJECT_VERSION_MAJOR}")
-if(PROJECT_VERSION_MAJOR EQUAL 0)
-  set(ph_soversion "0.${PROJECT_VERSION_MINOR}")
-endif()
 add_library(processhub SHARED "${ph_shared_stub}")
 add_library(processhub::processhub ALIAS processhub)
+add_dependencies(processhub processhub-report)
 target_link_libraries(processhub
   PUBLIC msgpackc-cxx
   PRIVATE ph_build_options ph_assembly ph_zmq ph_strategies ph_core)

@@ -56,6 +56,7 @@ function(ph_doctest label timeout)
   set(target ${label}_tests)
   ph_executable(${target} SOURCES ${sources} LIBS ${ARGN} ph_test_support)
   target_compile_options(${target} PRIVATE ${ph_test_options})
+  add_dependencies(${target} processhub-report)
   math(EXPR seconds "${timeout} * ${ph_slower}")
   # A title with a semicolon arrives here in two pieces; a run that finds no case under its name must not pass.
   # A case that lacks something says "skipped: …" and no more.
@@ -129,9 +130,12 @@ foreach(source IN LISTS plugin_sources)
   list(APPEND test_plugins plugin_${name})
 endforeach()
 
+ph_executable(faulty_node SOURCES programs/faulty_node.cpp LIBS processhub::processhub)
+target_compile_options(faulty_node PRIVATE ${ph_test_speed})
+
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
-        example_quickstart plugin_ledger example_ledger plugin_customers)
+        example_quickstart plugin_ledger example_ledger plugin_customers faulty_node)
   if(TARGET live_tests AND TARGET ${program})
     add_dependencies(live_tests ${program})
   endif()

@@ -62,9 +62,16 @@ struct StartWorker {
   std::shared_ptr<const Bytes> stored_spec{};  ///< of a durable one: to be claimed with
   bool tells_saves = false;  ///< of a durable one, by event::StoreAnswered: it may have passive instances
 };
+/// What of a worker's own code runs when it stops. Code that has crashed another node must not.
+enum class Teardown : std::uint8_t {
+  full,             ///< on_stop, the last save of a durable child, the destructor
+  destructor_only,  ///< as after an exception
+  none,             ///< the object is leaked
+};
 struct StopWorker {
   std::uint64_t serial = 0;
   StopReason reason = StopReason::user;
+  Teardown teardown = Teardown::full;
 };
 /// A worker that runs gets another role. Answered by event::RoleTaken when it has it, after the messages that
 /// were posted before.
@@ -123,7 +130,8 @@ struct Discard {
   std::vector<ChildStopped> stopped{};  ///< of a stop that nobody waits for
 };
 
-/// Answered by event::StoreAnswered when the store has answered, which may be never.
+/// Answered by event::StoreAnswered when the store has answered, which may be never. Requests about notes go
+/// to wherever this node keeps them.
 struct AskStore {
   store::Request request{};
 };

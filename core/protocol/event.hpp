@@ -11,6 +11,7 @@
 #include "core/protocol/messaging/call_number.hpp"
 #include "core/protocol/messaging/target.hpp"
 #include "core/protocol/one_of.hpp"
+#include "core/protocol/wire/crash_mark.hpp"
 #include "core/rights.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
@@ -277,6 +278,11 @@ struct WorkerAnswer {
   Result<Bytes> answer{Bytes{}};
 };
 
+/// The reporter of a crashing node has named the child that is to blame.
+struct CrashReported {
+  CrashMark mark{};
+};
+
 /// The answer to MeasureLoad.
 struct LoadMeasured {
   LoadSample sample{};
@@ -314,6 +320,6 @@ using Event =
           event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic, event::LeaveCluster,
           event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
-          event::AdminAnswered, event::ClientChange>;
+          event::AdminAnswered, event::ClientChange, event::CrashReported>;
 
 }  // namespace processhub::protocol

@@ -45,6 +45,9 @@ struct Identity {
   std::shared_ptr<SharedPools> pools{};  ///< shared with other hubs of this thread; none: not shared
   /// For options that change while the node runs; none: it takes no others.
   std::function<Result<StrategySet>(const HubConfig&)> make_strategies{};
+  /// The crash marks and this node's votes, as they were stored when it started. None: it has no place for
+  /// notes.
+  std::optional<store::Notes> notes{};
 };
 
 /// What of a child is no longer as its spec says; few have any.

@@ -61,6 +61,7 @@ struct Gauges {
   bool settled = false;
   bool alone = false;                ///< its seeds have never led to another node
   std::uint64_t unheard = 0;         ///< nodes whose publications do not arrive by themselves
+  std::uint64_t quarantined = 0;     ///< active crash marks
   std::uint64_t statics_differ = 0;  ///< static children that run otherwise than the files say
 };
 
@@ -72,10 +73,11 @@ struct Meters {
   CountByCode dead_letters{};
   std::uint64_t moved_here = 0;
   std::uint64_t taken_over = 0;
-  std::uint64_t judged = 0;        ///< times that placement looked for the next step of a child
-  std::uint64_t served = 0;        ///< times that a child was looked at for a node that pulls specs
-  std::uint64_t moves_undone = 0;  ///< this node kept what it was to hand over
-  std::uint64_t displaced = 0;     ///< durable children here that the store let another node go on with
+  std::uint64_t judged = 0;          ///< times that placement looked for the next step of a child
+  std::uint64_t served = 0;          ///< times that a child was looked at for a node that pulls specs
+  std::uint64_t moves_undone = 0;    ///< this node kept what it was to hand over
+  std::uint64_t displaced = 0;       ///< durable children here that the store let another node go on with
+  std::uint64_t native_crashes = 0;  ///< crash marks that this node has learnt of since it started
   std::uint64_t members_up = 0;
   std::uint64_t members_down = 0;
   std::uint64_t members_left = 0;

@@ -48,6 +48,10 @@ enum class Mutation : std::uint8_t {
   forgets_to_erase,           ///< it keeps a child that was removed
   answers_stops_early,        ///< a stop is answered before the store knows of it
   followers_stay_behind,      ///< a passive instance is not told of saves that it may have missed
+  ignores_crash_marks,        ///< a child that crashed its node is taken over
+  forgets_crash_marks,        ///< a node that starts does not read the stored marks
+  forgets_stored_votes,       ///< a restarted node votes for its predecessor without knowing its promises
+  counts_half_of_successors,  ///< half of the voters decide even if some of them have restarted
 };
 
 #ifdef PROCESSHUB_MUTATIONS

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/wire/crash_mark.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
 #include "processhub/transport.hpp"
@@ -165,6 +166,7 @@ struct Report {
   std::string options{};  ///< that all members must have alike
   std::string store{};    ///< by its id; empty: none
   std::vector<Concern> concerns{};
+  std::vector<CrashMark> crashes{};  ///< the active ones
   FileChanges file_changes{};
   ChildReport child{};
 };

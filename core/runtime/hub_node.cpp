@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/hash.hpp"
+#include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/durable/durable_life.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
@@ -83,6 +84,13 @@ class HeldAnswer {
   bool taken_ = false;
 };
 
+std::shared_ptr<CrashSite> watch_for_crashes(const HubConfig& config, NodeId node,
+                                             const NodeStorage& storage) {
+  if (!config.crash_handler) return nullptr;
+  install_crash_handler();
+  return std::make_shared<CrashSite>(config, node, storage.notes != nullptr);
+}
+
 Error overloaded(const HubConfig& config) {
   return {ErrorCode::overloaded, "the hub's command queue is full (command_queue is " +
                                      std::to_string(config.command_queue) + ", or 128 MiB wait)"};
@@ -115,33 +123,27 @@ Result<HubNode::Network> HubNode::open_network(const HubConfig& config, const Hu
 Result<std::unique_ptr<HubNode>> HubNode::make(HubConfig config, const Shared& shared) {
   auto strategies = shared.parts.make_strategies(config);
   if (!strategies) return strategies.error();
-  std::shared_ptr<store::Store> store;
-  if (!config.store.empty()) {
-    auto opened = shared.parts.open_store(config, [&log = shared.log](const std::string& trouble) {
-      if (trouble.empty()) return log.info(LogPart::children, "the store answers again");
-      log.error(LogPart::children, "durable children wait, their store does not answer: " + trouble);
-    });
-    if (!opened) return opened.error();
-    store = std::move(*opened);
-  }
+  auto storage = NodeStorage::open(config, shared.parts, shared.log);
+  if (!storage) return storage.error();
   auto network = open_network(config, shared.parts);
   if (!network) return network.error();
   const auto id = NodeId::of(config.name, new_incarnation());
   const auto bound = network->bound;
   const auto told = network->told;
   auto node = std::make_unique<HubNode>(std::move(config), id, shared, std::move(*network),
-                                        std::move(*strategies), std::move(store));
+                                        std::move(*strategies), std::move(*storage));
   node->log_start(bound, told);
   return node;
 }
 
 HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network network, StrategySet strategies,
-                 std::shared_ptr<store::Store> store)
+                 NodeStorage storage)
     : config_(std::move(config)),
       id_(id),
       shared_(shared),
       endpoint_(network.told.router),
-      store_(std::move(store)),
+      storage_(std::move(storage)),
+      crash_site_(watch_for_crashes(config_, id_, storage_)),
       commands_(config_.command_queue, kQueueBytes),
       watch_({[this](const std::string& id) { return registry_.lookup(id); },
               [this](const std::string& parent) { return registry_.children_of(parent); }},
@@ -149,7 +151,7 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
                host_.child_news(serial, monitor, std::move(news));
              }),
       loop_(world(std::move(network), std::move(strategies))),
-      host_(config_, id_, shared_.types, *this, &tap_, store_) {}
+      host_(config_, id_, shared_.types, *this, &tap_, storage_.children, crash_site_) {}
 
 /// Where it listens, and where others find it if that is another address.
 void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told) const {
@@ -162,17 +164,23 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
                        as(bound.publisher, told.publisher) + "; seeds:" + (seeds.empty() ? " none" : seeds);
   shared_.log.info(LogPart::hub, "node " + id_.str() + " of hub '" + config_.hub_id + "'" +
                                      (endpoint_.empty() ? " without a network" : network));
+  if (crash_site_ && !crash_site_->problem().empty())
+    shared_.log.warn(LogPart::hub,
+                     "a worker that crashes this node cannot be reported, and may crash the next node too: " +
+                         crash_site_->problem());
 }
 
 HubLoop::World HubNode::world(Network network, StrategySet strategies) {
+  const auto store_id = store() != nullptr ? store()->id() : std::string();
   protocol::Identity identity{id_,
                               network.told.router,
                               network.told.publisher,
                               random_number(),
-                              offered_types(*shared_.types, store_ ? store_->id() : std::string()),
-                              store_ ? store_->id() : std::string(),
+                              offered_types(*shared_.types, store_id),
+                              store_id,
                               {},
-                              shared_.parts.make_strategies};
+                              shared_.parts.make_strategies,
+                              storage_.notes_at_start};
   return {config_,
           std::make_unique<protocol::HubCore>(std::move(identity), config_, std::move(strategies)),
           std::move(network.transport),
@@ -192,17 +200,18 @@ HubLoop::World HubNode::world(Network network, StrategySet strategies) {
             shared_.callbacks.post([this, query = std::move(query)] { shared_.admin(*this, query); });
           },
           [this](const store::Request& request) {
-            store_->ask(request, [this, request](store::Answer answer) {
+            storage_.for_request(request).ask(request, [this, request](store::Answer answer) {
               push_worker_event(event::StoreAnswered{request, std::move(answer)});
             });
           },
           [this] { return new_token(); },
-          shared_.on_end};
+          shared_.on_end,
+          crash_site_.get()};
 }
 
 HubNode::~HubNode() {
   stop(StopWorkers::at_once);
-  if (store_) store_->close();
+  storage_.close();
 }
 
 void HubNode::start() { loop_.start(); }

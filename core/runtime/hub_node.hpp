@@ -11,10 +11,12 @@
 
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/calls/open_calls.hpp"
+#include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/hub_parts.hpp"
 #include "core/runtime/loop/command.hpp"
 #include "core/runtime/loop/hub_loop.hpp"
+#include "core/runtime/node_storage.hpp"
 #include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/tap.hpp"
@@ -50,8 +52,8 @@ class HubNode final : private WorkerEvents {
   /// Builds the strategies and the transport, and binds; nothing runs before start().
   static Result<std::unique_ptr<HubNode>> make(HubConfig config, const Shared& shared);
   HubNode(HubConfig config, NodeId id, const Shared& shared, Network network, StrategySet strategies,
-          std::shared_ptr<store::Store> store);  ///< use make()
-  ~HubNode() override;                           ///< stop(at_once)
+          NodeStorage storage);  ///< use make()
+  ~HubNode() override;           ///< stop(at_once)
   HubNode(const HubNode&) = delete;
   HubNode& operator=(const HubNode&) = delete;
 
@@ -74,7 +76,8 @@ class HubNode final : private WorkerEvents {
   std::size_t commands_waiting() const { return commands_.size(); }
   WorkerHost::Counters worker_counters() const { return host_.counters(); }
   WorkerHost::Load load() const { return host_.load(); }
-  store::Store* store() const { return store_.get(); }
+  std::vector<WorkerHost::Stuck> stuck_workers() const { return host_.stuck(); }
+  store::Store* store() const { return storage_.children.get(); }
 
   protocol::Token new_token() { return ++last_token_; }
   /// Hands a request to the loop; its answer ends in any case. `event` carries `token`.
@@ -127,6 +130,7 @@ class HubNode final : private WorkerEvents {
   void on_worker_prepared(std::uint64_t serial) override;
   void on_worker_down(protocol::event::WorkerDown down) override;
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
+  void on_watch(std::chrono::steady_clock::time_point now) override { loop_.watch(now); }
   void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
   void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                              bool everyone) override;
@@ -155,7 +159,8 @@ class HubNode final : private WorkerEvents {
   const NodeId id_;
   const Shared shared_;
   const std::string endpoint_;
-  const std::shared_ptr<store::Store> store_;  ///< null: there is none
+  const NodeStorage storage_;
+  const std::shared_ptr<CrashSite> crash_site_;  ///< null: `crash_handler` is off
   Commands commands_;
   LoopTraffic traffic_{};
   RegistryView registry_;

@@ -27,6 +27,8 @@ struct HubParts {
   using ReportStore = std::function<void(const std::string& trouble)>;
   /// Called only if `store` is set.
   std::function<Result<std::shared_ptr<store::Store>>(const HubConfig&, ReportStore)> open_store{};
+  /// Called only if `crash_file` is set.
+  std::function<Result<std::shared_ptr<store::Store>>(const HubConfig&, ReportStore)> open_crash_file{};
   /// The members of the cluster behind an address, asked as a client that has this hub's keys. Waits for the
   /// answer.
   std::function<Result<std::vector<NodeInfo>>(const HubConfig&, const std::string& endpoint,

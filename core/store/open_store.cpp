@@ -27,7 +27,23 @@ Result<T> by_scheme(const std::string& where, const std::string& hub_id, OfStore
               "' is none that this program knows; it may be sqlite:FILE or postgresql://HOST/DATABASE"};
 }
 
+/// The same complaint, about the option that names this file.
+Error of_crash_file(const Error& of_store) {
+  return {of_store.code, "crash_file" + of_store.message.substr(of_store.message.find(':'))};
+}
+
 }  // namespace
+
+Result<std::shared_ptr<Store>> open_crash_file(const std::string& path, const std::string& hub_id,
+                                               StoreThread::Report report) {
+  auto opened = open_store("sqlite:" + path, hub_id, std::move(report));
+  return opened ? opened : of_crash_file(opened.error());
+}
+
+Result<void> check_crash_file(const std::string& path, const std::string& hub_id) {
+  const auto checked = check_sqlite(path, hub_id);
+  return checked ? Result<void>() : of_crash_file(checked.error());
+}
 
 Result<std::string> check_store(const std::string& where, const std::string& hub_id) {
   return by_scheme(where, hub_id, check_sqlite, check_postgresql);

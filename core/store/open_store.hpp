@@ -14,6 +14,11 @@ namespace processhub::store {
 /// is `system` while a server is away, so that another try may help; else `invalid`.
 Result<std::shared_ptr<Store>> open_store(const std::string& where, const std::string& hub_id,
                                           StoreThread::Report report);
+/// Opens `crash_file`, an SQLite store that only keeps notes.
+Result<std::shared_ptr<Store>> open_crash_file(const std::string& path, const std::string& hub_id,
+                                               StoreThread::Report report);
+/// What open_crash_file() would refuse; creates nothing.
+PROCESSHUB_API Result<void> check_crash_file(const std::string& path, const std::string& hub_id);
 /// What open_store() would refuse, told without making or changing anything. Else the store's id; empty: it
 /// would be made.
 PROCESSHUB_API Result<std::string> check_store(const std::string& where, const std::string& hub_id);

@@ -13,6 +13,8 @@ Answer Referee::judge(const Request& request, Time now) {
   if (const auto* edit = std::get_if<Edit>(&request)) return judge(*edit);
   if (const auto* reset = std::get_if<Reset>(&request)) return judge(*reset);
   if (const auto* renew = std::get_if<Renew>(&request)) return judge(*renew);
+  if (const auto* read = std::get_if<ReadNotes>(&request)) return judge(*read);
+  if (const auto* put = std::get_if<PutNote>(&request)) return judge(*put);
   return judge(std::get<Erase>(request));
 }
 
@@ -132,6 +134,21 @@ Answer Referee::judge(const Renew& renew) {
   row.erased = true;
   touch(renew.uid, row);
   touch(renew.heir, heir);
+  return answer;
+}
+
+Answer Referee::judge(const ReadNotes& read) const {
+  Answer answer;
+  for (const auto& note : notes_)
+    if (note.first.starts_with(read.prefix)) answer.notes.insert(note);
+  return answer;
+}
+
+Answer Referee::judge(const PutNote& put) {
+  auto& stored = notes_[put.name];
+  auto answer = compare_note(put, stored);
+  if (answer.outcome == Outcome::done) stored = put.value;
+  if (stored.empty()) notes_.erase(put.name);
   return answer;
 }
 

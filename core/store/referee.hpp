@@ -41,6 +41,8 @@ class Referee {
   Answer judge(const Edit& edit);
   Answer judge(const Reset& reset);
   Answer judge(const Renew& renew);
+  Answer judge(const ReadNotes& read) const;
+  Answer judge(const PutNote& put);
   void touch(const Uid& uid, Held& row);
 
   std::map<Uid, Held> rows_{};
@@ -48,6 +50,7 @@ class Referee {
   std::map<std::uint64_t, Uid> changes_{};
   std::uint64_t last_change_ = 0;
   std::map<NodeId, Time> heard_{};
+  Notes notes_{};
 };
 
 }  // namespace processhub::store

@@ -9,7 +9,9 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <variant>
 #include <vector>
@@ -85,7 +87,26 @@ struct Reset {
   std::uint64_t epoch = 0;
 };
 
-using Request = std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew>;
+/// Small named texts that nodes need after a restart: crash marks and quorum votes. Names contain a slash.
+using Notes = std::map<std::string, std::string>;
+
+struct ReadNotes {
+  std::string prefix{};
+};
+
+/// Compare-and-set; the empty text stands for no note. `outdated`: the note is neither `expected` nor
+/// `value`, and the answer contains it.
+struct PutNote {
+  std::string name{};
+  std::string value{};
+  std::optional<std::string> expected{};  ///< none: replace whatever is there
+};
+
+using Request = std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote>;
+
+inline bool is_about_notes(const Request& request) {
+  return std::holds_alternative<ReadNotes>(request) || std::holds_alternative<PutNote>(request);
+}
 
 enum class Outcome : std::uint8_t {
   done,
@@ -119,7 +140,14 @@ struct Answer {
   std::uint64_t server = 0;    ///< of a look; another one than before may lack what that confirmed last
   const char* risk = nullptr;  ///< of a look: why it could lose what it confirms; null: no reason is known
   Bookmark bookmark{};         ///< of a claim
+  Notes notes{};
 };
+
+/// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.
+inline Answer compare_note(const PutNote& put, std::string stored) {
+  if (!put.expected || stored == *put.expected || stored == put.value) return {};
+  return {.outcome = Outcome::outdated, .notes = {{put.name, std::move(stored)}}};
+}
 
 /// What it has to do.
 struct StoreLoad {
@@ -137,6 +165,9 @@ class Store {
   virtual void ask(Request request, Then then) = 0;
   /// Nodes with different ones use different stores, and cannot be one cluster.
   virtual std::string id() const = 0;
+  /// False: ReadNotes and PutNote must not be asked, for example because the database role may not write
+  /// notes.
+  virtual bool keeps_notes() const { return false; }
   /// Why it does not answer now; empty: nothing is wrong. Any thread.
   virtual std::string trouble() const { return {}; }
   /// Any thread.

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/dying.hpp"
+
 namespace processhub::store {
 
 namespace {
@@ -88,6 +90,7 @@ std::optional<std::vector<Answer>> StoreThread::carry_out(const Batch& batch) {
   for (auto pause = kPause; !answers; pause = std::min(2 * pause, kLongestPause)) {
     note(answers.error().message);
     if (!wait_for(pause)) return std::nullopt;
+    halt_if_dying();
     answers = backend_->carry_out(batch.requests);
   }
   note({});
@@ -104,9 +107,11 @@ void StoreThread::run() {
   Batch next;
   for (bool sent = false; wait_for_work(batch); std::swap(batch, next)) {
     if (!sent) take(batch);
+    halt_if_dying();
     auto answers = carry_out(batch);
     if (!answers) return;
     take(next);
+    halt_if_dying();
     sent = backend_->send_ahead(next.requests);
     for (std::size_t i = 0; i < batch.thens.size(); ++i) batch.thens[i](std::move((*answers)[i]));
     batch.requests.clear();

@@ -28,6 +28,8 @@ class Backend {
   /// True: a server works on the batch from now on, which stays as it is and is carried out next.
   virtual bool send_ahead(const std::vector<Request>& /*batch*/) { return false; }
   virtual std::string id() const = 0;
+  /// See Store::keeps_notes(). Any thread.
+  virtual bool keeps_notes() const { return false; }
   /// Any thread: carry_out() returns soon, with an error, from now on.
   virtual void interrupt() {}
 };
@@ -45,6 +47,7 @@ class StoreThread final : public Store {
   void ask(Request request, Then then) override;
   void close() override;
   std::string id() const override { return id_; }
+  bool keeps_notes() const override { return backend_->keeps_notes(); }
   std::string trouble() const override;
   StoreLoad load() const override;
 

@@ -68,8 +68,14 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: workers crash on {{ $labels.node }}"
           action: "hubctl list --state failed; the log has the exceptions"
+      - alert: ProcessHubChildQuarantined
+        expr: max by (hub) (processhub_children_quarantined) > 0
+        labels: {severity: critical}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: a child has crashed a node, and does not run until it is restarted"
+          action: "zmq-monitor doctor names the child, the message and the signal; zmq-monitor explain shows the stack"
       - alert: ProcessHubWorkerStuck
-        expr: increase(processhub_workers_stuck_total[5m]) > 0
+        expr: increase(processhub_workers_stuck_total[5m]) > 0 or processhub_stuck_handlers > 0
         labels: {severity: warning}
         annotations:
           summary: "Hub {{ $labels.hub }}: a handler on {{ $labels.node }} took over a second"

@@ -26,6 +26,7 @@ tests:
       - {series: 'processhub_mailbox_wait_seconds{hub="shop",node="b"}', values: '0x80'}
       - {series: 'processhub_worker_crashes_total{hub="shop",node="a"}', values: '0x9 4x70'}
       - {series: 'processhub_workers_stuck_total{hub="shop",node="a"}', values: '2x80'}
+      - {series: 'processhub_children_quarantined{hub="shop",node="a"}', values: '0x80'}
       - {series: 'processhub_calls_total{hub="shop",node="a",result="ok"}', values: '0+96x80'}
       - {series: 'processhub_calls_total{hub="shop",node="a",result="timeout"}', values: '0+4x80'}
       - {series: 'processhub_settled{hub="shop",node="a"}', values: '0x15 1x64'}  # a large cluster starts
@@ -150,6 +151,25 @@ tests:
       - {expr: *firing, eval_time: 1m45s}
       - {expr: *firing, eval_time: 2m15s, exp_samples: [{labels: '{alertname="ProcessHubWorkerStuck"}', value: 1}]}
       - {expr: *firing, eval_time: 8m}
+
+  - name: a handler does not return from 2m to 20m
+    interval: 15s
+    input_series:
+      - {series: 'processhub_workers_stuck_total{hub="shop",node="a"}', values: '0x7 1x100'}
+      - {series: 'processhub_stuck_handlers{hub="shop",node="a"}', values: '0x7 1x72 0x27'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 15m, exp_samples: [{labels: '{alertname="ProcessHubWorkerStuck"}', value: 1}]}
+      - {expr: *firing, eval_time: 22m}
+
+  - name: a child crashes a node at 2m, and is restarted at 10m
+    interval: 15s
+    input_series:
+      - {series: 'processhub_children_quarantined{hub="shop",node="a"}', values: '0x7 1x32 0x20'}
+      - {series: 'processhub_children_quarantined{hub="shop",node="b"}', values: '0x7 1x32 0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 1m45s}
+      - {expr: *firing, eval_time: 2m15s, exp_samples: [{labels: '{alertname="ProcessHubChildQuarantined"}', value: 1}]}
+      - {expr: *firing, eval_time: 11m}
 
   - name: 6 % of the calls fail until 10m
     interval: 15s

@@ -39,6 +39,7 @@ LAYERS = [
     ('transport/zmq/', ['core/', 'transport/zmq/']),
     ('transport/sim/', ['core/', 'strategies/', 'transport/sim/']),
     ('transport/assembly/', ['core/', 'strategies/', 'transport/zmq/', 'transport/assembly/']),
+    ('transport/reporter/', ['core/']),
     ('examples/', [INTERFACE, '<own folder>']),
     ('tools/', ['core/', 'strategies/', 'transport/', 'tools/']),
     ('tests/', ['core/', 'strategies/', 'transport/', 'tools/', 'tests/']),

@@ -6,6 +6,7 @@ and no sum is wrong. On the way both versions of hubctl ask nodes of both: no fi
 missing. The ledger program of OLD writes all the time, and finds each entry once and in order.
 The Python client of OLD asks each node. The demo of OLD runs on new nodes, with its files and its program.
 The clients of NEW subscribe at an old node, and go on at the next one.
+A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 """
 import collections
@@ -201,6 +202,33 @@ def subscribe_at_old_nodes(cluster, old, new):
     print('new clients subscribe at old nodes')
 
 
+def crash_beside_old_node(cluster, old, new):
+    """The old node, c, cannot take the report, but shares the child's failure. It would die of the child."""
+    faulty = cluster.folder / 'libfaulty.so'
+    subprocess.run(['g++', '-std=c++20', '-shared', '-fPIC', sources_of(new) / 'tests/plugins/faulty.cpp',
+                    '-o', faulty, f'-I{sources_of(old)}/core/include', f'-I{sources_of(new)}',
+                    '-DMSGPACK_NO_BOOST', f'-L{old}', '-lprocesshub'], check=True)
+    cluster.start('c', old, '--plugin', faulty)
+    for name in 'ab':
+        cluster.start(name, new, '--plugin', new / 'libfaulty.so')
+    node = cluster.endpoints['c']
+    spec = ['x', '--type', 'faulty', '--args', '{"bug": "null", "in": "handler"}']
+    check('a faulty child', ask(old, node, ['start', *spec]))
+    check('it runs on a', run(old, node, 'migrate', 'x', 'a').returncode == 0)
+    check('a call crashes it', run(old, node, 'call', 'x', 'go').returncode != 0)
+    check('its node dies', cluster.nodes.pop('a').wait(60) == -signal.SIGSEGV)
+    cluster.wait_until_all(new, 'b')
+    for name in 'bc':
+        told = ask(old, cluster.endpoints[name], ['lookup', 'x'])
+        check(f'{name} has {told}', told['failure'].startswith('quarantined'))
+    check('ensure does not run it', run(old, node, 'ensure', *spec).returncode != 0)
+    cluster.stop('b')
+    check('nor does the last node', run(old, node, 'call', 'x', 'go').returncode == 1)
+    check('the old node stops it', ask(old, node, ['stop', 'x']))
+    cluster.stop('c')
+    print('a crash beside an old node costs one node')
+
+
 def run_old_demo(folder, old, new):
     """Its script reads the tables of the new hubctl."""
     mixed = folder / 'mixed'
@@ -242,6 +270,7 @@ def main():
         run_old_demo(cluster.folder, old, new)
         open_each_format(cluster, new)
         go_on_from_store(cluster, old, new)
+        crash_beside_old_node(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
         subscribe_at_old_nodes(cluster, old, new)

@@ -117,13 +117,13 @@ TEST_CASE("systemd: a stop timeout that is shorter than drain_timeout is warned 
 TEST_CASE("systemd: the watchdog hears from the loop, and not while that is stuck") {
   ProcessCluster cluster;
   Manager systemd(cluster.directory());
-  cluster.start("a", {"--metrics", "127.0.0.1:0", "--plugin", live::program_path("libloop_holder.so")});
+  cluster.start("a", {"--metrics", "127.0.0.1:0", "--plugin", live::program_path("libloop_holder.so"),
+                      "--distribution", "loop_holder"});
   const auto port = live::metrics_port(cluster, "a");
   CHECK(systemd.hears("WATCHDOG=1", 3));
   CHECK(probe(port, "/live") == "200 ok\n");
-  REQUIRE(cluster.ask("a", {"start", "c", "--type", "loop_holder"}).exit == live::done);
-  live::Process call({{live::program_path("hubctl"), "--connect", cluster.endpoint("a"), "call", "c", "add",
-                       R"({"by": 3000})"}});
+  live::Process start({{live::program_path("hubctl"), "--connect", cluster.endpoint("a"), "start", "c",
+                        "--type", "counter"}});
   REQUIRE(eventually([&] { return probe(port, "/live") == "503 a hub's loop does not answer\n"; }));
   const auto before = systemd.count("WATCHDOG=1");
   const bool stuck = probe(port, "/live").starts_with("503");  // 0.8 s, in which eight were due

@@ -62,6 +62,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::forgets_to_erase, "forgets_to_erase", 400},
     {Mutation::answers_stops_early, "answers_stops_early", 0},
     {Mutation::followers_stay_behind, "followers_stay_behind", 400},
+    {Mutation::ignores_crash_marks, "ignores_crash_marks", 400},
+    {Mutation::forgets_crash_marks, "forgets_crash_marks", 400},
     {Mutation::takes_over_at_once, "takes_over_at_once", 0, "quorum_static"},
     {Mutation::overtakes_moves, "overtakes_moves", 0, "hot_swap_in_order"},
     {Mutation::direct_at_once, "direct_at_once", 0, "hot_swap_in_order_at_home"},
@@ -163,6 +165,18 @@ TEST_CASE("the model of votes finds who proposes without asking for earlier ones
   protocol::active_mutation = Mutation::none;
   std::printf("%-28s %-18s %s\n", "forgets_votes", "votes", what.c_str());
   CHECK_FALSE(what.empty());
+}
+
+TEST_CASE("the model of votes finds restarted nodes that forget their promises or count for too much") {
+  for (const auto mutation : {Mutation::forgets_stored_votes, Mutation::counts_half_of_successors}) {
+    protocol::active_mutation = mutation;
+    std::string what;
+    for (std::uint64_t seed = 1; seed <= 3000 && what.empty(); ++seed)
+      what = test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
+    protocol::active_mutation = Mutation::none;
+    CAPTURE(static_cast<int>(mutation));
+    CHECK_FALSE(what.empty());
+  }
 }
 
 }  // namespace mutation_test

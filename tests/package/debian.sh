@@ -27,7 +27,7 @@ has() {  # has PACKAGE FILES...
   shift
   for file in "$@"; do [[ -e $work/$package/usr/$file || -L $work/$package/usr/$file ]] || fail "$package has no $file"; done
 }
-has "$library" "lib/$soname"
+has "$library" "lib/$soname" "lib/processhub-${soname#libprocesshub.so.}/processhub-report"
 has libprocesshub-dev include/processhub/processhub.hpp lib/libprocesshub.so lib/libprocesshub_testing.so \
   lib/cmake/processhub/processhub-config.cmake lib/pkgconfig/processhub.pc
 has processhub bin/hubd bin/hubctl bin/zmq-monitor share/man/man1/{hubd,hubctl,zmq-monitor}.1 \

@@ -20,6 +20,7 @@ check() {  # check PROGRAM LINE: it runs and prints the line
   line=$("$1" 2>"$work/stderr.txt") || { cat "$work/stderr.txt"; fail "$1 ended with $?"; }
   printf '%s\n' "$line"
   [[ $line == "$2" ]] || { cat "$work/stderr.txt"; fail "$1 printed something else"; }
+  if grep processhub-report "$work/stderr.txt"; then fail "$1 does not find the crash reporter"; fi
 }
 
 step "install"

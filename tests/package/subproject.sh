@@ -27,6 +27,8 @@ fi
 mapfile -t objects < <(ninja -C "$build" -t inputs all | grep '\.o$')
 printf '%s files to compile\n' "${#objects[@]}"
 [[ " ${objects[*]} " == *" CMakeFiles/program.dir/"*"/ph_core_fast.dir/"* ]] || fail "the program or the library is not built"
+ninja -C "$build" -t commands program | grep -F -- '-o ' | grep -F /processhub-report >/dev/null ||
+  fail "the program is built without the crash reporter"
 if printf '%s\n' "${objects[@]}" | grep -E 'processhub-build/(tools|examples|tests)/|ph_sim'; then
   fail "it builds more than the library"
 fi
@@ -43,5 +45,6 @@ step "build and run"
 ninja -C "$build"
 printf 'from nothing to a program: %d s\n' $((SECONDS - begin))
 ctest --test-dir "$build" --output-on-failure
+if "$build/program" 2>&1 | grep processhub-report; then fail "the program does not find the crash reporter"; fi
 ninja -C "$build" worker_test
 "$build/worker_test"

@@ -1,29 +1,41 @@
-// A plugin for tests: a worker that holds up the loop of its node for as many milliseconds as it is to add.
+// A plugin for tests: a distribution for one node, which holds up the loop for 3 s when it first places a
+// child.
 #include <processhub/plugin.hpp>
 #include <processhub/processhub.hpp>
 
 #include <chrono>
 #include <future>
-
-#include "tests/support/counter_messages.hpp"
+#include <utility>
 
 namespace ph = processhub;
-using namespace counter_messages;
 
 namespace {
 
-class LoopHolder : public ph::Worker {
+class LoopHolder : public ph::Distribution {
  public:
-  static void handlers(ph::Handlers<LoopHolder>& h) { h.on<&LoopHolder::add>(ph::run_inline); }
+  std::string_view name() const override { return "loop_holder"; }
+  void prepare(const ph::HubView& view) override {
+    members_.clear();
+    for (const auto& member : view.members) members_.push_back(member.id);
+  }
+  void owners(const ph::ChildKey& /*child*/, std::size_t /*replicas*/,
+              std::vector<ph::NodeId>& out) const override {
+    if (!std::exchange(has_held_, true)) std::promise<void>().get_future().wait_for(std::chrono::seconds(3));
+    out.insert(out.end(), members_.begin(), members_.end());
+  }
 
  private:
-  Total add(const Add& message) {
-    std::promise<void>().get_future().wait_for(std::chrono::milliseconds(message.by));
-    return {message.by};
-  }
+  std::vector<ph::NodeId> members_{};
+  mutable bool has_held_ = false;
 };
 
-void register_plugin(ph::PluginRegistry& registry) { registry.types.add<LoopHolder>("loop_holder"); }
+ph::Result<std::unique_ptr<ph::Distribution>> make(const ph::StrategyOptions& /*options*/) {
+  return std::unique_ptr<ph::Distribution>(std::make_unique<LoopHolder>());
+}
+
+void register_plugin(ph::PluginRegistry& registry) {
+  registry.strategies.add_distribution("loop_holder", make);
+}
 
 }  // namespace
 

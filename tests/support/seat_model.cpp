@@ -6,7 +6,6 @@
 
 namespace processhub::test {
 
-using protocol::asked_for;
 using protocol::Roll;
 using protocol::SeatChange;
 using protocol::SeatMessage;
@@ -21,6 +20,9 @@ std::string text(const SeatChange& change) { return "-" + change.out.str() + " +
 struct SeatModel::Node final : protocol::SeatVoteEvents {
   Node(SeatModel& model, NodeId self) : world(model), life(self), vote(self, *this) {}
   void send_vote(NodeId to, const SeatMessage& m) override { world.letters_.push_back({life, to, m, {}}); }
+  void answer_vote(NodeId to, const SeatMessage& m) override {
+    (world.stores_votes_ ? unsaved : world.letters_).push_back({life, to, m, {}});
+  }
   void on_decided(const SeatChange& change) override {
     world.note_decision(*this, change);
     world.adopt(*this, roll.after(change));
@@ -31,11 +33,13 @@ struct SeatModel::Node final : protocol::SeatVoteEvents {
   const NodeId life;
   SeatVote vote;
   Roll roll{};
+  std::vector<Letter> unsaved{};
   bool alive = true;
   std::uint64_t incarnation = 1;
 };
 
-SeatModel::SeatModel(std::uint64_t seed, std::size_t nodes, bool restless) : rng_(seed), restless_(restless) {
+SeatModel::SeatModel(std::uint64_t seed, std::size_t nodes, bool restless, bool stores_votes)
+    : rng_(seed), restless_(restless), stores_votes_(stores_votes) {
   std::vector<NodeId> first;
   for (std::size_t i = 0; i < nodes; ++i) first.push_back(add("n" + std::to_string(names_++), 1).life);
   for (auto& node : nodes_) adopt(*node, Roll::of(first, 0));
@@ -74,6 +78,7 @@ std::string SeatModel::run(std::size_t steps) {
 
 void SeatModel::step() {
   ++now_;
+  if (auto* saver = stores_votes_ && rng_.below(2) == 0 ? any_alive() : nullptr) store(*saver);
   const auto dice = rng_.below(100);
   if (dice < 75 && !letters_.empty()) return deliver();
   auto* node = any_alive();
@@ -94,9 +99,10 @@ void SeatModel::deliver() {
     letters_[at] = std::move(letters_.back());
     letters_.pop_back();
   }
-  const auto to =
-      std::find_if(nodes_.begin(), nodes_.end(), [&](const auto& n) { return n->life == letter.to; });
-  if (fate >= 80 || to == nodes_.end() || !(*to)->alive) return;
+  const auto to = std::find_if(nodes_.begin(), nodes_.end(), [&](const auto& n) {
+    return n->alive && (n->life == letter.to || (letter.vote && n->vote.inherited_seat() == letter.to));
+  });
+  if (fate >= 80 || to == nodes_.end()) return;
   auto& node = **to;
   if (letter.vote) return std::visit([&](const auto& m) { node.vote.on(letter.from, m); }, *letter.vote);
   if (!node.roll.formed() || letter.roll.epoch > node.roll.epoch) {
@@ -111,12 +117,28 @@ void SeatModel::end_a_life() {
   auto& node = *any_alive();
   if (alive() < 2) return;
   if (rng_.below(2) == 0) {
-    if (const auto last = node.vote.retire(); node.roll.note_left(last)) tell(node);
+    const auto last = node.vote.retire();
+    if (stores_votes_) store(node);
+    if (node.roll.note_left(last)) tell(node);
     node.alive = false;
     return;
   }
   node.alive = false;
-  add(std::string(node.life.name()), node.incarnation + 1);
+  restore(add(std::string(node.life.name()), node.incarnation + 1));
+}
+
+void SeatModel::store(Node& node) {
+  records_.insert_or_assign(std::string(node.life.name()), node.vote.record());
+  for (auto& letter : std::exchange(node.unsaved, {})) letters_.push_back(std::move(letter));
+}
+
+void SeatModel::restore(Node& node) {
+  const auto record = records_.find(node.life.name());
+  if (record == records_.end()) return;
+  node.vote.inherit(record->second);
+  if (record->second.roll.formed()) adopt(node, record->second.roll);
+  node.vote.merge(record->second);
+  node.vote.allow_inherited_vote();
 }
 
 /// Whatever is allowed: only a life that is over loses its seat, and one that is there gets it.

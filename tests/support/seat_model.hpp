@@ -18,8 +18,9 @@ namespace processhub::test {
 
 class SeatModel {
  public:
-  /// Restless: lives end often.
-  SeatModel(std::uint64_t seed, std::size_t nodes, bool restless);
+  /// Restless: lives end often. Stores votes: a node answers once its record is stored, and the next one
+  /// reads that.
+  SeatModel(std::uint64_t seed, std::size_t nodes, bool restless, bool stores_votes = false);
   ~SeatModel();
   /// What went wrong within so many steps; empty: nothing.
   std::string run(std::size_t steps);
@@ -40,6 +41,8 @@ class SeatModel {
   void step();
   void deliver();
   void end_a_life();
+  void store(Node& node);
+  void restore(Node& node);
   void propose(Node& node);
   void adopt(Node& node, protocol::Roll roll);
   void tell(const Node& node);
@@ -49,6 +52,8 @@ class SeatModel {
 
   protocol::Rng rng_;
   const bool restless_;
+  const bool stores_votes_;
+  std::map<std::string, protocol::VoteRecord, std::less<>> records_{};  ///< by name
   std::deque<std::unique_ptr<Node>> nodes_{};
   std::vector<Letter> letters_{};
   std::map<std::uint64_t, protocol::SeatChange> decided_{};  ///< by the key of the roll

@@ -43,10 +43,18 @@ class Histories {
       batch.emplace_back(Renew{uid(n), uid(n + children_), bytes("renewed")});
     if (below(2) == 0) batch.emplace_back(Look{below(20), NodeId::of("a", 1)});
     if (below(4) == 0) batch.emplace_back(Read{"c0", 1});
+    if (below(3) == 0) batch.emplace_back(ReadNotes{below(2) == 0 ? "" : "n%/"});
+    if (below(2) == 0) batch.emplace_back(put_note());
     return batch;
   }
 
  private:
+  PutNote put_note() {
+    const auto text = [&] { return std::string(below(3), 'v'); };
+    PutNote put{below(2) == 0 ? "n%/'x" : "no/x", text()};
+    if (below(4) != 0) put.expected = text();
+    return put;
+  }
   std::uint64_t below(unsigned n) { return static_cast<std::uint64_t>(random_() % n); }
   const std::uint64_t children_;
   std::mt19937 random_{7};
@@ -76,6 +84,7 @@ inline void check_histories(Backend& backend, int rounds, std::uint64_t children
       REQUIRE(text(got.record) == text(wanted.record));
       REQUIRE(got.upto == wanted.upto);
       REQUIRE(got.more == wanted.more);
+      REQUIRE(got.notes == wanted.notes);
       REQUIRE(got.rows.size() == wanted.rows.size());
       for (std::size_t r = 0; r < got.rows.size(); ++r) {
         REQUIRE(got.rows[r].uid == wanted.rows[r].uid);

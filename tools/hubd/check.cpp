@@ -36,6 +36,7 @@ HubConfig silent(HubConfig hub) {
   hub.static_children.clear();
   hub.hooks.clear();
   hub.store.clear();
+  hub.crash_file.clear();
   hub.log_level = "off";
   return hub;
 }
@@ -76,6 +77,9 @@ Result<void> check_ports(const NodeConfig& config) {
 Result<void> check_stores(const NodeConfig& config, const config::Places& places) {
   Result<void> found;
   for (const auto& hub : config.hubs) {
+    const auto file =
+        hub.crash_file.empty() ? Result<void>() : store::check_crash_file(hub.crash_file, hub.hub_id);
+    if (!file) return of_hub(hub, places, file.error());
     if (hub.store.empty()) continue;
     const auto id = store::check_store(hub.store, hub.hub_id);
     if (id) continue;

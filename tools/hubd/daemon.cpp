@@ -25,6 +25,18 @@ constexpr std::chrono::milliseconds kLoopAnswers{800};
 /// What a hub takes to end beside its options' limits: links come to rest, threads end.
 constexpr std::chrono::seconds kEndTakes{10};
 
+/// Under systemd a hub without a store keeps its crash marks and votes in the unit's StateDirectory.
+HubConfig with_crash_file(HubConfig hub) {
+  const char* directories = std::getenv("STATE_DIRECTORY");
+  if (directories == nullptr || *directories == '\0' || !hub.store.empty() || !hub.crash_file.empty())
+    return hub;
+  const std::string all = directories;
+  auto name = hub.hub_id;
+  std::replace(name.begin(), name.end(), '/', ' ');  // no id has a space
+  hub.crash_file = all.substr(0, all.find(':')) + "/" + name + ".crashes";
+  return hub;
+}
+
 }  // namespace
 
 Result<Daemon> Daemon::start(const NodeConfig& config, const config::Places& places) {
@@ -37,7 +49,7 @@ Result<Daemon> Daemon::start(const NodeConfig& config, const config::Places& pla
                ", plugins: " + listed(config.plugins, [](const auto& plugin) { return plugin; }));
   const auto hubs = std::make_shared<std::vector<Hub>>();
   for (const auto& hub : config.hubs) {
-    auto started = Hub::start(hub, loaded->types, loaded->strategies, loaded->hooks);
+    auto started = Hub::start(with_crash_file(hub), loaded->types, loaded->strategies, loaded->hooks);
     if (!started) return of_hub(hub, places, started.error());
     hubs->push_back(std::move(*started));
   }
@@ -58,9 +70,7 @@ Result<void> Daemon::offer_metrics(const std::string& address) {
     for (const auto& hub : *hubs) all.push_back(hub.metrics());
     return all;
   };
-  const auto live = [hubs = hubs_] {
-    return std::string(Pulse(*hubs).answered(kLoopAnswers) ? "" : "a hub's loop does not answer");
-  };
+  const auto live = [hubs = hubs_] { return why_not_live(*hubs, kLoopAnswers); };
   const auto ready = [hubs = hubs_] { return why_not_ready(*hubs); };
   auto server = serve_metrics(address, {metrics, live, ready});
   if (!server) return server.error();

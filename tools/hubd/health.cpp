@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/runtime/workers/replaced_threads.hpp"
 #include "core/text/listed.hpp"
 #include "processhub/metrics.hpp"
 
@@ -42,6 +43,15 @@ bool Pulse::answered(std::chrono::milliseconds time) const {
     return said &&
            said->error().code != ErrorCode::overloaded;  // that is said on behalf of a loop that is behind
   });
+}
+
+std::string why_not_live(std::vector<Hub>& hubs, std::chrono::milliseconds time) {
+  if (!Pulse(hubs).answered(time)) return "a hub's loop does not answer";
+  constexpr auto kMost = runtime::kMostReplacedThreads;
+  for (const auto& hub : hubs)
+    if (hub.metrics().value("processhub_pool_threads_replaced") >= kMost)
+      return named(hub) + ": " + std::to_string(kMost) + " threads are held by handlers that do not return";
+  return {};
 }
 
 bool have_joined(const std::vector<Hub>& hubs) {

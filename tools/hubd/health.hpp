@@ -21,6 +21,8 @@ class Pulse {
   std::vector<Future<void>> answers_{};
 };
 
+/// Why the process should be restarted; empty if it should not. Waits so long for the loops.
+std::string why_not_live(std::vector<Hub>& hubs, std::chrono::milliseconds time);
 /// All are members of their clusters, or have found nobody there.
 bool have_joined(const std::vector<Hub>& hubs);
 /// "hub 'shop' joins its cluster": the first one to which no work should be sent; empty if there is none.

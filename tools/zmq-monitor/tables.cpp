@@ -250,6 +250,8 @@ void print_explanation(std::ostream& out, const Json& child) {
     out << "  somebody asked for " << wish << (holds ? "" : ", which cannot have it now") << "\n";
   }
   if (const auto why = field(child, "failure"); !why.empty()) out << "  failed: " << why << "\n";
+  for (const auto& frame : child.value("crash", Json::object()).value("stack", std::vector<std::string>()))
+    out << "    " << shown_text(frame) << "\n";
   for (const auto& [node, why] : child.at("waits").items())
     out << "  " << shown_text(node) << " waits: " << cell(why) << "\n";
   print_last_move(out, child.value("events", Json::array()));
@@ -267,11 +269,13 @@ void print_events(std::ostream& out, const Json& events) {
 
 namespace {
 
-/// What several nodes tell alike, but for numbers.
+/// What several nodes tell alike, but for numbers. Digits in quoted names count: 'till-1' is not 'till-2'.
 std::string without_numbers(const Finding& finding) {
-  auto out = std::string(to_string(finding.severity)) + finding.check + finding.text;
+  const auto& text = finding.text;
+  auto out = std::string(to_string(finding.severity)) + finding.check + text;
   std::erase_if(out, [](unsigned char c) { return std::isdigit(c) != 0; });
-  return out;
+  const auto quote = text.find('\'');
+  return quote == std::string::npos ? out : out + text.substr(quote, text.rfind('\'') - quote);
 }
 
 }  // namespace

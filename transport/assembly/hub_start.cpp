@@ -43,6 +43,9 @@ Result<Hub> Hub::start(HubConfig config, WorkerTypes types, StrategyCatalog stra
   parts.make_strategies = [catalog = std::move(catalog)](const HubConfig& c) { return catalog.build(c); };
   parts.make_transport = make_zmq_transport;
   parts.open_store = open_store;
+  parts.open_crash_file = [](const HubConfig& c, runtime::HubParts::ReportStore report) {
+    return store::open_crash_file(c.crash_file, c.hub_id, std::move(report));
+  };
   parts.nodes_behind = nodes_behind;
   return runtime::start_hub(std::move(config), std::move(parts));
 }

@@ -120,6 +120,9 @@ struct HubConfig {
   std::vector<std::string> masked{};  ///< names in args and metadata whose values no tool shows
   bool adopt_options = false;  ///< join with the cluster-wide options of the others; these here count once
                                ///< all nodes have them
+  bool crash_handler = true;   ///< a worker that crashes this process is reported, and is not started again
+  std::string crash_file{};  ///< keeps quarantined children and quorum votes across restarts; empty: `store`
+                             ///< does
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

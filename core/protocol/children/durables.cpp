@@ -239,6 +239,7 @@ void Durables::see_strangers() {
   };
   for (const auto node : alive_)
     if (node && node != ctx_.self() && !membership_.is_up(node)) see(node, false);
+  if (!events_.runs_children()) return;  // without a quorum no member registers in the store
   for (const auto& [node, member] : membership_.members())
     if (member.liveness == Liveness::up && member.record.store == StoreReach::steady &&
         !std::binary_search(alive_.begin(), alive_.end(), node))

@@ -7,27 +7,16 @@
 
 namespace processhub::protocol {
 
-namespace {
-
-/// Of a child that had failed: it may run.
-SpecValue tried_again(const SpecValue& failed, NodeId by) {
-  auto value = failed.next(by);
-  value.failed = false;
-  value.why.clear();
-  return value;
-}
-
-}  // namespace
-
 Requests::Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-                   OwnerSelector& owners, Placement& placement, Durables& durables)
+                   OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine)
     : ctx_(context),
       registry_(registry),
       membership_(membership),
       registry_sync_(registry_sync),
       owners_(owners),
       placement_(placement),
-      durables_(durables) {}
+      durables_(durables),
+      quarantine_(quarantine) {}
 
 std::uint32_t Requests::open_op(Kind kind, Token token, std::chrono::milliseconds timeout) {
   auto id = ++last_op_;
@@ -159,15 +148,15 @@ void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec&&
   op.index.set(child->uid, static_cast<std::uint32_t>(at));
 }
 
-/// The item is done when this child runs, whoever started it. One that had failed is tried again.
+/// The item is done when this child runs, whoever started it. A failed child is tried again, unless that
+/// would cost another node.
 void Requests::follow(std::uint32_t id, Op& op, std::size_t at, Child& child) {
   op.items[at].uid = child.uid;
   op.items[at].followed = true;
   op.index.set(child.uid, static_cast<std::uint32_t>(at));
   followers_[child.uid].push_back(id);
-  if (child.value->failed) {
-    registry_sync_.set_value(child.uid, tried_again(*child.value, ctx_.self()));
-  }
+  if (child.value->failed && !child.value->quarantined())
+    registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
   look_at(id, child);
 }
 
@@ -280,6 +269,7 @@ std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
     op.items.reserve(op.items.size() + registry_.live_count());
     op.stop.result.children.reserve(op.items.capacity());
   }
+  if (op.token != 0) quarantine_.release(child.spec->spec.id);
   add_item(op, std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   for (const auto& e : child.entries())
@@ -490,7 +480,8 @@ void Requests::on(event::RestartChild restart) {
     return ctx_.emit(
         effect::CompleteVoid{restart.token, Error{ErrorCode::moved, "'" + restart.id + "'" + where}});
   }
-  change_value(restart.token, restart.id, [&](const SpecValue& v) { return tried_again(v, ctx_.self()); });
+  quarantine_.release(restart.id);
+  change_value(restart.token, restart.id, [&](const SpecValue& v) { return v.without_failure(ctx_.self()); });
 }
 
 }  // namespace processhub::protocol

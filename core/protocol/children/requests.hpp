@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/protocol/children/durables.hpp"
+#include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/placement.hpp"
@@ -21,7 +22,7 @@ namespace processhub::protocol {
 class Requests {
  public:
   Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-           OwnerSelector& owners, Placement& placement, Durables& durables);
+           OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine);
 
   void on(event::StartChildren start);
   void on(event::StopChildren stop);
@@ -187,6 +188,7 @@ class Requests {
   OwnerSelector& owners_;
   Placement& placement_;
   Durables& durables_;
+  Quarantine& quarantine_;
   std::map<std::uint32_t, Op> ops_{};
   HashMap<Uid, SmallVector<std::uint32_t, 1>, UidHash> followers_{};  ///< requests by what they follow
   std::vector<std::uint32_t> touched_{};

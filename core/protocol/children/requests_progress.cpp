@@ -69,6 +69,8 @@ void Requests::stop_missing(Op& op, std::size_t item) {
     return item_done(op, item,
                      Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
   if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
+  // Only its crash mark is left.
+  if (op.token != 0 && quarantine_.release(id)) return item_done(op, item, std::nullopt);
   item_done(op, item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
 }
 
@@ -90,7 +92,7 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
     return item_done(op, item,
                      Error{ErrorCode::already_started, "another start of '" + id_of(op, item) + "' won"});
   }
-  if (followed && child.value->failed)
+  if (followed ? child.value->failed : child.value->quarantined())
     return item_done(op, item, Error{ErrorCode::start_failed, child.value->why});
   const auto running =
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));

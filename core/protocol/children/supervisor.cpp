@@ -114,7 +114,7 @@ void Supervisor::start(const Child& child, std::uint64_t epoch, Role role, Start
   launch(local, reason);
 }
 
-void Supervisor::stop(const Uid& uid, StopReason reason) {
+void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardown) {
   auto* child = find(uid);
   if (child == nullptr) return;
   const bool ends = std::exchange(child->renewed, false);  // by a restart, and now for good
@@ -128,7 +128,7 @@ void Supervisor::stop(const Uid& uid, StopReason reason) {
   child->state = LocalState::stopping;
   child->demoting = false;
   if (listed) write_row(*child, reason == StopReason::move ? InstanceState::moving : InstanceState::stopping);
-  if (!ends) ctx_.emit(effect::StopWorker{child->serial, reason});
+  if (!ends) ctx_.emit(effect::StopWorker{child->serial, reason, teardown});
 }
 
 bool Supervisor::restart(const Uid& uid) {

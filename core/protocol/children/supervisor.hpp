@@ -106,7 +106,7 @@ class Supervisor {
   std::vector<Uid> all() const;
 
   void start(const Child& child, std::uint64_t epoch, Role role, StartReason reason, bool unseen);
-  void stop(const Uid& uid, StopReason reason);
+  void stop(const Uid& uid, StopReason reason, effect::Teardown teardown = effect::Teardown::full);
   /// Its first start here goes on with this.
   void bring(const Uid& uid, event::Brought brought) { brought_[uid] = std::move(brought); }
   /// Its worker stops and starts again in place, with the next `restarts`, and is not counted as crashed; one

@@ -39,6 +39,7 @@ void Census::note_instances(const Child& child, bool once) {
   const auto runs = [&](const Entry& e) { return e.runs() && is_up_(e.node); };
   const auto& entries = child.entries();
   auto& troubled = count_.troubled;
+  if (child.value->quarantined()) return;  // reported with its crash mark
   if (child.value->failed)
     count_among(troubled.failed, child);
   else if (std::none_of(entries.begin(), entries.end(), listed))

@@ -56,7 +56,7 @@ void Departure::check() {
   if (!token_) return;
   const bool late = ctx_.now >= until_;
   if (!said_) {
-    if (is_ready()) say_leave();
+    if (is_ready() && quorum_.retire()) say_leave();
     return;
   }
   if (late || (links_.all_idle() && supervisor_.count() == 0)) end();

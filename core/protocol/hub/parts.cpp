@@ -27,6 +27,7 @@ HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
       registry_sync(ctx, registry, links, publications, membership, *this),
       gossiping(ctx, membership, links, registry_sync),
       supervisor(ctx, registry, registry_sync, *this),
+      quarantine(ctx, registry, registry_sync, links, membership, supervisor, *this),
       quorum(ctx, links, membership, *strategies.partition_tolerance, *this),
       handover(ctx, registry, links, membership, supervisor, strategies.migration->plan(), *this),
       balancer(ctx, links, strategies.distribution->load_rules()),
@@ -35,7 +36,7 @@ HubCore::Parts::Parts(Identity identity, HubConfig config, StrategySet set)
                 owners, strategies, *this),
       durables(ctx, registry, registry_sync, membership, supervisor, *this),
       followers(ctx, registry, links, supervisor),
-      requests(ctx, registry, membership, registry_sync, owners, placement, durables),
+      requests(ctx, registry, membership, registry_sync, owners, placement, durables, quarantine),
       calls(ctx, registry, links, membership, supervisor, placement, durables),
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
@@ -75,6 +76,8 @@ void HubCore::Parts::start() {
   ctx.began = ctx.now;
   own.commands.start();
   own.purge.start();
+  quarantine.start();
+  quorum.start();
   membership.start();
   check_settled(kSlice);
 }
@@ -86,6 +89,7 @@ void HubCore::Parts::handle(Event&& event) {
 }
 
 bool HubCore::Parts::run(std::size_t slice) {
+  quarantine.apply();
   if (ctx.now >= next_deadline()) tick();
   placement.look();
   while (auto next = own.commands.next()) visit([&](auto& e) { on(e); }, *next);
@@ -93,6 +97,7 @@ bool HubCore::Parts::run(std::size_t slice) {
   more = requests.work(slice) || more;
   more = statics.go_on_applying(slice) || more;
   more = declarations.work() || more;
+  quarantine.apply();
   more = placement.work(slice) || more;
   more = registry_sync.work(slice) || more;
   more = calls.work() || more;
@@ -171,6 +176,7 @@ bool HubCore::Parts::check_settled(std::size_t slice) {
 // -- the view
 
 void HubCore::Parts::on_session_up(NodeId peer) {
+  quarantine.on_session_up(peer);
   declarations.on_session_up(peer);
   membership.on_session_up(peer);
   option_change.on_session_up(peer);

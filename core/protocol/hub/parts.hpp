@@ -11,6 +11,7 @@
 #include "core/protocol/children/durables.hpp"
 #include "core/protocol/children/families.hpp"
 #include "core/protocol/children/followers.hpp"
+#include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/children/requests.hpp"
 #include "core/protocol/children/static_children.hpp"
 #include "core/protocol/children/supervisor.hpp"
@@ -50,6 +51,7 @@ class HubCore::Parts final : public Registry::Listener,
                              public MembershipEvents,
                              public RegistrySyncEvents,
                              public SupervisorEvents,
+                             public QuarantineEvents,
                              public QuorumEvents,
                              public HandoverEvents,
                              public PlacementEvents,
@@ -115,6 +117,7 @@ class HubCore::Parts final : public Registry::Listener,
   }
   void on(event::Undelivered& e);
   void on(event::WorkerAnswer& e) { calls.on(std::move(e)); }
+  void on(event::CrashReported& e);
   void on(event::LoadMeasured& e);
   void on(event::StoreAnswered& e);
   void on(event::AdminAnswered& e);
@@ -128,7 +131,7 @@ class HubCore::Parts final : public Registry::Listener,
     membership.on(from, m);
     own.settlement.uncheck();
   }
-  void on(NodeId from, SpecDelta& m) { registry_sync.on(from, m); }
+  void on(NodeId from, SpecDelta& m);
   void on(NodeId from, TableDelta& m) { registry_sync.on(from, m); }
   void on(NodeId from, MemberNews& m) { own.last_words.on(from, m); }
   void on(NodeId from, UserNews& m) {
@@ -238,7 +241,10 @@ class HubCore::Parts final : public Registry::Listener,
   // -- MembershipEvents
   void on_member_up(NodeId node) override;
   void on_member_gone(NodeId node, bool left) override;
-  void on_suspicion() override { own.settlement.note_change(); }
+  void on_suspicion() override {
+    own.settlement.note_change();
+    quarantine.read_stored();
+  }
   void on_status(NodeId node, MemberStatus status) override {
     own.redistribution.note_cause(node, status != MemberStatus::leaving);
   }
@@ -254,7 +260,10 @@ class HubCore::Parts final : public Registry::Listener,
   bool synced_with(NodeId node) override { return registry_sync.complete(node); }
   void terminate(const std::string& why) override { own.departure.terminate(why); }
   // -- RegistrySyncEvents
-  void on_spec_added(Child& child) override { placement.on_spec_added(child); }
+  void on_spec_added(Child& child) override {
+    quarantine.on_spec_added(child);
+    placement.on_spec_added(child);
+  }
   void on_removing(const Child& child) override { durables.on_removing(child); }
   void on_acknowledged(NodeId, std::uint64_t) override { requests.on_acknowledged(); }
   void on_static(const StaticValue& value) override { statics.merge(value); }
@@ -288,6 +297,8 @@ class HubCore::Parts final : public Registry::Listener,
   void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) override {
     handover.on_prepare_failed(child, why, state_refused);
   }
+  // -- QuarantineEvents
+  void on_quarantined(const Child& child, bool was_up) override;
   // -- QuorumEvents
   void on_quorum(bool has) override;
   void on_held_down(NodeId by) override { own.stall_guard.on_held_down(by); }
@@ -346,6 +357,7 @@ class HubCore::Parts final : public Registry::Listener,
   Gossip gossiping;
   // What runs where.
   Supervisor supervisor;
+  Quarantine quarantine;
   Quorum quorum;
   Handover handover;
   Balancer balancer;
@@ -380,6 +392,7 @@ class HubCore::Parts final : public Registry::Listener,
  private:
   /// `by`: whose session brought a copy; no node: it came by itself.
   void take_publication(std::string_view frame, NodeId by);
+  Result<void> take_crash_report(const Principal* who, std::string_view report);
   void mark_failed(const Uid& uid, const std::string& id, const std::string& why);
   void pass_on_place(const Child& child);
   NodeId next_place(const Child& child) const;

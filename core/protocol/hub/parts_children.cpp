@@ -13,13 +13,33 @@ void HubCore::Parts::on(event::RestartChild& e) {
 void HubCore::Parts::on(event::StoreAnswered& e) {
   if (const auto* save = std::get_if<store::Save>(&e.request)) return followers.on_saved(*save);
   if (const auto* read = std::get_if<store::Read>(&e.request)) return followers.on_read(*read, e.answer);
+  if (std::holds_alternative<store::ReadNotes>(e.request)) return quarantine.on_read(e.answer.notes);
+  if (const auto* put = std::get_if<store::PutNote>(&e.request)) return quorum.on_stored(*put, e.answer);
   durables.on(e);
+}
+
+void HubCore::Parts::on(event::CrashReported& e) {
+  quarantine.merge(std::move(e.mark));
+  quarantine.apply();
+}
+
+void HubCore::Parts::on(NodeId from, SpecDelta& m) {
+  for (auto& mark : m.crashes) quarantine.merge(std::move(mark), from);
+  registry_sync.on(from, m);
+  quarantine.apply();
+}
+
+void HubCore::Parts::on_quarantined(const Child& child, bool was_up) {
+  const std::string id = child.spec->spec.id;
+  ctx.hook(hook::ChildFailed{id, child.value->why});
+  families.on_crashed(id, was_up);
 }
 
 void HubCore::Parts::on_child_changed(Child& child) {
   own.settlement.note_change();
   // One that is only prepared has no row that would keep the child's record until its turn comes.
   if (!child.spec && supervisor.is_prepared(child.uid)) supervisor.stop(child.uid, StopReason::user);
+  quarantine.on_child_changed(child);
   placement.enqueue(child);
   if (requests.waits_for(child)) requests.on_child_changed(child);
   calls.on_child_changed(child);

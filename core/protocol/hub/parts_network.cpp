@@ -50,7 +50,23 @@ void HubCore::Parts::on_peer_message(NodeId peer, Message message) {
   visit([&](auto& m) { on(peer, m); }, message);
 }
 
+/// Not left to the callback pool like other requests: users' callbacks may block that, and the reporter has a
+/// second.
+Result<void> HubCore::Parts::take_crash_report(const Principal* who, std::string_view report) {
+  auto mark = decode_body<CrashMark>(report);
+  if (!mark || mark->released) return {ErrorCode::invalid, "crashed: the argument is no crash mark"};
+  if (auto refused = node_refusal(who, mark->node.name())) return std::move(*refused);
+  if (!membership.members().contains(mark->node))
+    return {ErrorCode::invalid, "crashed: " + mark->node.str() + " is not a member of this cluster"};
+  handle(event::CrashReported{std::move(*mark)});
+  return {};
+}
+
 void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) {
+  if (request.verb == kCrashedVerb) {
+    links.send_client(client, reply_to(request, take_crash_report(who.get(), request.args)));
+    return;
+  }
   if (topics.on_client(client, request) || calls.on_client(client, request)) return;
   effect::AdminQuery query{client, request.request, std::move(request.verb), std::move(request.args), {}};
   query.who = who;

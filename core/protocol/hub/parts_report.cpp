@@ -42,6 +42,7 @@ void HubCore::Parts::measure() {
   m.settled = own.settlement.settled();
   m.alone = membership.is_lost();
   m.unheard = hearing.unheard();
+  m.quarantined = quarantine.active_count();
   m.statics_differ = statics.changes().count();
 }
 
@@ -119,6 +120,8 @@ std::shared_ptr<const Report> HubCore::Parts::report(const std::string& child, T
   membership.list(out->concerns);
   hearing.list(out->concerns);
   option_change.list(out->concerns);
+  quorum.list(out->concerns);
+  out->crashes = quarantine.active();
   durables.list(out->concerns);
   StaticChildren::list(out->file_changes, out->concerns);
   if (!child.empty()) out->child = report_child(child);

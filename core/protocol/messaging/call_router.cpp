@@ -98,7 +98,9 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
     return true;
   }
   if (child->value->failed) {
-    ends_.fail(request, ErrorCode::stopped, "child '" + request.id + "' failed: " + child->value->why);
+    // Callers retry `stopped` until their deadline; a quarantine lasts until an operator acts.
+    const auto code = child->value->quarantined() ? ErrorCode::start_failed : ErrorCode::stopped;
+    ends_.fail(request, code, "child '" + request.id + "' failed: " + child->value->why);
     return true;
   }
   const auto* to = recipients_.active(*child);

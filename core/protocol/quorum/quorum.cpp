@@ -16,7 +16,8 @@ Quorum::Quorum(Context& context, Links& links, Membership& membership, const Par
       strategy_(&strategy),
       events_(events),
       plan_(strategy.plan()),
-      vote_(context.self(), *this) {}
+      vote_(context.self(), *this),
+      storage_(context) {}
 
 void Quorum::use(const PartitionTolerance& strategy) {
   strategy_ = &strategy;
@@ -94,8 +95,13 @@ void Quorum::on(NodeId from, const QuorumProbe& m) {
   auto peer = peers_.find(from);
   if (!asked_for() || peer == peers_.end()) return;  // held down: no answer
   const auto losses = losses_.find(from);
-  QuorumReply reply{m.sent,     digest(),   {}, losses == losses_.end() ? 0 : losses->second,
-                    roll_.root, roll_.epoch};
+  QuorumReply reply{m.sent,
+                    digest(),
+                    {},
+                    losses == losses_.end() ? 0 : losses->second,
+                    roll_.root,
+                    roll_.epoch,
+                    vote_.inherited_seat()};
   for (const auto& [node, until] : out_of_reach_) reply.out_of_reach.push_back(node);
   links_.send(from, Lane::control, reply);
   peer->second.root = m.root;
@@ -118,6 +124,8 @@ void Quorum::on(NodeId from, const QuorumReply& m) {
   peer.seats = m.seats;
   peer.root = m.root;
   peer.epoch = m.epoch;
+  peer.voter = m.voter;
+  peer.voter_in = m.seats;
   if (unnoticed) events_.on_held_down(from);
   // There are as many replies as members: most of them change nothing that matters.
   if (waits_ || turns_until_ < ctx_.now + plan_.lease / 2) check();
@@ -169,6 +177,9 @@ QuorumView Quorum::view() const {
 
 void Quorum::check() {
   if (!asked_for() || !membership_.joined()) return;
+  // By then every lease that an earlier incarnation of this node has granted is over.
+  if (ctx_.now >= ctx_.began + hold()) vote_.allow_inherited_vote();
+  if (!decided_) save_votes();
   time_the_lost();
   decide();
   const bool same = alike();
@@ -188,6 +199,7 @@ void Quorum::decide() {
   const bool has = (plan_.count_seats ? now.seated : now.present) >= needed;
   // At boot: some are here, and about to be synced.
   if (!has && !decided_ && now.present < peers_.size() + 1) return;
+  if (!has && !decided_ && awaits_inherited_votes()) return;
   turns_until_ = lease_of(needed);
   if (mutated(Mutation::no_lease)) turns_until_ = kNever;
   if (!has) turns_until_ = Time::min();
@@ -196,6 +208,7 @@ void Quorum::decide() {
   const bool news = lost_ == has;
   decided_ = true;
   lost_ = !has;
+  roll_is_stored_ = roll_is_stored_ && !has;
   if (news) events_.on_quorum(has);
   had_ = had_ || has;
 }
@@ -292,7 +305,7 @@ void Quorum::on(NodeId from, const SeatList& m) {
 
 void Quorum::tell_seats(NodeId peer) {
   if (plan_.by_vote)
-    links_.send(peer, Lane::control, RollNews{roll_, held()});
+    links_.send(peer, Lane::control, RollNews{roll_, held(), roll_is_stored_});
   else
     links_.send(peer, Lane::control, SeatList{seats_.all()});
 }

@@ -6,9 +6,8 @@
 //                 turn here may start after T plus the lease.
 //   The seats     The names that are counted. They are given and taken by the side with a quorum, in an
 //                 agreed view where all know the same seats, by the present holder whose name comes first.
-//   The roll      Where the plan says `by_vote`, lives are counted instead of names, and the holder that
-//   comes
-//                 first proposes each change to the others: a majority decides (roll.hpp, seat_vote.hpp).
+//   The roll      Where the plan says `by_vote`, incarnations are counted instead of names. The first voter
+//                 proposes each change, and a majority decides (roll.hpp, seat_vote.hpp, vote_storage.hpp).
 #pragma once
 
 #include <cstdint>
@@ -24,6 +23,8 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/quorum/seat_vote.hpp"
 #include "core/protocol/quorum/seats.hpp"
+#include "core/protocol/quorum/vote_storage.hpp"
+#include "core/protocol/report.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/result.hpp"
 #include "processhub/strategy/partition_tolerance.hpp"
@@ -44,6 +45,8 @@ class Quorum : private SeatVoteEvents {
   Quorum(Context& context, Links& links, Membership& membership, const PartitionTolerance& strategy,
          QuorumEvents& events);
 
+  /// Takes over the stored votes of this node's earlier incarnations.
+  void start();
   /// Another rule counts from now on. As at its start, this node waits until others have answered.
   void use(const PartitionTolerance& strategy);
   void on_member_up(NodeId node);
@@ -52,6 +55,7 @@ class Quorum : private SeatVoteEvents {
   void on(NodeId from, const QuorumReply& reply);
   void on(NodeId from, const SeatList& list);
   void on(NodeId from, const RollNews& news);
+  void on_stored(const store::PutNote& put, const store::Answer& answer);
   void tick();
   Time next_deadline() const;
   /// The view has changed.
@@ -60,6 +64,8 @@ class Quorum : private SeatVoteEvents {
   void look_again() {
     if (waits_) check();
   }
+  /// This node votes no more. False: that is still being stored, and leave() should wait.
+  bool retire();
   /// This node is about to say that it leaves.
   void leave();
   /// By hand: from now on exactly the nodes up here are counted.
@@ -80,6 +86,7 @@ class Quorum : private SeatVoteEvents {
   bool votes() const;
   /// Who is counted: names, or lives as "name/incarnation".
   std::vector<std::string> counted() const;
+  void list(std::vector<Concern>& out) const;
 
  private:
   struct Peer {
@@ -88,6 +95,8 @@ class Quorum : private SeatVoteEvents {
     std::uint32_t losses = 0;              ///< of this node, as it said last
     std::uint64_t root = 0;                ///< of its roll
     std::uint64_t epoch = 0;
+    NodeId voter{};              ///< the earlier incarnation for which it votes …
+    std::uint64_t voter_in = 0;  ///< … in the roll with this digest
   };
   Duration hold() const { return plan_.lease + plan_.lease / 10; }  ///< with a margin for clocks that drift
   using Names = std::set<std::string_view>;
@@ -105,13 +114,21 @@ class Quorum : private SeatVoteEvents {
   std::uint64_t digest() const { return plan_.by_vote ? roll_.digest() : seats_.digest(); }
   bool held() const { return decided_ && !lost_; }
   bool has_come(NodeId life) const;
+  NodeId heir_of(NodeId voter) const;
   bool proposes() const;
+  bool may_decide(const SeatChange& change) const;
+  bool awaits_inherited_votes() const;
+  bool is_vote_lost(NodeId voter) const;
   SeatChange next_change() const;
   bool advance_roll();
-  void warn_if_hopeless(const std::vector<NodeId>& asked);
+  std::optional<Concern> undecidable() const;
+  void take_record(const VoteRecord& record);
+  void save_votes();
   void adopt(Roll roll);
   bool counts_more(const RollNews& news) const;
-  void send_vote(NodeId to, const SeatMessage& m) override;
+  void send_vote(NodeId voter, const SeatMessage& m) override;
+  void answer_vote(NodeId proposer, const SeatMessage& m) override;
+  void deliver_answer(NodeId proposer, const SeatMessage& m);
   void on_decided(const SeatChange& change) override;
   void reset_roll();
   bool admit();
@@ -133,7 +150,14 @@ class Quorum : private SeatVoteEvents {
   Seats seats_{};
   Roll roll_{};
   SeatVote vote_;
-  std::uint64_t hopeless_ = 0;                               ///< key of the roll of which that was said
+  VoteStorage storage_;
+  /// The stored roll, if no earlier incarnation is counted in it. It only corrects what others know of its
+  /// sequence.
+  Roll remembered_{};
+  bool roll_is_stored_ = false;  ///< as RollNews::stored
+  Time retired_at_ = kNever;
+  bool retirement_stored_ = false;
+  std::uint64_t warned_roll_ = 0;  ///< key of the last one that was logged as undecidable
   std::map<std::string, Time, std::less<>> absent_since_{};  ///< holders of seats
   bool decided_ = false;
   bool lost_ = false;

@@ -22,12 +22,40 @@ bool Quorum::has_come(NodeId life) const {
   return life == ctx_.self() || (peers_.contains(life) && counts(life));
 }
 
-/// Of the voters that are here the one whose name comes first.
+/// The present node that has inherited the vote of this incarnation; none if there is none.
+NodeId Quorum::heir_of(NodeId voter) const {
+  if (voter == vote_.inherited_seat()) return ctx_.self();
+  const auto next = peers_.upper_bound(voter);
+  return next != peers_.end() && next->second.voter == voter && counts(next->first) ? next->first : NodeId();
+}
+
+/// The first voter that is present in person; if there is none, the first heir.
 bool Quorum::proposes() const {
   const auto voters = roll_.counted();
-  const auto first =
-      std::find_if(voters.begin(), voters.end(), [this](NodeId life) { return has_come(life); });
-  return first != voters.end() && *first == ctx_.self();
+  for (const auto voter : voters)
+    if (has_come(voter)) return voter == ctx_.self();
+  for (const auto voter : voters)
+    if (const auto heir = heir_of(voter)) return heir == ctx_.self();
+  return false;
+}
+
+bool Quorum::may_decide(const SeatChange& change) const {
+  std::set<NodeId> in_person;
+  std::set<NodeId> inherited;
+  for (const auto voter : roll_.counted()) {
+    if (has_come(voter)) in_person.insert(voter);
+    if (heir_of(voter)) inherited.insert(voter);
+  }
+  return decides(roll_, change, in_person, inherited);
+}
+
+/// A node that is about to regain its quorum does not refuse its program's first requests with `partitioned`.
+bool Quorum::awaits_inherited_votes() const {
+  if (!vote_.inherited_seat() || ctx_.now >= ctx_.began + 2 * hold()) return false;
+  const auto here = present();
+  const auto voters = roll_.counted();
+  const auto back = std::ranges::count_if(voters, [&](NodeId voter) { return here.contains(voter.name()); });
+  return static_cast<std::size_t>(back) * 2 > voters.size();
 }
 
 /// What is to be changed next so that the roll has who is here and who may come back.
@@ -41,6 +69,7 @@ SeatChange Quorum::next_change() const {
       return peer.first.name() == life.name() && is_synced(peer.first);
     });
     if (heir != peers_.end()) return {life, heir->first};
+    if (life == vote_.inherited_seat()) return {life, ctx_.self()};
     if (roll_.has_left(life) || membership_.said_leave(life)) return {life, {}};
   }
   for (const auto& [node, peer] : peers_) {
@@ -54,7 +83,7 @@ bool Quorum::votes() const { return plan_.by_vote && roll_.formed() && !lost_ &&
 
 /// True when the cluster has formed just now. Everything else comes about by votes.
 bool Quorum::advance_roll() {
-  if (!roll_.formed()) {
+  if (!roll_.formed() || (roll_is_stored_ && roll_.counted().empty())) {
     if (present().size() < plan_.formed_by) return false;
     reset_roll();
     return true;
@@ -62,25 +91,57 @@ bool Quorum::advance_roll() {
   if (!proposes()) return false;
   const auto change = next_change();
   if (!change) return false;
-  const auto asked = protocol::asked_for(roll_, change);
-  const auto here = std::count_if(asked.begin(), asked.end(), [this](NodeId life) { return has_come(life); });
-  if (static_cast<std::size_t>(here) * 2 > asked.size())
-    vote_.propose(change, ctx_.now, ctx_.now - plan_.lease / 4);
-  else
-    warn_if_hopeless(asked);
+  if (may_decide(change)) {
+    // Each of the two phases waits for a write of every voter.
+    const auto patience = plan_.lease / 4 + 4 * storage_.last_write_took();
+    if (storage_.is_current()) vote_.propose(change, ctx_.now, ctx_.now - patience);
+  } else if (const auto concern = undecidable();
+             concern && std::exchange(warned_roll_, roll_.key()) != roll_.key()) {
+    ctx_.log(LogPart::quorum, LogLevel::error,
+             concern->text + ": there will be a quorum only after reset-cluster-size");
+  }
   return false;
 }
 
-/// Lives that are over vote no more: with too many of them nobody can be let in, whoever comes back.
-void Quorum::warn_if_hopeless(const std::vector<NodeId>& asked) {
-  const auto over =
-      std::count_if(asked.begin(), asked.end(), [this](NodeId life) { return membership_.has_left(life); });
-  const auto left = asked.size() - static_cast<std::size_t>(over);
-  if (left * 2 > asked.size() || std::exchange(hopeless_, roll_.key()) == roll_.key()) return;
-  ctx_.log(LogPart::quorum, LogLevel::error,
-           "of " + std::to_string(asked.size()) + " nodes that decide who is counted only " +
-               std::to_string(left) +
-               " did not end or start again: there will be a quorum only after reset-cluster-size");
+/// The voter has ended, and nobody has inherited its vote or still can.
+bool Quorum::is_vote_lost(NodeId voter) const {
+  if (!membership_.has_left(voter) || heir_of(voter)) return false;
+  if (!storage_.on() || voter.name() == ctx_.self().name()) return true;
+  const auto next = peers_.upper_bound(voter);
+  const bool is_back = next != peers_.end() && next->first.name() == voter.name() && counts(next->first);
+  return is_back && next->second.voter_in == digest();
+}
+
+/// With too many lost votes nobody can be admitted, whoever comes back.
+std::optional<Concern> Quorum::undecidable() const {
+  std::set<NodeId> in_person;
+  std::set<NodeId> inherited;
+  std::vector<NodeId> lost;
+  for (const auto voter : roll_.counted()) {
+    if (is_vote_lost(voter))
+      lost.push_back(voter);
+    else
+      (membership_.has_left(voter) ? inherited : in_person).insert(voter);
+  }
+  if (lost.empty() || decides(roll_, {lost.front(), {}}, in_person, inherited)) return std::nullopt;
+  return Concern{"votes_lost", true,
+                 std::to_string(lost.size()) + " of the " + std::to_string(roll_.counted().size()) +
+                     " nodes that vote on the quorum have restarted without their votes, so it cannot be "
+                     "known whether another "
+                     "part of the cluster still runs",
+                 "make sure that no other part runs, then: hubctl reset-cluster-size; with a store or a "
+                 "crash_file on every "
+                 "node the votes survive a restart"};
+}
+
+void Quorum::list(std::vector<Concern>& out) const {
+  constexpr Duration kSlowWrite = std::chrono::seconds(3);
+  if (auto concern = lost_ ? undecidable() : std::nullopt) out.push_back(std::move(*concern));
+  if (storage_.waited() >= kSlowWrite)
+    out.push_back({"votes_unsaved", true,
+                   "its quorum votes have not been stored for " + seconds_text(storage_.waited()) +
+                       ": until they are, it helps to admit no node",
+                   "the log of this node says why its store or crash_file does not answer"});
 }
 
 /// The first of all, or by hand: those that are here, without asking anybody.
@@ -88,19 +149,19 @@ void Quorum::reset_roll() {
   std::vector<NodeId> here{ctx_.self()};
   for (const auto& [node, peer] : peers_)
     if (counts(node)) here.push_back(node);
-  auto fresh = Roll::of(std::move(here), roll_.formed() ? roll_.resets + 1 : 0);
+  auto fresh = Roll::of(std::move(here), roll_.formed() ? roll_.resets + 1 : remembered_.resets);
   for (const auto& name : roll_.former) fresh.note_former(name);
   adopt(std::move(fresh));
 }
 
 void Quorum::adopt(Roll roll) {
+  if (roll.root == remembered_.root && roll.epoch < remembered_.epoch) roll = remembered_;
+  roll.note_left_of(remembered_);
   roll.note_left_of(roll_);
+  roll_is_stored_ = roll_is_stored_ && roll.root == roll_.root;
   roll_ = std::move(roll);
   vote_.follow(roll_);
-}
-
-void Quorum::send_vote(NodeId to, const SeatMessage& m) {
-  std::visit([&](const auto& message) { links_.send(to, Lane::control, message); }, m);
+  save_votes();
 }
 
 void Quorum::on_decided(const SeatChange& change) {
@@ -110,9 +171,11 @@ void Quorum::on_decided(const SeatChange& change) {
   waits_ = true;
 }
 
-/// It is not counted from now on: who hears its last word knows no earlier roll than the one it is about.
+/// It is not counted from now on: who hears its last word knows no earlier roll than the one it is about. If
+/// the retirement is not stored, a successor may still vote for this node, and the others must remove it by a
+/// vote.
 void Quorum::leave() {
-  if (!asked_for() || !plan_.by_vote) return;
+  if (!asked_for() || !plan_.by_vote || (storage_.on() && !retirement_stored_)) return;
   const auto last = vote_.retire();
   if (!roll_.note_left(last)) return;
   vote_.follow(roll_);
@@ -124,8 +187,12 @@ void Quorum::leave() {
 bool Quorum::counts_more(const RollNews& news) const {
   const auto& other = news.roll;
   if (other.root == roll_.root) return other.epoch > roll_.epoch;
+  // A stored roll may be long out of date: it never displaces one under which children run.
+  if (news.stored != roll_is_stored_ && (news.stored ? held() : news.held)) return !news.stored;
   if (other.resets != roll_.resets) return other.resets > roll_.resets;
   if (news.held != held()) return news.held;
+  if (news.stored && roll_is_stored_ && other.newest() != roll_.newest())
+    return other.newest() > roll_.newest();
   return std::pair(other.voters.size(), other.root) > std::pair(roll_.voters.size(), roll_.root);
 }
 
@@ -135,10 +202,15 @@ void Quorum::on(NodeId from, const RollNews& m) {
   if (!asked_for() || !plan_.by_vote || !known || !m.roll.is_well_formed()) return;
   const auto before = roll_.digest();
   if (m.roll.key() != roll_.key() && (!roll_.formed() || counts_more(m))) {
-    adopt(m.roll);
+    const bool outdated = m.stored && !roll_.formed() && remembered_.resets > m.roll.resets;
+    const bool stored = m.stored && (roll_is_stored_ || m.roll.root != roll_.root);
+    adopt(outdated ? remembered_ : m.roll);
+    roll_is_stored_ = stored;
   } else if (roll_.note_left_of(m.roll)) {
     vote_.follow(roll_);
+    save_votes();
   }
+  if (m.roll.root == roll_.root && !m.stored) roll_is_stored_ = false;
   if (peer != peers_.end()) {
     peer->second.root = m.roll.root;
     peer->second.epoch = m.roll.epoch;

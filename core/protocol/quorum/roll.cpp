@@ -76,6 +76,12 @@ bool Roll::knew(std::string_view name) const { return holds(former, std::string(
 
 void Roll::note_former(const std::string& name) { add(former, name); }
 
+std::uint64_t Roll::newest() const {
+  std::uint64_t highest = 0;
+  for (const auto voter : voters) highest = std::max(highest, voter.incarnation());
+  return highest;
+}
+
 std::vector<NodeId> Roll::counted() const {
   auto out = voters;
   std::erase_if(out, [&](NodeId life) { return has_left(life); });

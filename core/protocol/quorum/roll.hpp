@@ -72,6 +72,8 @@ struct Roll {
   NodeId holder(std::string_view name) const;
   bool knew(std::string_view name) const;
   void note_former(const std::string& name);
+  /// The highest incarnation among the voters.
+  std::uint64_t newest() const;
   /// Those that a quorum is counted from.
   std::vector<NodeId> counted() const;
   Roll after(const SeatChange& change) const;

@@ -6,10 +6,27 @@
 
 namespace processhub::protocol {
 
-std::vector<NodeId> asked_for(const Roll& roll, const SeatChange& change) {
-  auto out = roll.counted();
-  std::erase(out, change.out);
-  return out;
+namespace {
+/// Besides the one with a seat. A node that crashes at every start must not grow its record for ever.
+constexpr std::size_t kMostPredecessors = 8;
+}  // namespace
+
+bool VoteRecord::has_seat() const {
+  return std::ranges::any_of(incarnations, [&](NodeId one) { return roll.has(one) && !roll.has_left(one); });
+}
+
+bool decides(const Roll& roll, const SeatChange& change, const std::set<NodeId>& in_person,
+             const std::set<NodeId>& inherited) {
+  std::size_t counted = 0, yes = 0, others = 0, others_in_person = 0;
+  for (const auto voter : roll.counted()) {
+    const bool agrees = in_person.contains(voter) || inherited.contains(voter);
+    ++counted;
+    if (agrees) ++yes;
+    if (voter == change.out) continue;
+    ++others;
+    if (mutated(Mutation::counts_half_of_successors) ? agrees : in_person.contains(voter)) ++others_in_person;
+  }
+  return yes * 2 > counted || others_in_person * 2 > others;
 }
 
 void SeatVote::follow(const Roll& roll) {
@@ -19,8 +36,43 @@ void SeatVote::follow(const Roll& roll) {
   roll_ = roll;
   phase_ = Phase::none;  // others are asked now
   if (same) return;
-  voter_ = roll.has(self_) && !abandoned_.contains(roll.root);
+  if (!roll.has(seat_)) std::erase(predecessors_, seat_);
   own_ = {};
+  find_seat();
+}
+
+void SeatVote::find_seat() {
+  const auto holder = roll_.holder(self_.name());
+  const bool known = holder == self_ || std::ranges::find(predecessors_, holder) != predecessors_.end();
+  seat_ = known && !abandoned_.contains(roll_.root) ? holder : NodeId();
+}
+
+void SeatVote::inherit(const VoteRecord& record) {
+  const auto& all = record.incarnations;
+  for (std::size_t i = 0; i < all.size(); ++i)
+    if (record.roll.has(all[i]) || i + kMostPredecessors >= all.size()) predecessors_.push_back(all[i]);
+}
+
+void SeatVote::merge(const VoteRecord& record) {
+  abandoned_.insert(record.abandoned.begin(), record.abandoned.end());
+  // The next record replaces this one, and with it the promises in the other sequence.
+  if (record.has_seat() && record.roll.root != roll_.root) abandoned_.insert(record.roll.root);
+  find_seat();
+  if (record.roll.key() != roll_.key() || mutated(Mutation::forgets_stored_votes)) return;
+  const auto promised = std::max(own_.promised, record.said.promised);
+  if (own_.accepted < record.said.accepted) own_ = record.said;
+  own_.promised = promised;
+  highest_ = std::max(highest_, promised.count);
+}
+
+/// A voter that has retired leaves no vote behind: others rely on its last state being final.
+VoteRecord SeatVote::record() const {
+  VoteRecord out{predecessors_, roll_, own_, {abandoned_.begin(), abandoned_.end()}};
+  if (retired_)
+    out.roll.note_left({self_, own_});
+  else
+    out.incarnations.push_back(self_);
+  return out;
 }
 
 LastWord SeatVote::retire() {
@@ -28,10 +80,20 @@ LastWord SeatVote::retire() {
   return {self_, own_};
 }
 
+void SeatVote::begin(Phase phase) {
+  phase_ = phase;
+  yes_in_person_.clear();
+  yes_inherited_.clear();
+}
+
 template <class M>
-void SeatVote::say(NodeId to, const M& m) {
-  if (to == self_) return on(to, m);
-  events_.send_vote(to, m);
+void SeatVote::ask_all(const M& m) {
+  for (const auto voter : roll_.counted()) {
+    if (voter == seat_)
+      on(self_, m);
+    else
+      events_.send_vote(voter, m);
+  }
 }
 
 void SeatVote::propose(const SeatChange& change, Time now, Time late) {
@@ -43,59 +105,53 @@ void SeatVote::propose(const SeatChange& change, Time now, Time late) {
 void SeatVote::prepare(const SeatChange& change) {
   for (const auto& last : roll_.left) highest_ = std::max(highest_, last.said.promised.count);
   ballot_ = {++highest_, self_};
-  phase_ = Phase::preparing;
+  begin(Phase::preparing);
   wanted_ = change;
   latest_ = {};
-  yes_.clear();
   for (const auto& last : roll_.left) hear(last.said);
-  const SeatPrepare ask{roll_.key(), ballot_};
-  for (const auto voter : asked_for(roll_, change)) say(voter, ask);
+  ask_all(SeatPrepare{roll_.key(), ballot_});
 }
 
 void SeatVote::hear(const VoterState& said) {
   if (said.accepted && latest_.accepted < said.accepted) latest_ = said;
 }
 
-/// More than half of those that are asked have said yes.
-bool SeatVote::enough() const {
-  const auto asked = asked_for(roll_, wanted_);
-  const auto yes = std::count_if(asked.begin(), asked.end(), [&](NodeId v) { return yes_.contains(v); });
-  return static_cast<std::size_t>(yes) * 2 > asked.size();
+/// True: the ballot has enough votes.
+bool SeatVote::count_yes(NodeId from, NodeId voter) {
+  if (!voter) yes_in_person_.insert(from);
+  if (voter && voter.name() == from.name()) yes_inherited_.insert(voter);
+  return decides(roll_, wanted_, yes_in_person_, yes_inherited_);
 }
 
 void SeatVote::on(NodeId from, const SeatPrepare& m) {
   highest_ = std::max(highest_, m.ballot.count);
   if (m.roll != roll_.key() || !votes()) return;
   own_.promised = std::max(own_.promised, m.ballot);
-  say(from, SeatPromise{m.roll, own_});
+  events_.answer_vote(from, SeatPromise{m.roll, own_, inherited_seat()});
 }
 
 void SeatVote::on(NodeId from, const SeatPromise& m) {
   highest_ = std::max(highest_, m.said.promised.count);
   if (m.roll != roll_.key() || phase_ != Phase::preparing || m.said.promised != ballot_) return;
   hear(m.said);
-  yes_.insert(from);
-  if (!enough()) return;
+  if (!count_yes(from, m.voter)) return;
   // That one may have been decided already. Others may be asked for it.
   if (latest_.accepted && latest_.change != wanted_ && !mutated(Mutation::forgets_votes))
     return prepare(SeatChange(latest_.change));
-  phase_ = Phase::accepting;
-  yes_.clear();
-  const SeatAccept ask{roll_.key(), ballot_, wanted_};
-  for (const auto voter : asked_for(roll_, wanted_)) say(voter, ask);
+  begin(Phase::accepting);
+  ask_all(SeatAccept{roll_.key(), ballot_, wanted_});
 }
 
 void SeatVote::on(NodeId from, const SeatAccept& m) {
   highest_ = std::max(highest_, m.ballot.count);
   if (m.roll != roll_.key() || !votes() || m.ballot < own_.promised) return;
   own_ = {m.ballot, m.ballot, m.change};
-  say(from, SeatAccepted{m.roll, m.ballot});
+  events_.answer_vote(from, SeatAccepted{m.roll, m.ballot, inherited_seat()});
 }
 
 void SeatVote::on(NodeId from, const SeatAccepted& m) {
   if (m.roll != roll_.key() || phase_ != Phase::accepting || m.ballot != ballot_) return;
-  yes_.insert(from);
-  if (!enough()) return;
+  if (!count_yes(from, m.voter)) return;
   phase_ = Phase::none;
   events_.on_decided(SeatChange(wanted_));
 }

@@ -1,9 +1,16 @@
-// SeatVote: by which change a roll is followed. Single-decree Paxos among its voters, one decision for a
-// roll; a voter's promises end with its life, and so does its vote: the next life needs a seat of its own.
+// SeatVote: decides which change follows a voter configuration (a Roll), by single-decree Paxos among its
+// voters. Loop thread.
 //
-//   Asked are the voters that have not left, without the one whose seat is given away because its life is
-//   over; more than half of them decide. Who has left stands for what it said last. Any two such majorities
-//   of one roll have a voter in common, or one of the lives that are over spoke after its end.
+// A voter is an incarnation of a node. If the node stores its VoteRecord before each answer, its next
+// incarnation inherits the vote and can help to decide its own admission. Without a record the vote ends with
+// the process.
+//
+// A ballot succeeds with either
+//   * more than half of the counted voters, inherited votes included, or
+//   * more than half of the counted voters other than the one that is replaced, all of them voting in person.
+// Two such sets have a voter in common. The exception would be two halves that each replace a voter of the
+// other half, and then one of those voters would have answered after its own end. A voter that has left is
+// not counted; its last state stands for its answer.
 #pragma once
 
 #include <cstdint>
@@ -16,13 +23,30 @@
 
 namespace processhub::protocol {
 
-/// Whose vote is needed for this change of the roll, in order.
-std::vector<NodeId> asked_for(const Roll& roll, const SeatChange& change);
+/// What a node must remember of its votes.
+struct VoteRecord {
+  /// The incarnations of this node whose votes are all in this record, oldest first.
+  std::vector<NodeId> incarnations{};
+  Roll roll{};
+  VoterState said{};                       ///< about the change that follows `roll`
+  std::vector<std::uint64_t> abandoned{};  ///< roots of the sequences in which it must not vote again
+  PROCESSHUB_FIELDS(incarnations, roll, said, abandoned)
+
+  /// One of the incarnations is counted in the roll.
+  bool has_seat() const;
+};
+
+/// Whether the votes `in_person` and `inherited` decide this change of the roll.
+bool decides(const Roll& roll, const SeatChange& change, const std::set<NodeId>& in_person,
+             const std::set<NodeId>& inherited);
 
 class SeatVoteEvents {
  public:
   virtual ~SeatVoteEvents() = default;
-  virtual void send_vote(NodeId to, const SeatMessage& m) = 0;
+  /// To whichever node votes for `voter`.
+  virtual void send_vote(NodeId voter, const SeatMessage& m) = 0;
+  /// Must reach the proposer, which may be this node, only after SeatVote::record() is stored.
+  virtual void answer_vote(NodeId proposer, const SeatMessage& m) = 0;
   /// The roll it follows is to be followed by this change of it.
   virtual void on_decided(const SeatChange& change) = 0;
 };
@@ -33,6 +57,16 @@ class SeatVote {
 
   /// Another roll, or one more voter of it has left.
   void follow(const Roll& roll);
+  /// Takes over the votes of earlier incarnations. Call it before the first follow(), and merge() after that.
+  void inherit(const VoteRecord& record);
+  /// Honours the promises of a stored record. Call follow() first if its roll is a later one.
+  void merge(const VoteRecord& record);
+  /// An inherited vote is not cast before this call.
+  void allow_inherited_vote() { may_use_inherited_ = true; }
+  /// The earlier incarnation for which this node votes in the current roll; none if there is none.
+  NodeId inherited_seat() const { return seat_ == self_ ? NodeId() : seat_; }
+  VoteRecord record() const;
+
   /// Proposes the change, unless it has proposed one later than `late`: answers may be on their way.
   void propose(const SeatChange& change, Time now, Time late);
   /// From now on this node does not vote.
@@ -44,12 +78,14 @@ class SeatVote {
 
  private:
   enum class Phase : std::uint8_t { none, preparing, accepting };
-  bool votes() const { return voter_ && !retired_; }
+  bool votes() const { return seat_ && !retired_ && (seat_ == self_ || may_use_inherited_); }
+  void find_seat();
+  void begin(Phase phase);
   template <class M>
-  void say(NodeId to, const M& m);
+  void ask_all(const M& m);
   void prepare(const SeatChange& change);
   void hear(const VoterState& said);
-  bool enough() const;
+  bool count_yes(NodeId from, NodeId voter);
 
   const NodeId self_;
   SeatVoteEvents& events_;
@@ -57,7 +93,9 @@ class SeatVote {
   /// Roots of sequences it has turned away from: what it promised there is forgotten, so it votes there no
   /// more.
   std::set<std::uint64_t> abandoned_{};
-  bool voter_ = false;
+  std::vector<NodeId> predecessors_{};  ///< earlier incarnations whose votes it knows, oldest first
+  NodeId seat_{};                       ///< the voter of the roll for which it answers; none: it has no vote
+  bool may_use_inherited_ = false;
   bool retired_ = false;
   VoterState own_{};
   // What it proposes.
@@ -66,7 +104,8 @@ class SeatVote {
   std::uint64_t highest_ = 0;  ///< of all ballots it heard of
   SeatChange wanted_{};
   VoterState latest_{};  ///< of those that answered the one that accepted the highest ballot
-  std::set<NodeId> yes_{};
+  std::set<NodeId> yes_in_person_{};
+  std::set<NodeId> yes_inherited_{};
   Time since_{};
 };
 

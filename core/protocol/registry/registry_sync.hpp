@@ -39,6 +39,8 @@ class RegistrySync {
   void remove_spec(const Uid& uid) { own_.remove_spec(uid); }
   void set_value(const Uid& uid, const SpecValue& value) { own_.set_value(uid, value); }
   void set_static(const StaticValue& value) { own_.set_static(value); }
+  /// Published together with the changes that follow from it.
+  void set_crash(const CrashMark& mark) { own_.set_crash(mark); }
   /// From elsewhere than another node; all learn it there, and nothing is published.
   void learn(const std::vector<SpecPtr>& specs) { take_specs(specs, true); }
   /// This node's table. Unlisted rows (released, epoch 0) erase.

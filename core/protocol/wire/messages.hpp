@@ -18,6 +18,7 @@
 #include "core/protocol/registry/spec_record.hpp"
 #include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
+#include "core/protocol/wire/crash_mark.hpp"
 #include "core/protocol/wire/durable_messages.hpp"
 #include "core/protocol/wire/handover_messages.hpp"
 #include "core/protocol/wire/load_messages.hpp"
@@ -174,7 +175,8 @@ struct SpecDelta {
   std::vector<Uid> removed{};
   std::vector<UidValue> values{};
   std::vector<StaticValue> statics{};
-  PROCESSHUB_FIELDS(added, removed, values, statics)
+  std::vector<CrashMark> crashes{};
+  PROCESSHUB_FIELDS(added, removed, values, statics, crashes)
 };
 
 struct TableDelta {

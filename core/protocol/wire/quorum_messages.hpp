@@ -40,7 +40,9 @@ struct QuorumReply {
   std::uint32_t losses = 0;            ///< how often the sender has lost this life of the receiver
   std::uint64_t root = 0;              ///< of its roll
   std::uint64_t epoch = 0;
-  PROCESSHUB_FIELDS(sent, seats, out_of_reach, losses, root, epoch)
+  NodeId
+      voter{};  ///< the earlier incarnation of the sender for which it votes; none: it has inherited no vote
+  PROCESSHUB_FIELDS(sent, seats, out_of_reach, losses, root, epoch, voter)
 };
 
 struct SeatList {
@@ -53,8 +55,9 @@ struct SeatList {
 struct RollNews {
   static constexpr std::string_view name = "roll_news";
   Roll roll{};
-  bool held = false;  ///< the sender has a quorum of it
-  PROCESSHUB_FIELDS(roll, held)
+  bool held = false;    ///< the sender has a quorum of it
+  bool stored = false;  ///< it was read from storage, and no node is known that runs under it
+  PROCESSHUB_FIELDS(roll, held, stored)
 };
 
 struct SeatPrepare {
@@ -69,7 +72,8 @@ struct SeatPromise {
   static constexpr std::string_view name = "seat_promise";
   std::uint64_t roll = 0;
   VoterState said{};
-  PROCESSHUB_FIELDS(roll, said)
+  NodeId voter{};  ///< as in QuorumReply
+  PROCESSHUB_FIELDS(roll, said, voter)
 };
 
 struct SeatAccept {
@@ -84,7 +88,8 @@ struct SeatAccepted {
   static constexpr std::string_view name = "seat_accepted";
   std::uint64_t roll = 0;
   SeatBallot ballot{};
-  PROCESSHUB_FIELDS(roll, ballot)
+  NodeId voter{};  ///< as in QuorumReply
+  PROCESSHUB_FIELDS(roll, ballot, voter)
 };
 
 using SeatMessage = std::variant<SeatPrepare, SeatPromise, SeatAccept, SeatAccepted>;

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <optional>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -31,6 +32,9 @@ struct Noted {
   PROCESSHUB_FIELDS(version, writer, metadata)
 };
 
+/// How SpecValue::why begins for a child that crashed a node.
+inline constexpr std::string_view kQuarantined = "quarantined: it ";
+
 /// The part of a spec that changes; of each of its parts the highest (version, writer) wins.
 struct SpecValue {
   std::uint64_t version = 0;
@@ -49,6 +53,13 @@ struct SpecValue {
     value.writer = by;
     return value;
   }
+  /// The same for a failed child that may run again.
+  SpecValue without_failure(NodeId by) const {
+    auto value = next(by);
+    value.failed = false;
+    value.why.clear();
+    return value;
+  }
   /// The same for its metadata.
   SpecValue noted_as(Metadata metadata, NodeId by) const {
     auto value = *this;
@@ -61,6 +72,8 @@ struct SpecValue {
     value.placed = {placed.version + 1, by, std::move(nodes)};
     return value;
   }
+  /// It is failed because it crashed a node.
+  bool quarantined() const { return failed && why.starts_with(kQuarantined); }
   bool is_set() const { return version > 0 || noted.version > 0 || placed.version > 0; }
 };
 

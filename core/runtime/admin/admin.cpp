@@ -91,6 +91,10 @@ void inspect(AdminAsked& r) {
     if (!trouble.empty() && concern["check"] == "store_silent")
       concern["text"] = concern["text"].get<std::string>() + " (" + trouble + ")";
   out["sockets"] = to_json(r.connections);
+  auto& stuck = out["stuck_workers"] = Json::array();
+  for (const auto& one : r.hub.stuck_workers())
+    stuck.push_back(
+        {{"id", one.id}, {"ms", one.took / std::chrono::milliseconds(1)}, {"inline", one.is_inline}});
   r.ok(out);
 }
 
@@ -101,6 +105,8 @@ void explain(AdminAsked& r) {
   if (!child || !r.report.child.known) return r.fail(no_such_child(id));
   auto out = r.with_spec(*child);
   out.update(to_json(r.report.child));
+  for (const auto& mark : r.report.crashes)
+    if (mark.child == id) out["crash"] = to_json(mark);
   const auto trouble =
       child->spec.durable && r.hub.store() != nullptr ? r.hub.store()->trouble() : std::string();
   if (!trouble.empty()) out["waits"] = "the store does not answer: " + trouble;

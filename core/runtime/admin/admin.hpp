@@ -25,11 +25,13 @@
 //                                             it
 //   inspect   -                               the inside of the asked node: locks and what waits behind
 //                                             them, peers, links, sockets, moves, digests, options, and what
-//                                             it knows to be wrong with itself: "concerns", "file_changes"
+//                                             it knows to be wrong with itself: "concerns", "file_changes",
+//                                             "native_crashes" [crash], "stuck_workers"
+//                                             [{"id","ms","inline"}]
 //   explain/ID  -                             the child as lookup has it, with "origin","first","owners",
 //                                             "distribution","candidates" (the nodes as it ranks them, each
 //                                             with "score"?,"why","unable"), "wish","waits" (why it is not
-//                                             where it belongs)
+//                                             where it belongs), "crash"? if it is quarantined
 //   metrics   -                               {"node","hub","metrics":{name:{"kind","series"}}}
 //   events    after=0, limit=500, child=""    {"events":[{"number","time_us","part","level","text",
 //                                             "children"}],"missed","last"}: the node's journal behind a
@@ -74,6 +76,7 @@
 //   record    {"id","spec","metadata","revision","saved_us","state"?,"state_hex"?,"reminders"?}; state_hex if
 //             it is no JSON; "damaged": {"spec"?,"record"?} has in hex what cannot be read
 //   child     {"id","type","tag","parent"?,"durable"?,"instances":[instance]}; lookup adds "spec","metadata"
+//   crash     {"child","node","cause","place","time_us","text","stack":[text]}
 //   instance  {"node" (its name),"ref","role","state","generation"}
 //   spec      {"id","type","args"?,"tag"?,"restart"?,"executor"?,"metadata"?,"max_restarts"?,
 //             "max_seconds"? (ms),"shutdown_timeout"? (ms),"passivate_after"? (ms),"requires_role"?,"nodes"?
@@ -98,6 +101,7 @@
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
+#include "core/runtime/workers/worker_host.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
@@ -139,6 +143,7 @@ class AdminHub {
   virtual Future<void> unlock(std::uint64_t token) = 0;
   /// Of durable children; null: this node has none.
   virtual store::Store* store() const { return nullptr; }
+  virtual std::vector<WorkerHost::Stuck> stuck_workers() const { return {}; }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;
   /// Who changes what, for the log and the journal.

@@ -123,7 +123,16 @@ Json to_json(const protocol::MoveTotals& totals) {
           {"rest_ms", in_ms(totals.rest)}};
 }
 
+Json to_json(const protocol::CrashMark& mark) {
+  return {{"child", mark.child},     {"node", std::string(mark.node.name())},
+          {"cause", mark.cause},     {"place", mark.place},
+          {"time_us", mark.time_us}, {"text", mark.text()},
+          {"stack", mark.stack}};
+}
+
 Json to_json(const protocol::Report& report) {
+  Json crashes = Json::array();
+  for (const auto& mark : report.crashes) crashes.push_back(to_json(mark));
   const auto& troubled = report.troubled;
   Json locks = Json::array();
   for (const auto& lock : report.locks) {
@@ -162,6 +171,7 @@ Json to_json(const protocol::Report& report) {
           {"children_unmade",
            {{"count", troubled.unmade.count}, {"one", troubled.unmade.one}, {"type", troubled.lacks}}},
           {"concerns", concerns_json(report.concerns)},
+          {"native_crashes", std::move(crashes)},
           {"file_changes",
            {{"changed", report.file_changes.changed.first},
             {"changed_count", report.file_changes.changed.count},

@@ -12,6 +12,7 @@ namespace processhub::runtime {
 
 Json to_json(const std::vector<protocol::MoveInfo>& moves);
 Json to_json(const protocol::MoveTotals& totals);
+Json to_json(const protocol::CrashMark& mark);
 /// Without the child.
 Json to_json(const protocol::Report& report);
 Json to_json(const std::vector<ConnectionInfo>& connections);

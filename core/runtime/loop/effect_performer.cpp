@@ -26,7 +26,7 @@ struct EffectPerformer::Now {
     to.running_.insert(e.serial);
     return to.host_.start(e), true;
   }
-  bool operator()(effect::StopWorker& e) const { return to.host_.stop(e.serial, e.reason), true; }
+  bool operator()(effect::StopWorker& e) const { return to.host_.stop(e.serial, e.reason, e.teardown), true; }
   bool operator()(effect::SetRole& e) const { return to.host_.set_role(e), true; }
   bool operator()(effect::FreezeWorker& e) const { return to.host_.freeze(e), true; }
   bool operator()(effect::MergeState& e) const { return to.host_.merge(e), true; }
@@ -88,11 +88,18 @@ struct EffectPerformer::Later {
 };
 
 void EffectPerformer::perform(protocol::Effects& effects) {
-  for (EffectsLeft left(effects); !left.empty();) {
-    auto& e = left.take();
-    if (!visit(Now{*this, left}, e)) later_.push_back(std::move(e));
+  if (effects.empty()) return;
+  for (left_ = EffectsLeft(effects, LoopTenure::current); !left_.empty();) {
+    auto& e = left_.take();
+    if (!visit(Now{*this, left_}, e)) later_.push_back(std::move(e));
   }
   effects.clear();
+}
+
+protocol::Effects EffectPerformer::take_unperformed() {
+  protocol::Effects rest;
+  while (!left_.empty()) rest.push_back(std::move(left_.take()));
+  return rest;
 }
 
 void EffectPerformer::settle() {

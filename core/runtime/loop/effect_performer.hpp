@@ -63,6 +63,8 @@ class EffectPerformer {
 
   /// Leaves `effects` empty.
   void perform(protocol::Effects& effects);
+  /// Of a perform() whose thread has lost the loop in an inline handler.
+  protocol::Effects take_unperformed();
   /// What users see, of all perform() calls since the last one.
   void settle();
 
@@ -92,6 +94,7 @@ class EffectPerformer {
   const Logger& log_;
   const Admin admin_;
   const AskStore ask_store_;
+  EffectsLeft left_{};
   protocol::Effects later_{};
   std::vector<protocol::event::Undelivered> undelivered_{};
   SerialSet running_{};  // serials whose WorkerDown has not come

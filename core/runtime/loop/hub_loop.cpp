@@ -30,22 +30,25 @@ HubLoop::~HubLoop() {
   join();
 }
 
-void HubLoop::start() {
-  thread_ = std::thread([this] { run(); });
-}
-
 void HubLoop::stop(StopWorkers how) {
   if (stop_.give(how)) wake();
 }
 
-void HubLoop::join() {
-  if (thread_.joinable()) thread_.join();
+void HubLoop::watch(LoopThread::Clock::time_point now) {
+  if (thread_.replace_if_held(now))
+    world_.log.warn(LogPart::workers,
+                    "an inline handler has not returned; the loop continues on a new thread");
 }
 
-void HubLoop::run() {
+void HubLoop::run(std::shared_ptr<LoopTenure> interrupted) {
   inline_answers_.begin();
   see_time();
-  world_.core->start(now_, effects_);
+  if (interrupted) {
+    interrupted->effects_in_use = std::exchange(effects_, performer_.take_unperformed());
+    interrupted.reset();
+  } else {
+    world_.core->start(now_, effects_);
+  }
   finish_turn();
   while (!stop_.given() && !performer_.terminated()) turn();
   wind_down();
@@ -188,7 +191,10 @@ void HubLoop::finish_turn() {
   for (const auto bucket : taken_buckets_) world_.traffic.leave(bucket);
   taken_buckets_.clear();
   publish_registry();
-  if (auto changed = world_.core->take_cluster_change()) world_.cluster.publish(std::move(*changed));
+  if (auto changed = world_.core->take_cluster_change()) {
+    if (world_.crash_site != nullptr) world_.crash_site->set_members(changed->nodes);
+    world_.cluster.publish(std::move(*changed));
+  }
   performer_.settle();
   world_.calls.expire(now_);
   world_.hooks.report_slow(now_);

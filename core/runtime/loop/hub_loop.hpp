@@ -7,7 +7,6 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
-#include <thread>
 #include <vector>
 
 #include "core/protocol/containers.hpp"
@@ -15,6 +14,7 @@
 #include "core/protocol/registry/running_news.hpp"
 #include "core/runtime/calls/durable_calls.hpp"
 #include "core/runtime/calls/open_calls.hpp"
+#include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/loop/arrivals.hpp"
 #include "core/runtime/loop/command.hpp"
 #include "core/runtime/loop/effect_performer.hpp"
@@ -23,6 +23,7 @@
 #include "core/runtime/loop/legacy.hpp"
 #include "core/runtime/loop/load_meter.hpp"
 #include "core/runtime/loop/loop_lag.hpp"
+#include "core/runtime/loop/loop_thread.hpp"
 #include "core/runtime/loop/refused_links.hpp"
 #include "core/runtime/loop/stop_order.hpp"
 #include "core/runtime/loop/taken_commands.hpp"
@@ -60,6 +61,7 @@ class HubLoop {
     EffectPerformer::AskStore ask_store;
     std::function<protocol::Token()> new_token;
     std::function<void()> on_terminated;
+    CrashSite* crash_site;  ///< may be null
   };
 
   explicit HubLoop(World world);
@@ -67,10 +69,12 @@ class HubLoop {
   HubLoop(const HubLoop&) = delete;
   HubLoop& operator=(const HubLoop&) = delete;
 
-  void start();
+  void start() { thread_.start(); }
   /// Any thread: the loop ends its turn, stops the workers, answers everything open with `stopped`, and ends.
   void stop(StopWorkers how);
-  void join();
+  void join() { thread_.join(); }
+  /// Regularly, from another thread: frees the loop from an inline handler that does not return.
+  void watch(LoopThread::Clock::time_point now);
   /// After join().
   Legacy take_legacy() { return legacy_.take(); }
   /// Any thread: the loop looks at its queue soon.
@@ -84,7 +88,7 @@ class HubLoop {
   }
 
  private:
-  void run();
+  void run(std::shared_ptr<LoopTenure> interrupted);
   void turn();
   Duration idle_time();
   void look_at_network(Duration timeout);
@@ -128,7 +132,7 @@ class HubLoop {
   LegacyKeeper legacy_{};
   std::atomic<Time::rep> sleeps_until_{0};
   StopOrder stop_{};
-  std::thread thread_{};
+  LoopThread thread_{[this](auto interrupted) { run(std::move(interrupted)); }};
 };
 
 }  // namespace processhub::runtime

@@ -3,11 +3,11 @@
 #pragma once
 
 #include <atomic>
-#include <thread>
 #include <utility>
 #include <vector>
 
 #include "core/protocol/event.hpp"
+#include "core/runtime/loop/loop_tenure.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::runtime {
@@ -15,12 +15,12 @@ namespace processhub::runtime {
 class InlineAnswers {
  public:
   /// The calling thread is the loop's.
-  void begin() { loop_thread_.store(std::this_thread::get_id()); }
+  void begin() { tenure_.store(LoopTenure::current); }
   /// Any thread. False (and the answer untouched) on any but the loop's.
   bool take(protocol::ReplyRef to, Result<Bytes>& answer) {
-    if (loop_thread_.load(std::memory_order_relaxed) != std::this_thread::get_id()) return false;
-    answers_.push_back({to, std::move(answer)});
-    return true;
+    auto* own = LoopTenure::current;
+    if (own == nullptr || own != tenure_.load(std::memory_order_relaxed)) return false;
+    return own->with_loop([&] { answers_.push_back({to, std::move(answer)}); });
   }
 
   // Loop thread.
@@ -32,7 +32,7 @@ class InlineAnswers {
   }
 
  private:
-  std::atomic<std::thread::id> loop_thread_{};
+  std::atomic<const LoopTenure*> tenure_{};
   std::vector<protocol::event::WorkerAnswer> answers_{};
 };
 

@@ -200,8 +200,19 @@ void add_executor(Builder& b, const MetricSources& from) {
   b.counter("turns_total", "Turns of workers", from.workers.turns);
   b.counter("handled_total", "Messages handled by workers", from.workers.handled);
   b.counter("worker_crashes_total", "Workers that ended by an exception", from.stats.worker_crashes);
-  b.counter("workers_stuck_total", "Handlers on pool threads that took over a second, and workers given up",
+  b.counter("native_crashes_total",
+            "Nodes that a worker's code has crashed, as this node has learnt since its start",
+            from.meters.core.native_crashes);
+  b.gauge("children_quarantined",
+          "Children of the cluster that have crashed a node and are not started again",
+          static_cast<double>(from.meters.core.now.quarantined));
+  b.counter("workers_stuck_total", "Pooled and inline handlers that took over a second, and workers given up",
             from.workers.stuck);
+  b.gauge("stuck_handlers", "Pooled and inline handlers that have not returned for a second or more",
+          from.load.stuck);
+  b.gauge("pool_threads_replaced",
+          "Threads that such a handler still holds, and whose place another thread has taken",
+          from.load.replaced);
   b.counter("inline_overruns_total", "Inline handlers that took longer than inline_limit",
             from.workers.slow_inline);
 }

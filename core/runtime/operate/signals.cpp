@@ -39,18 +39,8 @@ sigset_t set_of(std::uint64_t bits) {
   return set;
 }
 
-/// What our threads block.
-sigset_t all_but_faults() {
-  sigset_t all{};
-  ::sigfillset(&all);
-  // Those that report a fault of the thread itself must stay deliverable to it; the last two always are.
-  for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS, SIGKILL, SIGSTOP})
-    ::sigdelset(&all, signal);
-  return all;
-}
-
 bool is_ours(const sigset_t& blocked) {
-  static const auto all = bits_of(all_but_faults());
+  static const auto all = bits_of(all_signals_but_faults());
   return (bits_of(blocked) & all) == all;
 }
 
@@ -125,9 +115,18 @@ class TerminationSignals {
 
 }  // namespace
 
+sigset_t all_signals_but_faults() {
+  sigset_t all{};
+  ::sigfillset(&all);
+  // Those that report a fault of the thread itself must stay deliverable to it; the last two always are.
+  for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT, SIGTRAP, SIGSYS, SIGKILL, SIGSTOP})
+    ::sigdelset(&all, signal);
+  return all;
+}
+
 SignalsBlocked::SignalsBlocked() {
   [[maybe_unused]] static const int watched = ::pthread_atfork(nullptr, nullptr, take_those_of_the_program);
-  const auto all = all_but_faults();
+  const auto all = all_signals_but_faults();
   ::pthread_sigmask(SIG_BLOCK, &all, &before_);
   if (!is_ours(before_)) program_blocks = bits_of(before_);
 }

@@ -6,6 +6,9 @@
 
 namespace processhub::runtime {
 
+/// What the threads of a hub block. Async-signal-safe.
+sigset_t all_signals_but_faults();
+
 /// While it lives this thread takes no signals, and neither do the threads it starts, for ever.
 class SignalsBlocked {
  public:

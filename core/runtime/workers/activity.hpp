@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/caller_reply.hpp"
 #include "core/runtime/workers/mailbox.hpp"
@@ -46,12 +47,15 @@ struct Activity {
   std::shared_ptr<const Bytes> first_state{};  ///< what it is started with, until its turn loads it
   bool large_batch = false;                    ///< its turn took half a mailbox or more
   bool saving = false;                         ///< in save_state, to be frozen
+  std::atomic<protocol::effect::Teardown>
+      teardown{};  ///< set before the worker is stopping; its turn reads it
   Turn turn{};
 
   /// Between two turns: nothing is lost if another worker gets it.
   bool is_over() const {
     return inbox.empty() && !first_state && turn.owed.empty() && !turn.ending &&
-           stop_deadline == decltype(stop_deadline){};
+           stop_deadline == decltype(stop_deadline){} &&
+           teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }
 };
 

@@ -6,13 +6,18 @@
 #include <span>
 
 #include "core/protocol/effect.hpp"
+#include "core/runtime/loop/loop_tenure.hpp"
 
 namespace processhub::runtime {
 
 class EffectsLeft {
  public:
   EffectsLeft() = default;
-  explicit EffectsLeft(std::span<protocol::Effect> effects) : left_(effects) {}
+  explicit EffectsLeft(std::span<protocol::Effect> effects, LoopTenure* tenure = nullptr)
+      : left_(effects), tenure_(tenure) {}
+
+  /// Of the loop thread that carries them out; null on the direct path.
+  LoopTenure* tenure() const { return tenure_; }
 
   bool empty() const { return left_.empty(); }
   protocol::Effect& take() {
@@ -28,6 +33,7 @@ class EffectsLeft {
 
  private:
   std::span<protocol::Effect> left_{};
+  LoopTenure* tenure_ = nullptr;
 };
 
 }  // namespace processhub::runtime

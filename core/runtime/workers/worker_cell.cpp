@@ -129,6 +129,17 @@ void WorkerCell::put_away(Bytes kept) {
   passivation()->state = std::make_shared<const Bytes>(std::move(kept));
 }
 
+void WorkerCell::leak_object() {
+  struct Leaked {
+    std::unique_ptr<Worker> object;
+    CellPtr context;
+    Leaked* next;
+  };
+  static std::atomic<Leaked*> all{nullptr};  // reachable, so that leak checkers do not report them
+  auto* leaked = new Leaked{release_object(), CellPtr(this), nullptr};
+  leaked->next = all.exchange(leaked);
+}
+
 bool WorkerCell::free_to_freeze() {
   if (expects_answers() || merges_waiting.load() > 0) return false;
   auto& turn = activity_->turn;

@@ -25,6 +25,7 @@
 #include "core/runtime/workers/mailbox.hpp"
 #include "core/runtime/workers/worker_object.hpp"
 #include "core/runtime/workers/worker_pool.hpp"
+#include "core/runtime/workers/worker_thread.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -33,6 +34,7 @@ namespace processhub::runtime {
 struct Runner {
   WorkerPool::RunQueue* run_queue = nullptr;  ///< null: the thread of a dedicated worker
   ThreadRoster::Id thread = 0;
+  WorkerThread::Slot* slot = nullptr;  ///< of a pool thread: shows its turns to the watcher
 };
 
 enum class CellState : std::uint8_t {
@@ -112,6 +114,8 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   void construct();
   /// The object goes; the next one loads this.
   void put_away(Bytes kept);
+  /// The object is never destroyed, and keeps this cell as its context.
+  void leak_object();
   void take_role(const RoleChange& change);
   /// It waits for no answer and owes none.
   bool free_to_freeze();
@@ -123,6 +127,8 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
     restarts_ = generation.restarts;
   }
   const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
+  /// Of one that is stopping.
+  protocol::effect::Teardown teardown() const { return activity_->teardown.load(); }
   void end_with(protocol::WorkerExit exit, std::string why);
 
   // -- turn lock, taken inside. User code runs between enter_user() and leave_user().

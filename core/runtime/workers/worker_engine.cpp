@@ -2,7 +2,6 @@
 
 #include <algorithm>
 #include <system_error>
-#include <tuple>
 
 #include "core/make_worker.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
@@ -41,15 +40,17 @@ WorkerEngine::Limits::Limits(const HubConfig& config)
       shutdown_timeout(config.shutdown_timeout) {}
 
 WorkerEngine::WorkerEngine(const HubConfig& config, NodeId self, std::shared_ptr<const WorkerTypes> types,
-                           WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store)
+                           WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store,
+                           std::shared_ptr<const CrashSite> crash_site)
     : self_(self),
       hub_id_(config.hub_id),
       types_(std::move(types)),
       store_(std::move(store)),
+      crash_site_(std::move(crash_site)),
       limits_(config),
       port_(events),
       pool_(pool_size(config)),
-      watch_{std::vector<LaneWatch>(pool_.threads()), {}, {}, {}},
+      watch_{std::vector<LaneWatch>(pool_.threads()), StuckWatch(this)},
       tap_(tap) {}
 
 // -- WorkerHost
@@ -123,11 +124,13 @@ void WorkerEngine::begin(const CellPtr& cell, Result<ChildSpec> altered) {
   first_turn(cell);
 }
 
-void WorkerEngine::stop(std::uint64_t serial, StopReason reason) {
+void WorkerEngine::stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown) {
   auto& shard = table_.shard(serial);
   Lock lock(shard.mutex);
   auto it = shard.cells.find(serial);
   if (it == shard.cells.end() || it->second->stopping) return;
+  if (teardown != protocol::effect::Teardown::full)
+    it->second->activity_from(shard.activities).teardown = teardown;
   it->second->stop_for(reason);
   shard.tell_waiting_senders();
   CellPtr cell = it->second;
@@ -153,26 +156,6 @@ void WorkerEngine::close_gates() {
 void WorkerEngine::set_alive_until(Time deadline) {
   loop_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
   reschedule(gate_.set_alive_until(deadline));
-}
-
-WorkerHost::Load WorkerEngine::load() {
-  WorkerHost::Load out;
-  for (auto& shard : table_.shards()) {
-    std::lock_guard lock(shard.mutex);
-    out.workers += shard.cells.size();
-    out.passivated += shard.asleep;
-    shard.for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
-      out.waiting += waiting;
-      if (waiting <= out.largest) return;
-      out.largest = waiting;
-      out.largest_id = cell.id();
-    });
-  }
-  out.threads = pool_.threads();
-  for (std::uint32_t i = 0; i < out.threads; ++i) out.busy += pool_.run_queue(i).serial() != 0 ? 1 : 0;
-  std::lock_guard lock(behind_mutex_);
-  std::tie(out.wait, out.behind_id) = behind_;
-  return out;
 }
 
 void WorkerEngine::note_handled(const WorkerCell& cell, const protocol::PostedMessage& message) {
@@ -268,7 +251,8 @@ void WorkerEngine::admit(Lock& lock, Shard& shard, const CellPtr& cell, protocol
       cell->state = CellState::running;
       WorkerTurn turn(*this, cell, nullptr);
       lock.unlock();
-      return turn.run_inline(message, *handler, now, left);
+      if (!turn.run_inline(message, *handler, now, left)) throw LoopTenure::Revoked();
+      return;
     }
   }
   inbox.push_back(shard.stock.take(message));

@@ -15,6 +15,7 @@
 #include "core/runtime/loop/event_port.hpp"
 #include "core/runtime/loop/thread_roster.hpp"
 #include "core/runtime/workers/backlog.hpp"
+#include "core/runtime/workers/stuck_watch.hpp"
 #include "core/runtime/workers/turn_gate.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
 #include "core/runtime/workers/worker_counters.hpp"
@@ -34,14 +35,15 @@ enum class Path : std::uint8_t {
 class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
  public:
   WorkerEngine(const HubConfig& config, NodeId self, std::shared_ptr<const WorkerTypes> types,
-               WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store);
+               WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store,
+               std::shared_ptr<const CrashSite> crash_site);
 
   void run();        ///< starts the threads
   void shut_down();  ///< ends everything; threads that do not return in time are left behind
 
   // -- WorkerHost
   void start(const protocol::effect::StartWorker& start);
-  void stop(std::uint64_t serial, StopReason reason);
+  void stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown);
   void set_role(const protocol::effect::SetRole& change);
   void freeze(const protocol::effect::FreezeWorker& order);
   void merge(const protocol::effect::MergeState& merge);
@@ -55,6 +57,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   /// A worker begins with a message: shown to who watches, and logged if it has a trace.
   void note_handled(const WorkerCell& cell, const protocol::PostedMessage& message);
   WorkerHost::Load load();
+  std::vector<WorkerHost::Stuck> stuck() const;
 
   // -- cells
   NodeId self() const { return self_; }
@@ -67,6 +70,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void wake(std::uint64_t serial);
 
   // -- turns
+  const CrashSite* crash_site() const { return crash_site_.get(); }
   TurnGate& gate() { return gate_; }
   std::uint32_t turn_batch() const { return limits_.turn_batch; }
   bool closing() const { return closing_.load(std::memory_order_relaxed); }
@@ -144,7 +148,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
 
   // Threads.
   void spawn_pool_thread(std::uint32_t run_queue);
-  bool replace_pool_threads();
+  void replace_pool_thread(std::uint32_t run_queue);
+  bool spawn_missing_threads();
   void run_pool_thread(std::uint32_t run_queue, ThreadRoster::Id thread);
   bool hand_to_own_thread(const CellPtr& cell, const Runner& runner);
   void run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread);
@@ -157,7 +162,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool give_up(Lock& lock, const CellPtr& cell, const std::string& why);
   void announce_given_up(WorkerCell& cell, const std::string& why, bool guest);
   WorkerTimers::Clock::duration watch(WorkerTimers::Clock::time_point now);
-  void watch_lane(std::uint32_t index, WorkerTimers::Clock::time_point now);
+  bool watch_lane(std::uint32_t index, WorkerTimers::Clock::time_point now);
+  void find_stuck(WorkerTimers::Clock::time_point now);
   void look_at_mailboxes();
   void release_waiting_senders();
   void leave_stuck_behind();
@@ -168,6 +174,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   const std::string hub_id_;
   const std::shared_ptr<const WorkerTypes> types_;
   const std::shared_ptr<store::Store> store_;  ///< null: there are no durable children
+  const std::shared_ptr<const CrashSite> crash_site_;
   const Limits limits_;
 
   EventPort port_;
@@ -183,21 +190,24 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
 
   /// What the watcher saw of a run queue last time.
   struct LaneWatch {
-    std::uint64_t beat = 0;
-    std::uint64_t serial = 0;
+    std::shared_ptr<WorkerThread>
+        owner{};  ///< null: its thread was replaced, and the next one has yet to start
+    WorkerThread::Call call{};
     WorkerTimers::Clock::time_point since{};
-    bool reported = false;
   };
   /// The timer thread's, which looks after turns and mailboxes.
   struct Watch {
     std::vector<LaneWatch> lanes{};
+    StuckWatch handlers;
     Backlog backlog{};
+    WorkerTimers::Clock::time_point handlers_due{};
     WorkerTimers::Clock::time_point mailboxes_due{};
-    std::vector<std::uint32_t> ownerless{};  ///< run queues whose thread was left behind
   };
-  Watch watch_{};
-  mutable std::mutex behind_mutex_{};
-  std::pair<Duration, std::string> behind_{};  ///< how long, and the id; with its mutex
+  Watch watch_;
+  std::atomic<std::uint32_t> replaced_threads_{0};  ///< written by the timer thread
+  mutable std::mutex found_mutex_{};
+  std::pair<Duration, std::string> behind_{};  ///< how long, and the id; with the mutex
+  std::vector<WorkerHost::Stuck> stuck_{};     ///< with the mutex
   Tap* const tap_;                             ///< may be null; only while the hub lives
 };
 

@@ -9,9 +9,9 @@ namespace processhub::runtime {
 class WorkerHost::Impl {
  public:
   Impl(const HubConfig& config, NodeId self, std::shared_ptr<const WorkerTypes> types, WorkerEvents& events,
-       Tap* tap, std::shared_ptr<store::Store> store)
-      : engine_(
-            std::make_shared<WorkerEngine>(config, self, std::move(types), events, tap, std::move(store))) {
+       Tap* tap, std::shared_ptr<store::Store> store, std::shared_ptr<const CrashSite> crash_site)
+      : engine_(std::make_shared<WorkerEngine>(config, self, std::move(types), events, tap, std::move(store),
+                                               std::move(crash_site))) {
     try {
       engine_->run();
     } catch (...) {  // the system has no thread left: take back those that run
@@ -30,13 +30,17 @@ class WorkerHost::Impl {
 };
 
 WorkerHost::WorkerHost(const HubConfig& config, NodeId self, std::shared_ptr<const WorkerTypes> types,
-                       WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store)
-    : impl_(std::make_unique<Impl>(config, self, std::move(types), events, tap, std::move(store))) {}
+                       WorkerEvents& events, Tap* tap, std::shared_ptr<store::Store> store,
+                       std::shared_ptr<const CrashSite> crash_site)
+    : impl_(std::make_unique<Impl>(config, self, std::move(types), events, tap, std::move(store),
+                                   std::move(crash_site))) {}
 
 WorkerHost::~WorkerHost() = default;
 
 void WorkerHost::start(const protocol::effect::StartWorker& start) { impl_->engine().start(start); }
-void WorkerHost::stop(std::uint64_t serial, StopReason reason) { impl_->engine().stop(serial, reason); }
+void WorkerHost::stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown) {
+  impl_->engine().stop(serial, reason, teardown);
+}
 void WorkerHost::freeze(const protocol::effect::FreezeWorker& order) { impl_->engine().freeze(order); }
 
 void WorkerHost::merge(const protocol::effect::MergeState& merge) { impl_->engine().merge(merge); }
@@ -61,6 +65,7 @@ void WorkerHost::child_news(std::uint64_t serial, MonitorId monitor, ChildNews n
   if (const auto cell = engine.find(serial))
     engine.enqueue(cell, MonitorNews{monitor, std::make_shared<const ChildNews>(std::move(news))});
 }
+std::vector<WorkerHost::Stuck> WorkerHost::stuck() const { return impl_->engine().stuck(); }
 WorkerHost::Load WorkerHost::load() const { return impl_->engine().load(); }
 WorkerHost::Counters WorkerHost::counters() const { return impl_->engine().counters().read(); }
 

@@ -4,6 +4,7 @@
 // pass the loop.
 #pragma once
 
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -20,6 +21,7 @@
 namespace processhub::runtime {
 
 class AdminHub;
+class CrashSite;
 class Tap;
 
 /// The way from workers to the loop and to other children. Implemented by the hub; any thread.
@@ -54,6 +56,8 @@ class WorkerEvents {
   /// A life waits until `begin` is called, once, on any thread, with the spec for it or with what refuses it.
   // NOLINTNEXTLINE(performance-unnecessary-value-param): who has such hooks keeps it
   virtual void on_starting(const protocol::SharedSpec&, std::function<void(Result<ChildSpec>)>) {}
+  /// The timer thread checks for handlers that do not return.
+  virtual void on_watch(std::chrono::steady_clock::time_point /*now*/) {}
   /// Nobody will handle it, and nobody waits for an answer. Under a flood as often as messages come.
   virtual void on_dead_letter(std::string_view child, std::string_view message, std::string_view why) = 0;
   virtual void on_report(protocol::LogLevel level,
@@ -62,15 +66,16 @@ class WorkerEvents {
 
 class WorkerHost {
  public:
-  /// `store`: for durable children; null: there are none.
+  /// `store`: for durable children; null: there are none. `crash_site`: null if crashes are not reported.
   WorkerHost(const HubConfig& config, NodeId self, std::shared_ptr<const WorkerTypes> types,
-             WorkerEvents& events, Tap* tap = nullptr, std::shared_ptr<store::Store> store = nullptr);
+             WorkerEvents& events, Tap* tap = nullptr, std::shared_ptr<store::Store> store = nullptr,
+             std::shared_ptr<const CrashSite> crash_site = nullptr);
   ~WorkerHost();  ///< stops every worker at once (on_stop not called) and joins its threads; replaced stuck
                   ///< threads are left behind
 
   // Loop thread: effects.
   void start(const protocol::effect::StartWorker& start);
-  void stop(std::uint64_t serial, StopReason reason);
+  void stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown = {});
   void set_role(const protocol::effect::SetRole& change);
   void freeze(const protocol::effect::FreezeWorker& order);
   void merge(const protocol::effect::MergeState& merge);
@@ -102,6 +107,15 @@ class WorkerHost {
   };
   Counters counters() const;
 
+  /// A worker that has been in one handler for a second or more.
+  struct Stuck {
+    std::string id{};
+    Duration took{};
+    bool is_inline = false;
+  };
+  /// Any thread.
+  std::vector<Stuck> stuck() const;
+
   /// What waits and who works, now.
   struct Load {
     std::uint64_t workers = 0;
@@ -113,6 +127,8 @@ class WorkerHost {
     std::string behind_id{};       ///< its id; empty: all keep up
     std::uint32_t threads = 0;     ///< of the pool
     std::uint32_t busy = 0;        ///< of these: in a worker's code
+    std::uint32_t stuck = 0;       ///< as stuck() lists them
+    std::uint32_t replaced = 0;    ///< threads that a handler still holds, after others took their place
   };
   /// Any thread. Walks all mailboxes.
   Load load() const;

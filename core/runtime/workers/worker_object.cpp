@@ -144,6 +144,7 @@ std::uint64_t WorkerObject::expect_answer(std::function<void(Result<Bytes>)> the
 // -- the user's code
 
 void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
+  const InPlace constructing("the constructor");
   worker_ = make_worker(spec(), worker_class(), node());
   attach(*worker_, this);
   state_refused = durable_ != nullptr;
@@ -151,6 +152,7 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   state_refused = false;
   if (!state || !worker_class()->load) return;
   state_refused = true;
+  const InPlace loading("load_state");
   worker_class()->load(*worker_, *state);
   state_refused = false;
 }
@@ -161,6 +163,7 @@ void WorkerObject::run_timer(TimerId timer) {
   if (it == own_->timers.end()) return;        // cancelled after it came due
   auto action = std::move(it->second.action);  // it may cancel its own timer
   const bool once = it->second.period == std::chrono::steady_clock::duration::zero();
+  const InPlace firing({"a timer", it->second.message});
   if (once) own_->timers.erase(it);
   action();
   if (once) return;
@@ -178,6 +181,7 @@ void WorkerObject::run_continuation(CallAnswered& answered) {
   auto found = own_->calls.extract(answered.call);
   if (!found) return;
   const TraceScope scope(found.mapped().trace);
+  const InPlace continuing({"a continuation", found.mapped().message});
   found.mapped().then(std::move(answered.answer));
 }
 
@@ -216,6 +220,7 @@ void WorkerObject::catch_up() {
 }
 
 Bytes WorkerObject::record() {
+  const InPlace saving("state()");
   return worker_class()->record ? worker_class()->record(*worker_) : worker_class()->save(*worker_);
 }
 
@@ -230,6 +235,7 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
   if (for_good) durable_->end_child();
   if (!reason) return;
   try {
+    const InPlace stopping("on_stop");
     run([&] { worker_->on_stop(*reason); });
   } catch (...) {
     if (!for_good) throw;
@@ -293,6 +299,7 @@ void WorkerObject::destroy() {
 }
 
 void WorkerObject::drop_object() {
+  const InPlace destroying({protocol::kInDestructor, nullptr});
   if (worker_) end_tasks(*worker_);
   worker_.reset();
   if (!own_) return;

@@ -15,6 +15,7 @@
 
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
+#include "core/runtime/crash/running_code.hpp"
 #include "core/runtime/durable/durable_life.hpp"
 #include "core/runtime/workers/mailbox.hpp"
 #include "core/runtime/workers/own_timers.hpp"
@@ -54,6 +55,7 @@ class WorkerObject : public WorkerContext {
   void forget_reminder(std::string_view name) override;
 
   std::uint64_t serial() const { return serial_; }
+  const protocol::SpecRecord& spec_record() const { return *spec_; }
   virtual const WorkerClass* worker_class() const = 0;  ///< null: unknown type
   std::string describe() const;                         ///< for reports
   bool constructed() const { return worker_ != nullptr; }
@@ -95,6 +97,7 @@ class WorkerObject : public WorkerContext {
  protected:
   /// The object goes, until the next construct().
   void put_away();
+  std::unique_ptr<Worker> release_object() { return std::move(worker_); }
   /// Of this life; without the id.
   virtual const ChildSpec& spec() const { return *spec_->spec.kind; }
   /// False: its thread was given up, and nobody hears it any more.
@@ -128,11 +131,13 @@ class WorkerObject : public WorkerContext {
     std::function<void()> action{};
     std::chrono::steady_clock::duration period{};  ///< zero: once
     SteadyTime due{};
+    const std::string* message = running_code.place.message;  ///< whose handler has set it, for crash reports
   };
   /// Goes on with the trace of the handler that made the call.
   struct Continuation {
     std::function<void(Result<Bytes>)> then{};
     Trace trace{};
+    const std::string* message = running_code.place.message;  ///< as in Timer
   };
   /// What few workers have.
   struct Own {

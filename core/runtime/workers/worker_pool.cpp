@@ -18,6 +18,7 @@ struct Seat {
   WorkerPool* pool = nullptr;
   WorkerPool::RunQueue* run_queue = nullptr;
   std::uint64_t ticket = 0;
+  std::uint32_t picks = 0;
 };
 thread_local Seat this_thread_seat;
 
@@ -28,7 +29,6 @@ WorkerPool::WorkerPool(std::uint32_t threads) {
 }
 
 void WorkerPool::adopt(RunQueue& run_queue) {
-  run_queue.end();
   std::lock_guard lock(run_queue.mutex_);
   this_thread_seat = {this, &run_queue, ++run_queue.owner_};
 }
@@ -110,6 +110,10 @@ void WorkerPool::clear() {
 
 CellPtr WorkerPool::take(RunQueue& run_queue) {
   while (!closed_.load(std::memory_order_relaxed)) {
+    if (run_queue.owner_.load(std::memory_order_relaxed) != this_thread_seat.ticket) {
+      wake_one();  // for what this thread has pushed, or was woken for
+      break;
+    }
     run_queue.looking_.store(true);
     auto cell = find(run_queue);
     if (!cell) cell = search(run_queue);
@@ -125,7 +129,7 @@ CellPtr WorkerPool::take(RunQueue& run_queue) {
 }
 
 CellPtr WorkerPool::find(RunQueue& run_queue) {
-  if (++run_queue.picks_ % kSharedQueueEvery == 0) {
+  if (++this_thread_seat.picks % kSharedQueueEvery == 0) {
     if (auto cell = take_shared(run_queue)) return cell;
   }
   if (auto cell = take_own(run_queue)) return cell;

@@ -22,29 +22,15 @@ namespace processhub::runtime {
 class WorkerPool {
  public:
   class RunQueue {
-   public:
-    /// What the owner runs now, for the watcher: the worker (0: none) and a count that moves with every piece
-    /// of user code.
-    void begin(std::uint64_t serial) {
-      beat_.store(beat_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
-      serial_.store(serial, std::memory_order_relaxed);
-    }
-    void end() { serial_.store(0, std::memory_order_relaxed); }
-    std::uint64_t serial() const { return serial_.load(std::memory_order_relaxed); }
-    std::uint64_t beat() const { return beat_.load(std::memory_order_relaxed); }
-
-   private:
     friend class WorkerPool;
     std::mutex mutex_{};
     CellPtr next_{};
     std::deque<CellPtr> queue_{};
-    std::uint64_t owner_ = 0;  // counts adoptions: a thread that was replaced is no owner any more
+    std::atomic<std::uint64_t> owner_{
+        0};  // counts adoptions: a thread that was replaced is no owner any more
     std::uint32_t seat_uses_ = 0;
-    std::uint32_t picks_ = 0;  // owner only
     std::atomic<std::uint32_t> waiting_{0};
     std::atomic<bool> looking_{false};  ///< its owner looks for work: what is pushed now it will see
-    std::atomic<std::uint64_t> serial_{0};
-    std::atomic<std::uint64_t> beat_{0};
   };
 
   explicit WorkerPool(std::uint32_t threads);
@@ -52,9 +38,10 @@ class WorkerPool {
   std::uint32_t threads() const { return static_cast<std::uint32_t>(run_queues_.size()); }
   RunQueue& run_queue(std::uint32_t index) { return *run_queues_[index]; }
 
-  /// Binds the calling thread to its run queue.
+  /// Binds the calling thread to the run queue, in place of any earlier owner.
   void adopt(RunQueue& run_queue);
-  /// The next worker for the run queue's owner; waits. Null once the pool is closed.
+  /// The next worker for the run queue's owner; waits. Null once the pool is closed, or another thread has
+  /// adopted the run queue.
   CellPtr take(RunQueue& run_queue);
   /// Any thread.
   void push(CellPtr cell);

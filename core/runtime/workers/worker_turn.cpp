@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/dying.hpp"
+#include "core/runtime/crash/crash_handler.hpp"
 #include "core/text/shortened.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"
@@ -25,11 +27,23 @@ constexpr std::uint32_t kStream = 1'024;  // messages
 constexpr std::uint32_t kLookAtClockEvery =
     8;  // items of a batch; the closed gate itself is seen before every item
 
-struct TurnScope {
-  TurnScope() { ++depth_of_turns; }
+/// Turns nest: an inline handler may run inside another worker's turn.
+class TurnScope {
+ public:
+  TurnScope(const CrashSite* site, const WorkerCell& cell)
+      : outer_(std::exchange(running_code, {site, &cell.spec_record()})) {
+    ++depth_of_turns;
+    if (site != nullptr) prepare_thread_for_crashes();
+  }
   TurnScope(const TurnScope&) = delete;
   TurnScope& operator=(const TurnScope&) = delete;
-  ~TurnScope() { --depth_of_turns; }
+  ~TurnScope() {
+    --depth_of_turns;
+    running_code = outer_;
+  }
+
+ private:
+  const RunningCode outer_;
 };
 
 }  // namespace
@@ -37,16 +51,18 @@ struct TurnScope {
 int turn_depth() { return depth_of_turns; }
 
 void WorkerTurn::mark_begin() {
-  if (runner_ && runner_->run_queue) runner_->run_queue->begin(cell_->serial());
+  if (runner_ && runner_->slot) runner_->slot->begin(cell_->serial());
 }
 
 void WorkerTurn::mark_end() {
-  if (runner_ && runner_->run_queue) runner_->run_queue->end();
+  if (runner_ && runner_->slot) runner_->slot->end();
 }
 
-/// Keeps what the code throws in why_; false if it threw.
+/// Every entry into the worker's code. Keeps what the code throws in why_; false if it threw.
 template <class F>
-bool WorkerTurn::guarded(F&& code) {
+bool WorkerTurn::guarded(CodePlace place, F&& code) {
+  halt_if_dying();
+  const InPlace here(place);
   try {
     code();
     return true;
@@ -59,10 +75,10 @@ bool WorkerTurn::guarded(F&& code) {
 }
 
 template <class F>
-WorkerTurn::Step WorkerTurn::user_code(F&& code) {
+WorkerTurn::Step WorkerTurn::user_code(const char* place, F&& code) {
   cell_->enter_user();
   mark_begin();
-  const bool returned = guarded(std::forward<F>(code));
+  const bool returned = guarded({place}, std::forward<F>(code));
   if (!cell_->leave_user()) return Step::given_up;
   mark_end();
   return returned ? Step::done : Step::crashed;
@@ -71,7 +87,7 @@ WorkerTurn::Step WorkerTurn::user_code(F&& code) {
 TurnEnd WorkerTurn::run() {
   deadline_ = engine_.gate().deadline();
   if (!engine_.claim(cell_, *runner_)) return TurnEnd::again;
-  const TurnScope scope;
+  const TurnScope scope(engine_.crash_site(), *cell_);
   const DurableLife::Turn life(cell_->durable());
   const auto end = run_claimed();
   engine_.counters().turn(handled_);
@@ -110,13 +126,13 @@ TurnEnd WorkerTurn::run_claimed() {
 }
 
 WorkerTurn::Step WorkerTurn::start_worker() {
-  const auto step = user_code([this] { cell_->construct(); });
+  const auto step = user_code("the constructor", [this] { cell_->construct(); });
   return step == Step::done && !cell_->begun.only_prepared ? begin_worker() : step;
 }
 
 WorkerTurn::Step WorkerTurn::begin_worker() {
-  const auto step =
-      user_code([this] { cell_->run([this] { cell_->worker().on_start(cell_->start_reason()); }); });
+  const auto step = user_code(
+      "on_start", [this] { cell_->run([this] { cell_->worker().on_start(cell_->start_reason()); }); });
   if (step != Step::done) return step;
   engine_.mark_up(*cell_);
   engine_.port().call([this](WorkerEvents& events) { events.on_worker_up(cell_->serial()); });
@@ -124,7 +140,7 @@ WorkerTurn::Step WorkerTurn::begin_worker() {
 }
 
 WorkerTurn::Step WorkerTurn::wake_worker() {
-  const auto step = user_code([this] {
+  const auto step = user_code("on_start", [this] {
     cell_->construct();
     cell_->run([this] { cell_->worker().on_start(StartReason::activation); });
   });
@@ -191,30 +207,30 @@ bool WorkerTurn::run_item(MailItem& item) {
     return handle(*message, nullptr);
   }
   if (auto* answered = std::get_if<CallAnswered>(&item.work)) {
-    return guarded([&] { cell_->run_continuation(*answered); });
+    return guarded({"a continuation"}, [&] { cell_->run_continuation(*answered); });
   }
   if (const auto* change = std::get_if<RoleChange>(&item.work)) {
-    if (!guarded([&] { cell_->take_role(*change); })) return false;
+    if (!guarded({"on_role"}, [&] { cell_->take_role(*change); })) return false;
     engine_.port().call([&](WorkerEvents& events) { events.on_role_taken(cell_->serial(), change->role); });
     return true;
   }
   if (const auto* merge = std::get_if<StateToMerge>(&item.work)) {
-    const bool merged = guarded([&] { cell_->merge(*merge->state, merge->revision); });
+    const bool merged = guarded({"merge_state"}, [&] { cell_->merge(*merge->state, merge->revision); });
     --cell_->merges_waiting;
     return merged;
   }
   if (const auto* news = std::get_if<MonitorNews>(&item.work))
-    return guarded([&] { cell_->run_monitor(*news); });
-  return guarded([&] { cell_->run_timer(fired->id); });
+    return guarded({"a monitor"}, [&] { cell_->run_monitor(*news); });
+  return guarded({"a timer"}, [&] { cell_->run_timer(fired->id); });
 }
 
 bool WorkerTurn::run_reminders() {
   return cell_->run_reminders(
-      [this](protocol::PostedMessage& reminder) { return handle(reminder, nullptr); });
+      [this](protocol::PostedMessage& reminder) { return handle(reminder, nullptr, "a reminder"); });
 }
 
 /// In user code. `known`: the handler, if the caller has looked it up.
-bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known) {
+bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
   const HandlerFn invoke = handler ? handler->invoke : cell_->worker_class()->raw;
   if (!invoke) {
@@ -234,20 +250,18 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   std::optional<TraceScope> scope;
   if (message.trace || present_trace()) scope.emplace(message.trace ? *message.trace : Trace{});
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
-  const auto tell = [&] {
-    const bool fine = guarded([&] { invoke(cell_->worker(), delivery); });
-    if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
+  const CodePlace here{place, handler ? &handler->name : nullptr};
+  const auto run = [&](auto&& code) {
+    running_code.raw_message = &message.message;
+    const bool fine = guarded(here, code);
+    running_code.raw_message = nullptr;
     return fine;
   };
-  if (message.topic) {
-    cell_->set_topic(message.topic);
-    const bool fine = tell();
-    cell_->set_topic(nullptr);
-    if (durable != nullptr && fine) durable->keep(std::move(message), nullptr);
-    return fine;
-  }
-  if (!wants_answer(message)) {
-    const bool fine = tell();
+  if (message.topic || !wants_answer(message)) {
+    if (message.topic) cell_->set_topic(message.topic);
+    const bool fine = run([&] { invoke(cell_->worker(), delivery); });
+    if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
+    if (message.topic) cell_->set_topic(nullptr);
     if (durable != nullptr && fine) durable->keep(std::move(message), nullptr);
     return fine;
   }
@@ -264,7 +278,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (!answer->done()) durable->keep(std::move(message), answer);
     return true;
   }
-  const bool returned = guarded([&] { invoke(cell_->up_to_date(), delivery); });
+  const bool returned = run([&] { invoke(cell_->up_to_date(), delivery); });
   if (!returned) answer->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->answered();
@@ -272,23 +286,32 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   return returned;
 }
 
-void WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,
+bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,
                             EffectsLeft& left) {
-  const TurnScope scope;
+  const TurnScope scope(engine_.crash_site(), *cell_);
+  auto& shown = WorkerThread::current().inlined;
+  const auto outer = shown.get();
+  auto* const tenure = left.tenure();
+  bool revoked = false;  // then `left` is another thread's
   for (auto* message = &first;; left.take()) {
     cell_->enter_user();
+    if (tenure != nullptr) tenure->enter_handler();
+    shown.set({&engine_, cell_->serial(), static_cast<std::uint64_t>(now.count())});
     const bool fine = handle(*message, &handler);
-    if (!cell_->leave_user()) return static_cast<void>(come_back_late());
+    shown.set(outer);
+    revoked = tenure != nullptr && !tenure->leave_handler();
+    if (!cell_->leave_user()) return come_back_late(), !revoked;
     ++handled_;
     const auto began = std::exchange(now, boot_now());
     if (engine_.judge_inline(*cell_, now - began)) report_slow_inline(now - began, handler);
     // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
     if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
-    message = left.next_to(cell_->serial());
+    message = revoked ? nullptr : left.next_to(cell_->serial());
     if (message == nullptr || message->message != first.message || !may_go_on_inline(now)) break;
   }
   engine_.counters().turn(handled_);
   engine_.release(cell_, {});
+  return !revoked;
 }
 
 bool WorkerTurn::may_go_on_inline(Time now) {
@@ -313,13 +336,13 @@ bool WorkerTurn::close(DurableLife& durable) {
 }
 
 /// What it is now goes to the store. A life that is to end waits for that; nothing: it need not.
-std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable) {
+std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool stopping) {
   const auto* ending = cell_->ending();
   const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
-  const bool ends = ending != nullptr || cell_->stopping.load(std::memory_order_relaxed);
+  const bool ends = ending != nullptr || stopping;
   bool saves = !crashed && cell_->begun.up && cell_->constructed();
   if (saves) {
-    const auto step = user_code([&] {
+    const auto step = user_code("state()", [&] {
       if (ends && close(durable))
         cell_->run_last(ending != nullptr ? ending->exit : protocol::WorkerExit::stopped,
                         engine_.gate().closed() ? std::nullopt : std::optional(stop_reason()));
@@ -337,13 +360,15 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable) {
 }
 
 TurnEnd WorkerTurn::finish_turn() {
+  const bool stopping = cell_->stopping.load(std::memory_order_acquire);
+  if (stopping && cell_->teardown() != protocol::effect::Teardown::full)
+    cell_->end_with(protocol::WorkerExit::crashed, "another instance of it has crashed its node");
   if (auto* durable = cell_->durable())
-    if (const auto end = end_durable_turn(*durable)) return *end;
+    if (const auto end = end_durable_turn(*durable, stopping)) return *end;
   if (const auto* ending = cell_->ending()) {
     return end_life(*ending, ending->exit != protocol::WorkerExit::crashed);
   }
-  if (cell_->stopping.load(std::memory_order_relaxed))
-    return end_life({protocol::WorkerExit::stopped, {}}, true);
+  if (stopping) return end_life({protocol::WorkerExit::stopped, {}}, true);
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return freeze();
   if (engine_.may_sleep(*cell_) && items_ == 0 && cell_->free_to_sleep()) return passivate();
@@ -360,7 +385,7 @@ TurnEnd WorkerTurn::freeze() {
     frozen.state = *cell_->passivation()->state;
     frozen.has_state = frozen.frozen = true;
   } else if (wanted && *save) {
-    const auto step = user_code([&] { frozen.state = (*save)(cell_->worker()); });
+    const auto step = user_code("state()", [&] { frozen.state = (*save)(cell_->worker()); });
     if (step == Step::given_up) return come_back_late();
     frozen.has_state = frozen.frozen = step == Step::done;
     if (step == Step::crashed) frozen.why = "save_state threw: " + why_;
@@ -372,8 +397,9 @@ TurnEnd WorkerTurn::freeze() {
 /// What save_state throws is no crash here either: the worker stays awake.
 TurnEnd WorkerTurn::passivate() {
   Bytes state;
-  auto step = user_code([&] {
+  auto step = user_code("state()", [&] {
     if (cell_->durable() != nullptr) {  // what on_stop changes is kept, too
+      const InPlace stopping("on_stop");
       cell_->run([this] { cell_->worker().on_stop(StopReason::passivation); });
       cell_->durable()->hurry();
       cell_->save_record();
@@ -385,13 +411,14 @@ TurnEnd WorkerTurn::passivate() {
     engine_.report(protocol::LogLevel::warn,
                    cell_->describe() + " is not passivated: save_state threw: " + why_);
   } else {
-    step = user_code([&] {
+    step = user_code("on_stop", [&] {
       if (cell_->durable() == nullptr) cell_->worker().on_stop(StopReason::passivation);
     });
     if (step == Step::given_up) return come_back_late();
     if (step == Step::crashed)
       engine_.report(protocol::LogLevel::warn, cell_->describe() + " was passivated: on_stop threw: " + why_);
-    if (user_code([&] { cell_->put_away(std::move(state)); }) == Step::given_up) return come_back_late();
+    if (user_code(protocol::kInDestructor, [&] { cell_->put_away(std::move(state)); }) == Step::given_up)
+      return come_back_late();
     engine_.mark_asleep(*cell_);
   }
   engine_.release(cell_, {});
@@ -407,7 +434,7 @@ TurnEnd WorkerTurn::end_life(Ending ending, bool call_on_stop) {
       ending.why = "on_stop was left out: this node does not know what it may run";
     } else {
       engine_.arm_stop_deadline(*cell_);
-      const auto step = user_code([&] { cell_->worker().on_stop(stop_reason()); });
+      const auto step = user_code("on_stop", [&] { cell_->worker().on_stop(stop_reason()); });
       if (step == Step::given_up) return come_back_late();
       if (step == Step::crashed) ending.why = "on_stop threw: " + why_;
     }
@@ -419,7 +446,9 @@ TurnEnd WorkerTurn::end_life(Ending ending, bool call_on_stop) {
                     cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
                     durable != nullptr && durable->is_last(ending.exit, stop_reason())};
   for (const auto& answer : cell_->take_open_answers()) answer->finish(error);
-  if (user_code([this] { cell_->destroy(); }) == Step::given_up) return come_back_late();
+  if (cell_->teardown() == protocol::effect::Teardown::none) cell_->leak_object();
+  if (user_code(protocol::kInDestructor, [this] { cell_->destroy(); }) == Step::given_up)
+    return come_back_late();
   engine_.announce_down(*cell_, std::move(ending), std::move(again));
   return TurnEnd::over;
 }
@@ -429,7 +458,8 @@ TurnEnd WorkerTurn::end_life(Ending ending, bool call_on_stop) {
 TurnEnd WorkerTurn::come_back_late() {
   for (const auto& answer : cell_->take_open_answers())
     answer->finish({ErrorCode::unknown, cell_->describe() + kBeforeItsAnswer});
-  guarded([this] { cell_->destroy(); });
+  guarded({protocol::kInDestructor}, [this] { cell_->destroy(); });
+  mark_end();
   return TurnEnd::given_up;
 }
 

@@ -34,16 +34,16 @@ class WorkerTurn {
   /// The worker cannot even have its thread.
   TurnEnd fail_start(const std::string& why);
   /// A message in the inline handler of a worker that the caller has claimed, and those for the same handler
-  /// that follow it.
-  void run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now, EffectsLeft& left);
+  /// that follow it. False: this thread has lost the loop meanwhile.
+  bool run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now, EffectsLeft& left);
 
  private:
   enum class Step : std::uint8_t { done, crashed, given_up };
 
   template <class F>
-  Step user_code(F&& code);
+  Step user_code(const char* place, F&& code);
   template <class F>
-  bool guarded(F&& code);
+  bool guarded(CodePlace place, F&& code);
 
   TurnEnd run_claimed();
   Step start_worker();
@@ -58,11 +58,11 @@ class WorkerTurn {
   void await_more();
   bool run_item(MailItem& item);
   bool run_reminders();
-  bool handle(protocol::PostedMessage& message, const HandlerEntry* handler);
+  bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
   void report_slow_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;
   bool close(DurableLife& durable);
-  std::optional<TurnEnd> end_durable_turn(DurableLife& durable);
+  std::optional<TurnEnd> end_durable_turn(DurableLife& durable, bool stopping);
   TurnEnd finish_turn();
   TurnEnd end_life(Ending ending, bool call_on_stop);
   TurnEnd come_back_late();

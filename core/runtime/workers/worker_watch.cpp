@@ -3,8 +3,10 @@
 #include <algorithm>
 #include <string>
 #include <system_error>
+#include <tuple>
 
 #include "core/runtime/loop/clock.hpp"
+#include "core/runtime/workers/replaced_threads.hpp"
 #include "core/runtime/workers/worker_engine.hpp"
 #include "core/runtime/workers/worker_turn.hpp"
 
@@ -16,7 +18,7 @@ using Clock = WorkerTimers::Clock;
 
 constexpr auto kTickBusy = 5ms;  // bounds how long a worker sits behind a handler that hogs its run queue
 constexpr auto kTickIdle = 100ms;
-constexpr auto kSlowTurn = 1s;  // a pooled handler that takes longer is reported
+constexpr auto kHandlersEvery = 50ms;
 constexpr auto kCheckAgain = 10ms;
 constexpr auto kTurnEnds = 20us;  // of a thread that has left its handler
 constexpr auto kMailboxesEvery = 1s;
@@ -38,14 +40,18 @@ void WorkerEngine::run() {
 }
 
 void WorkerEngine::spawn_pool_thread(std::uint32_t run_queue) {
-  roster_.spawn([self = shared_from_this(), run_queue](ThreadRoster::Id thread) {
+  const auto owner = WorkerThread::make();
+  owner->pooled.set({this});
+  roster_.spawn([self = shared_from_this(), run_queue, owner](ThreadRoster::Id thread) {
+    WorkerThread::adopt(owner);
     self->run_pool_thread(run_queue, thread);
   });
+  watch_.lanes[run_queue] = {owner};
 }
 
 void WorkerEngine::run_pool_thread(std::uint32_t index, ThreadRoster::Id thread) {
   auto& run_queue = pool_.run_queue(index);
-  const Runner runner{&run_queue, thread};
+  const Runner runner{&run_queue, thread, &WorkerThread::current().pooled};
   pool_.adopt(run_queue);
   while (auto cell = pool_.take(run_queue)) {
     if (cell->dedicated() && hand_to_own_thread(cell, runner)) continue;
@@ -148,15 +154,23 @@ bool WorkerEngine::give_up(Lock& lock, const CellPtr& cell, const std::string& w
   announce_given_up(*cell, why, guest);
   if (!runner.run_queue || closing()) return true;
   for (std::uint32_t i = 0; i < pool_.threads(); ++i) {
-    if (&pool_.run_queue(i) == runner.run_queue) watch_.ownerless.push_back(i);
+    const auto& owner = watch_.lanes[i].owner;
+    if (owner && &owner->pooled == runner.slot) replace_pool_thread(i);
   }
-  if (!replace_pool_threads()) report(protocol::LogLevel::error, "the system has no thread to replace it");
   return true;
 }
 
+/// The old thread finishes its turn, if it ever does, and then ends.
+void WorkerEngine::replace_pool_thread(std::uint32_t run_queue) {
+  std::exchange(watch_.lanes[run_queue].owner, nullptr)->replaced = true;
+  ++replaced_threads_;
+  if (!spawn_missing_threads()) report(protocol::LogLevel::error, "the system has no thread to replace it");
+}
+
 /// False while the system has no thread for us; every tick tries again.
-bool WorkerEngine::replace_pool_threads() try {
-  for (; !watch_.ownerless.empty(); watch_.ownerless.pop_back()) spawn_pool_thread(watch_.ownerless.back());
+bool WorkerEngine::spawn_missing_threads() try {
+  for (std::uint32_t i = 0; i < pool_.threads(); ++i)
+    if (!watch_.lanes[i].owner) spawn_pool_thread(i);
   return true;
 } catch (const std::system_error&) {
   return false;
@@ -174,12 +188,14 @@ void WorkerEngine::announce_given_up(WorkerCell& cell, const std::string& why, b
 
 Clock::duration WorkerEngine::watch(Clock::time_point now) {
   roster_.reap();
-  replace_pool_threads();
-  bool busy = false;
-  for (std::uint32_t i = 0; i < pool_.threads(); ++i) {
-    watch_lane(i, now);
-    busy = busy || watch_.lanes[i].serial != 0;
+  spawn_missing_threads();
+  if (now >= watch_.handlers_due) {
+    watch_.handlers_due = now + kHandlersEvery;
+    find_stuck(now);
+    port().call([now](WorkerEvents& events) { events.on_watch(now); });
   }
+  bool busy = false;
+  for (std::uint32_t i = 0; i < pool_.threads(); ++i) busy = watch_lane(i, now) || busy;
   if (now >= watch_.mailboxes_due) {
     watch_.mailboxes_due = now + kMailboxesEvery;
     look_at_mailboxes();
@@ -201,31 +217,78 @@ void WorkerEngine::look_at_mailboxes() {
     });
   }
   watch_.backlog.forget_before(now);
-  std::lock_guard lock(behind_mutex_);
+  std::lock_guard lock(found_mutex_);
   behind_ = std::move(behind);
 }
 
-void WorkerEngine::watch_lane(std::uint32_t index, Clock::time_point now) {
-  auto& run_queue = pool_.run_queue(index);
-  auto& seen = watch_.lanes[index];
-  const auto serial = run_queue.serial();
-  const auto beat = run_queue.beat();
-  if (serial == 0 || beat != seen.beat || serial != seen.serial) {
-    const auto last = std::exchange(seen, {beat, serial, now, false});
-    const auto cell = last.reported ? table_.find(last.serial) : nullptr;
-    if (cell)
-      report(protocol::LogLevel::info,
-             cell->describe() + " is out of that handler after " + ms_text(now - last.since));
-    return;
+/// A thread cannot be ended safely, so a stuck worker keeps its thread and the run queue gets a new one.
+/// True: the owner is in a worker's code.
+bool WorkerEngine::watch_lane(std::uint32_t index, Clock::time_point now) {
+  auto& lane = watch_.lanes[index];
+  const auto call = lane.owner ? lane.owner->pooled.get() : WorkerThread::Call();
+  if (std::exchange(lane.call, call) != call) lane.since = now;
+  if (lane.owner && (call.serial == 0 || lane.since == now)) return call.serial != 0;
+  pool_.rescue(pool_.run_queue(index));
+  if (lane.owner && now - lane.since >= StuckWatch::kStuckAfter && replaced_threads_ < kMostReplacedThreads)
+    replace_pool_thread(index);
+  return true;
+}
+
+void WorkerEngine::find_stuck(Clock::time_point now) {
+  const auto found = watch_.handlers.sample(WorkerThread::all(), now);
+  const auto name = [this](const StuckWatch::Handler& handler) {
+    const auto cell = table_.find(handler.serial);
+    return cell ? cell->describe() : "a worker that is gone";
+  };
+  std::vector<WorkerHost::Stuck> stuck;
+  for (const auto& one : found.stuck)
+    if (const auto cell = table_.find(one.serial))
+      stuck.push_back({cell->id(), std::chrono::duration_cast<Duration>(one.took), one.is_inline});
+  {
+    const std::lock_guard lock(found_mutex_);
+    stuck_ = std::move(stuck);
   }
-  pool_.rescue(run_queue);
-  if (seen.reported || now - seen.since < kSlowTurn) return;
-  seen.reported = true;
-  counters_.stuck();
-  const auto cell = table_.find(serial);
-  report(protocol::LogLevel::warn, (cell ? cell->describe() : "a worker that is gone") +
-                                       " has been in one handler for over " + ms_text(kSlowTurn) +
-                                       " on a pool thread; use the dedicated executor for blocking work");
+  replaced_threads_ = static_cast<std::uint32_t>(found.replaced_threads);
+  for (const auto& one : found.returned)
+    if (table_.find(one.serial))
+      report(protocol::LogLevel::info, name(one) + " is out of that handler after " + ms_text(one.took));
+  for (const auto& one : found.newly_stuck) {
+    counters_.stuck();
+    report(protocol::LogLevel::warn,
+           name(one) + " has been in one handler for over " + ms_text(StuckWatch::kStuckAfter) +
+               (one.is_inline ? " on the thread that delivered the message; inline handlers must not block"
+                              : " on a pool thread; use the dedicated executor for blocking work"));
+  }
+}
+
+std::vector<WorkerHost::Stuck> WorkerEngine::stuck() const {
+  const std::lock_guard lock(found_mutex_);
+  return stuck_;
+}
+
+WorkerHost::Load WorkerEngine::load() {
+  WorkerHost::Load out;
+  for (auto& shard : table_.shards()) {
+    std::lock_guard lock(shard.mutex);
+    out.workers += shard.cells.size();
+    out.passivated += shard.asleep;
+    shard.for_each_with_mail([&](const WorkerCell& cell, std::uint64_t waiting) {
+      out.waiting += waiting;
+      if (waiting <= out.largest) return;
+      out.largest = waiting;
+      out.largest_id = cell.id();
+    });
+  }
+  out.threads = pool_.threads();
+  for (const auto& thread : WorkerThread::all()) {
+    const auto call = thread->pooled.get();
+    if (call.engine == this && call.serial != 0 && !thread->replaced) ++out.busy;
+  }
+  out.replaced = replaced_threads_.load();
+  std::lock_guard lock(found_mutex_);
+  out.stuck = static_cast<std::uint32_t>(stuck_.size());
+  std::tie(out.wait, out.behind_id) = behind_;
+  return out;
 }
 
 // -- the end

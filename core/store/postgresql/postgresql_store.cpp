@@ -11,6 +11,7 @@
 #include "core/hex.hpp"
 #include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
+#include "core/store/postgresql/notes.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/rewinds.hpp"
@@ -67,11 +68,13 @@ class PostgresqlBackend final : public Backend {
     if (!has_tables(db_)) make_tables(hub_id);
     id_ = id_in(db_, hub_id);
     check_rights(db_);
+    keeps_notes_ = db_.holds(kPostgresqlMayWriteNotes);
     renew_judge();
     can_write_ = make_write();
   }
 
   std::string id() const override { return id_; }
+  bool keeps_notes() const override { return keeps_notes_; }
   void interrupt() override { db_.interrupt(); }
 
   bool send_ahead(const std::vector<Request>& batch) override try {
@@ -106,6 +109,8 @@ class PostgresqlBackend final : public Backend {
       if (const auto* look = std::get_if<Look>(&batch[i])) answers[i] = news(*look);
       if (const auto* read = std::get_if<Read>(&batch[i])) answers[i] = records(*read);
       if (const auto* renew = std::get_if<Renew>(&batch[i])) answers[i] = carry_over(*renew);
+      if (const auto* read = std::get_if<ReadNotes>(&batch[i])) answers[i] = read_notes(db_, *read);
+      if (const auto* put = std::get_if<PutNote>(&batch[i])) answers[i] = put_note(db_, *put);
     }
     return answers;
   } catch (const std::exception& e) {
@@ -129,7 +134,7 @@ class PostgresqlBackend final : public Backend {
   /// It has a statement of its own.
   static bool is_apart(const Request& request) {
     return std::holds_alternative<Look>(request) || std::holds_alternative<Read>(request) ||
-           std::holds_alternative<Renew>(request);
+           std::holds_alternative<Renew>(request) || is_about_notes(request);
   }
   template <class R>
   static void add(Cases& rows, const R& request) {
@@ -217,7 +222,7 @@ class PostgresqlBackend final : public Backend {
         kPostgresqlHear, {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
     answer.server += rewinds_.count({heard.number(0, 2), heard.number(0, 3), heard.number(0, 4)});
     for (int row = 0; row < heard.count(); ++row)
-      answer.alive.push_back(NodeId::of(heard.text(row, 0), heard.number(row, 1)));
+      answer.alive.push_back(node_of(heard.text(row, 0), heard.number(row, 1)));
     std::sort(answer.alive.begin(), answer.alive.end());
     const auto rows = db_.ask(
         "SELECT uid, id, spec, epoch, restarts, node, incarnation, erased, changed FROM processhub_children "
@@ -278,6 +283,7 @@ class PostgresqlBackend final : public Backend {
   std::string id_{};
   Rewinds rewinds_{};
   std::optional<PlainSaves> sent_{};  ///< ahead
+  bool keeps_notes_ = false;
   bool can_write_ = false;  ///< there is a processhub_write; else the judge does it all, more slowly
 };
 

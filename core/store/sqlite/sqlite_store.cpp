@@ -117,6 +117,7 @@ class SqliteBackend final : public Backend {
   }
 
   std::string id() const override { return id_; }
+  bool keeps_notes() const override { return true; }
 
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
     const Locked locked(lock_);
@@ -245,7 +246,7 @@ class SqliteBackend final : public Backend {
     hear_->with(look.node.name(), look.node.incarnation(), now_).run();
     forget_->with(now_ - static_cast<std::uint64_t>(Referee::kAlive.count())).run();
     heard_->with();
-    while (heard_->step()) answer.alive.push_back(NodeId::of(heard_->text(0), heard_->number(1)));
+    while (heard_->step()) answer.alive.push_back(node_of(heard_->text(0), heard_->number(1)));
     answer.upto = look.since;
     news_->with(look.since, std::uint64_t{Referee::kRowsOfALook + 1});
     while (news_->step()) {
@@ -302,6 +303,23 @@ class SqliteBackend final : public Backend {
     leave_->with(++last_change_, uid).run();
     inherit_->with(heir, Blob{*renew.spec}, ++last_change_, uid).run();
     bequeath_->with(uid).run();
+    return answer;
+  }
+
+  Answer judge(const ReadNotes& read) {
+    Answer answer;
+    Statement notes(*db_, "SELECT name, value FROM about WHERE substr(name, 1, length(?1)) = ?1");
+    for (notes.with(read.prefix); notes.step();) answer.notes.emplace(notes.text(0), notes.text(1));
+    return answer;
+  }
+
+  Answer judge(const PutNote& put) {
+    auto answer = compare_note(put, judge(ReadNotes{put.name}).notes[put.name]);
+    if (answer.outcome != Outcome::done) return answer;
+    if (put.value.empty())
+      Statement(*db_, "DELETE FROM about WHERE name = ?").with(put.name).run();
+    else
+      Statement(*db_, "INSERT OR REPLACE INTO about VALUES (?, ?)").with(put.name, put.value).run();
     return answer;
   }
 

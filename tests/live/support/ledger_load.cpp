@@ -77,6 +77,7 @@ void kill_nodes_under_load(ProcessCluster& cluster) {
         [&] { return period == 0ms ? runs() && cluster.digests_agree() : Clock::now() >= next; }, 60s));
   }
   CHECK(load.audit() == 0);
+  for (const auto& name : names) CHECK(cluster.log(name).find("crashed node") == std::string::npos);
 }
 
 }  // namespace live

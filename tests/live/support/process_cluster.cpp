@@ -104,7 +104,7 @@ Place ProcessCluster::place_of(const std::string& name) const {
 void ProcessCluster::start(const std::string& name, const std::vector<std::string>& flags) {
   auto place = place_of(name);
   std::vector<std::string> argv = {
-      program_path("hubd"), "--name", name, "--hub.id", hub_id_, "--plugin", program_path("libcounter.so")};
+      program_, "--name", name, "--hub.id", hub_id_, "--plugin", program_path("libcounter.so")};
   for (const auto& [_, node] : nodes_) argv.insert(argv.end(), {"--seed", node.endpoint});
   argv.insert(argv.end(), place.flags.begin(), place.flags.end());
   argv.insert(argv.end(), hubd_flags_.begin(), hubd_flags_.end());

@@ -75,6 +75,8 @@ class ProcessCluster {
 
   /// Flags for every hubd and every hubctl of this cluster, such as keys. Before the first start.
   void set_flags(std::vector<std::string> hubd_flags, std::vector<std::string> hubctl_flags);
+  /// What later nodes run instead of hubd. It takes the same flags, and prints its address first.
+  void set_program(std::string path) { program_ = std::move(path); }
   /// Before the first start; `places` outlives the cluster.
   void set_places(Places& places) { places_ = &places; }
   /// Starts `name` with the living nodes as seeds and waits for its address.
@@ -124,6 +126,7 @@ class ProcessCluster {
   Place place_of(const std::string& name) const;
   TempDir directory_{};
   std::string hub_id_{};
+  std::string program_ = program_path("hubd");
   std::vector<std::string> hubd_flags_{};
   std::vector<std::string> hubctl_flags_{};
   Places* places_ = nullptr;

@@ -16,7 +16,7 @@ inline std::uint16_t metrics_port(const ProcessCluster& cluster, const std::stri
   const std::string mark = "metrics: http://127.0.0.1:";
   REQUIRE(eventually([&] { return cluster.log(node).find(mark) != std::string::npos; }));
   const auto log = cluster.log(node);
-  return static_cast<std::uint16_t>(std::stoi(log.substr(log.find(mark) + mark.size())));
+  return static_cast<std::uint16_t>(std::stoi(log.substr(log.rfind(mark) + mark.size())));
 }
 
 /// The whole answer to GET /metrics, with its head.

@@ -286,4 +286,21 @@ TEST_CASE("tables: nothing that a cluster tells steers the terminal") {
   for (const char* raw : {"\x1b", "\u202e", "a\nb"}) CHECK(text.find(raw) == std::string::npos);
 }
 
+TEST_CASE("doctor: a crash that all nodes know of is one finding") {
+  auto of = well();
+  for (auto& node : of.now.nodes)
+    inside(node)["native_crashes"] = {{{"child", "x"}, {"text", "crashed node c/1 with SIGSEGV in a timer"}}};
+  const auto crash = only(examine(of));
+  CHECK(crash.check == "native_crash");
+  CHECK(crash.text == "child 'x' crashed node c/1 with SIGSEGV in a timer, and is quarantined");
+  CHECK(crash.advice.find("hubctl restart x") != std::string::npos);
+}
+
+TEST_CASE("doctor: each stuck child is a finding, also if their ids differ only in a number") {
+  auto of = well();
+  inside(of.now.nodes[0])["stuck_workers"] = {{{"id", "s-1"}, {"ms", 2000}}, {{"id", "s-2"}, {"ms", 3000}}};
+  of.before = of.now;
+  CHECK(lasting(of) == Names{"stuck_worker", "stuck_worker"});
+}
+
 }  // namespace doctor_test

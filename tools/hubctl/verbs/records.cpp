@@ -7,6 +7,7 @@
 #include <iostream>
 #include <thread>
 
+#include "core/protocol/wire/spec_value.hpp"
 #include "tools/hubctl/forms/json_items.hpp"
 #include "tools/hubctl/forms/list_printer.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
@@ -185,6 +186,8 @@ Result<Json> run_reset(const Command& command, const LookOptions& options, const
     const auto child = ask(*client, {"lookup", {{"id", id}}}, command.timeout);
     if (!child) return child.error();
     if (auto done = ask(*client, {"reset", {{"id", id}}, true}, command.timeout); !done) return done.error();
+    if (child->value("failure", "").starts_with(protocol::kQuarantined))  // `ensure` would not start it
+      if (auto done = ask(*client, {"restart", {{"ids", {id}}}}, command.timeout); !done) return done.error();
     specs.push_back(child->value("spec", Json::object()));
     progress(0, id);
   }

@@ -55,10 +55,9 @@ void check_state(const NodeLook& node, Findings& out) {
   const auto& status = node.answer(kStatus);
   const auto& inside = node.answer(kInspect);
   if (status.value("partitioned", false)) {
-    out.critical(
-        "no_quorum", node.name, "is in a part of the cluster without quorum: nothing runs there",
-        "bring the missing nodes back; with majority_quorum, if they are gone for good or more than half of "
-        "all restarted at once: hubctl reset-cluster-size");
+    out.critical("no_quorum", node.name, "is in a part of the cluster without quorum: nothing runs there",
+                 "bring the missing nodes back; with majority_quorum, if they are gone for good: "
+                 "hubctl reset-cluster-size");
   }
   if (!status.value("joined", false) && status.value("uptime_ms", kJoins_ms) >= kJoins_ms)
     out.warn("joining", node.name, "has not joined yet", "wait; if it stays so, check its seeds");
@@ -133,12 +132,14 @@ std::string_view to_string(Severity severity) {
 
 std::vector<Finding> examine(const Examination& of) {
   Findings out;
+  check_native_crashes(of, out);
   check_ways(of, out);
   check_others(of, out);
   for (const auto& node : of.now.nodes) {
     if (!node.answered()) continue;
     check_state(node, out);
     check_concerns(node, out);
+    check_stuck_workers(node, out);
     check_messages(node, of, out);
   }
   check_connections(of, out);

@@ -87,6 +87,13 @@ std::string child_of(const std::string& text) {
   return text.substr(begin, text.find("' (type ", begin) - begin);
 }
 
+/// A node of an earlier version does not.
+bool lists_stuck_workers(const std::string& name, const Examination& of) {
+  return std::any_of(of.now.nodes.begin(), of.now.nodes.end(), [&](const NodeLook& node) {
+    return node.name == name && node.answered() && node.answer(kInspect).contains("stuck_workers");
+  });
+}
+
 /// Whether the name of who was refused, in "refused b/17…: …" or "… named 'b' at …", is one of ours. Others
 /// may try as often as they like, and wake nobody.
 Severity of_refused(const std::string& text, const Examination& of) {
@@ -124,12 +131,11 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
     const auto part = events[i].value("part", "");
     const auto ago_us = now_us - events[i].value("time_us", std::int64_t{0});
     if (part == "workers" && text.find("has been in one handler") != std::string::npos) {
-      const Finding stuck{
-          Severity::critical, "stuck_worker", node, text,
-          "its code blocks: hubctl restart " + as_argument(child_of(text)) +
-              " makes a new worker without the state; give it the dedicated executor, or mend it"};
-      const auto end_us = end_of(i, events);
-      end_us == 0 ? out.happened(0, stuck) : out.over(now_us - end_us, stuck);
+      const auto stuck = stuck_finding(node, child_of(text), text);
+      if (const auto end_us = end_of(i, events); end_us != 0)
+        out.over(now_us - end_us, stuck);
+      else if (!lists_stuck_workers(node, of))
+        out.happened(0, stuck);
     } else if (text.rfind("refused a second node named", 0) == 0) {
       out.happened(ago_us, {of_refused(text, of), "duplicate_name", node, text,
                             "two machines are set up with one name: give the second another one and start it "

@@ -80,6 +80,11 @@ void check_connections(const Examination& of, Findings& out);
 /// What waits at a node, and what it lost.
 void check_messages(const NodeLook& node, const Examination& of, Findings& out);
 void check_children(const Examination& of, Findings& out);
+void check_native_crashes(const Examination& of, Findings& out);
+void check_stuck_workers(const NodeLook& node, Findings& out);
+Finding stuck_finding(const std::string& node, const std::string& child, std::string text);
+/// The child is stuck itself, or finds no thread because others are.
+bool waits_for_stuck_worker(const NodeLook& node, const std::string& child);
 /// What the nodes' own events tell: refusals, stuck workers, members that were lost for a while.
 void check_journals(const Examination& of, Findings& out);
 

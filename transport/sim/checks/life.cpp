@@ -4,6 +4,7 @@
 
 #include <fmt/format.h>
 
+#include "transport/sim/checks/crash_checks.hpp"
 #include "transport/sim/checks/durable_checks.hpp"
 #include "transport/sim/checks/message_checks.hpp"
 #include "transport/sim/checks/movement_checks.hpp"
@@ -53,6 +54,7 @@ void Life::report(const std::optional<Violation>& found) {
 }
 
 void Life::end(const Plan& played) {
+  report(crash_problem(cluster_, player_.native_crashes()));
   if (!unbroken() || !quiet_.settle(limit_, steady_)) return;
   check_terminations();
   report(quiet_.lost_fact());

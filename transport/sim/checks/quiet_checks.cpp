@@ -32,6 +32,17 @@ bool is_failed(const protocol::ChildRecord& record) {
                      [](const Instance& i) { return i.state == InstanceState::failed; });
 }
 
+/// `seats`: "name/incarnation".
+bool are_most_voters_back(const std::vector<std::string>& seats,
+                          const std::vector<const SimNode*>& component) {
+  const auto is_back = [&](const std::string& seat) {
+    return std::ranges::any_of(component, [&](const SimNode* node) {
+      return node->notes() != nullptr && seat.starts_with(node->name() + "/");
+    });
+  };
+  return static_cast<std::size_t>(std::ranges::count_if(seats, is_back)) * 2 > seats.size();
+}
+
 }  // namespace
 
 std::vector<std::vector<const SimNode*>> components(SimCluster& cluster) {
@@ -162,6 +173,9 @@ std::optional<Violation> QuietChecks::check_quorum(const Component& component) {
   const bool may_have_met = seats.empty() && cluster_.nodes().size() >= plan.formed_by;
   if (has_quorum_ && may_have_met && there < oracle_.needed(view))
     has_quorum_ = !first->cluster().partitioned;
+  if (plan.by_vote && !has_quorum_ && are_most_voters_back(seats, component))
+    return broken("I16", fmt::format("most of [{}] are back with their votes, and have no quorum",
+                                     fmt::join(seats, " ")));
   for (const auto* node : component) {
     if (node->cluster().partitioned != has_quorum_) continue;
     return broken("I8", fmt::format("{} says it is {}partitioned, with {} of {} seats in a component of {}",

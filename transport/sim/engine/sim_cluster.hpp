@@ -57,11 +57,12 @@ struct Operation {
   protocol::Token token = 0;       ///< 0: no answer is expected
   std::vector<std::string> ids{};  ///< of a stop: what `select` selects by
   protocol::event::Select select = protocol::event::Select::ids;
-  std::set<std::string> durable{};    ///< of a start: children that only a stop removes
-  std::uint64_t message = 0;          ///< of a call or cast: the number in its body
-  std::string booking{};              ///< of a call to a ledger: its body
-  bool known = false;                 ///< of a call or cast: its node knew the child then
-  std::optional<WorkerRef> listed{};  ///< of a call or cast: the worker its node listed as running then
+  std::set<std::string> durable{};     ///< of a start: children that only a stop removes
+  std::vector<std::uint64_t> specs{};  ///< of a start: the spec_fingerprint() for each id
+  std::uint64_t message = 0;           ///< of a call or cast: the number in its body
+  std::string booking{};               ///< of a call to a ledger: its body
+  bool known = false;                  ///< of a call or cast: its node knew the child then
+  std::optional<WorkerRef> listed{};   ///< of a call or cast: the worker its node listed as running then
   Time issued{};
   Duration timeout{};        ///< as asked for; zero: none
   Duration paused_before{};  ///< of the node, when it was issued
@@ -181,6 +182,7 @@ class SimCluster : private NodeObserver {
   void observe(ClusterObserver& observer) { observers_.push_back(&observer); }
   void report(std::string invariant, std::string what);
   const std::vector<Violation>& violations() const { return violations_; }
+  std::uint64_t seed() const { return options_.seed; }
   const HubConfig& config() const { return options_.config; }
   const StrategyCatalog& strategies() const { return options_.strategies; }
 

@@ -109,6 +109,7 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
   auto& operation = new_operation(name, OpKind::start, std::move(ids), options.timeout, true);
   for (const auto& spec : specs) {
     if (is_durable(spec) && !options.ensure) operation.durable.insert(spec.id);
+    operation.specs.push_back(protocol::spec_fingerprint(spec));
   }
   node(name).submit(event::StartChildren{operation.token, std::move(specs), std::move(options)});
   return operation;

@@ -30,8 +30,8 @@ std::string_view name_of(WorkerExit exit) {
 }
 
 std::string_view name_of(const store::Request& request) {
-  static constexpr std::array<std::string_view, 7> kNames = {"claim", "save", "erase", "look",
-                                                             "read",  "edit", "reset"};
+  static constexpr std::array<std::string_view, std::variant_size_v<store::Request>> kNames = {
+      "claim", "save", "erase", "look", "read", "edit", "reset", "renew", "read_notes", "put_note"};
   return kNames.at(request.index());
 }
 
@@ -155,6 +155,9 @@ struct EventText {
   }
   std::string operator()(const event::AdminAnswered& e) {
     return fmt::format("admin answer {}/{} code {}", e.client, e.request, e.code);
+  }
+  std::string operator()(const event::CrashReported& e) {
+    return fmt::format("report: {} {}", e.mark.child, e.mark.text());
   }
   std::string operator()(const event::ClientChange& e) {
     return fmt::format("{}: {} children", e.what, e.ids.size());

@@ -36,6 +36,7 @@ class SimStore final : public store::Store {
 
   void ask(store::Request request, Then then) override;
   std::string id() const override { return "simulated"; }
+  bool keeps_notes() const override { return true; }
   void close() override { tasks_.clear(); }
   void pause() { tasks_.pause(); }
   void wake() { tasks_.resume(); }

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/hash.hpp"
+
 namespace processhub::sim {
 namespace {
 
@@ -23,6 +25,7 @@ SimNode::SimNode(Services services, std::string name, const std::string& host, H
   name_ = config_.name;
   config_.listen = router_endpoint(host);
   config_.pub_listen = pub_endpoint(host);
+  if (!config_.crash_file.empty()) crash_file_ = std::make_shared<SharedStore>(hash64(name_));
 }
 
 SimNode::~SimNode() = default;
@@ -37,9 +40,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   direct_.emplace(id_, clock_.now());
   turns_until_ = kNever;
   services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
-  store_ = services_.store
-               ? std::make_shared<SimStore>(services_.store, services_.scheduler, services_.faults, id_)
-               : nullptr;
+  open_stores();
   workers_ =
       services_.make_workers({services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
                               [this](protocol::Event event) { from_worker(std::move(event)); },
@@ -50,12 +51,33 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
                               rng_.next(),
                               {},
                               store_ ? store_->id() : std::string(),
-                              services_.pools};
+                              services_.pools,
+                              {},
+                              read_notes()};
   core_ = services_.make_core(identity, config_);
   services_.observer.on_life(*this);
   core_->start(clock_.now(), effects_);
   perform();
   loop_.wake();
+}
+
+void SimNode::open_stores() {
+  const auto open = [this](const std::shared_ptr<SharedStore>& store) {
+    return store ? std::make_shared<SimStore>(store, services_.scheduler, services_.faults, id_) : nullptr;
+  };
+  store_ = open(services_.store);
+  open_crash_file_ = open(crash_file_);
+}
+
+void SimNode::each_store(void (SimStore::*what)()) {
+  for (auto* store : {store_.get(), open_crash_file_.get()})
+    if (store != nullptr) (store->*what)();
+}
+
+/// Even while the store is unavailable: a real node would start only when it is back.
+std::optional<store::Notes> SimNode::read_notes() const {
+  if (notes() == nullptr) return std::nullopt;
+  return notes()->referee.judge(store::ReadNotes{}, services_.scheduler.now()).notes;
 }
 
 void SimNode::crash(SimNetwork::Detach how) {
@@ -65,7 +87,7 @@ void SimNode::crash(SimNetwork::Detach how) {
 void SimNode::end_life(NodeLife life, SimNetwork::Detach how) {
   process_.end(life);
   workers_->kill();
-  if (store_) store_->close();
+  each_store(&SimStore::close);
   loop_.end();
   effects_.clear();
   services_.network.detach(host_, how);
@@ -77,7 +99,7 @@ void SimNode::pause() {
   if (!process_.up()) return;
   process_.pause();
   workers_->pause();
-  if (store_) store_->pause();
+  each_store(&SimStore::pause);
   services_.observer.on_life(*this);
 }
 
@@ -85,7 +107,7 @@ void SimNode::resume() {
   if (life() != NodeLife::paused) return;
   process_.resume();
   workers_->wake();
-  if (store_) store_->wake();
+  each_store(&SimStore::wake);
   services_.observer.on_life(*this);
   loop_.wake();
 }

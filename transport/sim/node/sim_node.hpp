@@ -90,6 +90,8 @@ class SimNode final {
   bool running() const { return process_.running(); }
   const std::string& why_terminated() const { return process_.why_terminated(); }
   const HubConfig& config() const { return config_; }
+  /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
+  SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }
   Duration clock_offset() const { return clock_.offset(); }
   /// Virtual time this life has spent paused so far.
   Duration paused_for() const { return process_.paused_for(); }
@@ -127,6 +129,9 @@ class SimNode final {
   void turn();
   void take_changes();
   void vouch();
+  void open_stores();
+  void each_store(void (SimStore::*what)());
+  std::optional<store::Notes> read_notes() const;
   void perform();
   void end_life(NodeLife life, SimNetwork::Detach how);
 
@@ -161,7 +166,8 @@ class SimNode final {
   void carry_out(protocol::effect::MeasureLoad&) { deliver(protocol::event::LoadMeasured{load_}); }
   void carry_out(protocol::effect::AskStore& e) {
     auto request = e.request;
-    store_->ask(std::move(e.request), [this, request = std::move(request)](store::Answer answer) {
+    auto& to = open_crash_file_ && store::is_about_notes(request) ? *open_crash_file_ : *store_;
+    to.ask(std::move(e.request), [this, request = std::move(request)](store::Answer answer) {
       deliver(protocol::event::StoreAnswered{request, std::move(answer)});
     });
   }
@@ -203,7 +209,9 @@ class SimNode final {
   std::set<std::string> closed_{};                                 ///< ids that casts reach by the core only
   std::optional<protocol::DirectCalls<std::monostate>> direct_{};  ///< of this life
   protocol::Effects effects_{};
-  std::shared_ptr<SimStore> store_{};  ///< of this life
+  std::shared_ptr<SimStore> store_{};          ///< of this life
+  std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process
+  std::shared_ptr<SimStore> open_crash_file_{};
   std::unique_ptr<CorePort> core_{};
   std::unique_ptr<NodeWorkers> workers_{};
 };

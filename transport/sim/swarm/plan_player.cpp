@@ -40,6 +40,7 @@ const std::vector<PlanPlayer::Verb>& PlanPlayer::verbs() {
                                      {"fail", &PlanPlayer::fail},
                                      {"broadcast", &PlanPlayer::broadcast},
                                      {"crash_child", &PlanPlayer::crash_child},
+                                     {"segv", &PlanPlayer::segv},
                                      {"restart_child", &PlanPlayer::restart_child},
                                      {"migrate", &PlanPlayer::migrate},
                                      {"lock", &PlanPlayer::lock},
@@ -267,6 +268,7 @@ bool PlanPlayer::listens(const std::string& host) const {
 
 void PlanPlayer::stop_faults() {
   calmed_ = true;
+  native_crashes_.end();
   Words none;
   calm(none);
   cluster_.faults().end();

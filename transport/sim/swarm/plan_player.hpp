@@ -11,14 +11,16 @@
 //   client k knows a b                           k calls and casts like a node
 //   call a ID add 5 #17 1.5s / cast a ID 1 #18 / broadcast a blue
 //   crash_child a ID / restart_child a ID / migrate a ID b      somebody at a wants it on b
-//   book a ID @17 1.5s / fail a ID @17 1.5s      calls to a ledger, a durable child
-//   lock a [2s] / dispatch a global
+//   segv a ID 1.5s                               a call that crashes the child's node; so does the tag
+//   `fragile` book a ID @17 1.5s / fail a ID @17 1.5s      calls to a ledger, a durable child lock a [2s] /
+//   dispatch a global
 #pragma once
 
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "transport/sim/engine/native_crashes.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
 #include "transport/sim/scenario/scenario_words.hpp"
 
@@ -36,6 +38,7 @@ class PlanPlayer {
   void act(Words words);
   /// No more loss, cuts, slowness or pauses; somebody who listens at a seed address is there.
   void stop_faults();
+  const NativeCrashes& native_crashes() const { return native_crashes_; }
 
  private:
   struct Verb {
@@ -77,6 +80,7 @@ class PlanPlayer {
   void fail(Words& words) { call_ledger(words, "fail"); }
   void call_ledger(Words& words, const std::string& message);
   void crash_child(Words& words);
+  void segv(Words& words);
   void restart_child(Words& words);
   void migrate(Words& words);
   void lock(Words& words);
@@ -95,6 +99,7 @@ class PlanPlayer {
   bool address_taken(const SimNode& node) const;
 
   SimCluster& cluster_;
+  NativeCrashes native_crashes_{cluster_};
   std::vector<NodeId> leaving_{};
   std::vector<std::string> seeds_{};  ///< addresses that nodes know
   bool calmed_ = false;               ///< the faults are over: nothing flaps any more

@@ -145,6 +145,13 @@ void PlanPlayer::crash_child(Words& words) {
   if (running(name) != nullptr) cluster_.cast(name, take_word(words), "crash", {});
 }
 
+void PlanPlayer::segv(Words& words) {
+  const auto name = take_word(words);
+  const auto id = take_word(words);
+  const auto timeout = take_duration(words);
+  if (speaks(name)) cluster_.call(name, id, std::string(NativeCrashes::kMessage), {}, timeout, true);
+}
+
 void PlanPlayer::restart_child(Words& words) {
   const auto name = take_word(words);
   if (running(name) != nullptr) cluster_.restart_child(name, take_word(words));

@@ -7,6 +7,7 @@
 
 #include "transport/sim/checks/life.hpp"
 #include "transport/sim/swarm/swarm_clients.hpp"
+#include "transport/sim/swarm/swarm_crashes.hpp"
 #include "transport/sim/swarm/swarm_durables.hpp"
 #include "transport/sim/swarm/swarm_families.hpp"
 #include "transport/sim/swarm/swarm_faults.hpp"
@@ -38,6 +39,7 @@ class Swarm {
         more_(Rng(seed * 0xD6E8FEB86659FD93ULL + 0x2545F4914F6CDD1DULL), options.planned),
         durables_(Rng(seed * 0x9FB21C651E98DF25ULL + 0x8EBC6AF09C88C6E3ULL),
                   more_.planned_only() ? 0 : options.stores),
+        crashes_(Rng(seed * 0xE7037ED1A0B428DBULL + 0x1D8E4E27C47D124FULL), more_.planned_only()),
         plan_(draw_plan(options)),
         nodes_(static_cast<std::uint32_t>(rng_.between(options.nodes_min, options.nodes_max))),
         active_(rng_.between(options.active_min, options.active_max)),
@@ -49,9 +51,10 @@ class Swarm {
         files_(Rng(seed * 0x8CB92BA72F3D8DD7ULL + 0x589965CC75374CC3ULL), more_.planned_only(), plan_) {}
 
   SwarmResult run(std::uint64_t seed, const Trace::Sink& sink) {
-    const auto setup = fmt::format("{} nodes, {} active, faults [{}], actions [{}], more [{}]{}{}", nodes_,
-                                   format_duration(active_), plan_.faults.str(), faults_.str(), more_.str(),
-                                   clients_.str(), families_.str() + files_.str() + durables_.str());
+    const auto setup =
+        fmt::format("{} nodes, {} active, faults [{}], actions [{}], more [{}]{}{}", nodes_,
+                    format_duration(active_), plan_.faults.str(), faults_.str(), more_.str(), clients_.str(),
+                    families_.str() + files_.str() + durables_.str() + crashes_.str());
     if (sink) sink(setup);
     for (auto& action : faults_.draw_boot()) act(action.at, std::move(action.words));
     const auto end = life_.now() + active_;
@@ -73,6 +76,7 @@ class Swarm {
     plan.faults = draw_faults(rng_);
     more_.change(plan);
     durables_.change(plan);
+    crashes_.change(plan);
     for (const auto& [name, value] : options.faults) {
       if (auto set = plan.faults.set(name, value); !set) throw std::invalid_argument(set.error().message);
     }
@@ -85,7 +89,8 @@ class Swarm {
     if (words.front() == "boot") more_.change_boot(words);
     if (words.front() == "boot") files_.change_boot(words);
     if (more_.planned_only() && !keep_to_plan(words)) return;
-    const bool starts = words.front() == "start" && !words.back().ends_with("/durable");
+    const bool starts = words.front() == "start" && !words.back().ends_with("/durable") &&
+                        !words.back().starts_with("fragile-");
     if (starts) more_.change_start(words);
     if (starts) families_.change_start(words, users_);
     plan_.actions.push_back({at, words});
@@ -138,6 +143,7 @@ class Swarm {
     for (auto& action : more_.take_due(at)) act(action.at, std::move(action.words));
     for (auto& words : clients_.draw(users_, faults_.seeds())) act(at, std::move(words));
     for (auto& words : durables_.draw(life_.cluster())) act(at, std::move(words));
+    for (auto& words : crashes_.draw(life_.cluster(), users_)) act(at, std::move(words));
     if (rng_.chance(0.75)) {
       for (auto& words : users_.draw()) act(at, std::move(words));
     }
@@ -172,6 +178,7 @@ class Swarm {
   Rng rng_;
   SwarmMore more_;
   SwarmDurables durables_;
+  SwarmCrashes crashes_;
   Plan plan_;
   std::uint32_t nodes_;
   Duration active_;

@@ -1,5 +1,7 @@
 #include "transport/zmq/sockets/socket_io.hpp"
 
+#include "core/dying.hpp"
+
 namespace processhub::zmq_detail {
 namespace {
 
@@ -10,6 +12,7 @@ bool send_part(zmq::socket_t& socket, std::string_view part, int flags) {
 // libzmq looks into a socket's mailbox only now and then while sending: "no room" may be old news. Ask, then
 // try again.
 bool send_first_part(zmq::socket_t& socket, std::string_view part, int flags) {
+  halt_if_dying();
   if (send_part(socket, part, flags)) return true;
   process_mailbox(socket);
   return send_part(socket, part, flags);

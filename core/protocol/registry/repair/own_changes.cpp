@@ -45,6 +45,11 @@ void OwnChanges::set_static(const StaticValue& value) {
   specs_size_ += 64 + value.id.size();
 }
 
+void OwnChanges::set_crash(const CrashMark& mark) {
+  specs_.crashes.push_back(mark);
+  specs_size_ += 256;
+}
+
 void OwnChanges::set_row(const TableRow& row) {
   registry_.put_row(ctx_.self(), row, ++version_);
   registry_.table(ctx_.self()).version = version_;

@@ -26,6 +26,7 @@ class OwnChanges {
   void remove_spec(const Uid& uid);
   void set_value(const Uid& uid, const SpecValue& value);
   void set_static(const StaticValue& value);
+  void set_crash(const CrashMark& mark);
   void set_row(const TableRow& row);
 
   /// The number of the publication that completes the specs.

@@ -28,4 +28,16 @@ TEST_CASE("votes on seats: one decision for a roll, and never two sides, whateve
   CHECK(epochs > 3000);
 }
 
+TEST_CASE("votes on seats: restarted nodes vote with what they have stored, and never decide differently") {
+  std::size_t epochs = 0;
+  for (std::uint64_t seed = 1; seed <= 3000; ++seed) {
+    CAPTURE(seed);
+    SeatModel model(seed, 1 + seed % 6, true, true);
+    const auto wrong = model.run(600);
+    REQUIRE_MESSAGE(wrong.empty(), wrong);
+    epochs += model.last_epoch();
+  }
+  CHECK(epochs > 2000);
+}
+
 }  // namespace seat_vote_test

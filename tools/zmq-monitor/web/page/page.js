@@ -96,10 +96,10 @@ function showFindings(findings) {
   pill.className = `pill ${worst}`;
   pill.textContent = [...count('critical', 'critical'), ...count('warning', 'warning')].join(', ') || 'All is well';
   $('findings-card').hidden = findings.length === 0;
-  // What several nodes have in common is told once.
+  // What several nodes have in common is told once. Digits in quoted names count.
   const groups = new Map();
   for (const one of findings) {
-    const key = `${one.check} ${one.text.replace(/[0-9]+/g, '#')}`;
+    const key = `${one.check} ${one.text.replace(/[0-9]+/g, '#')} ${one.text.match(/'.*'/)}`;
     if (!groups.has(key)) groups.set(key, {...one, nodes: []});
     if (one.node) groups.get(key).nodes.push(one.node);
   }
@@ -301,6 +301,7 @@ function explanation(child) {
   else for (const [node, owners] of says) fact(`Belongs to, says ${node}`, owners.join(', ') || 'nobody');
   for (const [node, why] of Object.entries(child.waits || {})) fact(`Waits, says ${node}`, why);
   fact('Failure', child.failure || '');
+  if (child.crash && child.crash.stack.length) fact('Stack', h('pre', {}, child.crash.stack.join('\n')));
   fact('Asked for on', child.origin || '');
   fact('Chosen first', (child.first || []).join(', '));
   fact('Wished to', child.wish || '');

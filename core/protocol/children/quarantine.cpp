@@ -1,0 +1,178 @@
+#include "core/protocol/children/quarantine.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/protocol/mutation.hpp"
+#include "core/protocol/wire/note_text.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+
+std::string failure_of(const CrashMark& mark) { return std::string(kQuarantined) + mark.text(); }
+
+}  // namespace
+
+void Quarantine::start() {
+  if (ctx_.identity.notes && !mutated(Mutation::forgets_crash_marks)) on_read(*ctx_.identity.notes);
+  started_ = true;
+}
+
+void Quarantine::merge(CrashMark mark, NodeId from) {
+  if (!mark.node) return;
+  if (mark.released) mark.stack.clear();
+  const auto [at, fresh] = marks_.try_emplace(mark.node, mark);
+  auto& known = at->second;
+  if (!fresh && (known.released || !mark.released)) {
+    if (known.released || !known.stack.empty()) return;
+    known.stack = std::move(mark.stack);  // a peer was faster than the reporter
+    return log_stack(known);
+  }
+  known.released = mark.released;
+  known.stack = mark.stack;
+  by_child_[known.child].insert(known.node);
+  changed_.insert(known.child);
+  if (!known.released) log(known);
+  if (known.released && ++released_ > kMostReleased && drop_oldest_released(mark.node) && fresh) return;
+  if (!started_) return;
+  persist(mark.note());
+  // Every node passes a change on once, so it spreads even if its origin dies. The stack would be too large
+  // for that.
+  mark.stack.clear();
+  const SpecDelta delta{.crashes = {std::move(mark)}};
+  for (const auto peer : membership_.up_peers())
+    if (peer != from) links_.send(peer, Lane::control, delta);
+}
+
+/// True: the mark of `newest` was the oldest.
+bool Quarantine::drop_oldest_released(NodeId newest) {
+  const auto oldest = std::ranges::min_element(
+      marks_, {}, [](const auto& entry) { return std::pair(!entry.second.released, entry.second.time_us); });
+  const auto mark = std::move(marks_.extract(oldest).mapped());
+  --released_;
+  const auto of_child = by_child_.find(mark.child);
+  of_child->second.erase(mark.node);
+  if (of_child->second.empty()) by_child_.erase(of_child);
+  persist({mark.note().name, {}, {}});
+  return mark.node == newest;
+}
+
+void Quarantine::log(const CrashMark& mark) {
+  if (started_) ++ctx_.meters.native_crashes;
+  ctx_.emit(effect::Log{LogPart::children,
+                        LogLevel::error,
+                        "child '" + mark.child + "' " + mark.text() +
+                            "; it is quarantined until it is restarted, stopped or changed",
+                        {mark.child}});
+  log_stack(mark);
+}
+
+void Quarantine::log_stack(const CrashMark& mark) {
+  for (const auto& frame : mark.stack) ctx_.log(LogPart::workers, LogLevel::error, "  " + frame);
+}
+
+void Quarantine::persist(store::PutNote note) {
+  if (ctx_.identity.notes) ctx_.emit(effect::AskStore{std::move(note)});
+}
+
+template <class Select>
+bool Quarantine::release_if(const std::string& id, Select select) {
+  const auto found = by_child_.find(id);
+  if (found == by_child_.end()) return false;
+  std::vector<CrashMark> chosen;
+  for (const auto node : found->second)
+    if (const auto& mark = marks_.at(node); !mark.released && select(mark)) chosen.push_back(mark);
+  for (auto& mark : chosen) {
+    mark.released = true;
+    mark.stack.clear();
+    // A node that saw the child's next change without the release would fail the child again.
+    registry_sync_.set_crash(mark);
+    merge(mark);
+  }
+  if (!chosen.empty()) ctx_.note(LogPart::children, LogLevel::info, "released from quarantine", id);
+  return !chosen.empty();
+}
+
+bool Quarantine::release(const std::string& id) {
+  return release_if(id, [](const CrashMark&) { return true; });
+}
+
+/// Only the starting node decides this: another node may still list an older child of the id.
+void Quarantine::on_spec_added(const Child& child) {
+  if (by_child_.empty() || child.uid.origin != ctx_.self()) return;
+  const auto& spec = child.spec->spec;
+  release_if(spec.id, [&](const CrashMark& mark) { return mark.spec != spec_fingerprint(*spec.kind); });
+}
+
+void Quarantine::on_session_up(NodeId peer) {
+  if (marks_.empty()) return;
+  SpecDelta delta;
+  for (const auto& [node, mark] : marks_) delta.crashes.push_back(mark);
+  links_.send(peer, Lane::control, delta);
+}
+
+void Quarantine::read_stored() {
+  if (ctx_.identity.notes && !std::exchange(reading_, true))
+    ctx_.emit(effect::AskStore{store::ReadNotes{std::string(kCrashNotes)}});
+}
+
+void Quarantine::on_read(const store::Notes& notes) {
+  reading_ = false;
+  for (const auto& [name, text] : notes) {
+    if (!name.starts_with(kCrashNotes)) continue;
+    if (auto mark = read_note<CrashMark>(text))
+      merge(std::move(*mark));
+    else if (!started_)
+      ctx_.log(LogPart::children, LogLevel::error,
+               "the stored crash mark '" + name + "' is damaged and is ignored");
+  }
+}
+
+void Quarantine::apply() {
+  while (!changed_.empty()) {
+    const auto id = std::move(changed_.extract(changed_.begin()).value());
+    if (!by_child_.contains(id)) continue;
+    for (const auto slot : registry_.all_of(id))
+      if (auto* child = registry_.at(slot); child != nullptr && child->spec) apply(*child);
+  }
+}
+
+void Quarantine::apply(Child& child) {
+  const auto fingerprint = spec_fingerprint(*child.spec->spec.kind);
+  const CrashMark* active = nullptr;
+  bool failed_by_released = false;
+  for (const auto node : by_child_.at(child.spec->spec.id)) {
+    const auto& mark = marks_.at(node);
+    if (!mark.released && mark.spec == fingerprint) active = &mark;
+    if (mark.released && child.value->failed && child.value->why == failure_of(mark))
+      failed_by_released = true;
+  }
+  if (active == nullptr) {
+    if (failed_by_released) registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
+    return;
+  }
+  if (mutated(Mutation::ignores_crash_marks)) return;
+  const auto uid = child.uid;
+  if (!child.value->quarantined() || failed_by_released) {
+    auto value = child.value->next(ctx_.self());
+    value.failed = true;
+    value.why = failure_of(*active);
+    registry_sync_.set_value(uid, value);
+    const auto* there = child.entry_of(active->node);
+    events_.on_quarantined(child, there != nullptr && there->state == InstanceState::running);
+  }
+  // A replica, or the other end of a move.
+  const auto teardown =
+      active->place == kInDestructor ? effect::Teardown::none : effect::Teardown::destructor_only;
+  supervisor_.stop(uid, StopReason::crash, teardown);
+}
+
+std::vector<CrashMark> Quarantine::active() const {
+  std::vector<CrashMark> out;
+  for (const auto& [node, mark] : marks_)
+    if (!mark.released) out.push_back(mark);
+  return out;
+}
+
+}  // namespace processhub::protocol

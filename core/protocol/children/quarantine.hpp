@@ -1,0 +1,91 @@
+// Quarantine: the children that have crashed a node. It keeps the crash marks, stores them, passes them on to
+// the other nodes, and holds every child with an active mark in the state `failed`. A mark applies to an id
+// and a spec, not to a uid: it also holds a child that is started again after a restart of all nodes. Loop
+// thread.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/protocol/children/supervisor.hpp"
+#include "core/protocol/context.hpp"
+#include "core/protocol/links/links.hpp"
+#include "core/protocol/membership/membership.hpp"
+#include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/wire/crash_mark.hpp"
+
+namespace processhub::protocol {
+
+class QuarantineEvents {
+ public:
+  virtual ~QuarantineEvents() = default;
+  /// This node has marked the child as failed. `was_up`: it ran on the node that it crashed.
+  virtual void on_quarantined(const Child& child, bool was_up) = 0;
+};
+
+class Quarantine {
+ public:
+  /// Released marks that are kept, so that a node with an old copy does not bring them back.
+  static constexpr std::size_t kMostReleased = 256;
+
+  Quarantine(Context& context, Registry& registry, RegistrySync& registry_sync, Links& links,
+             const Membership& membership, Supervisor& supervisor, QuarantineEvents& events)
+      : ctx_(context),
+        registry_(registry),
+        registry_sync_(registry_sync),
+        links_(links),
+        membership_(membership),
+        supervisor_(supervisor),
+        events_(events) {}
+
+  /// Takes the marks that were stored when this node started.
+  void start();
+  /// From a reporter, another node (`from`) or the store.
+  void merge(CrashMark mark, NodeId from = {});
+  /// Releases the marks of this id, for all nodes. False: none was active.
+  bool release(const std::string& id);
+
+  void on_session_up(NodeId peer);
+  /// A member may have crashed, and its reporter may have reached only the store.
+  void read_stored();
+  void on_read(const store::Notes& notes);
+  /// If this node has started the child, marks of other specs under its id are released.
+  void on_spec_added(const Child& child);
+  void on_child_changed(const Child& child) {
+    if (!by_child_.empty() && child.spec && by_child_.contains(child.spec->spec.id))
+      changed_.insert(child.spec->spec.id);
+  }
+  /// Applies the marks to the children that have changed. Call it before placement starts any.
+  void apply();
+
+  std::size_t active_count() const { return marks_.size() - released_; }
+  std::vector<CrashMark> active() const;
+
+ private:
+  template <class Select>
+  bool release_if(const std::string& id, Select select);
+  bool drop_oldest_released(NodeId newest);
+  void apply(Child& child);
+  void log(const CrashMark& mark);
+  void log_stack(const CrashMark& mark);
+  void persist(store::PutNote note);
+
+  Context& ctx_;
+  Registry& registry_;
+  RegistrySync& registry_sync_;
+  Links& links_;
+  const Membership& membership_;
+  Supervisor& supervisor_;
+  QuarantineEvents& events_;
+  std::map<NodeId, CrashMark> marks_{};
+  std::map<std::string, std::set<NodeId>> by_child_{};
+  std::size_t released_ = 0;
+  std::set<std::string> changed_{};  ///< ids that apply() has yet to check
+  bool started_ = false;
+  bool reading_ = false;
+};
+
+}  // namespace processhub::protocol

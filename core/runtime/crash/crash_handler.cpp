@@ -1,0 +1,174 @@
+#include "core/runtime/crash/crash_handler.hpp"
+
+#include <sys/mman.h>
+#include <sys/syscall.h>
+#include <unistd.h>
+
+#include <array>
+#include <atomic>
+#include <cerrno>
+#include <csignal>
+#include <cstdio>
+#include <cstdlib>
+#include <mutex>
+
+#include "core/dying.hpp"
+#include "core/runtime/crash/crash_note.hpp"
+#include "core/runtime/crash/crash_report.hpp"
+#include "core/runtime/crash/crash_site.hpp"
+#include "core/runtime/crash/running_code.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr std::array kFatalSignals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
+
+std::array<struct sigaction, NSIG> earlier_actions{};
+std::atomic<pid_t> process_with_hub{0};
+constinit thread_local bool this_thread_faulted = false;
+CrashNote the_note;  // written by the one thread that has set process_is_dying
+
+/// By the kernel for an instruction of this thread, or by raise() and abort(). Not a failing memory module.
+bool is_own_fault(int signal, const siginfo_t& info) {
+  if (signal == SIGBUS && (info.si_code == BUS_MCEERR_AR || info.si_code == BUS_MCEERR_AO)) return false;
+  return info.si_code > 0 || (info.si_code == SI_TKILL && info.si_pid == ::getpid());
+}
+
+/// A forked copy of the process is no node.
+bool is_in_worker_code() {
+  return running_code.site != nullptr && running_code.place.name != nullptr &&
+         running_code.site->process() == ::getpid();
+}
+
+/// Returns only on the first thread that faults.
+void begin_dying() {
+  if (process_is_dying.exchange(true)) wait_for_process_end();
+  this_thread_faulted = true;
+}
+
+bool is_handler(const struct sigaction& action) {
+  return action.sa_handler != SIG_DFL && action.sa_handler != SIG_IGN;
+}
+
+/// As the kernel would have called it.
+void call_earlier_handler(int signal, siginfo_t* info, void* context) {
+  const auto& earlier = earlier_actions[signal];
+  if (!is_handler(earlier)) return;
+  if ((earlier.sa_flags & SA_RESETHAND) != 0) std::signal(signal, SIG_DFL);
+  auto blocked = earlier.sa_mask;
+  if ((earlier.sa_flags & SA_NODEFER) == 0) ::sigaddset(&blocked, signal);
+  ::pthread_sigmask(SIG_BLOCK, &blocked, nullptr);
+  if ((earlier.sa_flags & SA_SIGINFO) != 0)
+    earlier.sa_sigaction(signal, info, context);
+  else
+    earlier.sa_handler(signal);
+}
+
+/// With the original siginfo, so that a core dump shows the real fault.
+[[noreturn]] void die_of(int signal, siginfo_t* info) {
+  std::signal(signal, SIG_DFL);
+  sigset_t only{};
+  ::sigemptyset(&only);
+  ::sigaddset(&only, signal);
+  ::pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
+  ::syscall(SYS_rt_tgsigqueueinfo, ::getpid(), ::gettid(), signal, info);
+  std::raise(signal);
+  ::_exit(128 + signal);  // PID 1 ignores the signals that it raises
+}
+
+void on_fatal_signal(int signal, siginfo_t* info, void* context) {
+  leave_failed_report_step();
+  const int saved_errno = errno;
+  const bool own = is_own_fault(signal, *info);
+  const auto& earlier = earlier_actions[signal];
+  if (!this_thread_faulted) {
+    halt_if_dying();
+    const bool blames = own && is_in_worker_code();
+    // Outside of workers the program's own handler decides, and may recover.
+    if (!blames && (is_handler(earlier) || (earlier.sa_handler == SIG_IGN && !own))) {
+      call_earlier_handler(signal, info, context);
+      errno = saved_errno;
+      return;
+    }
+    if (own && (blames || process_with_hub == ::getpid())) {
+      begin_dying();
+      the_note.describe_signal(signal, *info);
+      report_crash(the_note, blames ? running_code : RunningCode(), __builtin_return_address(0));
+    }
+  }
+  call_earlier_handler(signal, info, context);
+  die_of(signal, info);
+}
+
+/// Static destructors and other exit handlers are skipped: they would wait for the halted threads.
+void on_exit_of_worker(int status, void* /*unused*/) {
+  the_note.describe_exit(status);
+  report_crash(the_note, running_code, __builtin_return_address(0));
+  if (::ftrylockfile(stdout) == 0) std::fflush(stdout);
+  ::_exit(status);
+}
+
+void on_quick_exit() {
+  if (!is_in_worker_code()) return;
+  begin_dying();
+  the_note.cause.add("quick_exit()");
+  report_crash(the_note, running_code, __builtin_return_address(0));
+}
+
+/// Lives as long as a thread that runs workers.
+class ThreadGuard {
+ public:
+  /// Without a signal stack a stack overflow would go unreported. Its pages cost nothing until then.
+  ThreadGuard() {
+    constexpr std::size_t kEnough = 32U << 10;
+    if (::sigaltstack(nullptr, &before_) != 0 || before_.ss_size >= kEnough) return;
+    stack_ =
+        ::mmap(nullptr, kStackSize, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS | MAP_STACK, -1, 0);
+    const stack_t own{stack_, 0, kStackSize};
+    if (stack_ != MAP_FAILED) ::sigaltstack(&own, nullptr);
+  }
+  ThreadGuard(const ThreadGuard&) = delete;
+  ThreadGuard& operator=(const ThreadGuard&) = delete;
+
+  /// exit() runs the calling thread's thread-local destructors first, and then the handler that was
+  /// registered last.
+  ~ThreadGuard() {
+    if (is_in_worker_code() && !this_thread_faulted) {
+      begin_dying();
+      if (::on_exit(on_exit_of_worker, nullptr) != 0) on_exit_of_worker(EXIT_FAILURE, nullptr);
+      return;
+    }
+    stack_t now{};
+    if (stack_ == MAP_FAILED || ::sigaltstack(nullptr, &now) != 0) return;
+    if (now.ss_sp != stack_ || ::sigaltstack(&before_, nullptr) == 0) ::munmap(stack_, kStackSize);
+  }
+
+ private:
+  static constexpr std::size_t kStackSize = 256U << 10;  // earlier handlers run on it, too
+  stack_t before_{};
+  void* stack_ = MAP_FAILED;
+};
+
+}  // namespace
+
+void crash_detail::prepare_thread() {
+  thread_is_prepared = true;
+  thread_local const ThreadGuard guard;
+}
+
+void install_crash_handler() {
+  process_with_hub = ::getpid();
+  static std::once_flag once;
+  std::call_once(once, [] {
+    CrashNote::prepare();
+    std::at_quick_exit(on_quick_exit);
+    struct sigaction action {};
+    action.sa_sigaction = on_fatal_signal;
+    action.sa_flags =
+        SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESTART;  // a step of the report may fault, too
+    for (const int signal : kFatalSignals) ::sigaction(signal, &action, &earlier_actions[signal]);
+  });
+}
+
+}  // namespace processhub::runtime

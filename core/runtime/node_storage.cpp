@@ -1,0 +1,70 @@
+#include "core/runtime/node_storage.hpp"
+
+#include <chrono>
+#include <future>
+#include <utility>
+
+#include "core/protocol/quorum/vote_storage.hpp"
+#include "core/protocol/wire/crash_mark.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+Result<store::Notes> read_notes_of_node(store::Store& from, const HubConfig& config) {
+  constexpr std::chrono::seconds kPatience{10};
+  store::Notes notes;
+  for (auto prefix : {std::string(protocol::kCrashNotes), protocol::vote_note(config.name)}) {
+    const auto read = std::make_shared<std::promise<store::Notes>>();
+    auto answer = read->get_future();
+    from.ask(store::ReadNotes{std::move(prefix)},
+             [read](store::Answer stored) { read->set_value(std::move(stored.notes)); });
+    if (answer.wait_for(kPatience) != std::future_status::ready)
+      return {ErrorCode::system, std::string(config.crash_file.empty() ? "store" : "crash_file") +
+                                     ": the crash marks cannot be read: no answer within 10 s. " +
+                                     from.trouble()};
+    notes.merge(answer.get());
+  }
+  return notes;
+}
+
+}  // namespace
+
+Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& parts, const Logger& log) {
+  NodeStorage out;
+  if (!config.store.empty()) {
+    auto opened = parts.open_store(config, [&log](const std::string& trouble) {
+      if (trouble.empty()) return log.info(LogPart::children, "the store answers again");
+      log.error(LogPart::children, "durable children wait, their store does not answer: " + trouble);
+    });
+    if (!opened) return opened.error();
+    out.children = std::move(*opened);
+  }
+  if (!config.crash_file.empty()) {
+    auto opened = parts.open_crash_file(config, [&log](const std::string& trouble) {
+      if (trouble.empty()) return log.info(LogPart::hub, "crash_file is written again");
+      log.error(LogPart::hub, "crash_file cannot be written: " + trouble);
+    });
+    if (!opened) return opened.error();
+    out.notes = std::move(*opened);
+  } else if (out.children && out.children->keeps_notes()) {
+    out.notes = out.children;
+  } else if (out.children) {
+    log.warn(LogPart::hub,
+             "a restart forgets quarantined children and quorum votes: grant this role INSERT, UPDATE and "
+             "DELETE on "
+             "processhub_about, or set crash_file");
+  }
+  if (!out.notes) return out;
+  auto notes = read_notes_of_node(*out.notes, config);
+  if (!notes) return notes.error();
+  out.notes_at_start = std::move(*notes);
+  return out;
+}
+
+void NodeStorage::close() const {
+  if (children) children->close();
+  if (notes && notes != children) notes->close();
+}
+
+}  // namespace processhub::runtime

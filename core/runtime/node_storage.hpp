@@ -1,0 +1,28 @@
+// NodeStorage: what a node keeps outside of its process, opened before it starts.
+#pragma once
+
+#include <memory>
+#include <optional>
+
+#include "core/runtime/hub_parts.hpp"
+#include "core/runtime/operate/logging.hpp"
+#include "core/store/store.hpp"
+
+namespace processhub::runtime {
+
+struct NodeStorage {
+  std::shared_ptr<store::Store> children{};  ///< the store of durable children; null: there is none
+  /// Keeps crash marks and quorum votes: `crash_file`, else the store. Null: they end with the process.
+  std::shared_ptr<store::Store> notes{};
+  /// As protocol::Identity::notes.
+  std::optional<store::Notes> notes_at_start{};
+
+  /// Waits until the notes are read, because no child may start before. `log` outlives the stores.
+  static Result<NodeStorage> open(const HubConfig& config, const HubParts& parts, const Logger& log);
+  store::Store& for_request(const store::Request& request) const {
+    return store::is_about_notes(request) ? *notes : *children;
+  }
+  void close() const;
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,158 @@
+// Simulated nodes whose workers crash them, and nodes under majority_quorum that restart together.
+#include <doctest/doctest.h>
+
+#include <string>
+#include <vector>
+
+#include "transport/sim/checks/crash_checks.hpp"
+#include "transport/sim/checks/quiet_checks.hpp"
+#include "transport/sim/checks/safety_checks.hpp"
+#include "transport/sim/workers/mixed_workers.hpp"
+
+namespace native_crashes_test {
+
+using namespace processhub;
+using namespace processhub::sim;
+using namespace std::chrono_literals;
+using Names = std::vector<std::string>;
+
+namespace {
+
+constexpr std::uint64_t kSeeds = 10;
+const Names kNodes{"a", "b", "c", "d", "e"};
+
+enum class Notes { nowhere, in_store, in_files };
+
+ClusterOptions options(std::uint64_t seed, Notes notes, bool quorum = false) {
+  ClusterOptions out{.seed = seed, .store = notes == Notes::in_store};
+  if (notes == Notes::in_files) out.config.crash_file = "simulated";
+  if (quorum) out.config.partition_tolerance = {"majority_quorum", {{"initial_cluster_size", "5"}}};
+  out.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
+  return out;
+}
+
+class Lab {
+ public:
+  explicit Lab(ClusterOptions given) : cluster(std::move(given)) {
+    for (const auto& name : kNodes) cluster.add_node(name, kNodes);
+    settle();
+  }
+  void settle() {
+    REQUIRE(quiet_.settle(120s));
+    for (const auto& violation : cluster.violations()) FAIL_CHECK(violation.what);
+    if (const auto problem = crash_problem(cluster, crashes)) FAIL_CHECK(problem->what);
+  }
+  std::string survivor() const { return cluster.running_nodes().front()->name(); }
+  /// Returns how many nodes have crashed so far.
+  std::size_t ensure(const ChildSpec& spec) {
+    cluster.start(survivor(), {spec}, {.ensure = true});
+    return run_on();
+  }
+  /// Like a service manager, it starts the nodes again that have crashed.
+  std::size_t run_on() {
+    cluster.run_for(10s);
+    for (const auto* node : cluster.nodes())
+      if (!node->running()) cluster.restart(node->name());
+    settle();
+    return crashes.all().size();
+  }
+  void restart(const Names& names) {
+    for (const auto& name : names) cluster.crash(name);
+    for (const auto& name : names) cluster.restart(name);
+  }
+  Names with_quorum() const {
+    Names out;
+    for (const auto* node : cluster.running_nodes())
+      if (!node->cluster().partitioned) out.push_back(node->name());
+    return out;
+  }
+
+  SimCluster cluster;
+  NativeCrashes crashes{cluster};
+
+ private:
+  SafetyChecks safety_{cluster};
+  QuietChecks quiet_{cluster, safety_};
+};
+
+const ChildSpec kFragile{.id = "x", .type = "counter", .tag = std::string(NativeCrashes::kTag)};
+
+}  // namespace
+
+TEST_CASE("native crash: ensure costs no second node, and a restart or a stop lets the child run again") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Lab lab(options(seed, Notes::nowhere));
+    CHECK(lab.ensure(kFragile) == 1);
+    CHECK(lab.ensure(kFragile) == 1);
+    lab.cluster.restart_child(lab.survivor(), "x");
+    CHECK(lab.run_on() == 2);
+    lab.cluster.stop(lab.survivor(), StopBy::ids, {"x"});
+    CHECK(lab.run_on() == 2);
+    CHECK(lab.ensure(kFragile) == 3);
+  }
+}
+
+TEST_CASE("native crash: the mark outlives all nodes, and holds the child until its spec changes") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Lab lab(options(seed, seed % 2 == 0 ? Notes::in_store : Notes::in_files));
+    CHECK(lab.ensure(kFragile) == 1);
+    lab.restart(kNodes);
+    lab.settle();
+    CHECK(lab.ensure(kFragile) == 1);
+    lab.restart(kNodes);
+    lab.settle();
+    auto changed = kFragile;
+    changed.max_restarts = 1;
+    CHECK(lab.ensure(changed) == 2);
+  }
+}
+
+TEST_CASE("stored votes: however many nodes restart at once, all have a quorum again") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    Lab lab(options(seed, seed % 2 == 0 ? Notes::in_store : Notes::in_files, true));
+    lab.ensure({.id = "c", .type = "counter"});
+    for (const auto& names : {Names{"a", "b", "c"}, Names{"b", "c", "d", "e"}, kNodes}) {
+      lab.restart(names);
+      lab.settle();
+      CHECK(lab.with_quorum() == kNodes);
+    }
+  }
+}
+
+TEST_CASE("stored votes: when all nodes restart during a partition, only the larger side ever runs") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    auto given = options(seed, seed % 2 == 0 ? Notes::in_store : Notes::in_files, true);
+    given.config.static_children = {{.id = "c", .type = "counter"}};
+    Lab lab(given);
+    lab.cluster.split({"a", "b"}, {"c", "d", "e"});
+    lab.cluster.run_for(std::chrono::milliseconds(400 * (seed - 1)));
+    lab.restart(kNodes);
+    const auto answers = [&](const char* node) {
+      const auto& call = lab.cluster.call(node, "c", "get", {}, 1s);
+      lab.cluster.run_for(1s);
+      return call.ok();
+    };
+    for (int second = 0; second < 30; ++second) CHECK_FALSE(answers("a"));
+    CHECK(answers("c"));
+    CHECK(lab.with_quorum() == Names{"c", "d", "e"});
+    lab.cluster.heal_all();
+    lab.settle();
+    CHECK(lab.with_quorum() == kNodes);
+  }
+}
+
+TEST_CASE("stored votes: without a place for them a restart of most nodes still needs an operator") {
+  Lab lab(options(1, Notes::nowhere, true));
+  lab.restart({"a", "b", "c"});
+  lab.cluster.run_for(60s);
+  CHECK(lab.with_quorum().empty());
+  lab.cluster.reset_size("d");
+  lab.settle();
+  CHECK(lab.with_quorum() == kNodes);
+}
+
+}  // namespace native_crashes_test
