@@ -1,5 +1,6 @@
 """python_client_test.py BUILD: the Python client in threads and with asyncio, at a node of BUILD."""
 import asyncio
+import contextlib
 import faulthandler
 import gc
 import os
@@ -7,6 +8,7 @@ import pickle
 import random
 import shutil
 import signal
+import socket
 import subprocess
 import sys
 import tempfile
@@ -164,6 +166,59 @@ def a_key_that_is_removed_ends_in_an_error(build, folder):
             node.terminate()
 
 
+@contextlib.contextmanager
+def running_node(build, *options, listen='tcp://127.0.0.1:0'):
+    command = [f'{build}/hubd', '--listen', listen, '--plugin', f'{build}/libcounter.so', *options]
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as node:
+        try:
+            node.endpoint = node.stdout.readline().split()[-1]
+            yield node
+        finally:
+            node.kill()
+
+
+def raised(kind, function, *arguments, **options):
+    try:
+        function(*arguments, **options)
+    except kind as error:
+        return error
+    raise AssertionError(f'no {kind.__name__}')
+
+
+def nodes_are_reached_by_ipv6_and_by_name(build):
+    with running_node(build) as node:
+        processhub.Client(node.endpoint.replace('127.0.0.1', 'localhost')).close()
+    try:
+        socket.create_server(('::1', 0), family=socket.AF_INET6).close()
+    except OSError:
+        return print('IPv6 is not tested: this machine has no ::1')
+    with running_node(build, listen='tcp://[::1]:0') as node:
+        with processhub.Client(node.endpoint) as client:
+            assert client.nodes()[0]['endpoint'] == node.endpoint
+        if '::1' in (found[4][0] for found in socket.getaddrinfo('localhost', None)):
+            processhub.Client(node.endpoint.replace('[::1]', 'localhost')).close()
+
+
+def either_server_key_is_accepted(build, folder):
+    (folder / 'allow').mkdir()
+    for name, where in ('old', folder), ('new', folder), ('app', folder / 'allow'):
+        subprocess.run([f'{build}/hubctl', 'keygen', name, '--dir', where], check=True, capture_output=True)
+    app = shutil.move(folder / 'allow/app.key', folder)
+    old, new = folder / 'old.pub', folder / 'new.pub'
+    options = '--secret_key_file', folder / 'new.key', '--allow_dir', folder / 'allow'
+    with running_node(build, *options) as node:
+        for first, second in (old, new), (new, old):
+            keys = {'key_file': app, 'server_key_file': first, 'second_key_file': second}
+            with processhub.Client(node.endpoint, **keys) as client:
+                assert len(client.nodes()) == 1
+            with SharedClient(node.endpoint, **keys) as shared:
+                assert len(shared.nodes().result()) == 1
+                assert code_of(shared.call('nobody', 'get')) == 'no_such_child'
+        error = raised(processhub.Error, processhub.Client, node.endpoint, app, old, 1)
+        assert error.code == 'refused' and 'are the keys right' in error.text, error
+    assert raised(processhub.Error, processhub.Client, node.endpoint, second_key_file=new).code == 'invalid'
+
+
 def error_of(client):
     try:
         client.call('nobody', 'get', timeout=2)
@@ -201,6 +256,9 @@ def main():
     with tempfile.TemporaryDirectory() as folder:
         a_key_that_is_removed_ends_in_an_error(build, Path(folder))
         a_node_that_hangs_is_left_and_a_slow_child_is_waited_for(build, folder)
+    nodes_are_reached_by_ipv6_and_by_name(build)
+    with tempfile.TemporaryDirectory() as folder:
+        either_server_key_is_accepted(build, Path(folder))
     print(f'threads and asyncio work ({time.monotonic() - began:.1f} s)')
 
 

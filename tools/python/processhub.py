@@ -21,7 +21,7 @@ from typing import Any, Callable
 import msgpack
 import zmq
 
-from processhub_session import CONTROL, DATA, Broken, Session, pack, unpack
+from processhub_session import CONTROL, DATA, Broken, Route, Session, pack, unpack
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/wire.md
 NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
@@ -90,16 +90,23 @@ def _key(path: Any, name: str) -> bytes:
 
 class Client:
     """`nodes`: addresses of some nodes. `key_file`: this client's pair, `server_key_file`: the public key that nodes
-    present (both as `hubctl keygen` writes them)."""
+    present (both as `hubctl keygen` writes them). `second_key_file`: another public key that nodes may
+    present, while the cluster's key is rotated."""
 
     def __init__(self, nodes: str | list[str], key_file: str | None = None,
-                 server_key_file: str | None = None, timeout: float = 5.0) -> None:
+                 server_key_file: str | None = None, timeout: float = 5.0,
+                 second_key_file: str | None = None) -> None:
         self._given = [nodes] if isinstance(nodes, str) else list(nodes)
         if not self._given:
             raise Error('invalid', 'name at least one node')
         self._nodes = list(self._given)
         keys = (key_file, 'public'), (key_file, 'secret'), (server_key_file or key_file, 'public')
         self._keys = [_key(*one) for one in keys] if key_file else None
+        if second_key_file:
+            if not self._keys:
+                raise Error('invalid', 'second_key_file needs key_file')
+            self._keys.append(_key(second_key_file, 'public'))
+        self._routes: dict[str, Route] = {}
         self._process, self._context = os.getpid(), zmq.Context()
         self._session: Any = None
         self._number = 0
@@ -393,7 +400,8 @@ class Client:
             for node in list(self._nodes):
                 try:
                     one = min(deadline, time.monotonic() + PATIENCE_WITH_ONE)
-                    self._session = Session(self._context, node, self._keys, self._queue, one)
+                    route = self._routes.setdefault(node, Route(node))
+                    self._session = Session(self._context, route, self._keys, self._queue, one)
                     greeted = time.monotonic()
                     self._learn(deadline)
                     self._told = None

@@ -4,6 +4,7 @@ processhub.py is what programs use."""
 import collections
 import contextlib
 import os
+import re
 import secrets
 import struct
 import time
@@ -25,6 +26,7 @@ WINDOW = 256
 QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
 BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nobody listens there', zmq.EVENT_DISCONNECTED: 'the connection broke',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
+NO_HANDSHAKE = "the handshake failed: is this a node's address, and are the keys right?"
 
 _header = struct.Struct('<2sBBQBBQQQ')
 _part = struct.Struct('<HI')
@@ -43,6 +45,24 @@ class Broken(Exception):
     """The connection ended; the text says why."""
 
 
+class Route:
+    """Which IP version and server key the next connection to one address tries. Only a failed attempt shows
+    that the other one is needed. Used by the thread that connects."""
+
+    def __init__(self, endpoint: str) -> None:
+        self.endpoint = endpoint
+        # Not always on: ZeroMQ would then ignore the IPv4 address of a name that has both, such as localhost.
+        self.ipv6 = '[' in endpoint or endpoint.count(':') > 2
+        self._is_name = not self.ipv6 and not re.fullmatch(r'tcp://[\d.]+:\d+', endpoint)
+        self.failed_handshakes = 0
+
+    def note_failure(self, reached: bool) -> None:
+        if reached:
+            self.failed_handshakes += 1
+        elif self._is_name:
+            self.ipv6 = not self.ipv6
+
+
 def _close_sockets(socket: Any, monitor: Any, process: int) -> None:
     if os.getpid() == process:
         socket.disable_monitor()
@@ -53,8 +73,9 @@ def _close_sockets(socket: Any, monitor: Any, process: int) -> None:
 class Session:
     """As long as the connection lasts: nothing that we send is lost before that."""
 
-    def __init__(self, context: zmq.Context, endpoint: str, keys: Any, news: Any, deadline: float) -> None:
-        self.endpoint = endpoint
+    def __init__(self, context: zmq.Context, route: Route, keys: Any, news: Any, deadline: float) -> None:
+        self.endpoint = endpoint = route.endpoint
+        self._reached = self._handshake_done = False
         self.replies: collections.deque[tuple[int, bytes]] = collections.deque()
         self.news, self.leaving = news, False
         self._id = 0
@@ -65,13 +86,14 @@ class Session:
         self._asked_at: float | None = None
         self.is_only_way = True  # then it is waited for, however long it is silent
         self._socket = context.socket(zmq.DEALER)
-        self._socket.setsockopt(zmq.LINGER, 500)
+        self._socket.setsockopt(zmq.LINGER, 0)  # a failed attempt must not keep reconnecting after close()
         self._socket.setsockopt(zmq.RECONNECT_IVL, 10)
         self._socket.setsockopt(zmq.SNDHWM, 0)  # WINDOW is the limit
+        self._socket.setsockopt(zmq.IPV6, route.ipv6)
         if keys:
-            public, secret, server = keys
+            public, secret, *servers = keys
             self._socket.curve_publickey, self._socket.curve_secretkey = public, secret
-            self._socket.curve_serverkey = server
+            self._socket.curve_serverkey = servers[route.failed_handshakes % len(servers)]
         self._monitor = self._socket.get_monitor_socket()
         # Before its context is collected, which would wait for ever for sockets that are garbage, too.
         self._finalizer = weakref.finalize(self, _close_sockets, self._socket, self._monitor, os.getpid())
@@ -86,6 +108,8 @@ class Session:
             self.close()
             raise Broken(f'{endpoint}: {error}') from error
         except BaseException:
+            if not self._handshake_done:
+                route.note_failure(self._reached)
             self.close()
             raise
 
@@ -157,10 +181,16 @@ class Session:
             self._put(head + struct.pack('<Q', 1))
 
     def _watch(self) -> str | None:
-        broke = None
+        """Returns the first reason: the events after it come from ZeroMQ's attempts to reconnect."""
         while self._monitor.poll(0):
-            broke = BREAKS.get(recv_monitor_message(self._monitor)['event'], broke)
-        return broke
+            event = recv_monitor_message(self._monitor)['event']
+            self._reached |= event == zmq.EVENT_CONNECTED
+            self._handshake_done |= event == zmq.EVENT_HANDSHAKE_SUCCEEDED
+            if event == zmq.EVENT_DISCONNECTED and not self._handshake_done:
+                return NO_HANDSHAKE
+            if event in BREAKS:
+                return BREAKS[event]
+        return None
 
     def _on_frame(self, frame: bytes) -> None:
         if len(frame) < 4 or frame[:2] != b'PH' or frame[2] != VERSION:
@@ -184,6 +214,7 @@ class Session:
         self.has_store = A_STORE in (dict(enumerate(hello[4])).get(10) or ())
         self.incarnation = hello[4][0][1]
         self._id = hello[9]
+        self._socket.setsockopt(zmq.LINGER, 500)
 
     def _on_session(self, frame: bytes) -> None:
         _, _, _, session, lane, flags, number, *acks = _header.unpack_from(frame)

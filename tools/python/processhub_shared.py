@@ -107,10 +107,10 @@ class SharedClient:
     """`connections`: how many calls can be under way at once. The other arguments are those of Client."""
 
     def __init__(self, nodes: str | list[str], connections: int = 8, key_file: str | None = None,
-                 server_key_file: str | None = None) -> None:
+                 server_key_file: str | None = None, second_key_file: str | None = None) -> None:
         if connections < 1:
             raise Error('invalid', f'connections is {connections}: it must be 1 or more')
-        self._connect = lambda timeout: Client(nodes, key_file, server_key_file, timeout)
+        self._connect = lambda timeout: Client(nodes, key_file, server_key_file, timeout, second_key_file)
         self._cluster = _Lane(self._connect)
         self._children = [_Lane(self._connect) for _ in range(connections)]
         self._news: list[_Lane] = []
