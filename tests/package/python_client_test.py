@@ -14,6 +14,7 @@ import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
+from datetime import datetime, timedelta, timezone
 from pathlib import Path
 
 import processhub
@@ -219,6 +220,24 @@ def either_server_key_is_accepted(build, folder):
     assert raised(processhub.Error, processhub.Client, node.endpoint, second_key_file=new).code == 'invalid'
 
 
+def a_datetime_is_sent_as_nanoseconds(endpoint):
+    when = datetime(2026, 1, 1, 2, 0, 0, 999_999, timezone(timedelta(hours=2)))
+    with processhub.Client(endpoint) as client, SharedClient(endpoint) as shared:
+        client.start({'id': 'clock', 'type': 'counter', 'args': {'start': when}})
+        total = client.call('clock', 'get')['total']
+        assert total == 1_767_225_600_999_999_000 and processhub.to_datetime(total + 999) == when
+        before_1970 = datetime(1969, 12, 31, 23, 59, 59, tzinfo=timezone.utc)
+        assert shared.call('clock', 'add', {'by': before_1970}).result() == {'total': total - 10**9}
+        for value, kind, hint in ((datetime(2026, 1, 1), TypeError, 'time zone'),
+                                  (when.replace(year=2263), OverflowError, '2262'),
+                                  (timedelta(1), TypeError, 'unit'),
+                                  (2**64, OverflowError, 'range'),
+                                  (object(), TypeError, 'serialize')):
+            assert hint in str(raised(kind, client.call, 'clock', 'add', [value]))
+            assert hint in str(raised(kind, shared.call('clock', 'add', [value]).result))
+        client.stop('clock')
+
+
 def error_of(client):
     try:
         client.call('nobody', 'get', timeout=2)
@@ -247,6 +266,7 @@ def main():
             asyncio.run(a_closed_or_forked_one_says_so(endpoint))
             a_subscriber_that_was_idle_gets_what_came(endpoint)
             seeded_programs_are_different_callers(endpoint)
+            a_datetime_is_sent_as_nanoseconds(endpoint)
             assert pickle.loads(pickle.dumps(processhub.Error('timeout', 'late'))).delivered == 'unknown'
             faulthandler.dump_traceback_later(60)  # shows where it hangs
             one_that_is_never_closed_is_collected(endpoint)

@@ -16,12 +16,13 @@ import re
 import secrets
 import struct
 import time
+from datetime import datetime, timedelta
 from typing import Any, Callable
 
 import msgpack
 import zmq
 
-from processhub_session import CONTROL, DATA, Broken, Route, Session, pack, unpack
+from processhub_session import CONTROL, DATA, EPOCH, Broken, Route, Session, pack, unpack
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/wire.md
 NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
@@ -64,6 +65,11 @@ class Error(Exception):
 # What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node; `missed`: how many under
 # this topic were lost right before.
 TopicMessage = collections.namedtuple('TopicMessage', 'topic message body publisher number missed reliable')
+
+
+def to_datetime(nanoseconds: int) -> datetime:
+    """A received `std::chrono::system_clock::time_point` in UTC, rounded down to microseconds."""
+    return EPOCH + timedelta(microseconds=nanoseconds // 1000)
 
 
 def _code_name(number: int) -> str:

@@ -9,6 +9,7 @@ import secrets
 import struct
 import time
 import weakref
+from datetime import datetime, timedelta, timezone
 from typing import Any
 
 import msgpack
@@ -27,14 +28,33 @@ QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, a
 BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nobody listens there', zmq.EVENT_DISCONNECTED: 'the connection broke',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
 NO_HANDSHAKE = "the handshake failed: is this a node's address, and are the keys right?"
+EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 _header = struct.Struct('<2sBBQBBQQQ')
 _part = struct.Struct('<HI')
 
 
+def _encode_time(value: Any) -> int:
+    """msgpack calls this for values that it cannot encode, including integers that are too large."""
+    if isinstance(value, int):
+        raise OverflowError('Integer value out of range')
+    if isinstance(value, timedelta):
+        # The wire has only a count, so any default unit would be silently wrong for most fields.
+        raise TypeError('a timedelta has no unit on the wire: send a count in the unit of the C++ field, '
+                        'such as `value // timedelta(milliseconds=1)`')
+    if not isinstance(value, datetime):
+        raise TypeError(f'can not serialize {type(value).__name__!r} object')
+    if value.utcoffset() is None:
+        raise TypeError(f'the datetime {value} has no time zone: set tzinfo, or use value.astimezone()')
+    nanoseconds = (value - EPOCH) // timedelta(microseconds=1) * 1000
+    if not -2**63 <= nanoseconds < 2**63:
+        raise OverflowError(f'{value} is outside the range of system_clock::time_point (1677 to 2262)')
+    return nanoseconds
+
+
 def pack(value: Any) -> bytes:
     """As the nodes write: text and bytes alike are msgpack strings."""
-    return msgpack.packb(value, use_bin_type=False, unicode_errors='surrogateescape')
+    return msgpack.packb(value, use_bin_type=False, unicode_errors='surrogateescape', default=_encode_time)
 
 
 def unpack(data: bytes) -> Any:
