@@ -12,6 +12,7 @@ import socket
 import subprocess
 import sys
 import tempfile
+import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 from datetime import datetime, timedelta, timezone
@@ -52,8 +53,7 @@ async def in_asyncio(endpoint):
 async def a_slow_child_holds_up_no_other(endpoint):
     async with SharedClient(endpoint) as client:
         slow = asyncio.ensure_future(client.call('c1', 'sleep', {'ms': 2000}))
-        other = next(child for child in CHILDREN if client._of(child) is not client._of('c1'))
-        await client.call(other, 'get')
+        await asyncio.gather(*(client.call(child, 'get') for child in CHILDREN if child != 'c1'))
         assert not slow.done()
         try:
             await client.call('c1', 'get', timeout=0.05)
@@ -238,6 +238,128 @@ def a_datetime_is_sent_as_nanoseconds(endpoint):
         client.stop('clock')
 
 
+def wait_until(condition):
+    deadline = time.monotonic() + 20
+    while not condition():
+        assert time.monotonic() < deadline
+        time.sleep(0.01)
+
+
+@contextlib.contextmanager
+def paused(node):
+    node.send_signal(signal.SIGSTOP)
+    os.waitpid(node.pid, os.WUNTRACED)
+    try:
+        yield
+    finally:
+        node.send_signal(signal.SIGCONT)
+
+
+async def a_reply_is_a_coroutine_for_many_waiters(endpoint):
+    async with SharedClient(endpoint) as client:
+        reply = client.call('c3', 'get')
+        answers = await asyncio.gather(asyncio.create_task(reply), asyncio.create_task(reply))
+        assert answers == [await reply, reply.result()] == [{'total': 10}] * 2
+        assert not reply.cancel()
+
+
+async def a_cancelled_request_is_not_sent(node):
+    async def cancel(reply, started):
+        task = asyncio.create_task(reply)
+        if started:
+            await asyncio.sleep(0)
+        task.cancel()
+        await asyncio.wait([task])
+        assert task.cancelled()
+        return reply
+
+    async with SharedClient(node.endpoint) as client, SharedClient(node.endpoint) as unconnected:
+        before = (await client.call('c4', 'get'))['total']
+        with paused(node):
+            sent = client.call('c4', 'add', {'by': 1}, timeout=20)
+            wait_until(lambda: client._calls._open)
+            withdrawn = [await cancel(client.call('c4', 'add', {'by': 10}), True),
+                         await cancel(client.cast('c4', 'add', {'by': 10}), False),
+                         await cancel(unconnected.call('c4', 'add', {'by': 10}), True),
+                         await cancel(unconnected.start({'id': 'never', 'type': 'counter'}), True)]
+            await cancel(sent, True)
+        assert [code_of(reply) for reply in withdrawn] == ['stopped'] * 4
+        assert await sent == await client.call('c4', 'get') == {'total': before + 1}
+        assert await unconnected.call('c4', 'get') == {'total': before + 1}
+        assert await unconnected.lookup('never') is None
+
+
+def calls_in_flight_are_limited_by_connections_only(node):
+    for options, in_flight in ({}, 100), ({'connections': 3}, 3):
+        with SharedClient(node.endpoint, **options) as client:
+            client.call('c0', 'get').result()
+            with paused(node):
+                replies = [client.call(f'nobody-{i}', 'get', timeout=30) for i in range(100)]
+                wait_until(lambda: len(client._calls._open) == in_flight)
+                assert replies[-1].cancel() == (in_flight < 100)
+            assert {code_of(reply) for reply in replies[:-1]} == {'no_such_child'}
+
+
+def without_a_node_requests_are_refused():
+    with socket.socket() as unused:
+        unused.bind(('127.0.0.1', 0))
+        with SharedClient(f'tcp://127.0.0.1:{unused.getsockname()[1]}') as client:
+            assert code_of(client.call('c0', 'get', timeout=0.5)) == code_of(client.nodes(0.5)) == 'refused'
+
+
+def casts_are_sent_before_the_program_exits(endpoint):
+    script = ('import sys, processhub_shared; client = processhub_shared.SharedClient(sys.argv[1])\n'
+              'for _ in range(1000): client.cast("c5", "add", {"by": 1}, timeout=20)\n'
+              'client.call("c5", "get", timeout=20)')
+    subprocess.run([sys.executable, '-B', '-c', script, endpoint], check=True, timeout=30)
+    with processhub.Client(endpoint) as client:
+        assert client.call('c5', 'get') == {'total': 1010}
+
+
+async def ended_subscriptions_are_released(endpoint):
+    def in_use():
+        return threading.active_count(), len(os.listdir('/proc/self/fd'))
+
+    async with SharedClient(endpoint) as client:
+        await client.nodes()
+        before = in_use()
+        closed, cancelled, left = [await client.subscribe('ends') for _ in range(3)]
+        await closed.aclose()
+        with contextlib.suppress(asyncio.TimeoutError):
+            await asyncio.wait_for(anext(cancelled), 0.01)
+        await client.publish('ends', 'tick', reliable=True)
+        async for _ in left:
+            break
+        del left
+        await client.subscribe('never.read')
+        with contextlib.suppress(processhub.Error):
+            await client.subscribe('>.invalid')
+            raise AssertionError('the pattern was accepted')
+        deadline = time.monotonic() + 20
+        while client._news or any(now > then for now, then in zip(in_use(), before)):
+            assert time.monotonic() < deadline, (in_use(), before)
+            await asyncio.sleep(0.01)
+
+
+def calls_in_flight_survive_their_node(build, folder, how):
+    """Each answer counts all earlier casts and calls once, so nothing is lost, repeated or overtaken."""
+    store = '--store', f'sqlite:{folder}/{how.name}.db'
+    with running_node(build, *store) as host:
+        with running_node(build, *store, '--seed', host.endpoint, '--weight', '0') as gate:
+            with SharedClient([gate.endpoint, host.endpoint]) as client:
+                wait_until(lambda: [node['state'] for node in client.nodes().result()] == ['up'] * 2)
+                client.start(*({'id': one, 'type': 'counter', 'durable': True} for one in CHILDREN)).result()
+                casts, replies = 3 * (how == signal.SIGTERM), []  # a crash may lose casts
+                for child in CHILDREN * 50:
+                    for _ in range(casts):
+                        client.cast(child, 'add', {'by': 1}, timeout=60)
+                    replies.append(client.call(child, 'add', {'by': 1}, timeout=60))
+                replies[0].result()
+                gate.send_signal(how)
+                totals = [reply.result()['total'] for reply in replies]
+                assert totals == [n * (casts + 1) for n in range(1, 51) for _ in CHILDREN]
+
+
 def error_of(client):
     try:
         client.call('nobody', 'get', timeout=2)
@@ -258,7 +380,7 @@ def main():
     command = [f'{build}/hubd', '--listen', 'tcp://127.0.0.1:0', '--plugin', f'{build}/libcounter.so']
     with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as node:
         try:
-            endpoint = node.stdout.readline().split()[-1]
+            endpoint = node.endpoint = node.stdout.readline().split()[-1]
             in_threads(endpoint)
             asyncio.run(in_asyncio(endpoint))
             asyncio.run(a_slow_child_holds_up_no_other(endpoint))
@@ -267,6 +389,11 @@ def main():
             a_subscriber_that_was_idle_gets_what_came(endpoint)
             seeded_programs_are_different_callers(endpoint)
             a_datetime_is_sent_as_nanoseconds(endpoint)
+            asyncio.run(a_reply_is_a_coroutine_for_many_waiters(endpoint))
+            asyncio.run(a_cancelled_request_is_not_sent(node))
+            calls_in_flight_are_limited_by_connections_only(node)
+            casts_are_sent_before_the_program_exits(endpoint)
+            asyncio.run(ended_subscriptions_are_released(endpoint))
             assert pickle.loads(pickle.dumps(processhub.Error('timeout', 'late'))).delivered == 'unknown'
             faulthandler.dump_traceback_later(60)  # shows where it hangs
             one_that_is_never_closed_is_collected(endpoint)
@@ -279,6 +406,9 @@ def main():
     nodes_are_reached_by_ipv6_and_by_name(build)
     with tempfile.TemporaryDirectory() as folder:
         either_server_key_is_accepted(build, Path(folder))
+        for how in signal.SIGTERM, signal.SIGKILL:
+            calls_in_flight_survive_their_node(build, folder, how)
+    without_a_node_requests_are_refused()
     print(f'threads and asyncio work ({time.monotonic() - began:.1f} s)')
 
 

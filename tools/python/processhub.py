@@ -31,6 +31,7 @@ KEEP_ALIVE = 20.0  # between signs of life of one that only listens
 PATIENCE_WITH_ONE = 1.0
 LONGEST_TIMEOUT = 365 * 24 * 3600.0
 PATIENCE_WITH_SWEEPS = 2.0
+RETRY_PAUSE = 0.01
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
 MOST_NUMBERS = 100_000  # topics whose messages are counted
@@ -41,6 +42,7 @@ CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_d
          'rolled_back', 'refused', 'system', 'discarded']
 
 _call = struct.Struct('<BBBBIIQQ')
+_reply_token = struct.Struct('<2xQ')
 _number = struct.Struct('<QQQB')
 
 
@@ -79,6 +81,50 @@ def _code_name(number: int) -> str:
 def _pack_message(body: Any) -> bytes:
     """Nothing is a message without fields."""
     return pack({} if body is None else body)
+
+
+def _call_request(has_store: bool, child: str, message: str, body: bytes, timeout: float, flags: int,
+                  token: int, name: tuple[int, int], lost: Error | None) -> bytes:
+    """`name`: the caller and call number by which a durable child deduplicates retries.
+    `lost`: the error of the previous attempt."""
+    to, sort, numbered = child.encode(errors='surrogateescape'), message.encode(), b''
+    timeout = min(max(timeout, 0), LONGEST_TIMEOUT)
+    if lost and not has_store:  # this node would take it for a new call
+        raise lost
+    if token and has_store and flags != SWEEP:
+        flags |= NUMBERED  # 5: sent before, and for a durable child only
+        numbered = _number.pack(*name, name[1], 5 if lost else 0)
+    head = _call.pack(_call.size + len(numbered), flags, 0, 0, len(to), len(sort), token, int(timeout * 1e6))
+    return head + numbered + to + sort + body
+
+
+def _call_result(reply: bytes, died: set[int]) -> bytes:
+    """Returns the answer, or raises its error and adds the node that the error names to `died`."""
+    size, code = reply[:2]
+    if not code:
+        return reply[size:]
+    if size > 10:
+        died.add(struct.unpack_from('<Q', reply, 10)[0])
+    raise Error(_code_name(code & 127), reply[size:].decode(errors='replace'), answered=code > 127)
+
+
+def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool) -> None:
+    if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
+        raise lost from error
+    if error.answered or error.code not in ('node_down', 'unknown') or not has_store:
+        raise error
+    if len(died) > 1:
+        raise Error('unknown', 'two nodes were lost with the call in flight; it may have ended '
+                               'them, and goes to no third node') from error
+
+
+def _check_size(session: Session, body: bytes) -> None:
+    if len(body) > session.longest:
+        raise Error('invalid', f'{len(body)} bytes, more than max_message_size of {session.endpoint}')
+
+
+def _refused(why: str) -> Error:
+    return Error('refused', f'no node could be reached; nothing was sent ({why})')
 
 
 def _matches(pattern: str, topic: str) -> bool:
@@ -124,7 +170,15 @@ class Client:
         self._queue: Any = collections.deque()
         self._orders: Any = {}
         self._numbers: Any = {}
-        self._connected(time.monotonic() + timeout)
+        self._why = ''  # why the last attempt to connect failed
+        self._open(timeout)
+
+    def _open(self, timeout: float) -> None:
+        try:
+            self._connected(time.monotonic() + timeout)
+        except BaseException:
+            self.close()
+            raise
 
     def __enter__(self) -> 'Client':
         return self
@@ -162,15 +216,9 @@ class Client:
                 self._unanswered.discard(child)
                 return answer
             except Error as error:
-                if lost and error.delivered == 'no':  # this attempt was not; the one before may have been
-                    raise lost from error
-                if error.answered or error.code not in ('node_down', 'unknown') or not self._has_store:
-                    raise
-                if len(self._died) > 1:
-                    raise Error('unknown', 'two nodes were lost with the call in flight; it may have ended '
-                                           'them, and goes to no third node') from error
+                _raise_unless_retried(error, lost, self._died, self._has_store)
                 lost = error
-                time.sleep(0.01)
+                time.sleep(RETRY_PAUSE)
 
     def cast(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> None:
         """Sent, and no more: whether it arrived shows in a later call only."""
@@ -335,15 +383,8 @@ class Client:
     # -- how
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,
               lost: Error | None = None) -> bytes:
-        to, sort, name = child.encode(errors='surrogateescape'), message.encode(), b''
-        timeout = min(max(timeout, 0), LONGEST_TIMEOUT)
-        if lost and not self._has_store:  # this node would take it for a new call
-            raise lost
-        if token and self._has_store and flags != SWEEP:
-            flags |= NUMBERED  # 5: sent before, and for a durable child only
-            name = _number.pack(self._caller, self._last_call, self._last_call, 5 if lost else 0)
-        head = _call.pack(_call.size + len(name), flags, 0, 0, len(to), len(sort), token, int(timeout * 1e6))
-        return head + name + to + sort + body
+        name = self._caller, self._last_call
+        return _call_request(self._has_store, child, message, body, timeout, flags, token, name, lost)
 
     def _ask(self, lane: int, timeout: float, make: Callable[[int], bytes], answers: bool = True) -> Any:
         deadline = time.monotonic() + timeout
@@ -351,8 +392,7 @@ class Client:
         self._number += 1
         try:
             body = make(self._number)
-            if len(body) > session.longest:
-                raise Error('invalid', f'{len(body)} bytes, more than max_message_size of {session.endpoint}')
+            _check_size(session, body)
             if not session.send(lane, CALL_REQUEST if lane == DATA else ADMIN_REQUEST, body, deadline):
                 raise Error('overloaded', 'the node takes no requests')
             return self._answer(session, self._number, deadline) if answers else session.pump(0)
@@ -365,15 +405,9 @@ class Client:
         while True:
             while session.replies:
                 kind, body = session.replies.popleft()
-                if kind == CALL_REPLY:
-                    size, code, token = struct.unpack_from('<BBQ', body)
-                    if token == number and code and size > 10:
-                        self._died.add(struct.unpack_from('<Q', body, 10)[0])
-                    if token == number and code:
-                        raise Error(_code_name(code & 127), body[size:].decode(errors='replace'), answered=code > 127)
-                    if token == number:
-                        return body[size:]
-                elif kind == ADMIN_REPLY:
+                if kind == CALL_REPLY and _reply_token.unpack_from(body)[0] == number:
+                    return _call_result(body, self._died)
+                if kind == ADMIN_REPLY:
                     token, code, *_ = answer = msgpack.unpackb(body, raw=True)
                     if token == number and code:
                         value = unpack(answer[2])
@@ -401,7 +435,6 @@ class Client:
             except Broken:
                 pass
             self._drop()
-        why = ''
         while True:
             for node in list(self._nodes):
                 try:
@@ -410,16 +443,17 @@ class Client:
                     self._session = Session(self._context, route, self._keys, self._queue, one)
                     greeted = time.monotonic()
                     self._learn(deadline)
-                    self._told = None
+                    self._told, self._why = None, ''
                     if self._patterns:
                         self._note_told(self._resume(greeted, deadline))
                     return self._session
                 except Broken as broken:
-                    if not why or time.monotonic() < deadline:  # an attempt that was cut short says nothing
-                        why = str(broken)
+                    if not self._why or time.monotonic() < deadline:  # one cut short says nothing
+                        self._why = str(broken)
+                    self._nodes.sort(key=lambda other: other == node)  # the next request tries it last
                     self._drop()
                 if time.monotonic() >= deadline:
-                    raise Error('refused', f'no node could be reached; nothing was sent ({why})')
+                    raise _refused(self._why)
             time.sleep(min(0.05, max(0.0, deadline - time.monotonic())))  # all refused: one may just be starting
 
     def _learn(self, deadline: float) -> None:

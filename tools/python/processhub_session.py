@@ -145,7 +145,7 @@ class Session:
 
     def send(self, lane: int, kind: int, body: bytes, deadline: float) -> bool:
         """False: the node confirms nothing, and the deadline has passed."""
-        while self._sent[lane] - self._confirmed[lane] >= WINDOW:
+        while not self.has_room(lane):
             if time.monotonic() >= deadline:
                 return False
             self.pump(deadline)
@@ -154,6 +154,20 @@ class Session:
             last = LAST_FRAGMENT if at + FRAME_TARGET >= len(part) else 0
             self._send_frame(lane, 0 if one else FRAGMENT | last, part[at:at + FRAME_TARGET])
         return True
+
+    def has_room(self, lane: int) -> bool:
+        """Whether send() would return without waiting."""
+        return self._sent[lane] - self._confirmed[lane] < WINDOW
+
+    def keep_alive(self) -> None:
+        """A node that leaves or is full drops a client that was silent for three seconds."""
+        if time.monotonic() - self.last_used >= QUIET:
+            self._emit(CONTROL, 0, 0)
+
+    def register(self, poller: zmq.Poller) -> None:
+        """The poller then wakes up when pump() has work."""
+        poller.register(self._socket, zmq.POLLIN)
+        poller.register(self._monitor, zmq.POLLIN)
 
     def _send_frame(self, lane: int, flags: int, body: bytes) -> None:
         self._sent[lane] += 1

@@ -10,116 +10,67 @@
 
 Each request returns at once, with a Reply. Calls and casts to one child arrive in the order in which they
 were made.
-Several processhub.Client do the work, each in a thread of its own.
+Calls and casts share one connection. Other requests share a second one, and each subscription has its own.
+Needs processhub.py, processhub_session.py and processhub_dispatch.py beside it.
 """
 
+import _thread
 import asyncio
-import contextlib
-import copy
-import os
-import time
-from concurrent.futures import Future, ThreadPoolExecutor, TimeoutError
-from typing import Any, AsyncIterator, Callable, Generator
+import weakref
+from typing import Any, AsyncIterator
 
-from processhub import CLOSED, LONGEST_TIMEOUT, Client, Error, TopicMessage
+from processhub import CLOSED, NAMED, Error, TopicMessage
+from processhub_dispatch import Dispatcher, Lane, LazyClient
+from processhub_dispatch import Reply as Reply
 
 POLL = 0.5  # seconds after which a thread that waits for news sees that it should end
 
 
-def _too_late() -> Error:
-    return Error('overloaded', 'nothing was sent: requests before it took all its time')
+class _Subscription:
+    """Releases its lane when its iterator ends. An iterator that never started runs no `finally`, so
+    collecting this object releases the lane, too."""
 
+    def __init__(self, lane: Lane, lanes: set[Lane]) -> None:
+        self.lane = lane
+        lanes.add(lane)
+        # The garbage collector may run while any lock is held; this way to start a thread takes none.
+        self.end = weakref.finalize(self, _thread.start_new_thread, lane.close_later, (lanes.discard,))
+        self.end.atexit = False
 
-class Reply:
-    """What comes back: `result()` waits for it, and so does `await`. Both raise processhub.Error."""
-
-    def __init__(self, future: 'Future[Any]', deadline: float) -> None:
-        self._future, self._deadline = future, deadline
-
-    def result(self) -> Any:
+    async def messages(self) -> AsyncIterator[TopicMessage]:
         try:
-            return self._future.result(self._left())
-        except TimeoutError:
-            self._give_up()
-            return self._future.result()
-
-    def __await__(self) -> Generator[Any, None, Any]:
-        return self._wait().__await__()
-
-    async def _wait(self) -> Any:
-        future = asyncio.wrap_future(self._future)
-        done, _ = await asyncio.wait({future}, timeout=self._left())
-        if not done:
-            self._give_up()
-        return await future
-
-    def _left(self) -> float:
-        return min(max(0.0, self._deadline - time.monotonic()), LONGEST_TIMEOUT)
-
-    def _give_up(self) -> None:
-        """One that is under way ends by itself."""
-        if self._future.cancel():
-            raise _too_late()
-
-
-class _Lane:
-    """A client with its thread: what it is given is done one after another."""
-
-    def __init__(self, connect: Callable[[float], Client]) -> None:
-        self._connect = connect
-        self._client: Client | None = None
-        self._thread = ThreadPoolExecutor(1, 'processhub')
-        self._process = os.getpid()
-
-    def give(self, method: str, *arguments: Any, timeout: float, **options: Any) -> Reply:
-        deadline = time.monotonic() + timeout
-        arguments, options = copy.deepcopy((arguments, options))  # the caller may change them meanwhile
-
-        def do() -> Any:
-            if timeout > 0 and time.monotonic() >= deadline:
-                raise _too_late()
-            if self._client is None:
-                self._client = self._connect(max(0.0, deadline - time.monotonic()))
-            left = max(0.0, deadline - time.monotonic())
-            return getattr(self._client, method)(*arguments, timeout=left, **options)
-
-        return Reply(self._submit(do), deadline)
-
-    def _submit(self, work: Callable[[], Any]) -> 'Future[Any]':
-        if os.getpid() == self._process:
-            with contextlib.suppress(RuntimeError):  # it is shut down
-                return self._thread.submit(work)
-        refused: Future[Any] = Future()
-        refused.set_exception(Error('stopped', CLOSED))
-        return refused
-
-    def close(self) -> None:
-        self._submit(self._end)
-        if os.getpid() == self._process:
-            self._thread.shutdown()
-
-    def _end(self) -> None:
-        if self._client is not None:
-            self._client.close()
+            while True:
+                try:
+                    news = await self.lane.give('next_message', timeout=POLL)
+                except Error as error:
+                    if error.code == 'stopped':
+                        return
+                    if error.code not in ('overloaded', 'refused'):  # else late, or no node at present
+                        raise
+                    continue
+                if news is not None:
+                    yield news
+        finally:
+            self.end()
 
 
 class SharedClient:
-    """`connections`: how many calls can be under way at once. The other arguments are those of Client."""
+    """`connections`: how many calls can be in flight at once. Other arguments are those of Client."""
 
-    def __init__(self, nodes: str | list[str], connections: int = 8, key_file: str | None = None,
+    def __init__(self, nodes: str | list[str], connections: int = 1_000, key_file: str | None = None,
                  server_key_file: str | None = None, second_key_file: str | None = None) -> None:
         if connections < 1:
             raise Error('invalid', f'connections is {connections}: it must be 1 or more')
-        self._connect = lambda timeout: Client(nodes, key_file, server_key_file, timeout, second_key_file)
-        self._cluster = _Lane(self._connect)
-        self._children = [_Lane(self._connect) for _ in range(connections)]
-        self._news: list[_Lane] = []
+        self._create = lambda: LazyClient(nodes, key_file, server_key_file, second_key_file=second_key_file)
+        self._cluster, self._calls = Lane(self._create), Dispatcher(self._create, connections)
+        self._news: set[Lane] = set()
         self._closed = False
 
     def close(self) -> None:
         """Waits for what is under way."""
         self._closed = True
-        for lane in [self._cluster, *self._children, *self._news]:
+        self._calls.close()
+        for lane in [self._cluster, *self._news]:
             lane.close()
 
     def __enter__(self) -> 'SharedClient':
@@ -134,14 +85,11 @@ class SharedClient:
     async def __aexit__(self, *_: object) -> None:
         await asyncio.to_thread(self.close)
 
-    def _of(self, child: str) -> _Lane:
-        return self._children[hash(child) % len(self._children)]
-
     def call(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
-        return self._of(child).give('call', child, message, body, timeout=timeout)
+        return self._calls.give(child, message, body, timeout, NAMED)
 
     def cast(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
-        return self._of(child).give('cast', child, message, body, timeout=timeout)
+        return self._calls.give(child, message, body, timeout, 0)
 
     def broadcast(self, tag: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
         return self._cluster.give('broadcast', tag, message, body, timeout=timeout)
@@ -173,20 +121,10 @@ class SharedClient:
         """What is published from now on, until this is closed. Threads use a processhub.Client for it."""
         if self._closed:
             raise Error('stopped', CLOSED)
-        lane = _Lane(self._connect)
-        self._news.append(lane)
-        await lane.give('subscribe', *patterns, timeout=timeout)
-        return self._messages(lane)
-
-    async def _messages(self, lane: _Lane) -> AsyncIterator[TopicMessage]:
-        while True:
-            try:
-                news = await lane.give('next_message', timeout=POLL)
-            except Error as error:
-                if error.code == 'stopped':
-                    return
-                if error.code != 'overloaded':  # else its thread was late
-                    raise
-                continue
-            if news is not None:
-                yield news
+        subscription = _Subscription(Lane(self._create), self._news)
+        try:
+            await subscription.lane.give('subscribe', *patterns, timeout=timeout)
+        except BaseException:
+            subscription.end()
+            raise
+        return subscription.messages()
