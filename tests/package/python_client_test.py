@@ -277,7 +277,7 @@ async def a_cancelled_request_is_not_sent(node):
         before = (await client.call('c4', 'get'))['total']
         with paused(node):
             sent = client.call('c4', 'add', {'by': 1}, timeout=20)
-            wait_until(lambda: client._calls._open)
+            wait_until(sent._claimed.locked)
             withdrawn = [await cancel(client.call('c4', 'add', {'by': 10}), True),
                          await cancel(client.cast('c4', 'add', {'by': 10}), False),
                          await cancel(unconnected.call('c4', 'add', {'by': 10}), True),
@@ -295,7 +295,7 @@ def calls_in_flight_are_limited_by_connections_only(node):
             client.call('c0', 'get').result()
             with paused(node):
                 replies = [client.call(f'nobody-{i}', 'get', timeout=30) for i in range(100)]
-                wait_until(lambda: len(client._calls._open) == in_flight)
+                wait_until(lambda: sum(reply._claimed.locked() for reply in replies) == in_flight)
                 assert replies[-1].cancel() == (in_flight < 100)
             assert {code_of(reply) for reply in replies[:-1]} == {'no_such_child'}
 
