@@ -4,7 +4,7 @@ set(ph_shared_stub "${PROJECT_BINARY_DIR}/processhub_shared.cpp")
 file(CONFIGURE OUTPUT "${ph_shared_stub}" CONTENT "// The shared library consists of the static ones, whole.\n")
 add_library(processhub SHARED "${ph_shared_stub}")
 add_library(processhub::processhub ALIAS processhub)
-add_dependencies(processhub processhub-report)
+ph_needs_reporter(processhub)
 target_link_libraries(processhub
   PUBLIC msgpackc-cxx
   PRIVATE ph_build_options ph_assembly ph_zmq ph_strategies ph_core)

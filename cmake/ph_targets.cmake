@@ -23,6 +23,16 @@ function(ph_executable name)
   target_link_libraries(${name} PRIVATE ph_build_options ${arg_LIBS} Threads::Threads)
 endfunction()
 
+# ph_needs_reporter(<target>): whoever builds the target gets the crash reporter, too. With add_dependencies, Ninja
+# would compile none of the target's users before the reporter is linked.
+function(ph_needs_reporter name)
+  if(CMAKE_GENERATOR MATCHES "Ninja")
+    set_property(TARGET ${name} APPEND PROPERTY LINK_DEPENDS "$<TARGET_FILE:processhub-report>")
+  else()
+    add_dependencies(${name} processhub-report)
+  endif()
+endfunction()
+
 # ph_subfolders(<out>): the names of the folders directly below the current one.
 function(ph_subfolders out)
   file(GLOB entries CONFIGURE_DEPENDS RELATIVE "${CMAKE_CURRENT_SOURCE_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/*")

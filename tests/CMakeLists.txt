@@ -56,7 +56,7 @@ function(ph_doctest label timeout)
   set(target ${label}_tests)
   ph_executable(${target} SOURCES ${sources} LIBS ${ARGN} ph_test_support)
   target_compile_options(${target} PRIVATE ${ph_test_options})
-  add_dependencies(${target} processhub-report)
+  ph_needs_reporter(${target})
   math(EXPR seconds "${timeout} * ${ph_slower}")
   # A title with a semicolon arrives here in two pieces; a run that finds no case under its name must not pass.
   # A case that lacks something says "skipped: …" and no more.

@@ -58,6 +58,13 @@ Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& p
   if (!out.notes) return out;
   auto notes = read_notes_of_node(*out.notes, config);
   if (!notes) return notes.error();
+  if (out.children && out.children != out.notes && out.children->keeps_notes()) {
+    // Marks from before crash_file was set still hold. The file has their releases.
+    auto earlier = read_notes_of_node(*out.children, config);
+    if (!earlier) return earlier.error();
+    earlier->erase(protocol::vote_note(config.name));
+    notes->merge(*earlier);
+  }
   out.notes_at_start = std::move(*notes);
   return out;
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <utility>
 
 #include "core/store/referee.hpp"
 
@@ -17,7 +18,9 @@ class Rewinds {
     std::uint64_t now = 0;
   };
 
-  std::uint64_t count(const Times& times) {
+  /// `node`: whose row it is. A node that may run no children polls without its name.
+  std::uint64_t count(NodeId node, const Times& times) {
+    if (std::exchange(node_, node) != node) left_ = 0;
     constexpr auto kAlive = static_cast<std::uint64_t>(Referee::kAlive.count());
     const bool forgotten = times.own == 0 && times.newest >= left_ + kAlive;  // by another node, as silent
     if (times.own < left_ && !forgotten) ++count_;
@@ -26,6 +29,7 @@ class Rewinds {
   }
 
  private:
+  NodeId node_{};
   std::uint64_t left_ = 0;
   std::uint64_t count_ = 0;
 };

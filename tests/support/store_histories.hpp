@@ -43,7 +43,7 @@ class Histories {
       batch.emplace_back(Renew{uid(n), uid(n + children_), bytes("renewed")});
     if (below(2) == 0) batch.emplace_back(Look{below(20), NodeId::of("a", 1)});
     if (below(4) == 0) batch.emplace_back(Read{"c0", 1});
-    if (below(3) == 0) batch.emplace_back(ReadNotes{below(2) == 0 ? "" : "n%/"});
+    if (below(3) == 0) batch.emplace_back(ReadNotes{below(2) == 0 ? "n" : "n%/"});
     if (below(2) == 0) batch.emplace_back(put_note());
     return batch;
   }

@@ -59,17 +59,25 @@ bool Quarantine::drop_oldest_released(NodeId newest) {
 }
 
 void Quarantine::log(const CrashMark& mark) {
-  if (started_) ++ctx_.meters.native_crashes;
+  const bool old = predates_this_node(mark);
+  if (!old) ++ctx_.meters.native_crashes;
+  const auto text = old ? "is still quarantined: before this node started, it " + mark.text()
+                        : mark.text() + "; it is quarantined until it is restarted or stopped";
   ctx_.emit(effect::Log{LogPart::children,
-                        LogLevel::error,
-                        "child '" + mark.child + "' " + mark.text() +
-                            "; it is quarantined until it is restarted, stopped or changed",
+                        old ? LogLevel::warn : LogLevel::error,
+                        "child '" + mark.child + "' " + text,
                         {mark.child}});
   log_stack(mark);
 }
 
 void Quarantine::log_stack(const CrashMark& mark) {
-  for (const auto& frame : mark.stack) ctx_.log(LogPart::workers, LogLevel::error, "  " + frame);
+  const auto level = predates_this_node(mark) ? LogLevel::warn : LogLevel::error;
+  for (const auto& frame : mark.stack) ctx_.log(LogPart::workers, level, "  " + frame);
+}
+
+/// An incarnation is the wall-clock time of a node's start.
+bool Quarantine::predates_this_node(const CrashMark& mark) const {
+  return !started_ || mark.time_us < ctx_.self().incarnation();
 }
 
 void Quarantine::persist(store::PutNote note) {

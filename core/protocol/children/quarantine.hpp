@@ -71,6 +71,7 @@ class Quarantine {
   void apply(Child& child);
   void log(const CrashMark& mark);
   void log_stack(const CrashMark& mark);
+  bool predates_this_node(const CrashMark& mark) const;
   void persist(store::PutNote note);
 
   Context& ctx_;

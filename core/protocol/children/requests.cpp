@@ -120,7 +120,10 @@ void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
   auto* living =
       op.start.options.check_existing || op.start.options.ensure ? registry_.winner(spec.id) : nullptr;
   if (living != nullptr && !op.start.options.ensure)
-    return item_done(op, at, Error{ErrorCode::already_started, "child '" + spec.id + "' lives already"});
+    return item_done(
+        op, at,
+        Error{ErrorCode::already_started, "child '" + spec.id + "' lives already" +
+                                              (living->value->quarantined() ? ", in quarantine" : "")});
   if (living == nullptr) return create_item(id, op, at, std::move(spec));
   op.start.kept.emplace(at, std::move(spec));
   follow(id, op, at, *living);

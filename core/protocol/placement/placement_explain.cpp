@@ -9,7 +9,7 @@ std::string Placement::why_waiting(const Child& child) const {
   const bool belongs_here = child.has_owner(ctx_.self());
   if (const auto* local = supervisor_.find(child.uid)) return handover_.why_stuck(*local, belongs_here);
   if (!belongs_here) return {};
-  if (child.value->quarantined()) return "it is quarantined until it is restarted, stopped or changed";
+  if (child.value->quarantined()) return "it is quarantined until it is restarted or stopped";
   if (child.value->failed) return "it failed, and is not started until somebody says so";
   if (!active_) return "this node may run nothing now: no quorum, or it was away";
   if (!membership_.joined()) return "this node has not joined yet";

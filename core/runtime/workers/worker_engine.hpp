@@ -208,6 +208,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   mutable std::mutex found_mutex_{};
   std::pair<Duration, std::string> behind_{};  ///< how long, and the id; with the mutex
   std::vector<WorkerHost::Stuck> stuck_{};     ///< with the mutex
+  std::uint32_t stuck_threads_ = 0;            ///< also those whose worker has been replaced
   Tap* const tap_;                             ///< may be null; only while the hub lives
 };
 

@@ -127,7 +127,7 @@ class WorkerHost {
     std::string behind_id{};       ///< its id; empty: all keep up
     std::uint32_t threads = 0;     ///< of the pool
     std::uint32_t busy = 0;        ///< of these: in a worker's code
-    std::uint32_t stuck = 0;       ///< as stuck() lists them
+    std::uint32_t stuck = 0;       ///< threads in such a handler, also of workers that were replaced
     std::uint32_t replaced = 0;    ///< threads that a handler still holds, after others took their place
   };
   /// Any thread. Walks all mailboxes.

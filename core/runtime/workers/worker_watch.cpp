@@ -247,6 +247,7 @@ void WorkerEngine::find_stuck(Clock::time_point now) {
   {
     const std::lock_guard lock(found_mutex_);
     stuck_ = std::move(stuck);
+    stuck_threads_ = static_cast<std::uint32_t>(found.stuck.size());
   }
   replaced_threads_ = static_cast<std::uint32_t>(found.replaced_threads);
   for (const auto& one : found.returned)
@@ -286,7 +287,7 @@ WorkerHost::Load WorkerEngine::load() {
   }
   out.replaced = replaced_threads_.load();
   std::lock_guard lock(found_mutex_);
-  out.stuck = static_cast<std::uint32_t>(stuck_.size());
+  out.stuck = stuck_threads_;
   std::tie(out.wait, out.behind_id) = behind_;
   return out;
 }

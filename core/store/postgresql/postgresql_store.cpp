@@ -220,7 +220,7 @@ class PostgresqlBackend final : public Backend {
     const auto alive = std::to_string(Referee::kAlive.count());
     const auto heard = db_.ask(
         kPostgresqlHear, {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
-    answer.server += rewinds_.count({heard.number(0, 2), heard.number(0, 3), heard.number(0, 4)});
+    answer.server += rewinds_.count(look.node, {heard.number(0, 2), heard.number(0, 3), heard.number(0, 4)});
     for (int row = 0; row < heard.count(); ++row)
       answer.alive.push_back(node_of(heard.text(row, 0), heard.number(row, 1)));
     std::sort(answer.alive.begin(), answer.alive.end());

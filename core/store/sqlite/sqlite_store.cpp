@@ -242,7 +242,7 @@ class SqliteBackend final : public Backend {
   Answer judge(const Look& look) {
     Answer answer;
     times_->with(look.node.name(), look.node.incarnation()).step();
-    answer.server = rewinds_.count({times_->number(0), times_->number(1), now_});
+    answer.server = rewinds_.count(look.node, {times_->number(0), times_->number(1), now_});
     hear_->with(look.node.name(), look.node.incarnation(), now_).run();
     forget_->with(now_ - static_cast<std::uint64_t>(Referee::kAlive.count())).run();
     heard_->with();

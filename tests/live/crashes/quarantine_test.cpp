@@ -75,6 +75,15 @@ TEST_CASE("quarantine: reset ends it, and the child begins from its args") {
   CHECK(lab.ask({"call", "x", "get"}).json() == Json{{"total", 0}});
 }
 
+TEST_CASE("quarantine: it holds when nodes with a store are given a crash_file") {
+  CrashLab lab;
+  lab.start(lab.with_store(), {}, {"a"});
+  crash_child(lab, {"--durable"});
+  lab.cluster.kill("a");
+  lab.cluster.start("a", {"--crash_file", lab.cluster.directory().path() / "crashes"});
+  CHECK(eventually([&] { return has(lab.failure("a", "x"), "quarantined"); }));
+}
+
 TEST_CASE("quarantine: a lone node remembers it in its crash_file, until the static child's spec changes") {
   CrashLab lab;
   const auto& folder = lab.cluster.directory();
@@ -103,7 +112,8 @@ TEST_CASE("quarantine: the log, doctor, explain and the metrics name the child a
     CHECK_MESSAGE(has(lab.cluster.log(name), "#0 faulty::write_through_null()"), lab.cluster.log(name));
     const auto port = live::metrics_port(lab.cluster, name);
     CHECK(eventually([&] { return live::scraped(port, "processhub_children_quarantined") == 1; }));
-    CHECK(live::scraped(port, "processhub_native_crashes_total") == 1);
+    const bool restarted = has(lab.cluster.log(name), "before this node started");
+    CHECK(live::scraped(port, "processhub_native_crashes_total") == (restarted ? 0 : 1));
   }
   const auto doctor = lab.monitor({"doctor"}).out;
   CHECK_MESSAGE(live::occurrences(doctor, "child 'x' crashed node") == 1, doctor);

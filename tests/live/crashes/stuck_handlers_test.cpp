@@ -55,6 +55,7 @@ TEST_CASE("stuck: an endless inline handler on the loop thread harms neither its
   CHECK(liveness(lab) == 200);
   REQUIRE(lab.ask({"restart", "stuck", "--yes"}).exit == live::done);
   CHECK(lab.answers("stuck"));
+  CHECK(eventually([&] { return has(lab.monitor({"doctor"}).out, "leaked_threads"); }));
   CHECK(lab.cluster.terminate("a") == 0);
 }
 

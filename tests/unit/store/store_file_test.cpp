@@ -193,8 +193,9 @@ TEST_CASE("store: it has gone back if it lacks the last look, unless the node wa
   };
   for (const auto& [found, count] : cases) {
     Rewinds rewinds;
-    CHECK(rewinds.count({0, 0, kLeft}) == 0);
-    CHECK(rewinds.count(found) == count);
+    CHECK(rewinds.count(NodeId::of("a", 1), {0, 0, kLeft}) == 0);
+    CHECK(Rewinds(rewinds).count(NodeId(), found) == 0);  // another row: nothing was left there
+    CHECK(rewinds.count(NodeId::of("a", 1), found) == count);
   }
 }
 

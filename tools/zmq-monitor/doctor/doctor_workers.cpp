@@ -18,7 +18,8 @@ Json stuck_workers(const NodeLook& node) {
 Finding stuck_finding(const std::string& node, const std::string& child, std::string text) {
   return {Severity::critical, "stuck_worker", node, std::move(text),
           "its code blocks or loops: hubctl restart " + as_argument(child) +
-              " makes a new worker without the state; fix the handler, or give it the dedicated executor"};
+              " makes a new worker, which keeps the state only if the child is durable; fix the handler, or "
+              "give it the dedicated executor"};
 }
 
 bool waits_for_stuck_worker(const NodeLook& node, const std::string& child) {
@@ -37,6 +38,12 @@ void check_stuck_workers(const NodeLook& node, Findings& out) {
                                       (one.value("inline", false) ? "inline handler" : "handler") + " for " +
                                       number(one.value("ms", 0.0) / 1000) + " s"));
   }
+  const auto leaked =
+      metric(node, "processhub_stuck_handlers") - static_cast<double>(stuck_workers(node).size());
+  if (leaked > 0)
+    out.warn("leaked_threads", node.name,
+             "threads that still run a handler of a worker that was restarted or stopped: " + number(leaked),
+             "restart the node to free them");
   const auto replaced = metric(node, "processhub_pool_threads_replaced");
   if (replaced >= runtime::kMostReplacedThreads)
     out.critical(
