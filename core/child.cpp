@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/metadata.hpp"
 #include "core/text/utf8.hpp"
 
 namespace processhub {
@@ -38,16 +39,6 @@ Error no_name(std::string_view field, std::string_view text) {
 Result<void> check_name(std::string_view field, std::string_view text, bool may_be_empty) {
   if (text.empty() ? may_be_empty : text.size() <= kMaxName && printable(text)) return {};
   return no_name(field, text);
-}
-
-Result<void> check_metadata(const Metadata& metadata) {
-  std::size_t total = 0;
-  for (const auto& [key, value] : metadata) {
-    if (key.empty()) return {ErrorCode::invalid, "metadata has an empty key"};
-    total += key.size() + value.size();
-  }
-  if (total > kMaxMetadata) return {ErrorCode::invalid, "metadata is larger than 64 KiB"};
-  return {};
 }
 
 Result<void> check_limits(const ChildSpec& spec) {
@@ -294,6 +285,16 @@ void apply(const StartOptions& options, ChildSpec& spec) {
   if (!options.tag.empty() && spec.tag.empty()) spec.tag = options.tag;
   for (const auto& [key, value] : options.metadata) spec.metadata.try_emplace(key, value);
   if (options.quiet) spec.quiet = true;
+}
+
+Result<void> check_metadata(const Metadata& metadata) {
+  std::size_t total = 0;
+  for (const auto& [key, value] : metadata) {
+    if (key.empty()) return {ErrorCode::invalid, "metadata has an empty key"};
+    total += key.size() + value.size();
+  }
+  if (total > kMaxMetadata) return {ErrorCode::invalid, "metadata is larger than 64 KiB"};
+  return {};
 }
 
 Result<void> validate(const ChildSpec& spec) {

@@ -214,7 +214,7 @@ struct SharedZone {
 };
 thread_local SharedZone of_this_thread;
 
-thread_local bool reads_state = false;
+thread_local UnknownName unknown_name = UnknownName::is_refused;
 
 /// Of a number that does not fit into a field which takes numbers of its kind.
 bool is_too_large(const msgpack::object& found, std::string_view expected) {
@@ -259,11 +259,24 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
                                            : "expected " + std::string(expected) + ", not " + kind));
 }
 
-ReadsState::ReadsState() : outer_(std::exchange(reads_state, true)) {}
-ReadsState::~ReadsState() { reads_state = outer_; }
+ReadsState::ReadsState(UnknownName unknown) : outer_(std::exchange(unknown_name, unknown)) {}
+ReadsState::~ReadsState() { unknown_name = outer_; }
 
-void meet_unknown(std::string_view name, std::string_view known) {
-  if (reads_state) return;
+const msgpack::object_array* labels_of(const msgpack::object& array) {
+  const auto is_text = [](const msgpack::object& one) { return one.type == msgpack::type::STR; };
+  const auto fields = array.via.array.size - 1;
+  const auto& last = array.via.array.ptr[fields].via.map;
+  if (last.size != 1) return nullptr;
+  const auto& [key, names] = *last.ptr;
+  const bool fits = is_text(key) && std::string_view(key.via.str.ptr, key.via.str.size) == kFieldsLabel &&
+                    names.type == msgpack::type::ARRAY && names.via.array.size == fields &&
+                    std::all_of(begin(names.via.array), end(names.via.array), is_text);
+  return fits ? &names.via.array : nullptr;
+}
+
+void meet_unknown(std::string_view name, std::string_view known, bool some_are_missing) {
+  if (unknown_name == UnknownName::is_skipped) return;
+  if (unknown_name == UnknownName::may_be_misspelt && !some_are_missing) return;
   throw std::invalid_argument("unknown field '" + shortened(name) + "'; there " +
                               (known.empty() ? "is none" : "are: " + std::string(known)));
 }

@@ -4,6 +4,7 @@
 #include <cstdint>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string_view>
 #include <utility>
@@ -24,6 +25,56 @@ struct Sink {
 Bytes text_of(const Object& object) {
   Sink sink;
   msgpack::pack(sink, object);
+  return std::move(sink.out);
+}
+
+bool both_are(msgpack::type::object_type type, const Object& a, const Object& b) {
+  return a.type == type && b.type == type;
+}
+
+const Object* find(const std::map<Bytes, const Object*>& keys, const Object& key) {
+  const auto found = keys.find(text_of(key));
+  return found == keys.end() ? nullptr : found->second;
+}
+
+std::map<Bytes, const Object*> keys_of(const Object& map) {
+  std::map<Bytes, const Object*> out;
+  for (const auto& pair : map.via.map) out.emplace(text_of(pair.key), &pair.val);
+  return out;
+}
+
+/// Writes `stored`, but a struct that is an array there as it is in `named`. Release 0.1 stored structs as
+/// arrays in most containers. An array with fields that the class does not know stays. True: one was
+/// replaced.
+bool add_names(msgpack::packer<Sink>& out, const Object& stored, const Object& named) {
+  bool added = false;
+  if (stored.type == msgpack::type::ARRAY && named.type == msgpack::type::MAP) {
+    added = stored.via.array.size <= named.via.map.size;
+    out.pack(added ? named : stored);
+  } else if (both_are(msgpack::type::ARRAY, stored, named) && stored.via.array.size == named.via.array.size) {
+    out.pack_array(stored.via.array.size);
+    for (std::uint32_t i = 0; i < stored.via.array.size; ++i)
+      added |= add_names(out, stored.via.array.ptr[i], named.via.array.ptr[i]);
+  } else if (both_are(msgpack::type::MAP, stored, named)) {
+    const auto keys = keys_of(named);
+    out.pack_map(stored.via.map.size);
+    for (const auto& pair : stored.via.map) {
+      const auto* known = find(keys, pair.key);
+      added |= add_names(out.pack(pair.key), pair.val, known != nullptr ? *known : pair.val);
+    }
+  } else {
+    out.pack(stored);
+  }
+  return added;
+}
+
+/// Nothing: no name is missing.
+std::optional<Bytes> with_names(std::string_view stored, std::string_view named) {
+  const detail::Unpacked before(stored);
+  const detail::Unpacked after(named);
+  Sink sink;
+  msgpack::packer<Sink> out(sink);
+  if (!add_names(out, before.get(), after.get())) return std::nullopt;
   return std::move(sink.out);
 }
 
@@ -129,13 +180,6 @@ class Completion {
     return from;
   }
 
-  using Keys = std::map<Bytes, const Object*>;
-  static Keys keys_of(const Object& map) {
-    Keys out;
-    for (std::uint32_t i = 0; i < map.via.map.size; ++i)
-      out.emplace(text_of(map.via.map.ptr[i].key), &map.via.map.ptr[i].val);
-    return out;
-  }
   /// Of a map of the user's each key was understood; of a struct with names perhaps not.
   void map(const Object& came, const Object& understood, const Object& now) {
     const auto all = keys_of(came);
@@ -167,10 +211,18 @@ class Completion {
 
 }  // namespace
 
-void detail::StateAccess::loaded(Worker& worker, std::string_view came, Bytes understood) {
+void detail::StateAccess::loaded(Worker& worker, std::string_view came, Bytes understood,
+                                 std::unique_ptr<const Bytes> borrowed) {
   worker.newer_ = nullptr;
-  if (came != understood)
-    worker.newer_ = std::make_unique<const NewerState>(NewerState{Bytes(came), std::move(understood)});
+  if (came == understood && !borrowed) return;
+  auto all = with_names(came, understood).value_or(Bytes(came));
+  if (all == understood && !borrowed) return;
+  worker.newer_ = std::make_unique<const NewerState>(
+      NewerState{std::move(all), std::move(understood), std::move(borrowed)});
+}
+
+bool detail::StateAccess::gains_names(std::string_view stored, std::string_view now) {
+  return stored != now && with_names(stored, now).has_value();
 }
 
 bool detail::StateAccess::has_names(std::string_view state) {
@@ -181,8 +233,10 @@ bool detail::StateAccess::has_names(std::string_view state) {
 
 Bytes detail::StateAccess::complete(const Worker& worker, Bytes saved) {
   if (!worker.newer_) return saved;
-  const auto& [all, understood] = *worker.newer_;
+  const auto& all = worker.newer_->all;
+  const auto& understood = worker.newer_->understood;
   if (saved == understood) return all;
+  if (all == understood) return saved;
   const Unpacked came(all);
   const Unpacked known(understood);
   const Unpacked now(saved);

@@ -1,6 +1,8 @@
 #include "processhub/trace.hpp"
 #include "core/hex.hpp"
 
+#include <pthread.h>
+
 #include <random>
 
 namespace processhub {
@@ -14,10 +16,13 @@ thread_local Trace present{};
 
 /// SplitMix64 from a seed of the system: unlike others, not secret.
 std::uint64_t random_number() {
-  thread_local std::uint64_t state = [] {
+  static constinit thread_local std::uint64_t state = 0;
+  if (state == 0) {
+    // A forked process would draw the same numbers as its parent.
+    [[maybe_unused]] static const int watches_forks = ::pthread_atfork(nullptr, nullptr, [] { state = 0; });
     std::random_device device;
-    return (std::uint64_t{device()} << 32U) ^ device();
-  }();
+    state = (std::uint64_t{device()} << 32U) ^ device();
+  }
   std::uint64_t z = (state += 0x9E3779B97F4A7C15ULL);
   z = (z ^ (z >> 30U)) * 0xBF58476D1CE4E5B9ULL;
   z = (z ^ (z >> 27U)) * 0x94D049BB133111EBULL;

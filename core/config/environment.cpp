@@ -68,4 +68,27 @@ Result<std::vector<Setting>> parse_environment(const char* const* variables, con
   return settings;
 }
 
+std::vector<std::string> ignored_variables(const char* const* variables) {
+  constexpr std::string_view kServiceHost = "SERVICE_HOST";
+  std::vector<std::string> names;
+  std::vector<std::string> services;  // Kubernetes sets NAME_SERVICE_HOST for each of them
+  for (; variables != nullptr && *variables != nullptr; ++variables) {
+    const std::string_view text = *variables;
+    const auto name = text.substr(0, text.find('='));
+    if (name.size() + 1 >= text.size() || !lower_case(name).starts_with(lower_case(kPrefix))) continue;
+    names.emplace_back(name);
+    if (name.ends_with(kServiceHost))
+      services.emplace_back(name.substr(0, name.size() - kServiceHost.size()));
+  }
+  std::vector<std::string> warnings;
+  for (const auto& name : names) {
+    const auto is_of = [&](const std::string& service) { return name.starts_with(service); };
+    if (!name.starts_with(kPrefix))
+      warnings.push_back(name + " is ignored: write it in capital letters");
+    else if (is_of_kubernetes(name) && std::none_of(services.begin(), services.end(), is_of))
+      warnings.push_back(name + " is ignored: there is no such option; a port is part of an address");
+  }
+  return warnings;
+}
+
 }  // namespace processhub::config

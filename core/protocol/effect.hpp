@@ -194,6 +194,7 @@ struct AdminQuery {
   /// With the report of "inspect"; filled in by the driver, who has the transport.
   std::vector<ConnectionInfo> connections{};
   PrincipalPtr who{};
+  Time deadline = kNever;  ///< its client waits no longer
 };
 /// This node must not live on (a newer life of its name exists, or the cluster refused it). Stop everything,
 /// report `why`.

@@ -116,7 +116,8 @@ struct StartChildren {
   /// By id; these begin here, wherever they belong. Null: none.
   std::shared_ptr<std::map<std::string, Brought>> brought{};
   std::vector<ChildStarted> answers{};  ///< empty ones to be filled; none: the core makes them
-  bool valid = false;  ///< the specs have taken the options, each is valid, and no id is given twice
+  bool valid = false;       ///< the specs have taken the options, each is valid, and no id is given twice
+  Time not_after = kNever;  ///< of a client's request: it is not begun when the client has stopped waiting
 };
 using Select = StopBy;
 struct StopChildren {
@@ -124,15 +125,18 @@ struct StopChildren {
   Select select = Select::ids;
   std::vector<std::string> values{};
   StopOptions options{};
+  Time not_after = kNever;
 };
 struct UpdateMetadata {
   Token token = 0;
   std::string id{};
   Metadata metadata{};
+  Time not_after = kNever;
 };
 struct RestartChild {
   Token token = 0;
   std::string id{};
+  Time not_after = kNever;
 };
 /// The child shall run on the node of this name.
 struct MigrateChild {
@@ -140,6 +144,7 @@ struct MigrateChild {
   std::string id{};
   std::string node{};
   std::chrono::milliseconds timeout{};
+  Time not_after = kNever;
 };
 /// This node's cluster and the one behind the address become one.
 struct JoinCluster {
@@ -266,6 +271,7 @@ struct WorkerDown {
   bool state_refused = false;  ///< start_failed: its class could not read the state that it was given
   store::Outcome outcome = store::Outcome::done;  ///< displaced: why …
   Generation latest{};                            ///< … and by whom, if it is outdated
+  bool in_retry = false;  ///< crashed: in the retry of a reminder, which does not count towards max_restarts
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

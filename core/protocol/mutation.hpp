@@ -52,6 +52,8 @@ enum class Mutation : std::uint8_t {
   forgets_crash_marks,        ///< a node that starts does not read the stored marks
   forgets_stored_votes,       ///< a restarted node votes for its predecessor without knowing its promises
   counts_half_of_successors,  ///< half of the voters decide even if some of them have restarted
+  trusts_first_attempts,      ///< a first attempt of a caller that was forgotten counts as a new call
+  forgets_thrown_calls,       ///< a call whose handler threw is not remembered
 };
 
 #ifdef PROCESSHUB_MUTATIONS

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/host_name.hpp"
+#include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/calls/checked_specs.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/clock.hpp"
@@ -18,6 +19,7 @@ namespace {
 
 using protocol::Token;
 using runtime::HubNode;
+using runtime::RequestDeadline;
 using runtime::StopWorkers;
 namespace event = protocol::event;
 
@@ -162,7 +164,9 @@ Future<StartResult> Hub::Impl::start_children(std::vector<ChildSpec> specs, Star
     return promise.future();
   }
   hooks_.alter(std::move(specs),
-               [this, options = std::move(options), promise](Result<std::vector<ChildSpec>> altered) {
+               [this, options = std::move(options), promise,
+                deadline = RequestDeadline::current()](Result<std::vector<ChildSpec>> altered) {
+                 const RequestDeadline of_client(deadline);
                  if (!altered) return runtime::OpenAnswers::end(callbacks_, promise, altered.error());
                  for (auto& spec : *altered) apply(options, spec);
                  start_checked(std::move(*altered), options, promise);
@@ -180,14 +184,15 @@ void Hub::Impl::start_checked(std::vector<ChildSpec> specs, StartOptions options
   std::vector<ChildStarted> answers(specs.size());
   for (auto& answer : answers) answer.instances.reserve(1);
   request(promise, [&](Token token) {
-    return event::StartChildren{token, std::move(specs), std::move(options), {}, std::move(answers), true};
+    return event::StartChildren{token, std::move(specs),          std::move(options), {}, std::move(answers),
+                                true,  RequestDeadline::current()};
   });
 }
 
 Future<StopResult> Hub::Impl::stop_children(event::Select select, std::vector<std::string> values,
                                             StopOptions options) {
   return request<StopResult>([&](Token token) {
-    return event::StopChildren{token, select, std::move(values), options};
+    return event::StopChildren{token, select, std::move(values), options, RequestDeadline::current()};
   });
 }
 
@@ -204,18 +209,20 @@ Result<void> Hub::Impl::cast_raw(std::string_view id, std::string_view message, 
 
 Future<void> Hub::Impl::migrate(std::string id, std::string to, std::chrono::milliseconds timeout) {
   return request<void>([&](Token token) {
-    return event::MigrateChild{token, std::move(id), std::move(to), timeout};
+    return event::MigrateChild{token, std::move(id), std::move(to), timeout, RequestDeadline::current()};
   });
 }
 
 Future<void> Hub::Impl::update_metadata(std::string id, Metadata metadata) {
   return request<void>([&](Token token) {
-    return event::UpdateMetadata{token, std::move(id), std::move(metadata)};
+    return event::UpdateMetadata{token, std::move(id), std::move(metadata), RequestDeadline::current()};
   });
 }
 
 Future<void> Hub::Impl::restart_child(std::string id) {
-  return request<void>([&](Token token) { return event::RestartChild{token, std::move(id)}; });
+  return request<void>([&](Token token) {
+    return event::RestartChild{token, std::move(id), RequestDeadline::current()};
+  });
 }
 
 Future<void> Hub::Impl::reset_cluster_size() {

@@ -92,6 +92,7 @@ class Hub::Impl final : public runtime::AdminHub {
   Future<void> unlock(std::uint64_t token) override;
   store::Store* store() const override { return node().store(); }
   std::vector<runtime::WorkerHost::Stuck> stuck_workers() const override { return node().stuck_workers(); }
+  const WorkerClass* worker_class(std::string_view type) const override { return types_->find(type).get(); }
   const std::vector<std::string>& masked() const override { return masked_; }
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;

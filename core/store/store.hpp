@@ -85,6 +85,8 @@ struct Reset {
   std::string id{};
   Uid uid{};
   std::uint64_t epoch = 0;
+  /// It is not sent later than this, and is answered `unknown`.
+  std::chrono::steady_clock::time_point not_after = std::chrono::steady_clock::time_point::max();
 };
 
 /// Small named texts that nodes need after a restart: crash marks and quorum votes. Names contain a slash.
@@ -128,6 +130,13 @@ struct Row {
   std::shared_ptr<const Bytes> record{};
 };
 
+/// A request that the store keeps refusing while it takes others.
+struct Refused {
+  Uid uid{};
+  std::string id{};  ///< empty: the request does not name it
+  std::string why{};
+};
+
 struct Answer {
   Outcome outcome = Outcome::done;
   Generation generation{};                ///< outdated: the latest one
@@ -141,6 +150,8 @@ struct Answer {
   const char* risk = nullptr;  ///< of a look: why it could lose what it confirms; null: no reason is known
   Bookmark bookmark{};         ///< of a claim
   Notes notes{};
+  std::chrono::microseconds slowest{};  ///< of a look: the longest batch since the one before
+  std::vector<Refused> refused{};       ///< of a look
 };
 
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.

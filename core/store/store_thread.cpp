@@ -1,6 +1,7 @@
 #include "core/store/store_thread.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "core/dying.hpp"
@@ -12,6 +13,27 @@ using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 constexpr milliseconds kPause{50};  // before a batch is said again; doubles
 constexpr milliseconds kLongestPause{1'000};
+
+std::size_t bytes_of(const Request& request) {
+  return std::visit(
+      [](const auto& r) -> std::size_t {
+        if constexpr (requires { r.record; }) return r.record ? r.record->size() : 0;
+        if constexpr (requires { r.spec; }) return r.spec ? r.spec->size() : 0;
+        return 0;
+      },
+      request);
+}
+
+bool is_late(const Request& request) {
+  const auto* reset = std::get_if<Reset>(&request);
+  return reset != nullptr && steady_clock::now() > reset->not_after;
+}
+
+/// A reset of no id changes nothing, and is answered `unknown`.
+void disarm_late_resets(std::vector<Request>& batch) {
+  for (auto& request : batch)
+    if (is_late(request)) request = Reset{};
+}
 }  // namespace
 
 StoreThread::StoreThread(std::unique_ptr<Backend> backend, Report report)
@@ -24,7 +46,7 @@ void StoreThread::ask(Request request, Then then) {
     const std::lock_guard lock(mutex_);
     if (closing_) return;
     if (waiting_.empty() && under_way_ == 0) since_ = steady_clock::now();
-    waiting_.emplace_back(std::move(request), std::move(then));
+    waiting_.push_back({std::move(request), std::move(then)});
     if (waiting_.size() > 1) return;
   }
   changed_.notify_one();
@@ -56,16 +78,34 @@ StoreLoad StoreThread::load() const {
 /// False: the end.
 bool StoreThread::wait_for_work(const Batch& batch) {
   std::unique_lock lock(mutex_);
-  changed_.wait(lock, [&] { return closing_ || !waiting_.empty() || !batch.requests.empty(); });
+  const auto has_work = [&] { return closing_ || !waiting_.empty() || !batch.requests.empty(); };
+  if (parked_.empty())
+    changed_.wait(lock, has_work);
+  else
+    changed_.wait_until(lock, parked_.next_retry(), has_work);
   return !closing_;
 }
 
 void StoreThread::take(Batch& batch) {
   const std::lock_guard lock(mutex_);
-  for (; !waiting_.empty() && batch.requests.size() < kBatch; waiting_.pop_front(), ++under_way_) {
-    batch.requests.push_back(std::move(waiting_.front().first));
-    batch.thens.push_back(std::move(waiting_.front().second));
+  std::size_t bytes = 0;
+  for (const auto& request : batch.requests) bytes += bytes_of(request);
+  for (; !waiting_.empty() && batch.requests.size() < most_; waiting_.pop_front()) {
+    auto& next = waiting_.front();
+    if (parked_.hold_if_behind(next)) continue;
+    bytes += bytes_of(next.request);
+    if (bytes > kBatchBytes && !batch.requests.empty()) break;
+    batch.requests.push_back(std::move(next.request));
+    batch.thens.push_back(std::move(next.then));
+    ++under_way_;
   }
+}
+
+void StoreThread::put_back(std::deque<Asked> first) {
+  const std::lock_guard lock(mutex_);
+  waiting_.insert(waiting_.begin(), std::make_move_iterator(first.begin()),
+                  std::make_move_iterator(first.end()));
+  under_way_ = 0;
 }
 
 void StoreThread::note(const std::string& trouble) {
@@ -83,37 +123,88 @@ bool StoreThread::wait_for(milliseconds pause) {
   return !changed_.wait_for(lock, pause, [this] { return closing_; });
 }
 
-/// Nothing: the end.
-std::optional<std::vector<Answer>> StoreThread::carry_out(const Batch& batch) {
-  const auto began = steady_clock::now();
-  auto answers = backend_->carry_out(batch.requests);
-  for (auto pause = kPause; !answers; pause = std::min(2 * pause, kLongestPause)) {
+/// Until it is done or refused. Nothing: the end. A node that cannot poll has no store, whatever the reason.
+std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Request>& batch) {
+  const bool is_poll = batch.size() == 1 && std::holds_alternative<Look>(batch.front());
+  for (auto pause = kPause;; pause = std::min(2 * pause, kLongestPause)) {
+    halt_if_dying();
+    disarm_late_resets(batch);
+    auto answers = backend_->carry_out(batch);
+    if (answers) note({});
+    if (answers || (answers.error().code == ErrorCode::refused && !is_poll)) return answers;
     note(answers.error().message);
     if (!wait_for(pause)) return std::nullopt;
-    halt_if_dying();
-    answers = backend_->carry_out(batch.requests);
+    began_ = Clock::now();
   }
-  note({});
+}
+
+void StoreThread::on_done(Batch& batch, std::vector<Answer>& answers, Clock::time_point began) {
+  const auto now = Clock::now();
+  most_ = std::min(2 * most_, kBatch);
+  slowest_ = std::max(slowest_, now - began_);
+  for (std::size_t i = 0; i < answers.size(); ++i) {
+    if (!std::holds_alternative<Look>(batch.requests[i])) continue;
+    answers[i].slowest = std::chrono::duration_cast<std::chrono::microseconds>(std::exchange(slowest_, {}));
+    answers[i].refused = parked_.lasting(now);
+  }
   const std::lock_guard lock(mutex_);
   under_way_ = 0;
-  done_ += batch.requests.size();
+  done_ += answers.size();
   since_ = began;  // what waits came while this was under way
-  return std::move(*answers);
+}
+
+void StoreThread::on_refused(Batch& batch, std::string why) {
+  std::deque<Asked> all;
+  for (std::size_t i = 0; i < batch.requests.size(); ++i)
+    all.push_back({std::move(batch.requests[i]), std::move(batch.thens[i])});
+  batch = {};
+  most_ = std::max<std::size_t>(all.size() / 2, 1);
+  if (all.size() == 1) {
+    const auto now = Clock::now();
+    parked_.park(std::move(all.front()), std::move(why), now, now - began_);
+    all.clear();
+  }
+  put_back(std::move(all));
+}
+
+/// False: the end.
+bool StoreThread::retry_parked() {
+  began_ = Clock::now();
+  std::vector<Request> one{parked_.to_retry().request};
+  auto answers = carry_out(one);
+  if (!answers) return false;
+  if (!*answers) {
+    const auto now = Clock::now();
+    parked_.on_refused_again(answers->error().message, now, now - began_);
+    return true;
+  }
+  const auto then = std::move(parked_.to_retry().then);
+  put_back(parked_.release());
+  then(std::move((*answers)->front()));
+  return true;
 }
 
 /// A server has its next batch before the answers to the last one are given, which takes a while.
 void StoreThread::run() {
+  const auto retry_is_due = [this] { return !parked_.empty() && Clock::now() >= parked_.next_retry(); };
   Batch batch;
   Batch next;
   for (bool sent = false; wait_for_work(batch); std::swap(batch, next)) {
-    if (!sent) take(batch);
-    halt_if_dying();
-    auto answers = carry_out(batch);
+    if (batch.requests.empty() && retry_is_due() && !retry_parked()) return;
+    if (!std::exchange(sent, false)) take(batch);
+    if (batch.requests.empty()) continue;
+    const auto began = began_ = Clock::now();
+    auto answers = carry_out(batch.requests);
     if (!answers) return;
-    take(next);
+    if (!*answers) {
+      on_refused(batch, answers->error().message);
+      continue;
+    }
+    on_done(batch, **answers, began);
+    if (!retry_is_due()) take(next);
     halt_if_dying();
     sent = backend_->send_ahead(next.requests);
-    for (std::size_t i = 0; i < batch.thens.size(); ++i) batch.thens[i](std::move((*answers)[i]));
+    for (std::size_t i = 0; i < batch.thens.size(); ++i) batch.thens[i](std::move((**answers)[i]));
     batch.requests.clear();
     batch.thens.clear();
   }

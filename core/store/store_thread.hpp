@@ -1,6 +1,7 @@
 // StoreThread: a store whose requests one thread carries out. All that waits becomes one batch, so that a
-// slow disk makes batches larger and not the queue longer. A batch whose outcome is unknown is said again
-// until it is known.
+// slow disk makes batches larger and not the queue longer. While the store is unavailable a batch is
+// retried whole. A batch that the store refuses is halved until the request at fault is found, which is then
+// parked.
 #pragma once
 
 #include <chrono>
@@ -14,6 +15,7 @@
 #include <thread>
 #include <vector>
 
+#include "core/store/parked_requests.hpp"
 #include "core/store/store.hpp"
 #include "processhub/result.hpp"
 
@@ -24,6 +26,7 @@ class Backend {
  public:
   virtual ~Backend() = default;
   /// All of the batch or nothing; the answers in its order. An error: it may have been done or not.
+  /// `refused`: the store is there, and the cause may lie in one request or in the size of the batch.
   virtual Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) = 0;
   /// True: a server works on the batch from now on, which stays as it is and is carried out next.
   virtual bool send_ahead(const std::vector<Request>& /*batch*/) { return false; }
@@ -53,6 +56,8 @@ class StoreThread final : public Store {
 
  private:
   static constexpr std::size_t kBatch = 1'000;
+  static constexpr std::size_t kBatchBytes = 16U << 20;  ///< a larger request goes alone
+  using Clock = std::chrono::steady_clock;
   struct Batch {
     std::vector<Request> requests{};
     std::vector<Then> thens{};
@@ -60,7 +65,11 @@ class StoreThread final : public Store {
   void run();
   bool wait_for_work(const Batch& batch);
   void take(Batch& batch);
-  std::optional<std::vector<Answer>> carry_out(const Batch& batch);
+  std::optional<Result<std::vector<Answer>>> carry_out(std::vector<Request>& batch);
+  void on_done(Batch& batch, std::vector<Answer>& answers, Clock::time_point began);
+  void on_refused(Batch& batch, std::string why);
+  bool retry_parked();
+  void put_back(std::deque<Asked> first);
   void note(const std::string& trouble);
   bool wait_for(std::chrono::milliseconds pause);
 
@@ -69,13 +78,18 @@ class StoreThread final : public Store {
   const Report report_;
   mutable std::mutex mutex_{};
   std::condition_variable changed_{};
-  std::deque<std::pair<Request, Then>> waiting_{};
+  std::deque<Asked> waiting_{};
   std::string trouble_{};
   std::size_t under_way_ = 0;  ///< requests that were taken, and have no answer
   std::uint64_t done_ = 0;
   /// About when the first of those without an answer came.
   std::chrono::steady_clock::time_point since_{};
   bool closing_ = false;
+  // Of the thread alone.
+  ParkedRequests parked_{};
+  std::size_t most_ = kBatch;  ///< requests in the next batch
+  Clock::time_point began_{};  ///< of the last attempt
+  Clock::duration slowest_{};  ///< batch, since the last look
   std::thread thread_{};
 };
 

@@ -43,6 +43,8 @@ Result<LogLevels> LogLevels::parse(std::string_view text) {
   const auto level = lowest_of(general);
   if (!level) return level.error();
   for (std::size_t part = 0; part < kLogParts; ++part) out.set(static_cast<LogPart>(part), *level);
+  // The audit lines are of level info, and a quieter log must not lose them unless it says so.
+  if (general != "off") out.set(LogPart::clients, std::min(*level, *lowest_of("info")));
   text.remove_prefix(std::min(text.size(), general.size()));
   while (!text.empty()) {
     text.remove_prefix(1);

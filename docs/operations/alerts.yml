@@ -9,6 +9,14 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: a node is down"
           action: "zmq-monitor doctor names it; its children run on the others"
+      - alert: ProcessHubAllNodesGone
+        # The other rules need a living node. This one ends a day after the hub's last scrape.
+        expr: count by (hub) (last_over_time(processhub_info[1d])) unless count by (hub) (processhub_info)
+        for: 2m
+        labels: {severity: critical}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: no node answers Prometheus"
+          action: "start the nodes, or repair the network between them and Prometheus"
       - alert: ProcessHubNoQuorum
         expr: processhub_partitioned == 1
         for: 15s

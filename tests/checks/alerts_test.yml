@@ -208,3 +208,12 @@ tests:
       - {expr: *firing, eval_time: 4m45s}
       - {expr: *firing, eval_time: 5m15s, exp_samples: [{labels: '{alertname="ProcessHubNotSettled"}', value: 1}]}
       - {expr: *firing, eval_time: 11m}
+
+  - name: one node of two ends at 5m, and the other at 10m
+    interval: 15s
+    input_series:
+      - {series: 'processhub_info{hub="shop",node="a"}', values: '1x20 stale'}
+      - {series: 'processhub_info{hub="shop",node="b"}', values: '1x40 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 10m}
+      - {expr: *firing, eval_time: 13m, exp_samples: [{labels: '{alertname="ProcessHubAllNodesGone"}', value: 1}]}

@@ -262,4 +262,35 @@ TEST_CASE("a database that is away is no mistake of the configuration, so system
   }
 }
 
+TEST_CASE("--check reads the args of static children, and warns of an on_stop that a drain would cut short") {
+  const live::TempDir folder;
+  const auto check_child = [&](const std::string& line) {
+    return run_hubd({"--check", folder.write("a.ini", "listen = tcp://127.0.0.1:0\nplugin = " +
+                                                          live::program_path("libcounter.so") +
+                                                          "\n[child.till]\ntype = counter\n" + line)});
+  };
+  const auto slip = check_child(R"(args = {"strat": 1})");
+  CHECK(slip.exit == 2);
+  CHECK_MESSAGE(slip.err.find("strat") != std::string::npos, slip.err);
+  const auto slow = check_child("shutdown_timeout = 60s");
+  CHECK(slow.exit == 0);
+  CHECK_MESSAGE(slow.err.find("longer than drain_timeout") != std::string::npos, slow.err);
+}
+
+TEST_CASE("a node with a store ends, and says why, when the machine loses the address that it listens on") {
+  const live::TempDir folder;
+  const auto* script = R"(ip link set lo up && ip addr add 10.9.0.2/32 dev lo || exit 77
+    { "$@"; echo "exit $?"; } | { read -r bound; ip addr del 10.9.0.2/32 dev lo; cat; })";
+  const auto node =
+      live::run_program({"/usr/bin/unshare", "--net", "/bin/sh", "-c", script, "sh",
+                         live::program_path("hubd"), "--listen", "tcp://10.9.0.2:7001", "--insecure", "true",
+                         "--store", "sqlite:" + (folder.path() / "a.db").string()});
+  if (node.exit == 77 || node.err.starts_with("unshare")) {
+    MESSAGE("skipped: this machine lets nobody make a network namespace");
+    return;
+  }
+  CHECK(node.out == "exit 1\n");
+  CHECK_MESSAGE(node.err.find("10.9.0.2, which this machine no longer has") != std::string::npos, node.err);
+}
+
 }  // namespace hubd_process_test

@@ -62,6 +62,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::forgets_to_erase, "forgets_to_erase", 400},
     {Mutation::answers_stops_early, "answers_stops_early", 0},
     {Mutation::followers_stay_behind, "followers_stay_behind", 400},
+    {Mutation::trusts_first_attempts, "trusts_first_attempts", 1000},
+    {Mutation::forgets_thrown_calls, "forgets_thrown_calls", 1000},
     {Mutation::ignores_crash_marks, "ignores_crash_marks", 400},
     {Mutation::forgets_crash_marks, "forgets_crash_marks", 400},
     {Mutation::takes_over_at_once, "takes_over_at_once", 0, "quorum_static"},

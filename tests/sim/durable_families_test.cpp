@@ -142,4 +142,15 @@ TEST_CASE(
   CHECK(family.book("a", "parent") == "2");
 }
 
+TEST_CASE("durable families: a child whose start crosses the stop of its parent ends too") {
+  for (std::uint64_t seed = 1; seed <= 10; ++seed) {
+    CAPTURE(seed);
+    Family family(seed, true);
+    family.cluster.start("b", {{.id = "child", .type = "ledger", .parent = "parent", .durable = true}});
+    family.cluster.stop("a", protocol::event::Select::ids, {"parent"});
+    family.cluster.run_for(60s);
+    CHECK(family.book("a", "child") == "no_such_child");
+  }
+}
+
 }  // namespace durable_families_test

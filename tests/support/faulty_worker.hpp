@@ -28,7 +28,7 @@ using counter_messages::Get;
 using counter_messages::Total;
 
 // NOLINTBEGIN: these faults are intended
-[[gnu::noinline, gnu::no_sanitize("undefined")]] inline void write_through_null() {
+[[gnu::noinline]] __attribute__((no_sanitize("undefined"))) inline void write_through_null() {
   volatile int* volatile nowhere = nullptr;
   *nowhere = 1;
 }
@@ -39,7 +39,7 @@ using counter_messages::Total;
 }
 
 /// Some processors divide by zero without a signal.
-[[gnu::noinline, gnu::no_sanitize("undefined")]] inline void divide_by_zero() {
+[[gnu::noinline]] __attribute__((no_sanitize("undefined"))) inline void divide_by_zero() {
   volatile int zero = 0;
   volatile int seven = 7;
   zero = seven / zero;
@@ -60,7 +60,7 @@ inline void free_twice() {
   std::free(neighbour);
 }
 
-[[gnu::noinline, gnu::no_sanitize("address")]] inline void smash_stack() {
+[[gnu::noinline]] __attribute__((no_sanitize("address"))) inline void smash_stack() {
   auto* frame = static_cast<volatile char*>(__builtin_frame_address(0));
   for (int at = 0; at < 512; ++at) frame[at] = 'A';
   write_through_null();

@@ -6,6 +6,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/config/environment.hpp"
+#include "core/config/forms/values.hpp"
 #include "core/runtime/admin/spec_check.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "core/store/open_store.hpp"
@@ -145,7 +147,29 @@ Result<std::string> compare_children(Client& cluster, std::span<const ChildSpec>
          line_of(changed, "children that run otherwise than the file says, until hubctl apply");
 }
 
+/// Not a reason to refuse a start: the cluster may already run the child with other args.
+Result<void> check_args(const HubConfig& hub, const WorkerTypes& types) {
+  for (const auto& child : hub.static_children) {
+    const auto type = types.find(child.type);
+    if (!type || !type->check_args) continue;
+    if (const auto good = type->check_args(child.args.bytes()); !good)
+      return {ErrorCode::invalid, "child '" + child.id + "': args: " + good.error().message};
+  }
+  return {};
+}
+
 }  // namespace
+
+std::vector<std::string> warnings_about(const NodeConfig& config, const char* const* environment) {
+  auto lines = config::ignored_variables(environment);
+  for (const auto& hub : config.hubs)
+    for (const auto& child : hub.static_children)
+      if (const auto needed = child.shutdown_timeout.value_or(hub.drain_timeout); needed > hub.drain_timeout)
+        lines.push_back("child '" + child.id + "': its shutdown_timeout (" + config::format_duration(needed) +
+                        ") is longer than drain_timeout (" + config::format_duration(hub.drain_timeout) +
+                        "), so the end of the node may cut its on_stop short; raise drain_timeout");
+  return lines;
+}
 
 std::vector<std::string> ports_in_use(const NodeConfig& config) {
   std::vector<std::string> lines;
@@ -174,6 +198,7 @@ Result<void> rehearse(const NodeConfig& config, const config::Places& places) {
   const auto loaded = prepare(config, places);
   if (!loaded) return as_mistake(loaded.error());
   for (const auto& hub : config.hubs) {
+    if (auto ok = check_args(hub, loaded->types); !ok) return of_hub(hub, places, ok.error());
     if (const auto started = Hub::start(silent(hub), {}, loaded->strategies); !started)
       return of_hub(hub, places, as_mistake(started.error()));
   }

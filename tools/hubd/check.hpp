@@ -16,6 +16,8 @@ Result<void> verify(const NodeConfig& config, const config::Places& places);
 /// free port and with nothing that a cluster would notice. Their stores are read, and not changed. A mistake
 /// is `invalid`; a store that is away is none.
 Result<void> rehearse(const NodeConfig& config, const config::Places& places);
+/// What is allowed, and probably not meant. A line for each.
+std::vector<std::string> warnings_about(const NodeConfig& config, const char* const* environment);
 /// A line for each. They are no mistakes: the node may be running.
 std::vector<std::string> ports_in_use(const NodeConfig& config);
 /// Whether the cluster behind this address would let the node in. What it says for people: of which hub and

@@ -10,6 +10,7 @@
 
 #include "core/config/forms/values.hpp"
 #include "core/text/listed.hpp"
+#include "tools/hubd/check.hpp"
 #include "tools/hubd/exit_code.hpp"
 #include "tools/hubd/preparation.hpp"
 
@@ -22,6 +23,8 @@ constexpr std::chrono::milliseconds kLookAgain{200};
 constexpr std::chrono::milliseconds kSameSignal{500};
 /// A loop that takes longer to answer is stuck. Whoever probes waits for a second, mostly.
 constexpr std::chrono::milliseconds kLoopAnswers{800};
+/// An address may be missing for a moment while an interface is reconfigured.
+constexpr std::chrono::seconds kAddressReturns{5};
 /// What a hub takes to end beside its options' limits: links come to rest, threads end.
 constexpr std::chrono::seconds kEndTakes{10};
 
@@ -47,13 +50,14 @@ Result<Daemon> Daemon::start(const NodeConfig& config, const config::Places& pla
   log.info(LogPart::hub,
            "hubd " PROCESSHUB_VERSION ", process " + std::to_string(::getpid()) +
                ", plugins: " + listed(config.plugins, [](const auto& plugin) { return plugin; }));
+  for (const auto& line : warnings_about(config, environ)) log.warn(LogPart::hub, line);
   const auto hubs = std::make_shared<std::vector<Hub>>();
   for (const auto& hub : config.hubs) {
     auto started = Hub::start(with_crash_file(hub), loaded->types, loaded->strategies, loaded->hooks);
     if (!started) return of_hub(hub, places, started.error());
     hubs->push_back(std::move(*started));
   }
-  Daemon daemon(hubs, std::move(log));
+  Daemon daemon(hubs, std::move(log), ListenAddresses(config.hubs));
   for (const auto& hub : config.hubs) {
     daemon.longest_drain_ = std::max(daemon.longest_drain_, hub.drain_timeout);
     daemon.longest_end_ = std::max(daemon.longest_end_, hub.drain_timeout + hub.shutdown_timeout + kEndTakes);
@@ -71,7 +75,10 @@ Result<void> Daemon::offer_metrics(const std::string& address) {
     return all;
   };
   const auto live = [hubs = hubs_] { return why_not_live(*hubs, kLoopAnswers); };
-  const auto ready = [hubs = hubs_] { return why_not_ready(*hubs); };
+  const auto ready = [hubs = hubs_, addresses = addresses_] {
+    const auto lost = addresses.lost();
+    return lost ? lost->text : why_not_ready(*hubs);
+  };
   auto server = serve_metrics(address, {metrics, live, ready});
   if (!server) return server.error();
   metrics_ = std::move(*server);
@@ -98,7 +105,7 @@ int Daemon::run(Signals& signals, ServiceManager& manager, const std::function<v
       reload();
       manager.reload_ends();
     }
-    terminated = report_terminated();
+    terminated = report_terminated() || address_is_gone();
   }
   if (!terminated) log_.info(LogPart::hub, "asked to end");
   manager.end_begins(longest_end_);
@@ -115,6 +122,24 @@ void Daemon::check_stop_timeout(const ServiceManager& manager) const {
                               ") is shorter than drain_timeout (" + format_duration(longest_drain_) +
                               "): a stop will ask systemd for more, and may take " +
                               format_duration(longest_end_) + "; raise the one or lower the other");
+}
+
+/// True if the node should end. Nobody can reach it, yet it would keep its durable children for as long as it
+/// reaches the store.
+bool Daemon::address_is_gone() {
+  const auto lost = addresses_.lost();
+  const auto now = std::chrono::steady_clock::now();
+  if (!lost) {
+    if (std::exchange(address_lost_at_, std::nullopt)) log_.info(LogPart::hub, "its listen address is back");
+    return false;
+  }
+  if (!address_lost_at_) {
+    address_lost_at_ = now;
+    log_.error(LogPart::hub, lost->text);
+  }
+  if (!lost->ends_node || now - *address_lost_at_ < kAddressReturns) return false;
+  log_.error(LogPart::hub, lost->text + "; the node ends, start it again");
+  return true;
 }
 
 /// True if a hub ended by itself; says why.

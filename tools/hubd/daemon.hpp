@@ -13,6 +13,7 @@
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/result.hpp"
+#include "tools/hubd/listen_addresses.hpp"
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/service_manager.hpp"
 #include "tools/hubd/signals.hpp"
@@ -35,16 +36,19 @@ class Daemon {
   int run(Signals& signals, ServiceManager& manager, const std::function<void()>& reload);
 
  private:
-  Daemon(std::shared_ptr<std::vector<Hub>> hubs, runtime::Logger log)
-      : hubs_(std::move(hubs)), log_(std::move(log)) {}
+  Daemon(std::shared_ptr<std::vector<Hub>> hubs, runtime::Logger log, ListenAddresses addresses)
+      : hubs_(std::move(hubs)), log_(std::move(log)), addresses_(std::move(addresses)) {}
   Result<void> offer_metrics(const std::string& address);
   void check_stop_timeout(const ServiceManager& manager) const;
   bool report_terminated() const;
+  bool address_is_gone();
   bool leave(Hub& hub) const;
   bool stop_all(Signals& signals, ServiceManager& manager);
 
   std::shared_ptr<std::vector<Hub>> hubs_;
   runtime::Logger log_;
+  ListenAddresses addresses_;
+  std::optional<std::chrono::steady_clock::time_point> address_lost_at_{};
   std::chrono::milliseconds longest_drain_{};
   std::chrono::milliseconds longest_end_{};
   std::optional<http::Server> metrics_{};

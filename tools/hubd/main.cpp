@@ -3,6 +3,7 @@
 // wait. SIGHUP reads the configuration again. Exit codes: 0 left in order, 1 failed while running, 2 wrong
 // usage or configuration.
 #include <malloc.h>
+#include <unistd.h>
 
 #include <csignal>
 #include <cstdio>
@@ -103,6 +104,8 @@ int check(const NodeConfig& config, const config::Places& places, const std::str
   if (auto usable = hubd::rehearse(config, places); !usable) return complain(usable.error());
   const auto same = cluster.empty() ? Result(std::string()) : hubd::compare(config, cluster);
   if (!same) return complain(same.error());
+  for (const auto& line : hubd::warnings_about(config, environ))
+    std::fprintf(stderr, "hubd: %s\n", line.c_str());
   for (const auto& line : hubd::ports_in_use(config)) std::fprintf(stderr, "hubd: %s\n", line.c_str());
   std::puts("no mistake was found");
   if (!same->empty()) std::puts(same->c_str());

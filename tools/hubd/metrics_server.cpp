@@ -8,6 +8,9 @@
 #include <map>
 #include <utility>
 
+#include "core/text/shown_text.hpp"
+#include "core/text/utf8.hpp"
+
 namespace processhub::hubd {
 
 namespace {
@@ -32,11 +35,16 @@ ClientMetric::Histogram histogram_of(const MetricSeries& series) {
   return out;
 }
 
+/// Prometheus rejects a whole scrape that is not UTF-8, and a child's id may be any bytes.
+std::string label_value(std::string_view text) {
+  return is_utf8(text) ? std::string(text) : shown_text(text);
+}
+
 ClientMetric series_of(const MetricSeries& series, MetricKind kind, const Metrics& of) {
   ClientMetric out;
-  out.label.push_back({"hub", of.hub_id});
-  out.label.push_back({"node", std::string(of.node.name())});
-  for (const auto& [name, value] : series.labels) out.label.push_back({name, value});
+  out.label.push_back({"hub", label_value(of.hub_id)});
+  out.label.push_back({"node", label_value(of.node.name())});
+  for (const auto& [name, value] : series.labels) out.label.push_back({name, label_value(value)});
   if (kind == MetricKind::counter) out.counter.value = series.value;
   if (kind == MetricKind::gauge) out.gauge.value = series.value;
   if (kind == MetricKind::histogram) out.histogram = histogram_of(series);

@@ -315,7 +315,9 @@ class Client:
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:
         """An admin request by its verb: docs/wire.md."""
-        return self._ask(CONTROL, timeout, lambda number: pack([number, verb, pack(arguments)]))
+        deadline, body = time.monotonic() + timeout, pack(arguments)
+        return self._ask(CONTROL, timeout,
+                         lambda number: pack([number, verb, body, self._session.on_their_clock(deadline)]))
 
     def list(self, timeout: float = 5.0) -> Any:
         """All children, by id. They come in pages: no answer holds up a node."""
@@ -409,6 +411,7 @@ class Client:
                     return _call_result(body, self._died)
                 if kind == ADMIN_REPLY:
                     token, code, *_ = answer = msgpack.unpackb(body, raw=True)
+                    session.note_clock(dict(enumerate(answer)).get(3, 0))
                     if token == number and code:
                         value = unpack(answer[2])
                         raise Error(_code_name(code), value.get('error', ''), value)

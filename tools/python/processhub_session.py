@@ -18,6 +18,7 @@ from zmq.utils.monitor import recv_monitor_message
 
 VERSION = 1
 HELLO, REFUSAL, RESET, SESSION = 1, 2, 3, 4
+CLOCK_DRIFT = 2e-4  # at most
 CONTROL, DATA = 0, 1
 FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
 LEAVING, TOPIC_NEWS = 6, 34  # places in docs/wire.md
@@ -102,6 +103,7 @@ class Session:
         self._sent, self._received, self._confirmed = [0, 0], [0, 0], [0, 0]
         self._partial = (bytearray(), bytearray())
         self._owe_ack = False
+        self._clock: tuple[float, float] | None = None  # how far the node's is ahead, and when that was noted
         self.last_used = self._last_heard = time.monotonic()
         self._asked_at: float | None = None
         self.is_only_way = True  # then it is waited for, however long it is silent
@@ -239,6 +241,20 @@ class Session:
         elif kind == SESSION and len(frame) >= _header.size:
             self._on_session(frame)
 
+    def note_clock(self, theirs: int) -> None:
+        """A reading of the node's clock in microseconds, or 0. It has been on its way: the best one counts."""
+        if not theirs:
+            return
+        now = time.monotonic()
+        lead = theirs / 1e6 - now
+        if self._clock:
+            lead = max(lead, self._clock[0] - (now - self._clock[1]) * CLOCK_DRIFT)
+        self._clock = lead, now
+
+    def on_their_clock(self, deadline: float) -> int:
+        """For the node, which does not begin a request after its deadline. 0: its clock is not known."""
+        return max(int(min(deadline + self._clock[0], 1e12) * 1e6), 1) if self._clock else 0
+
     def _on_hello(self, hello: Any) -> None:
         if self._id or hello[8] != self._nonce:
             return
@@ -247,6 +263,7 @@ class Session:
         self.longest = dict(enumerate(hello)).get(13) or 64 << 20
         self.has_store = A_STORE in (dict(enumerate(hello[4])).get(10) or ())
         self.incarnation = hello[4][0][1]
+        self.note_clock(dict(enumerate(hello)).get(16, 0))
         self._id = hello[9]
         self._socket.setsockopt(zmq.LINGER, 500)
 

@@ -75,7 +75,7 @@ Json top_row(const NodeLook& node, const NodeLook* before, double seconds) {
   row["in_per_s"] = rate("processhub_messages_total", "direction", "in");
   row["out_per_s"] = rate("processhub_messages_total", "direction", "out");
   row["handled_per_s"] = rate("processhub_handled_total", "", "");
-  row["drops"] = metric(node, "processhub_drops_total");
+  row["drops"] = metric(node, "processhub_drops_total") - metric(node, "processhub_refused_casts_total");
   row["gaps"] = metric(node, "processhub_gaps_total");
   row["round_trip_ms"] = static_cast<double>(node.round_trip.count()) / 1000;
   return row;

@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/contents.hpp"
 #include "processhub/task.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -31,6 +32,7 @@ struct HandlerEntry {
   bool run_inline = false;
   std::string_view type{};  ///< of the message, with its namespaces; empty: not known
   bool reads = false;       ///< it is const: it changes nothing
+  bool is_coroutine = false;
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
@@ -65,14 +67,26 @@ struct ReturningHandler {
   }
 };
 
+/// For a handler that may outlive its turn. The holder keeps the body if the message can point into it, and
+/// takes over the duty to answer if the body fits.
+template <class M>
+Result<M> decode_for_later(Delivery& d, std::shared_ptr<ReplyHolder>& holder) {
+  holder = std::make_shared<ReplyHolder>(std::exchange(d.reply, nullptr), d.named_reply);
+  auto message = decode<M>(borrows_bytes<M, true>() ? holder->keep(d.body) : d.body);
+  if (message) return message;
+  d.reply = holder->release();
+  refuse(d, message.error());
+  return message;
+}
+
 /// The handler answers itself, later.
 template <class W, class R, class M, auto Method>
 struct ReplyingHandler {
   using Message = M;
   static void invoke(Worker& worker, Delivery& d) {
-    auto message = decode<M>(d.body);
-    if (!message) return refuse(d, message.error());
-    auto holder = std::make_shared<ReplyHolder>(std::exchange(d.reply, nullptr), d.named_reply);
+    std::shared_ptr<ReplyHolder> holder;
+    auto message = decode_for_later<M>(d, holder);
+    if (!message) return;
     (static_cast<W&>(worker).*Method)(*message, Reply<R>(std::move(holder)));
   }
 };
@@ -94,12 +108,12 @@ template <class W, class R, class M, auto Method>
 struct TaskHandler {
   using Message = M;
   static void invoke(Worker& worker, Delivery& d) {
-    auto message = decode<M>(d.body);
-    if (!message) return refuse(d, message.error());
-    auto holder = std::make_shared<ReplyHolder>(std::exchange(d.reply, nullptr), d.named_reply);
+    std::shared_ptr<ReplyHolder> holder;
+    auto message = decode_for_later<M>(d, holder);
+    if (!message) return;
     auto& self = static_cast<W&>(worker);
     answer_with_task<R, Method>(TaskAccess::tasks_of(worker), self, std::move(*message), std::move(holder))
-        .handle.resume();
+        .place->handle.resume();
   }
 };
 
@@ -123,10 +137,12 @@ struct SignatureOf<void (W::*)(const M&, Reply<R>), Method> : std::true_type {
 template <class W, class R, class M, auto Method>
 struct SignatureOf<Task<R> (W::*)(const M&), Method> : std::true_type {
   using Handler = TaskHandler<W, R, M, Method>;
+  static constexpr bool kIsCoroutine = true;
 };
 template <class W, class R, class M, auto Method>
 struct SignatureOf<Task<R> (W::*)(M), Method> : std::true_type {
   using Handler = TaskHandler<W, R, M, Method>;
+  static constexpr bool kIsCoroutine = true;
 };
 
 template <auto Method>
@@ -141,6 +157,7 @@ struct MethodHandler {
   using Handler = typename Signature::Handler;
   using Message = typename Handler::Message;
   static constexpr bool kReads = requires { Signature::kReads; };
+  static constexpr bool kIsCoroutine = requires { Signature::kIsCoroutine; };
 };
 
 template <class W, Result<Bytes> (W::*Method)(std::string_view, std::string_view)>
@@ -180,7 +197,7 @@ class Handlers {
     using Handler = detail::MethodHandler<Method>;
     using Message = typename Handler::Message;
     entries.push_back({std::string(message_name<Message>()), &Handler::Handler::invoke, run_inline,
-                       detail::full_type_name<Message>(), detail::MethodHandler<Method>::kReads});
+                       detail::full_type_name<Message>(), Handler::kReads, Handler::kIsCoroutine});
     return *this;
   }
   HandlerFn raw_ = nullptr;

@@ -1,6 +1,7 @@
 // Typed messages: PROCESSHUB_FIELDS gives a struct its msgpack form (an array of its fields), its field names
 // (so that a map with those names decodes too, and JSON tools need no schema) and leaves it an aggregate.
-// This header and forms.hpp are the only public ones that see msgpack. Any thread; nothing here keeps state.
+// This header, forms.hpp and named_forms.hpp are the only public ones that see msgpack. Any thread; nothing
+// here keeps state.
 #pragma once
 
 #include <algorithm>
@@ -23,43 +24,20 @@
 #include "processhub/export.hpp"
 #include "processhub/flat_reader.hpp"
 #include "processhub/forms.hpp"
+#include "processhub/named_forms.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 
 /// In one file of a program, outside of namespaces: PROCESSHUB_ENCODING(bank::Deposit). Other files can then
 /// send and read that type without this header.
-#define PROCESSHUB_ENCODING(...)                                                  \
-  template processhub::Bytes processhub::encode<__VA_ARGS__>(const __VA_ARGS__&); \
+#define PROCESSHUB_ENCODING(...)                                                                   \
+  template processhub::Bytes processhub::encode<__VA_ARGS__>(const __VA_ARGS__&);                  \
+  template processhub::Bytes processhub::detail::encode_labelled<__VA_ARGS__>(const __VA_ARGS__&); \
   template processhub::Result<__VA_ARGS__> processhub::decode<__VA_ARGS__>(std::string_view);
 
 namespace processhub {
 
 namespace detail {
-/// msgpack writes a few bytes at a time. They are gathered, so that a small message is allocated once.
-class Gathering {
- public:
-  /// Inlined, most sizes are constants, and the copy is one instruction.
-  [[gnu::always_inline]] void write(const char* data, std::size_t size) {
-    if (size > small_.size() - used_) return spill(data, size);
-    std::copy_n(data, size, small_.data() + used_);
-    used_ += size;
-  }
-  Bytes take() {
-    if (large_.empty()) return {small_.data(), used_};
-    return take_large();
-  }
-
- private:
-  [[gnu::noinline]] Bytes take_large() { return std::move(large_.append(small_.data(), used_)); }
-  [[gnu::noinline]] void spill(const char* data, std::size_t size) {
-    large_.reserve(large_.size() + used_ + size + small_.size());
-    large_.append(small_.data(), std::exchange(used_, 0)).append(data, size);
-  }
-  std::array<char, 256> small_;  // filled as far as used_
-  std::size_t used_ = 0;
-  Bytes large_{};  ///< comes before
-};
-
 template <class T>
 Bytes packed(const T& value) {
   Gathering sink;
@@ -134,30 +112,24 @@ void convert_field(const msgpack::object& from, F& field, Name name) {
   }
 }
 
-/// While there is one on a thread, names that nobody knows are skipped there.
-class PROCESSHUB_API ReadsState {
- public:
-  ReadsState();
-  ReadsState(const ReadsState&) = delete;
-  ReadsState& operator=(const ReadsState&) = delete;
-  ~ReadsState();
+/// Throws if the name is refused, and says which names there are.
+PROCESSHUB_API void meet_unknown(std::string_view name, std::string_view known, bool some_are_missing);
+/// The names at the end of an array that encode_labelled has written; null for any other array.
+PROCESSHUB_API const msgpack::object_array* labels_of(const msgpack::object& array);
 
- private:
-  bool outer_;
-};
-/// Throws, and says which there are, unless a state is read.
-PROCESSHUB_API void meet_unknown(std::string_view name, std::string_view known);
+/// `names`: "a, b, c".
+constexpr bool has_field(std::string_view names, std::string_view name) {
+  while (!names.empty() && field_name(names, 0) != name)
+    names.remove_prefix(std::min(names.find(','), names.size() - 1) + 1);
+  return !names.empty();
+}
 
 /// False: ph_renamed has an `is` that names no field.
 template <class T>
 constexpr bool renames_fields() {
   if constexpr (requires { T::ph_renamed; }) {
-    for (const Renamed& field : T::ph_renamed) {
-      std::string_view names = T::ph_field_names();
-      while (!names.empty() && field_name(names, 0) != field.is)
-        names.remove_prefix(std::min(names.find(','), names.size() - 1) + 1);
-      if (names.empty()) return false;
-    }
+    for (const Renamed& field : T::ph_renamed)
+      if (!has_field(T::ph_field_names(), field.is)) return false;
   }
   return true;
 }
@@ -172,11 +144,20 @@ constexpr std::string_view present_name(std::string_view name) {
   return name;
 }
 
-/// Unless its user has told msgpack to read it in another way.
 template <class T>
-concept ReadFlat = HasFields<T> && can_be_read<T>() && Flat<T> && requires {
-  typename msgpack::adaptor::convert<T>::ByFields;
-};
+concept ReadFlat = HasFields<T> && can_be_read<T>() && Flat<T> && ReadByFields<T>;
+
+/// Which element of a labelled array is for this field; labels.size if none is. An unknown name in the
+/// field's own place is the field's earlier name.
+template <class T>
+std::uint32_t labelled_place(const msgpack::object_array& labels, std::uint32_t field) {
+  const auto name_at = [&](std::uint32_t at) {
+    return present_name<T>({labels.ptr[at].via.str.ptr, labels.ptr[at].via.str.size});
+  };
+  for (std::uint32_t at = 0; at < labels.size; ++at)
+    if (name_at(at) == field_name(T::ph_field_names(), field)) return at;
+  return field < labels.size && !has_field(T::ph_field_names(), name_at(field)) ? field : labels.size;
+}
 }  // namespace detail
 
 template <class T>
@@ -245,13 +226,16 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
    private:
     /// What a newer program has added at the end is skipped.
     static void from_array(const msgpack::object& from, T& value) {
+      const auto& all = from.via.array;
+      const bool ends_in_map = all.size != 0 && all.ptr[all.size - 1].type == msgpack::type::MAP;
+      const auto* labels = ends_in_map ? processhub::detail::labels_of(from) : nullptr;
       value.ph_fields()([&](auto&... field) {
         [[maybe_unused]] std::uint32_t i = 0;
         [[maybe_unused]] auto take = [&](auto& f) {
-          if (i < from.via.array.size)
-            processhub::detail::convert_field(from.via.array.ptr[i], f, [i] {
-              return processhub::detail::field_name(T::ph_field_names(), i);
-            });
+          const auto at = labels != nullptr ? processhub::detail::labelled_place<T>(*labels, i) : i;
+          if (at < (labels != nullptr ? labels->size : all.size))
+            processhub::detail::convert_field(
+                all.ptr[at], f, [i] { return processhub::detail::field_name(T::ph_field_names(), i); });
           ++i;
         };
         (take(field), ...);
@@ -259,13 +243,21 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
     }
     static void from_map(const msgpack::object& from, T& value) {
       static_assert(processhub::detail::renames_fields<T>(), "ph_renamed: `is` must be the name of a field");
+      int missing = value.ph_fields()([](const auto&... field) {
+        return (0 + ... + (processhub::detail::kIsRemoved<std::remove_cvref_t<decltype(field)>> ? 0 : 1));
+      });
+      std::optional<std::string_view> unknown;
       for (std::uint32_t k = 0; k < from.via.map.size; ++k) {
         const auto& pair = from.via.map.ptr[k];
         if (pair.key.type != msgpack::type::STR) throw std::invalid_argument("a field name must be a string");
         const auto key = name_of(pair);
-        if (!said_before(from, k) && !set_named(key, pair.val, value))
-          processhub::detail::meet_unknown(key, T::ph_field_names());
+        if (said_before(from, k)) continue;
+        if (set_named(key, pair.val, value))
+          --missing;
+        else if (!unknown)
+          unknown = key;
       }
+      if (unknown) processhub::detail::meet_unknown(*unknown, T::ph_field_names(), missing > 0);
     }
     static std::string_view name_of(const msgpack::object_kv& pair) {
       return {pair.key.via.str.ptr, pair.key.via.str.size};
@@ -303,91 +295,3 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   }  // namespace adaptor
 }  // MSGPACK_API_VERSION_NAMESPACE
 }  // namespace msgpack
-
-namespace processhub {
-
-namespace detail {
-using NamedPacker = msgpack::packer<Gathering>;
-
-template <class T>
-void pack_named(NamedPacker& out, const T& value);
-template <class T>
-requires(!std::is_arithmetic_v<T>) void pack_named(NamedPacker& out, const std::vector<T>& list);
-template <class T>
-void pack_named(NamedPacker& out, const std::optional<T>& value);
-template <class T>
-void pack_named(NamedPacker& out, const std::map<std::string, T>& map);
-template <class... A>
-void pack_named(NamedPacker& out, const std::variant<A...>& value);
-
-/// Calls `use` with each name that a field is written under: its own, and those it had.
-template <class T, class F>
-void each_name(std::size_t index, const F&, const auto& use) {
-  if constexpr (!requires(F & f) { []<class R>(Removed<R>&) {}(f); }) {
-    const auto name = field_name(T::ph_field_names(), index);
-    use(name);
-    if constexpr (requires { T::ph_renamed; }) {
-      for (const Renamed& field : T::ph_renamed)
-        if (field.is == name) use(field.was);
-    }
-  }
-}
-
-/// Like packer.pack, but field names are kept wherever a PROCESSHUB_FIELDS type is found.
-template <class T>
-void pack_named(NamedPacker& out, const T& value) {
-  if constexpr (HasFields<T>) {
-    value.ph_fields()([&](const auto&... field) {
-      std::uint32_t names = 0;
-      std::size_t i = 0;
-      (each_name<T>(i++, field, [&](std::string_view) { ++names; }), ...);
-      out.pack_map(names);
-      i = 0;
-      [[maybe_unused]] const auto put = [&](const auto& f) {
-        each_name<T>(i++, f, [&](std::string_view name) {
-          out.pack_str(static_cast<std::uint32_t>(name.size()));
-          out.pack_str_body(name.data(), static_cast<std::uint32_t>(name.size()));
-          if constexpr (travels<std::remove_cvref_t<decltype(f)>>()) pack_named(out, f);
-        });
-      };
-      (put(field), ...);
-    });
-  } else {
-    out.pack(value);
-  }
-}
-template <class T>
-requires(!std::is_arithmetic_v<T>) void pack_named(NamedPacker& out, const std::vector<T>& list) {
-  out.pack_array(static_cast<std::uint32_t>(list.size()));
-  for (const auto& element : list) pack_named(out, element);
-}
-template <class T>
-void pack_named(NamedPacker& out, const std::optional<T>& value) {
-  if (!value) return static_cast<void>(out.pack_nil());
-  pack_named(out, *value);
-}
-template <class T>
-void pack_named(NamedPacker& out, const std::map<std::string, T>& map) {
-  out.pack_map(static_cast<std::uint32_t>(map.size()));
-  for (const auto& [key, value] : map) {
-    out.pack(key);
-    pack_named(out, value);
-  }
-}
-template <class... A>
-void pack_named(NamedPacker& out, const std::variant<A...>& value) {
-  out.pack_array(2);
-  out.pack(value.index());
-  std::visit([&](const auto& v) { pack_named(out, v); }, value);
-}
-}  // namespace detail
-
-template <class T>
-Bytes encode_named(const T& value) {
-  detail::Gathering sink;
-  detail::NamedPacker out(sink);
-  if constexpr (detail::travels<T>()) detail::pack_named(out, value);
-  return sink.take();
-}
-
-}  // namespace processhub

@@ -180,6 +180,37 @@ Bytes encode(const T& value);
 template <class T>
 Bytes encode_named(const T& value);
 
+namespace detail {
+/// For args and reminders, which are stored and are read by later classes. Like encode, but each
+/// PROCESSHUB_FIELDS type has one more element, {"ph.fields": [its names]}. Release 0.1 skips that element.
+template <class T>
+Bytes encode_labelled(const T& value);
+inline constexpr std::string_view kFieldsLabel = "ph.fields";
+
+/// For callers that ask for names. Inside pairs, sets and most maps they rely on the order of fields.
+template <class T>
+Bytes encode_named_answer(const T& value);
+
+/// What decoding does with a name that the struct does not have.
+enum class UnknownName : std::uint8_t {
+  is_refused,
+  is_skipped,
+  may_be_misspelt,  ///< refused if a field of the same struct is missing
+};
+
+/// Sets that for the calling thread, while it lives.
+class PROCESSHUB_API ReadsState {
+ public:
+  explicit ReadsState(UnknownName unknown = UnknownName::is_skipped);
+  ReadsState(const ReadsState&) = delete;
+  ReadsState& operator=(const ReadsState&) = delete;
+  ~ReadsState();
+
+ private:
+  UnknownName outer_;
+};
+}  // namespace detail
+
 /// The value of a msgpack text. Of an array, fields that nobody knows are skipped, and missing ones keep
 /// their default; so it is with a map, but an unknown name is an error there, for it may be a slip. Bounded
 /// in depth and size by the text itself.
@@ -196,7 +227,8 @@ class Payload {
   Payload() = default;
   template <class T>
   // NOLINTNEXTLINE(google-explicit-constructor): .args = MyArgs{…}
-  requires(!std::is_same_v<std::decay_t<T>, Payload>) Payload(const T& value) : bytes_(encode(value)) {}
+  requires(!std::is_same_v<std::decay_t<T>, Payload>) Payload(const T& value)
+      : bytes_(detail::encode_labelled(value)) {}
   static Payload raw(Bytes bytes) {
     Payload p;
     p.bytes_ = std::move(bytes);

@@ -15,6 +15,12 @@ namespace processhub {
 
 namespace detail {
 
+enum class TaskOrigin : unsigned char {
+  handler,
+  spawned,
+  background,  ///< spawned, and not expected to end: a move does not wait for it
+};
+
 /// The coroutines of one worker that nobody awaits. Turns of the worker only.
 class TaskSet {
  public:
@@ -30,6 +36,7 @@ class TaskSet {
       set_.places_.pop_back();
     }
     std::coroutine_handle<> handle{};
+    TaskOrigin origin = TaskOrigin::handler;
 
    private:
     TaskSet& set_;
@@ -43,6 +50,15 @@ class TaskSet {
     while (!places_.empty()) places_.back()->handle.destroy();
   }
   std::size_t size() const { return places_.size(); }
+  bool only_background() const {
+    for (const auto* place : places_)
+      if (place->origin != TaskOrigin::background) return false;
+    return true;
+  }
+  void move_spawned_to_background() {
+    for (auto* place : places_)
+      if (place->origin == TaskOrigin::spawned) place->origin = TaskOrigin::background;
+  }
 
  private:
   std::vector<Place*> places_{};
@@ -56,14 +72,14 @@ struct RootTask {
     explicit promise_type(TaskSet& set, Args&&...) : place(set) {
       place.handle = std::coroutine_handle<promise_type>::from_promise(*this);
     }
-    RootTask get_return_object() { return {place.handle}; }
+    RootTask get_return_object() { return {&place}; }
     std::suspend_always initial_suspend() noexcept { return {}; }
     std::suspend_never final_suspend() noexcept { return {}; }  // which destroys it
     void return_void() {}
     void unhandled_exception() { throw; }
     TaskSet::Place place;
   };
-  std::coroutine_handle<> handle{};
+  TaskSet::Place* place = nullptr;
 };
 
 /// What a Task's promise does whatever its type.

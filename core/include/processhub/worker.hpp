@@ -30,6 +30,10 @@ struct WorkerClass {
   bool has_handlers = true;  ///< false: the class does not say which messages it takes
   std::function<Bytes(Worker&)>
       record{};  ///< like save, with the names of fields; empty function: save does it
+  /// Whether `make` and `load` could read these bytes, without running the class's code. Empty function: not
+  /// known.
+  std::function<Result<void>(const Bytes& args)> check_args{};
+  std::function<Result<void>(std::string_view state, detail::UnknownName)> check_state{};
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -39,10 +43,13 @@ namespace detail {
 /// old and new again loses nothing.
 struct StateAccess {
   /// `came` was loaded; `understood` is the same state as this class writes it.
-  PROCESSHUB_API static void loaded(Worker& worker, std::string_view came, Bytes understood);
+  PROCESSHUB_API static void loaded(Worker& worker, std::string_view came, Bytes understood,
+                                    std::unique_ptr<const Bytes> borrowed = {});
   PROCESSHUB_API static Bytes complete(const Worker& worker, Bytes saved);
   /// It is a map, as structs are when their fields have names.
   PROCESSHUB_API static bool has_names(std::string_view state);
+  /// Some struct that is an array in `stored` has its names in `now`.
+  PROCESSHUB_API static bool gains_names(std::string_view stored, std::string_view now);
 };
 
 /// Members of a worker class that are looked for.
@@ -81,6 +88,10 @@ class PROCESSHUB_API WorkerTypes {
     c.has_handlers = callable;
     c.raw = handlers.raw();
     c.make = [](const Bytes& args) { return make<W>(args); };
+    if constexpr (requires { typename W::Args; })
+      c.check_args = [](const Bytes& args) {
+        return args.empty() ? Result<void>() : check<typename W::Args>(args);
+      };
     if constexpr (requires(W & w, std::string_view s) {
                     Bytes(w.save_state());
                     w.load_state(s);
@@ -97,9 +108,14 @@ class PROCESSHUB_API WorkerTypes {
       };
       c.load = [](Worker& w, std::string_view s) {
         auto& state = static_cast<W&>(w).state();
-        state = read_state<State>(s);
+        auto kept = detail::borrows_bytes<State, false>() ? std::make_unique<const Bytes>(s) : nullptr;
+        state = read_state<State>(kept ? *kept : s);
         const bool named = detail::StateAccess::has_names(s);
-        detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state));
+        detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state), std::move(kept));
+      };
+      c.check_state = [](std::string_view s, detail::UnknownName unknown) {
+        const detail::ReadsState reading(unknown);
+        return check<State>(s);
       };
       if constexpr (requires(W & w, const State& other) { w.merge_state(other); })
         c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(read_state<State>(s)); };
@@ -145,6 +161,11 @@ class PROCESSHUB_API WorkerTypes {
       };
       static_assert(merges, "merge_state() takes what state() returns: void merge_state(const State&)");
     }
+  }
+  template <class T>
+  static Result<void> check(std::string_view bytes) {
+    const auto value = decode<T>(bytes);
+    return value ? Result<void>() : value.error();
   }
   template <class State>
   static State read_state(std::string_view bytes) {

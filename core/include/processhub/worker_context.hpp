@@ -53,7 +53,7 @@ inline Error as_answer(Error error) {
 template <class R>
 Result<Bytes> answer_of(const R& value, bool named) {
   if constexpr (!IsResult<R>::value) {
-    return named ? encode_named(value) : encode(value);
+    return named ? encode_named_answer(value) : encode(value);
   } else if (!value) {
     return as_answer(value.error());
   } else if constexpr (std::is_void_v<typename R::value_type>) {
@@ -73,12 +73,16 @@ class ReplyHolder {
     if (sink_) sink_->finish({ErrorCode::no_reply, "the handler dropped its Reply"});
   }
   bool named() const { return named_; }
+  /// A copy that lives as long as this holder.
+  std::string_view keep(std::string_view body) { return *(body_ = std::make_unique<const Bytes>(body)); }
+  std::shared_ptr<ReplySink> release() { return std::move(sink_); }
   void finish(Result<Bytes> answer) {
     if (auto sink = std::exchange(sink_, nullptr)) sink->finish(std::move(answer));
   }
 
  private:
   std::shared_ptr<ReplySink> sink_;
+  std::unique_ptr<const Bytes> body_{};
   bool named_;
 };
 }  // namespace detail
@@ -120,6 +124,7 @@ namespace detail {
 struct NewerState {
   Bytes all{};
   Bytes understood{};
+  std::unique_ptr<const Bytes> borrowed{};  ///< what string_views in the state point into
 };
 }  // namespace detail
 
@@ -144,7 +149,11 @@ class PROCESSHUB_API Worker {
     return *context_;
   }
   /// Runs a coroutine that answers no message: at once, up to its first wait. What it throws is a crash.
-  void spawn(Task<> task) { detail::run_task(tasks(), std::move(task)).handle.resume(); }
+  void spawn(Task<> task) {
+    const auto root = detail::run_task(tasks(), std::move(task));
+    root.place->origin = detail::TaskOrigin::spawned;
+    root.place->handle.resume();
+  }
 
  private:
   friend class WorkerContext;
@@ -368,7 +377,7 @@ class PROCESSHUB_API WorkerContext {
   /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable.
   template <class M>
   void remind(std::string_view name, std::chrono::system_clock::time_point when, const M& message) {
-    remind_raw(name, when, message_name<M>(), encode(message));
+    remind_raw(name, when, message_name<M>(), detail::encode_labelled(message));
   }
   virtual void remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                           std::string_view message, Bytes body);
@@ -382,8 +391,8 @@ class PROCESSHUB_API WorkerContext {
   /// A request failed, and nobody looked at its answer.
   virtual void unheard(const Error&) {}
   static void attach(Worker& worker, WorkerContext* context) { worker.context_ = context; }
-  /// Whether coroutines of the worker wait for something.
-  static bool has_tasks(const Worker& worker) { return worker.tasks_ && worker.tasks_->size() > 0; }
+  /// The coroutines of the worker that wait for something; null: it never had one.
+  static detail::TaskSet* tasks_of(const Worker& worker) { return worker.tasks_.get(); }
   /// Before a worker is destroyed: ends the coroutines that still wait, while what they refer to is there.
   static void end_tasks(Worker& worker) { worker.tasks_.reset(); }
 
@@ -419,7 +428,11 @@ class [[nodiscard]] SleepAwait {
   SleepAwait(WorkerContext& context, std::chrono::milliseconds delay) : context_(context), delay_(delay) {}
   bool await_ready() const noexcept { return false; }
   void await_suspend(std::coroutine_handle<> waiting) {
-    context_.after(delay_, [waiting] { waiting.resume(); });
+    if (!present_trace()) return static_cast<void>(context_.after(delay_, [waiting] { waiting.resume(); }));
+    context_.after(delay_, [waiting, trace = present_trace()] {
+      const TraceScope scope(trace);
+      waiting.resume();
+    });
   }
   void await_resume() const noexcept {}
 

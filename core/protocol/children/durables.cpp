@@ -30,11 +30,12 @@ void Durables::list(std::vector<Concern>& out) const {
     out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
                    "the log of this node says what the store says; if nothing, look at its disk, its server, "
                    "its locks and its synchronous standbys"});
-  else if (answered_in_ >= kSlow)
+  else if (slowest_ >= kSlow)
     out.push_back({"store_slow", false,
-                   "the store took " + seconds_text(answered_in_) +
+                   "the store took " + seconds_text(slowest_) +
                        " to answer, and so does every call that changes a durable child",
                    "look at the load of its disk or server"});
+  if (!refused_.empty()) out.push_back(refusal());
   if (risk_ != nullptr)
     out.push_back({"store_unsafe", false,
                    std::string("the store can lose what durable children have answered: ") + risk_,
@@ -47,6 +48,37 @@ void Durables::list(std::vector<Concern>& out) const {
          "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
              unreadable_.begin()->second + "'",
          "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
+}
+
+Concern Durables::refusal() const {
+  const auto& first = refused_.front();
+  const auto* child = registry_.find(first.uid);
+  const auto id = child != nullptr && child->spec ? std::string(child->spec->spec.id) : first.id;
+  const auto others = refused_.size() == 1 ? "" : " and " + std::to_string(refused_.size() - 1) + " more";
+  return {"store_refuses", true,
+          "the store refuses a request for " + (id.empty() ? "this node" : "child '" + id + "'") + others +
+              ": " + first.why,
+          "the request is retried, and other children go on; end the session that has the lock, or fix what "
+          "the error names"};
+}
+
+void Durables::note_refused(const std::vector<store::Refused>& refused) {
+  const bool changed =
+      refused.empty() != refused_.empty() || (!refused.empty() && refused[0].uid != refused_[0].uid);
+  refused_ = refused;
+  if (!changed) return;
+  if (refused_.empty())
+    return ctx_.log(LogPart::children, LogLevel::info, "the store takes all requests again");
+  ctx_.log(LogPart::children, LogLevel::error, refusal().text);
+}
+
+/// A member that cannot be reached may have taken over the children of a node that cannot poll the store.
+/// Reads wait behind a save, so each child saves: it answers again when the store has confirmed that it may.
+void Durables::fence_reads() {
+  if (!is_silent()) return fenced_upto_.reset();
+  if (!fenced_upto_ && !membership_.misses_a_member()) return;
+  if (const auto from = fenced_upto_.value_or(0); from != kNoNumber)
+    fenced_upto_ = supervisor_.save_again(from);
 }
 
 std::string Durables::silence() const {
@@ -64,6 +96,8 @@ void Durables::tick() {
   if (!on()) return;
   if (ctx_.now >= next_look_) look();
   judge_reach();
+  fence_reads();
+  stopped_.expire(ctx_.now);
 }
 
 /// While this node alone does not reach the store, others have to run its durable children. Both must have
@@ -83,6 +117,7 @@ void Durables::judge_reach() {
 
 Time Durables::next_deadline() const {
   if (!on()) return kNever;
+  if (fenced_upto_.value_or(kNoNumber) != kNoNumber) return ctx_.now;
   auto next = next_look_;
   if (asked_at_ != kNever && reach_ != StoreReach::lost)
     next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
@@ -164,7 +199,13 @@ void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
 }
 
 void Durables::on_looked(const store::Answer& news) {
-  answered_in_ = ctx_.now - asked_at_;
+  constexpr Duration kSlowIsShown = std::chrono::seconds(5);
+  const Duration took = std::max(ctx_.now - asked_at_, news.slowest);
+  if (took >= kSlow || ctx_.now - slowest_at_ > kSlowIsShown) {
+    slowest_ = took;
+    slowest_at_ = ctx_.now;
+  }
+  note_refused(news.refused);
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
   asked_at_ = kNever;
   risk_ = news.risk;
@@ -210,7 +251,7 @@ void Durables::take(const store::Answer& news) {
     if (row.erased) {
       if (lives) registry_.remove_spec(row.uid);
       awaited_.on_erased(row.uid);
-      if (const auto record = read_ ? nullptr : read_spec(row))
+      if (const auto record = read_ && !lives ? nullptr : read_spec(row))
         events_.on_stopped_before(record->spec.whole(), row.uid.origin);
     } else if (lives) {
       see_claim(*child, row.generation);

@@ -14,6 +14,7 @@
 #include <vector>
 
 #include "core/protocol/children/awaited_erasures.hpp"
+#include "core/protocol/children/recent_stops.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/children/vacancies.hpp"
 #include "core/protocol/context.hpp"
@@ -61,6 +62,7 @@ class Durables {
   bool look_for(const std::string& id);
   /// Of such an id, too. True: its child was removed, and the store may still have it.
   bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
+  RecentStops& stopped() { return stopped_; }
   void list(std::vector<Concern>& out) const;
   /// What the store has kept waiting for long; empty: it answers.
   std::string silence() const;
@@ -99,6 +101,9 @@ class Durables {
 
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
   void judge_reach();
+  void fence_reads();
+  void note_refused(const std::vector<store::Refused>& refused);
+  Concern refusal() const;
   void look();
   void on_looked(const store::Answer& news);
   void on_renewed(const store::Renew& renew, store::Outcome outcome);
@@ -121,9 +126,13 @@ class Durables {
   std::uint32_t to_save_again_ = kNoNumber;  ///< where the supervisor goes on with that
   const char* risk_ = nullptr;
   Time next_look_{};
-  Time asked_at_ = kNever;     ///< what is not answered yet
-  Time steady_from_ = kNever;  ///< the store has answered ever since
-  Duration answered_in_{};     ///< the last time
+  Time asked_at_ = kNever;                      ///< what is not answered yet
+  Time steady_from_ = kNever;                   ///< the store has answered ever since
+  Duration slowest_{};                          ///< of its answers since …
+  Time slowest_at_{};                           ///< … then
+  std::optional<std::uint32_t> fenced_upto_{};  ///< as to_save_again_, during a silence
+  std::vector<store::Refused> refused_{};
+  RecentStops stopped_{on()};
   StoreReach reach_ = StoreReach::unsure;
   std::vector<NodeId> alive_{};
   /// One that lives by the store's word and is not up here, or a member of which the store knows nothing.

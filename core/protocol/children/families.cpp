@@ -7,18 +7,20 @@
 
 namespace processhub::protocol {
 
-/// With all that belongs to it and is not durable, the deepest first.
-void Families::end(const Child& child) {
+/// With all that belongs to it, the deepest first.
+void Families::end(const Child& child, bool durable_too) {
   std::vector<Uid> all{child.uid};
   HashSet<Uid, UidHash> met{child.uid};  // two sides of a cut may have made each other's parent
   for (std::size_t i = 0; i < all.size(); ++i) {
     for (const auto slot : registry_.children_of(registry_.find(all[i])->spec->spec.id))
-      if (const auto* one = registry_.at(slot); !one->durable() && met.insert(one->uid).second)
+      if (const auto* one = registry_.at(slot);
+          (durable_too || !one->durable()) && met.insert(one->uid).second)
         all.push_back(one->uid);
   }
   for (; !all.empty(); all.pop_back()) {
     const auto* one = registry_.find(all.back());
     ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", one->spec->spec.id);
+    if (durable_too) durables_.stopped().add(one->spec->spec.id, ctx_.now);
     registry_sync_.remove_spec(all.back());
   }
 }
@@ -39,6 +41,7 @@ void Families::note_lost(const std::string& parent, Time due) {
 
 /// News of the two may come in any order, and be repaired late.
 void Families::on_inserted(const std::vector<std::string>& ids) {
+  for (const auto& id : ids) durables_.stopped().remove(id);
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
   const auto patience = 2 * Duration(ctx_.config.sync_interval) + std::chrono::seconds(1);
   for (const auto& id : ids) {
@@ -63,14 +66,16 @@ bool Families::is_ours(const Child& child) const {
 
 /// False: all that are left live on.
 bool Families::end_orphans(const std::string& parent) {
+  const bool was_stopped = durables_.stopped().contains(parent);  // only this node knows that
   bool some = false;
   for (const auto slot : registry_.children_of(parent)) {
     const auto* child = registry_.at(slot);
-    if (child == nullptr || !child->spec || child->durable()) continue;
+    if (child == nullptr || !child->spec || (child->durable() && !was_stopped)) continue;
     some = true;
-    if (is_ours(*child)) end(*child);
+    if (was_stopped || is_ours(*child)) end(*child, was_stopped);
   }
-  if (!some) ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
+  if (!some && !was_stopped)
+    ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
   return some;
 }
 

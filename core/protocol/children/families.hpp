@@ -1,7 +1,7 @@
 // Families: children that belong to others, where nobody asks for a stop. (What a stop takes along is the
 // business of Requests.) A crash ends those that crash with their parent, and what has lost its parent ends:
-// it was started on one side while the parent was stopped on the other. Not so a durable child: its parent
-// may have gone with all nodes, or by a start that failed, and nobody has asked to erase it.
+// it was started on one side while the parent was stopped on the other. A durable child ends only if this
+// node has stopped its parent: the parent may also have gone with all nodes, or by a start that failed.
 #pragma once
 
 #include <map>
@@ -32,7 +32,7 @@ class Families {
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
 
  private:
-  void end(const Child& child);
+  void end(const Child& child, bool durable_too = false);
   void note_lost(const std::string& parent, Time due);
   bool end_orphans(const std::string& parent);
   bool is_ours(const Child& child) const;

@@ -166,6 +166,7 @@ void Quarantine::apply(Child& child) {
     auto value = child.value->next(ctx_.self());
     value.failed = true;
     value.why = failure_of(*active);
+    value.failed_at = {};
     registry_sync_.set_value(uid, value);
     const auto* there = child.entry_of(active->node);
     events_.on_quarantined(child, there != nullptr && there->state == InstanceState::running);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <span>
 
+#include "core/metadata.hpp"
 #include "core/text/shortened.hpp"
 
 namespace processhub::protocol {
@@ -273,6 +274,7 @@ std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
     op.stop.result.children.reserve(op.items.capacity());
   }
   if (op.token != 0) quarantine_.release(child.spec->spec.id);
+  if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
   add_item(op, std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   for (const auto& e : child.entries())
@@ -440,6 +442,8 @@ void Requests::change_value(Token token, const std::string& child_id,
 }
 
 void Requests::on(event::UpdateMetadata update) {
+  if (auto good = check_metadata(update.metadata); !good)
+    return ctx_.emit(effect::CompleteVoid{update.token, good});
   change_value(update.token, update.id,
                [&](const SpecValue& v) { return v.noted_as(std::move(update.metadata), ctx_.self()); });
 }

@@ -71,6 +71,7 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
                         bool keep_state) {
   if (child.serial != 0) by_serial_.erase(key_of(child.serial));
   child.serial = ++last_serial_;
+  child.resting = false;
   child.reason = run_reason(reason);
   child.state = child.only_prepared ? LocalState::prepared : LocalState::starting;
   if (child.crashes) child.crashes->restart_at = kNever;
@@ -256,7 +257,7 @@ void Supervisor::await_removal(LocalChild& child) {
 
 void Supervisor::demote(LocalChild& child) {
   if (child.state != LocalState::running || child.demoting) return;
-  if (child.durable()) return stop(child.uid, StopReason::move);
+  if (child.durable()) return stop_at_rest(child.uid, false);
   child.demoting = true;
   tell_role(child, Role::passive);
   write_row(child, InstanceState::moving);  // nothing new is sent to it
@@ -294,7 +295,8 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
     return events_.on_finished(child);
   }
-  if (over_intensity(child)) {
+  child.start_failed = down.exit == WorkerExit::start_failed;
+  if (!down.in_retry && over_intensity(child)) {
     child.state = LocalState::failed;
     child.crashes->restart_at = kNever;
     write_row(child, InstanceState::failed);
@@ -309,7 +311,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
 
 /// At once when it is the first time in its window, else after a pause that grows.
 void Supervisor::restart_in_place(LocalChild& child) {
-  const auto ends = child.crashes->times.size();
+  const auto ends = child.crashes ? child.crashes->times.size() : 0;
   if (ends <= 1) {
     write_row(child, InstanceState::restarting);
     return launch(child, StartReason::restart);
@@ -408,8 +410,13 @@ void Supervisor::tick() {
     backoff_.erase(backoff_.begin());
     launch(*child, StartReason::restart);
   }
+  while (!rests_.empty() && rests_.begin()->first <= ctx_.now)
+    go_on_resting(rests_.extract(rests_.begin()).mapped());
 }
 
-Time Supervisor::next_deadline() const { return backoff_.empty() ? kNever : backoff_.begin()->first.first; }
+Time Supervisor::next_deadline() const {
+  return std::min(backoff_.empty() ? kNever : backoff_.begin()->first.first,
+                  rests_.empty() ? kNever : rests_.begin()->first);
+}
 
 }  // namespace processhub::protocol

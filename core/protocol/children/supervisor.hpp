@@ -49,6 +49,8 @@ struct LocalChild {
   bool renewed = false;        ///< it stops to start again
   bool demoting = false;       ///< its worker was told, and has not taken the role yet
   bool ended = false;          ///< by itself, and for good: what belongs to it ends first
+  bool resting = false;        ///< of a durable one: it stops as soon as it has nothing open
+  bool start_failed = false;   ///< its last worker did not come up
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
@@ -83,6 +85,8 @@ class SupervisorEvents {
   virtual void on_frozen(const LocalChild& child, event::WorkerFrozen& frozen) = 0;
   /// A frozen one goes on here.
   virtual void on_thawed(const LocalChild& child) = 0;
+  /// It has not come to rest for stop_at_rest(), and goes on.
+  virtual void on_restless(const LocalChild& child) = 0;
   virtual void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) = 0;
   virtual void on_prepared(const LocalChild& child) = 0;
   virtual void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) = 0;
@@ -107,6 +111,9 @@ class Supervisor {
 
   void start(const Child& child, std::uint64_t epoch, Role role, StartReason reason, bool unseen);
   void stop(const Uid& uid, StopReason reason, effect::Teardown teardown = effect::Teardown::full);
+  /// For the move of a durable child: it stops when it has no open call and no suspended handler. If that
+  /// takes too long it stops all the same, unless `patient`.
+  void stop_at_rest(const Uid& uid, bool patient);
   /// Its first start here goes on with this.
   void bring(const Uid& uid, event::Brought brought) { brought_[uid] = std::move(brought); }
   /// Its worker stops and starts again in place, with the next `restarts`, and is not counted as crashed; one
@@ -163,6 +170,12 @@ class Supervisor {
   /// Serials count up as uids do, and share their index.
   static Uid key_of(std::uint64_t serial) { return {{}, serial}; }
 
+  struct Rest {
+    std::uint64_t serial = 0;
+    bool patient = false;
+    bool held = false;
+  };
+  void go_on_resting(Rest rest);
   void tell_role(const LocalChild& child, Role role);
   static void end_demotion(LocalChild& child);
   LocalChild& add(const Child& child, std::uint64_t epoch, Role role);
@@ -191,6 +204,7 @@ class Supervisor {
   UidIndex by_serial_{};
   std::map<std::pair<Time, Uid>, LocalChild*> backoff_{};
   std::map<std::uint64_t, std::vector<PostedMessage>> came_back_{};  ///< by serial, until its WorkerDown
+  std::multimap<Time, Rest> rests_{};                                ///< by when their next step is due
   std::uint64_t last_serial_ = 0;
   std::size_t prepared_ = 0;
   std::map<Uid, event::Brought> brought_{};

@@ -7,11 +7,46 @@
 
 namespace processhub::protocol {
 
+namespace {
+/// For so long a resting worker takes all messages, and its calls get the traces by which it knows its
+/// callbacks.
+constexpr Duration kServesOn = std::chrono::milliseconds(1'500);
+}  // namespace
+
+void Supervisor::stop_at_rest(const Uid& uid, bool patient) {
+  auto* child = find(uid);
+  if (child == nullptr || !child->saves() || child->state != LocalState::running)
+    return stop(uid, StopReason::move);
+  if (std::exchange(child->resting, true)) return;
+  freeze(*child, false, false);
+  rests_.emplace(ctx_.now + kServesOn, Rest{child->serial, patient});
+}
+
+void Supervisor::go_on_resting(Rest rest) {
+  auto* child = running_as(rest.serial);
+  if (child == nullptr || child->state != LocalState::running) return;
+  if (!std::exchange(rest.held, true)) {
+    freeze(*child, false, true);
+    rests_.emplace(ctx_.now + (rest.patient ? kServesOn : shutdown_timeout(*child)), rest);
+  } else if (rest.patient) {
+    cancel_freeze(*child);
+  } else {
+    ctx_.note(LogPart::moves, LogLevel::warn,
+              "moves with open calls, which did not end within shutdown_timeout", child->spec->spec.id);
+    stop(child->uid, StopReason::move);
+  }
+}
+
 /// What it had not begun waits for its next life, before all that comes later: nothing new is sent to a row
 /// that says moving.
 void Supervisor::on(event::WorkerFrozen& frozen) {
   auto* child = running_as(frozen.serial);
   if (child == nullptr) return;
+  if (child->resting && child->state == LocalState::running) {
+    child->resting = false;
+    if (!frozen.frozen) return events_.on_restless(*child);
+    stop(child->uid, StopReason::move);
+  }
   if (!frozen.frozen) {
     if (child->state == LocalState::running) events_.on_freeze_failed(*child, frozen);
     return;

@@ -89,7 +89,8 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (request.kind == ClientRequest::Kind::subscribe) {
     sent = subscribe(id, number);
   } else if (request.kind == ClientRequest::Kind::admin) {
-    sent = link.session.request({number, std::move(request.name), std::move(request.body)});
+    sent = link.session.request({number, std::move(request.name), std::move(request.body),
+                                 link.session.clock().convert(request.deadline)});
   } else {
     CallRequest call;
     call.token = request.kind == ClientRequest::Kind::call ? number : 0;

@@ -55,7 +55,7 @@ void ClientSession::on_frame(Time now, std::string_view frame) {
   if (!type) return end("the node speaks another protocol version, or is no ProcessHub node");
   switch (*type) {
     case FrameType::hello:
-      return on_hello(frame);
+      return on_hello(now, frame);
     case FrameType::refusal:
       return on_refusal(frame);
     case FrameType::session:
@@ -69,11 +69,12 @@ void ClientSession::on_frame(Time now, std::string_view frame) {
   }
 }
 
-void ClientSession::on_hello(std::string_view body) {
+void ClientSession::on_hello(Time now, std::string_view body) {
   auto h = decode_front<Hello>(body);
   // A hello that answers another nonce belongs to an earlier client at the same address.
   if (!h || h->echo_nonce != nonce_ || state_ != State::greeting) return;
   node_ = h->self.id;
+  clock_.note(now, h->clock);
   if (h->longest_message > 0) longest_ = h->longest_message;
   has_store_ = offers_store(h->self.types);
   SessionLimits limits;
@@ -108,6 +109,7 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
       call_replies_.push_back(std::move(*answer));
     } else {
       replies_.push_back(std::move(get<AdminReply>(*message)));
+      clock_.note(now, replies_.back().clock);
     }
   });
   if (!good) end("the node sent a broken frame");

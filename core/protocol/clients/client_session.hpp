@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/protocol/clients/node_clock.hpp"
 #include "core/protocol/links/link_session.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -35,6 +36,8 @@ class ClientSession {
   /// Some of its cluster's children may be durable.
   bool has_store() const { return has_store_; }
 
+  const NodeClock& clock() const { return clock_; }
+
   /// Goes out when the session is open. False: it is larger than a session takes.
   bool request(AdminRequest request);
   /// A call (or a cast: token 0) of an open session. False: it is too large, or too much waits.
@@ -54,7 +57,7 @@ class ClientSession {
   std::optional<Bytes> goodbye();
 
  private:
-  void on_hello(std::string_view body);
+  void on_hello(Time now, std::string_view body);
   void on_refusal(std::string_view body);
   void on_session_frame(Time now, std::string_view rest);
   void end(std::string why);
@@ -70,6 +73,7 @@ class ClientSession {
   bool has_store_ = false;
   bool leaving_ = false;
   Time hello_due_{};
+  NodeClock clock_{};
   std::optional<LinkSession> session_{};
   std::vector<AdminRequest> waiting_{};
   std::deque<AdminReply> replies_{};

@@ -26,6 +26,17 @@ std::chrono::milliseconds* timeout_of(Event& event) {
   return nullptr;
 }
 
+Time not_after(Event& event) {
+  return visit(
+      [](const auto& e) {
+        if constexpr (requires { e.not_after; })
+          return e.not_after;
+        else
+          return kNever;
+      },
+      event);
+}
+
 const Error kNoQuorum{ErrorCode::partitioned, "no quorum on this side"};
 
 /// There may never be one again: only what has a time limit of its own waits for it, and no start does.
@@ -55,8 +66,9 @@ void Commands::take(Event&& event) {
   if (quorum_.lost() && fails_without_quorum(event)) return refuse(event, kNoQuorum);
   if (queue_.discards(priority))
     return refuse(event, {ErrorCode::discarded, "the queue is locked and takes nothing in"});
-  const auto* timeout = timeout_of(event);
-  const Time deadline = timeout == nullptr ? kNever : ctx_.now + *timeout;
+  auto* timeout = timeout_of(event);
+  if (timeout != nullptr) *timeout = in_range(*timeout);
+  const Time deadline = std::min(not_after(event), timeout == nullptr ? kNever : ctx_.now + *timeout);
   queue_.push(priority, std::move(event), ctx_.now, deadline);
 }
 
@@ -82,6 +94,9 @@ void Commands::refuse_all(const Error& error) {
 
 std::optional<Event> Commands::next() {
   auto next = queue_.pop();
+  for (; next && not_after(next->first) < ctx_.now; next = queue_.pop())
+    refuse(next->first,
+           {ErrorCode::timeout, "the request came to its turn after its deadline; nothing was done"});
   if (!next) return std::nullopt;
   const auto waited = ctx_.now - next->second;
   ctx_.stats.queue_wait_max = std::max(ctx_.stats.queue_wait_max, waited);

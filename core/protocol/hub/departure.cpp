@@ -56,10 +56,18 @@ void Departure::check() {
   if (!token_) return;
   const bool late = ctx_.now >= until_;
   if (!said_) {
+    if (supervisor_.count() == 0 && calls_.held() != 0 && nobody_stays())
+      calls_.fail_held({ErrorCode::stopped, "all nodes are leaving"});
     if (is_ready() && quorum_.retire()) say_leave();
     return;
   }
   if (late || (links_.all_idle() && supervisor_.count() == 0)) end();
+}
+
+bool Departure::nobody_stays() const {
+  return std::ranges::all_of(membership_.up_peers(), [this](NodeId peer) {
+    return membership_.members().at(peer).record.status == MemberStatus::leaving;
+  });
 }
 
 /// To say that it leaves.

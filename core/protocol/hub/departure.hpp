@@ -39,6 +39,7 @@ class Departure {
   bool over() const { return terminated_ || left_; }
 
  private:
+  bool nobody_stays() const;
   bool is_ready();
   bool said_farewell();
   void answer_farewells();

@@ -290,6 +290,7 @@ class HubCore::Parts final : public Registry::Listener,
     handover.on_frozen(child, frozen);
   }
   void on_thawed(const LocalChild& child) override { topics.on_worker_up(child.serial); }
+  void on_restless(const LocalChild& child) override;
   void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) override {
     handover.on_freeze_failed(child, answer);
   }
@@ -393,7 +394,7 @@ class HubCore::Parts final : public Registry::Listener,
   /// `by`: whose session brought a copy; no node: it came by itself.
   void take_publication(std::string_view frame, NodeId by);
   Result<void> take_crash_report(const Principal* who, std::string_view report);
-  void mark_failed(const Uid& uid, const std::string& id, const std::string& why);
+  void mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start = false);
   void pass_on_place(const Child& child);
   NodeId next_place(const Child& child) const;
   ChildReport report_child(const std::string& id);

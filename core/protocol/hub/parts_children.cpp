@@ -119,10 +119,17 @@ void HubCore::Parts::on(NodeId, StartFailed& m) {
 }
 
 void HubCore::Parts::on_failed(const LocalChild& child, const std::string& why) {
-  mark_failed(child.uid, child.spec->spec.id, why);
+  mark_failed(child.uid, child.spec->spec.id, why, child.durable() && child.start_failed);
 }
 
-void HubCore::Parts::mark_failed(const Uid& uid, const std::string& id, const std::string& why) {
+void HubCore::Parts::on_restless(const LocalChild& child) {
+  ctx.note(LogPart::moves, LogLevel::info, "moves later, it waits for answers of its own",
+           child.spec->spec.id);
+  if (auto* known = registry.find(child.uid)) placement.enqueue(*known);
+}
+
+void HubCore::Parts::mark_failed(const Uid& uid, const std::string& id, const std::string& why,
+                                 bool in_start) {
   ctx.hook(hook::ChildFailed{id, why});
   restarts.end(uid, Error{ErrorCode::start_failed, why});
   auto* known = registry.find(uid);
@@ -130,6 +137,7 @@ void HubCore::Parts::mark_failed(const Uid& uid, const std::string& id, const st
   auto value = known->value->next(ctx.self());
   value.failed = true;
   value.why = why;
+  value.failed_at = in_start ? ctx.self() : NodeId();
   registry_sync.set_value(uid, value);
 }
 
@@ -137,6 +145,7 @@ void HubCore::Parts::on_finished(const LocalChild& child) {
   auto* known = registry.find(child.uid);
   if (known == nullptr || !known->spec) return;
   const std::string id = known->spec->spec.id;
+  durables.stopped().add(id, ctx.now);
   if (!registry.parents().contains(id)) return remove_child(*known);
   supervisor.await_removal(*supervisor.find(child.uid));
   requests.end_family(id);

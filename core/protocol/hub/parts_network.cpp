@@ -70,6 +70,7 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
   if (topics.on_client(client, request) || calls.on_client(client, request)) return;
   effect::AdminQuery query{client, request.request, std::move(request.verb), std::move(request.args), {}};
   query.who = who;
+  if (request.deadline != Time{}) query.deadline = request.deadline;
   if (query.verb == "inspect") return own.census.ask(std::move(query));
   // "explain/ID": the core does not look into arguments.
   constexpr std::string_view kExplain = "explain/";
@@ -80,7 +81,8 @@ void HubCore::Parts::on_client_request(std::uint64_t client, const PrincipalPtr&
 }
 
 void HubCore::Parts::on(event::AdminAnswered& e) {
-  if (links.give_client(e.client, AdminReply{e.request, e.code, std::move(e.body)}) || e.too_long.empty())
+  if (links.give_client(e.client, AdminReply{e.request, e.code, std::move(e.body), ctx.now}) ||
+      e.too_long.empty())
     return;
   links.send_client(e.client, AdminReply{e.request, e.too_long_code, std::move(e.too_long)});
 }

@@ -1,5 +1,7 @@
 #include "core/protocol/links/link_session.hpp"
 
+#include "core/protocol/wire/little_endian.hpp"
+
 #include <algorithm>
 #include <utility>
 
@@ -54,7 +56,7 @@ bool LinkSession::give(Lane lane, AdminReply& reply) {
   if (!LaneQueue::is_long(reply.body)) return send(lane, reply);
   Bytes head;
   Writer w(head);
-  w.array(3);  // its fields
+  w.array(3);  // without the optional clock, so that the body comes last
   w.uint(reply.request);
   w.uint(reply.code);
   w.text_head(reply.body.size());
@@ -215,6 +217,39 @@ void LinkSession::learn(Time now, Out& out, const Sent& last, std::uint64_t byte
   out.window_full = false;
 }
 
+namespace {
+
+bool is_last_fragment(const Bytes& frame) { return (frame[kSessionFlagsAt] & kFlagLastFragment) != 0; }
+
+/// `begun` is the start of the long part's first frame, until its last frame has passed.
+void follow_long_part(Bytes& begun, const Bytes& fragment) {
+  constexpr std::size_t kEnoughForHeaders = 2048;
+  if (is_last_fragment(fragment))
+    begun.clear();
+  else if (begun.empty())
+    begun = fragment.substr(0, kEnoughForHeaders);
+}
+
+}  // namespace
+
+void LinkSession::drain(Lane lane, const Deliver& take) {
+  auto& out = lanes_[static_cast<int>(lane)];
+  const auto see = [&](const Bytes& frame) {
+    if (!LaneQueue::is_fragment(frame)) {
+      auto parts = std::string_view(frame).substr(kSessionHeaderSize);
+      while (const auto part = take_part(parts)) take(*part);
+      return;
+    }
+    if (is_last_fragment(frame)) {
+      const auto head = std::string_view(out.begun.empty() ? frame : out.begun).substr(kSessionHeaderSize);
+      take({load_le<std::uint16_t>(head.data()), head.substr(kPartHeaderSize)});
+    }
+    follow_long_part(out.begun, frame);
+  };
+  for (; !out.unacked.empty(); out.unacked.pop_front()) see(out.unacked.front().frame);
+  while (!out.queue.empty()) see(out.queue.take());
+}
+
 void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
   auto& out = lanes_[static_cast<int>(lane)];
   Sent last;
@@ -225,6 +260,7 @@ void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
     last = std::move(out.unacked.front());
     out.unacked.pop_front();
     bytes += last.frame.size();
+    if (LaneQueue::is_fragment(last.frame)) follow_long_part(out.begun, last.frame);
     auto& queued = LaneQueue::is_fragment(last.frame) ? out.long_bytes : out.bytes;
     queued -= std::min<std::uint64_t>(queued, last.frame.size() - kSessionHeaderSize);
   }

@@ -117,6 +117,9 @@ class LinkSession {
   Bytes bare_ack() const;
   /// Nothing queued and nothing unacknowledged.
   bool idle() const;
+  /// For the end of the session: hands over every part of the lane that is not acknowledged. Of a long part
+  /// only the beginning is given.
+  void drain(Lane lane, const Deliver& take);
   /// Frames of the peer wait here for one before them.
   bool has_gap() const { return in_[0].gap || in_[1].gap; }
   std::uint64_t queued_bytes(Lane lane) const {
@@ -150,6 +153,7 @@ class LinkSession {
     std::uint64_t under_way = 0;          ///< bytes of `unacked`
     std::uint64_t window = kFirstWindow;  ///< what they may be
     Time shrunk{-1'000'000};
+    Bytes begun{};  ///< the first frame of a long part of which only some frames are acknowledged
     bool window_full = false;
   };
   struct In {

@@ -117,6 +117,7 @@ void Links::end_session(NodeId id) {
   if (!peer.session) return;
   sessions_.erase(peer.session->id());
   ctx_.stats.resends += peer.session->resends();
+  peer.session->drain(Lane::data, [&](const Part& part) { count_if_cast(id, part); });
   peer.session.reset();
   touched_.insert(id);
   peer.without_session = ctx_.now;
@@ -141,6 +142,17 @@ void Links::close(NodeId id) {
 NodeId Links::peer_at(LinkId link) const {
   auto it = links_.find(link);
   return it == links_.end() ? NodeId{} : it->second;
+}
+
+/// The callers of calls are told by the end of the session; nobody would be told of a cast.
+void Links::count_if_cast(NodeId to, const Part& part) {
+  const auto request =
+      part.kind == message_kind<CallRequest>() ? decode_body<CallRequest>(part.body) : std::nullopt;
+  if (!request || request->token != 0) return;
+  ctx_.count_dead_letter(ErrorCode::unknown);
+  ctx_.hook(hook::DeadLetter{
+      request->id, request->message,
+      "the link to " + to.str() + " ended before the cast was acknowledged; it may have been delivered"});
 }
 
 Hello Links::own_hello() {

@@ -207,6 +207,7 @@ class Links {
   void say_hello(NodeId id, Peer& peer);
   void say_hello_to_seed(Seed& seed);
   bool try_seed(const std::string& endpoint, Seed& seed);
+  void count_if_cast(NodeId to, const Part& part);
   Hello own_hello();
   void send_frame(NodeId id, Peer& peer, Bytes frame);
   void on_heard_directly(NodeId id, const SessionHeader& header);

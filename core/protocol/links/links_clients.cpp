@@ -27,6 +27,7 @@ void Links::on_client_hello(RouteId route, const PrincipalPtr& who, const Hello&
   clients_.try_emplace(id, Client{route, LinkSession(id, limits()), ctx_.now, ctx_.now, false, who});
   auto answer = own_hello();
   answer.nonce = nonce;
+  answer.clock = ctx_.now;
   answer.echo_nonce = h.nonce;
   answer.link_token = id;  // a client in another language need not know how it is made
   ctx_.emit(effect::SendRoute{route, hello_frame(answer)});

@@ -107,6 +107,11 @@ class Membership final : private SuspicionEvents {
   std::size_t up_count() const { return view_.size(); }
   /// It has joined alone, and none of its seeds has ever led to another node.
   bool is_lost() const { return joined() && search_.is_lost(); }
+  /// Some node may be running out of this node's sight. O(members).
+  bool misses_a_member() const {
+    return is_lost() ||
+           std::ranges::any_of(infos(), [](const NodeInfo& node) { return node.state == NodeState::down; });
+  }
   void list(std::vector<Concern>& out) const { search_.list(out, joined()); }
   /// Somebody is joining, or the last other member went so recently that it may be on its way back: a rolling
   /// restart that does not wait between two nodes.

@@ -19,11 +19,15 @@ void SeedSearch::start() {
 
 /// It stays a seed: a name leads to others, too, and so may the address of a load balancer.
 bool SeedSearch::on_own_endpoint(const std::string& endpoint) {
-  if (auto* seed = seeds_.find(endpoint)) seed->itself = true;
-  if (!has_name(endpoint)) return false;
+  const bool shared = !is_loopback_of(endpoint, ctx_.identity.router_endpoint);
+  if (auto* seed = seeds_.find(endpoint)) {
+    seed->itself = true;
+    seed->shared = shared;
+  }
+  if (!shared) return false;
   due_ = std::min(due_, ctx_.now + own_again_);
   own_again_ = std::min<Duration>(own_again_ * 2, ctx_.config.discover_interval);
-  return true;
+  return has_name(endpoint);
 }
 
 void SeedSearch::on_seed_down(const std::string& endpoint, bool barred, bool joined) {
@@ -46,8 +50,9 @@ bool SeedSearch::take_turn() {
 void SeedSearch::try_seeds() {
   for (const auto& seed : seeds_.all()) {
     const bool met = static_cast<bool>(members_.up_at(seed.endpoint));
-    // Behind a name there may be one that no member has met.
-    if (!met && (has_name(seed.endpoint) || !members_.is_up(seed.led_to))) links_.try_endpoint(seed.endpoint);
+    // Behind a name or a load balancer there may be one that no member has met.
+    const bool many = has_name(seed.endpoint) || seed.shared;
+    if (!met && (many || !members_.is_up(seed.led_to))) links_.try_endpoint(seed.endpoint);
   }
 }
 
@@ -76,7 +81,7 @@ bool SeedSearch::awaits_seeds() {
       awaited_ = node;
       return true;
     }
-    if (node || seed.is_own()) continue;
+    if (node || (seed.is_own() && !seed.shared)) continue;
     if (seed.refuses && met_a_cluster()) continue;
     if (!waited || (seed.barred && view_.size() == 1)) return true;
   }

@@ -25,7 +25,7 @@ class SeedSearch {
   void start();
   /// Another node has been up.
   void on_met() { met_ = true; }
-  /// False: the address is this node's own for ever.
+  /// False: it is a numeric address, which a join by hand takes for this node's own.
   bool on_own_endpoint(const std::string& endpoint);
   void on_seed_down(const std::string& endpoint, bool barred, bool joined);
 
@@ -53,7 +53,7 @@ class SeedSearch {
   const AgreedView& view_;
   MembershipEvents& events_;
   bool met_ = false;
-  Duration own_again_{};  ///< until a name that led to this node is tried anew
+  Duration own_again_{};  ///< until a seed that led to this node is tried anew
   Time due_{};
   Time started_{};
   NodeId awaited_{};  ///< while joining: the member whose snapshot was missing at the last look

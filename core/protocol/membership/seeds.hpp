@@ -19,14 +19,24 @@ inline bool has_name(std::string_view endpoint) {
          host.substr(0, host.rfind(':')).find_first_not_of("0123456789.") != std::string_view::npos;
 }
 
+/// `endpoint` has led to the node at `router`, and cannot lead elsewhere: it is that port on the loopback.
+/// Any other address may be a load balancer's.
+inline bool is_loopback_of(std::string_view endpoint, std::string_view router) {
+  const auto host = endpoint.substr(std::min(endpoint.size(), endpoint.find("//") + 2));
+  const bool loopback =
+      host.starts_with("127.") || host.starts_with("localhost:") || host.starts_with("[::1]");
+  return loopback && router.ends_with(host.substr(host.rfind(':')));
+}
+
 struct Seed {
   std::string endpoint{};
   NodeId led_to{};       ///< who answered there last
   bool itself = false;   ///< this node did
   bool barred = false;   ///< this node's key is not accepted there
   bool refuses = false;  ///< connections: nobody listens there
+  bool shared = false;   ///< it led to this node, and may lead to others
 
-  /// Nobody else will ever answer there.
+  /// So far only this node has answered at this numeric address.
   bool is_own() const { return itself && !led_to && !has_name(endpoint); }
 };
 

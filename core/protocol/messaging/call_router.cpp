@@ -163,9 +163,13 @@ Time CallRouter::next_deadline() const {
       std::min({calls_.next_deadline(), drains_.next_deadline(), held_.next_deadline()}));
 }
 
-void CallRouter::fail_all(const Error& error) {
+void CallRouter::fail_held(const Error& error) {
   calls_.give_up_retries();
   held_.end_all(error);
+}
+
+void CallRouter::fail_all(const Error& error) {
+  fail_held(error);
   calls_.end_all(error);
 }
 

@@ -64,6 +64,8 @@ class CallRouter {
   void tick();
   Time next_deadline() const;
   void fail_all(const Error& error);
+  /// Only those that wait for a child to run.
+  void fail_held(const Error& error);
   std::size_t open_calls() const { return calls_.size(); }
   /// Messages that wait for a child in transit.
   std::size_t held() const { return held_.size(); }

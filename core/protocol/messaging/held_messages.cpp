@@ -132,8 +132,7 @@ void HeldMessages::end_all(const Error& error) {
     const auto all = [](CallRequest&, Time) { return true; };
     pass_on_left(waiting, id, budget, all);
     for (const auto* line : {&waiting.passed, &waiting.fresh})
-      for (const auto& held : *line)
-        if (held.request.token != 0) ends_.fail(held.request, error.code, error.message);
+      for (const auto& held : *line) ends_.fail(held.request, error.code, error.message);
   }
   held_.clear();
   count_ = bytes_ = 0;

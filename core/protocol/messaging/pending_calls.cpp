@@ -126,6 +126,8 @@ void PendingCalls::expire(const std::string& silence) {
     for (const auto token : deadlines_.first()) {
       const auto* call = pending_.find(token);
       if (call == nullptr) continue;
+      if (timeouts_.note(call->id, ctx_.now))
+        ctx_.note(LogPart::workers, LogLevel::warn, "calls time out repeatedly", call->id);
       auto why = "no answer from '" + call->id + "' in time";
       if (!silence.empty() && may_be_durable(call->id)) why += ", " + silence;
       complete(token, Error{ErrorCode::timeout, std::move(why)});

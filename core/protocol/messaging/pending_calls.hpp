@@ -16,6 +16,7 @@
 #include "core/protocol/messaging/call_deaths.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
+#include "core/protocol/messaging/repeated_timeouts.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/wire/messages.hpp"
@@ -100,6 +101,7 @@ class PendingCalls {
   std::multimap<Time, Token> again_{};  ///< calls that are sent again then
   Token last_client_token_ = kClientTokens;
   CallNumbers numbers_{};
+  RepeatedTimeouts timeouts_{};
 };
 
 }  // namespace processhub::protocol

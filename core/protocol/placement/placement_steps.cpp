@@ -93,6 +93,9 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::tell_failure:
       return events_.on_failure_unheard(*local);
     case Act::show_failed:
+      if (const auto there = child.value->failed_at;
+          there && child.has_owner(ctx_.self()) && !child.has_owner(there))
+        return registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
       return show(child, InstanceState::failed, child.highest_epoch());
     case Act::release_unheard:  // or a new owner who knows of no later epoch would wait for this node
       if (!child.owners().empty()) news_.forwarded(id, child.owners()[0]);
@@ -114,11 +117,13 @@ void Placement::stop(const Child& child, const Step& step) {
   const bool loses_nothing =
       step.reason == StopReason::move || (step.reason == StopReason::shutdown && child.durable());
   const auto level = loses_nothing ? LogLevel::info : LogLevel::warn;
+  const bool moves = step.reason == StopReason::move;
+  if (const auto* local = supervisor_.find(child.uid); moves && local != nullptr && local->resting) return;
   if (step.why != nullptr && step.node)
     ctx_.note(LogPart::moves, level, "stopped, " + step.node.str() + " " + step.why, child.spec->spec.id);
   else if (step.why != nullptr)
     ctx_.note(LogPart::moves, level, step.why, child.spec->spec.id);
-  supervisor_.stop(child.uid, step.reason);
+  moves ? supervisor_.stop_at_rest(child.uid, handover_.hot()) : supervisor_.stop(child.uid, step.reason);
 }
 
 /// Of a child that has no worker here.
@@ -240,7 +245,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
       enqueue(*child);  // a row without a worker
       continue;
     }
-    if (local->state == LocalState::stopping || local->ended) continue;
+    if (local->state == LocalState::stopping || local->ended || local->resting) continue;
     // One that starts may have come with a state a moment ago: it is asked for again when it runs.
     const bool hot =
         hands_over(*child) && (local->state == LocalState::running || local->state == LocalState::frozen ||
@@ -255,7 +260,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
   MoveNews::before(ctx_, ctx_.self(), from, std::move(ids));
   for (const auto& uid : going) {
     news_.leaving(uid, from);
-    supervisor_.stop(uid, StopReason::move);
+    supervisor_.stop_at_rest(uid, handover_.hot());
   }
 }
 

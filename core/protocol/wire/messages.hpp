@@ -130,9 +130,10 @@ struct Hello {
   std::uint64_t longest_message = 0;  ///< that it takes, in bytes; 0: not said
   std::uint64_t options_rank = 0;     ///< how firmly it holds its options; 0: not said
   bool one_node = false;              ///< a client that asks only this node, as the tools do
+  Time clock{};                       ///< of a node that greets a client; see AdminRequest::deadline
   PROCESSHUB_FIELDS(version_min, version_max, hub_id, role, self, target_name, target_incarnation, nonce,
                     echo_nonce, link_token, echo_token, options_digest, options, longest_message,
-                    options_rank, one_node)
+                    options_rank, one_node, clock)
 };
 
 struct Refusal {
@@ -329,7 +330,8 @@ struct AdminRequest {
   std::uint64_t request = 0;
   std::string verb{};
   Bytes args{};
-  PROCESSHUB_FIELDS(request, verb, args)
+  Time deadline{};  ///< by the node's clock; it is not begun later. Zero: none
+  PROCESSHUB_FIELDS(request, verb, args, deadline)
 };
 
 struct AdminReply {
@@ -337,7 +339,8 @@ struct AdminReply {
   std::uint64_t request = 0;
   std::uint8_t code = 0;
   Bytes body{};
-  PROCESSHUB_FIELDS(request, code, body)
+  Time clock{};  ///< as in Hello; zero: not said
+  PROCESSHUB_FIELDS(request, code, body, clock)
 };
 /// To a request without a value: nil, or {"error"}.
 AdminReply reply_to(const AdminRequest& request, const Result<void>& done);

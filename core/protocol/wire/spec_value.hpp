@@ -44,7 +44,9 @@ struct SpecValue {
   NodeId placement{};
   Noted noted{};
   Placed placed{};
-  PROCESSHUB_FIELDS(version, writer, failed, why, placement, noted, placed)
+  /// Of a failed durable child: the node whose program could not start it. Another owner tries again.
+  NodeId failed_at{};
+  PROCESSHUB_FIELDS(version, writer, failed, why, placement, noted, placed, failed_at)
 
   /// A copy that wins over this one, to be changed by `by`.
   SpecValue next(NodeId by) const {
@@ -58,6 +60,7 @@ struct SpecValue {
     auto value = next(by);
     value.failed = false;
     value.why.clear();
+    value.failed_at = {};
     return value;
   }
   /// The same for its metadata.

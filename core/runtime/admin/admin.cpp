@@ -13,6 +13,7 @@
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/admin_store.hpp"
 #include "core/runtime/admin/admin_tools.hpp"
+#include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/loop/clock.hpp"
 #include "core/text/shortened.hpp"
 
@@ -308,7 +309,8 @@ void records(AdminAsked& r) {
   const auto after = r.args.text_or("after", {});
   const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
   r.args.done();
-  read_records(r.hub.store(), after, most, r.answer);
+  if (after.empty()) r.hub.note_change(change_of(r.who, {"export", Deed::look_inside, {}, Json()}));
+  read_records(r.hub, after, most, r.answer);
 }
 
 void stored(AdminAsked& r) {
@@ -317,12 +319,19 @@ void stored(AdminAsked& r) {
   describe_record(r.hub.store(), id, r.answer);
 }
 
-void import(AdminAsked& r) {
-  const auto children = r.args.take("children");
-  r.args.done();
+Json records_of(AdminArgs& args) {
+  auto children = args.take("children");
+  args.done();
   if (!children || !children->is_array() || children->empty())
-    r.args.refuse("children", "must be a list of at least one record");
-  import_records(r.hub.store(), *children, r.answer);
+    args.refuse("children", "must be a list of at least one record");
+  return std::move(*children);
+}
+
+void import(AdminAsked& r) { import_records(r.hub.store(), records_of(r.args), r.answer); }
+
+void check_import(AdminAsked& r) {
+  const bool lenient = r.args.flag_or("unknown_fields", false);
+  r.ok(first_mistake(r.hub, records_of(r.args), lenient));
 }
 
 void reset(AdminAsked& r) {
@@ -367,6 +376,7 @@ constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
                            {"records", records, Deed::look_inside},
                            {"stored", stored, Deed::look},
                            {"import", import},
+                           {"check-import", check_import, Deed::look_inside},
                            {"reset", reset},
                            {"freeze", operate<protocol::event::OperatorAction::freeze>},
                            {"unfreeze", operate<protocol::event::OperatorAction::unfreeze>},
@@ -415,6 +425,10 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
       hub.note_refused(*query.who, *no);
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
     }
+    if (const Error late{ErrorCode::timeout, "the request has come after its deadline; nothing was done"};
+        is_change(asked.deed) && boot_now() > query.deadline)
+      return answer({static_cast<std::uint8_t>(late.code), bytes_of(to_json(late))});
+    const RequestDeadline deadline(query.deadline);
     auto change = is_change(asked.deed) ? change_of(query.who.get(), asked) : Change();
     if (asked.deed == Deed::change) hub.note_change(std::exchange(change, {}));
     AdminAsked request{hub,

@@ -71,6 +71,7 @@
 //   stored    id                              {"revision","saved_us","bytes","generation"}: what the store
 //                                             has of a durable child
 //   import    children: [record]              {"children":[{"id","code"?,"error"?}]}; they run a moment later
+//   check-import  children, unknown_fields?   nil, or {"index","error"} of the first record that is wrong
 //   reset     id                              nil; its next life begins from its args
 //
 //   record    {"id","spec","metadata","revision","saved_us","state"?,"state_hex"?,"reminders"?}; state_hex if
@@ -143,6 +144,8 @@ class AdminHub {
   virtual Future<void> unlock(std::uint64_t token) = 0;
   /// Of durable children; null: this node has none.
   virtual store::Store* store() const { return nullptr; }
+  /// Null: this node does not have the type.
+  virtual const WorkerClass* worker_class(std::string_view /*type*/) const { return nullptr; }
   virtual std::vector<WorkerHost::Stuck> stuck_workers() const { return {}; }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;

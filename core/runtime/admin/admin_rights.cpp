@@ -39,6 +39,16 @@ std::vector<std::string_view> ids_in(const AskedDeed& asked, bool touched) {
   return ids;
 }
 
+/// Removes the names of the fields from the end of typed args, and returns them. Empty: it has none.
+Json take_labels(Json& json) {
+  const std::string label(processhub::detail::kFieldsLabel);
+  if (!json.is_array() || json.empty() || !json.back().contains(label) || !json.back()[label].is_array())
+    return Json::array();
+  auto labels = std::move(json.back()[label]);
+  json.erase(json.size() - 1);
+  return labels;
+}
+
 Right right_for(Deed deed) {
   switch (deed) {
     case Deed::look_around:
@@ -75,9 +85,12 @@ Change change_of(const Principal* who, const AskedDeed& asked) {
 }
 
 void mask(Json& json, const std::vector<std::string>& names) {
-  if (names.empty() || !json.is_structured()) return;
+  if (!json.is_structured()) return;
+  const auto labels = take_labels(json);
+  std::size_t at = 0;
   for (auto& [key, value] : json.items()) {
-    if (json.is_object() && std::find(names.begin(), names.end(), key) != names.end())
+    const auto name = json.is_object() ? Json(key) : at < labels.size() ? labels[at++] : Json();
+    if (std::find(names.begin(), names.end(), name) != names.end())
       value = kMasked;
     else
       mask(value, names);

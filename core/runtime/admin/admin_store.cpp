@@ -1,15 +1,20 @@
 #include "core/runtime/admin/admin_store.hpp"
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <set>
 #include <utility>
 #include <vector>
 
 #include "core/hex.hpp"
 #include "core/protocol/children/stored_spec.hpp"
+#include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/durable/record.hpp"
+#include "core/runtime/loop/clock.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::runtime {
 
@@ -32,17 +37,32 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
   return true;
 }
 
-/// Text that is the same bytes when it is read again; nothing: there is none.
-std::optional<Json> readable(const Bytes& msgpack) try {
+/// A multimap's other entries would be lost in JSON.
+bool has_unique_keys(const msgpack::object& value) {
+  if (value.type == msgpack::type::ARRAY)
+    return std::all_of(begin(value.via.array), end(value.via.array),
+                       [](const auto& one) { return has_unique_keys(one); });
+  if (value.type != msgpack::type::MAP) return true;
+  std::set<std::string> keys;
+  return std::all_of(begin(value.via.map), end(value.via.map), [&](const msgpack::object_kv& pair) {
+    return keys.insert(pair.key.as<std::string>()).second && has_unique_keys(pair.val);
+  });
+}
+
+/// JSON from which an import makes the same bytes; nothing: there is none. `typed`: a class reads them, to
+/// which the order of names and the width of numbers mean nothing.
+std::optional<Json> readable(const Bytes& msgpack, bool typed) try {
   auto json = json_of(msgpack);
-  if (bytes_of(Json::parse(json.dump())) != msgpack) return std::nullopt;
+  const auto again = Json::parse(json.dump());
+  typed = typed && has_unique_keys(processhub::detail::Unpacked(msgpack).get());
+  if (typed ? again != json : bytes_of(again) != msgpack) return std::nullopt;
   return json;
 } catch (const std::exception&) {
   return std::nullopt;
 }
 
-void put_bytes(Json& out, const std::string& name, const Bytes& bytes) {
-  if (auto json = readable(bytes)) {
+void put_bytes(Json& out, const std::string& name, const Bytes& bytes, bool typed) {
+  if (auto json = readable(bytes, typed)) {
     out[name] = std::move(*json);
     return;
   }
@@ -65,22 +85,25 @@ void note_damage(Json& out, const char* column, const Bytes* bytes) {
   out["damaged"][column] = std::move(hex);
 }
 
-Json to_json(const store::Row& row, const std::optional<Record>& record) {
+Json to_json(const AdminHub& hub, const store::Row& row, const std::optional<Record>& record) {
+  const WorkerClass* type = nullptr;
   Json out{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}};
   if (const auto stored = protocol::read_spec(row)) {
     const auto spec = stored->spec.whole();
     out["spec"] = spec_json(spec);
     out["metadata"] = spec.metadata;
-    if (!spec.args.bytes().empty()) put_bytes(out, "args", spec.args.bytes());
+    type = hub.worker_class(spec.type);
+    if (!spec.args.bytes().empty())
+      put_bytes(out, "args", spec.args.bytes(), type != nullptr && type->check_args);
   } else {
     note_damage(out, "spec", row.spec.get());
   }
   if (row.record && !record) note_damage(out, "record", row.record.get());
   if (!record) return out;
-  put_bytes(out, "state", record->state);
+  put_bytes(out, "state", record->state, type != nullptr && type->check_state);
   for (const auto& reminder : record->reminders) {
     Json one{{"name", reminder.name}, {"due_us", reminder.due}, {"message", reminder.message}};
-    put_bytes(one, "body", reminder.body);
+    put_bytes(one, "body", reminder.body, type != nullptr && type->find(reminder.message) != nullptr);
     out["reminders"].push_back(std::move(one));
   }
   return out;
@@ -140,6 +163,25 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   return out;
 }
 
+/// What the child's class would not read, or would read as a default.
+Result<void> check_with_class(const AdminHub& hub, const Import& import, bool lenient) {
+  using processhub::detail::UnknownName;
+  const auto spec = protocol::read_spec(*import.claim.spec)->spec.whole();
+  const auto* type = hub.worker_class(spec.type);
+  if (type == nullptr) return {};
+  const auto unknown = lenient ? UnknownName::is_skipped : UnknownName::may_be_misspelt;
+  const processhub::detail::ReadsState reading(unknown);
+  if (const auto good = type->check_args ? type->check_args(spec.args.bytes()) : Result<void>(); !good)
+    return {ErrorCode::invalid, "args: " + good.error().message};
+  if (!import.record || !type->check_state) return {};
+  const auto record = decode_record(*import.record);
+  for (const auto& reminder : record->reminders)
+    if (type->find(reminder.message) == nullptr && type->raw == nullptr && !lenient)
+      return {ErrorCode::invalid, "reminders: the class has no handler for '" + reminder.message + "'"};
+  const auto good = type->check_state(record->state, unknown);
+  return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
+}
+
 /// What became of each, until all are known.
 class Imports {
  public:
@@ -167,6 +209,8 @@ class Imports {
 AdminResult end_of_reset(const store::Reset& reset, const store::Answer& said) {
   const bool repeated = said.generation == Generation{reset.epoch + 1, 0, {}};
   if (said.outcome == store::Outcome::done || repeated) return {0, bytes_of(Json())};
+  if (std::chrono::steady_clock::now() > reset.not_after)
+    return error_reply({ErrorCode::timeout, "the store has not answered in time"});
   if (said.outcome == store::Outcome::unknown)
     return error_reply({ErrorCode::no_such_child, "there is no durable child '" + reset.id + "'"});
   return error_reply({ErrorCode::unknown, "'" + reset.id +
@@ -189,20 +233,36 @@ void describe_record(store::Store* store, const std::string& id, const AnswerAdm
   });
 }
 
-void read_records(store::Store* store, const std::string& after, std::uint32_t most,
+Json first_mistake(const AdminHub& hub, const Json& records, bool lenient) {
+  for (std::size_t at = 0; at < records.size(); ++at) {
+    try {
+      const auto good =
+          check_with_class(hub, import_of(records[at], {NodeId::of("import", 1), 1}, at), lenient);
+      if (!good) return {{"index", at}, {"error", good.error().message}, {"of_class", true}};
+    } catch (const std::exception& e) {
+      const std::string_view why = e.what();  // without "specs[49]: "
+      const auto index = why.find("]: ");
+      return {{"index", at}, {"error", index == std::string_view::npos ? why : why.substr(index + 3)}};
+    }
+  }
+  return {};
+}
+
+void read_records(const AdminHub& hub, const std::string& after, std::uint32_t most,
                   const AnswerAdmin& answer) {
+  auto* store = hub.store();
   if (lacks_store(store, answer)) return;
   // The next id there can be: none has a control character.
   const store::Read next{after.empty() ? after : after + '\x01', most};
-  store->ask(next, [store, most, answer](const store::Answer& read) {
+  store->ask(next, [&hub, most, answer](const store::Answer& read) {
     Json out{{"children", Json::array()}, {"more", read.more}};
     for (const auto& row : read.rows) {
       const auto record = row.record ? decode_record(*row.record) : std::nullopt;
       // One that has ended only waits to be erased, and an import would bring it back.
-      if (!record || !record->ended) out["children"].push_back(printable(to_json(row, record)));
+      if (!record || !record->ended) out["children"].push_back(printable(to_json(hub, row, record)));
     }
     // Who asks goes on behind the last one that it got.
-    if (read.more && out["children"].empty()) return read_records(store, read.rows.back().id, most, answer);
+    if (read.more && out["children"].empty()) return read_records(hub, read.rows.back().id, most, answer);
     answer({0, bytes_of(out)});
   });
 }
@@ -239,10 +299,12 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
 
 void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
   if (lacks_store(store, answer)) return;
-  store->ask(store::Read{id, 1}, [store, answer, id](const store::Answer& read) {
+  store->ask(store::Read{id, 1}, [store, answer, id,
+                                  deadline = RequestDeadline::current()](const store::Answer& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(end_of_reset({id}, {.outcome = store::Outcome::unknown}));
-    const store::Reset reset{id, read.rows.front().uid, read.rows.front().generation.epoch};
+    store::Reset reset{id, read.rows.front().uid, read.rows.front().generation.epoch};
+    if (deadline != kNever) reset.not_after = std::chrono::steady_clock::now() + (deadline - boot_now());
     store->ask(reset, [answer, reset](const store::Answer& said) { answer(end_of_reset(reset, said)); });
   });
 }

@@ -16,11 +16,14 @@ using AnswerAdmin = std::function<void(AdminResult)>;
 /// Which revision of its record is there, since when and by whom.
 void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
 /// Of the living children behind an id; empty: from the first on.
-void read_records(store::Store* store, const std::string& after, std::uint32_t most,
+void read_records(const AdminHub& hub, const std::string& after, std::uint32_t most,
                   const AnswerAdmin& answer);
 /// As read_records() gives them. They live from then on: nodes learn of them in the store. Throws BadRequest
 /// for what is no record; then nothing has been stored.
 void import_records(store::Store* store, const Json& records, const AnswerAdmin& answer);
+/// {"index", "error", "of_class"?} of the first record that cannot be imported as it is; null if all can.
+/// `lenient`: a field that the class does not know is never taken for a misspelling.
+Json first_mistake(const AdminHub& hub, const Json& records, bool lenient);
 void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
 
 }  // namespace processhub::runtime

@@ -21,7 +21,8 @@ bool is_shown_as(const Json& value, const Json& shown) {
 }  // namespace
 
 bool runs_as(const ChildSpec& spec, const Bytes& looked_up) {
-  const auto ours = to_json_with_spec({.spec = spec});
+  auto ours = to_json_with_spec({.spec = spec});
+  mask(ours, {});
   const auto theirs = json_of(looked_up);
   const auto fits = [&](const char* part) {
     return !theirs.contains(part) || is_shown_as(ours[part], theirs[part]);  // an earlier version tells less

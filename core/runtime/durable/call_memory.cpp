@@ -13,19 +13,58 @@ void CallMemory::drop_first(Caller& caller) {
   caller.calls.erase(caller.calls.begin());
 }
 
-/// One that is not in the list may still have been handled: then its repetition is not handled a second time.
-CallMemory::Seen CallMemory::meet(const protocol::CallNumber& call) {
+/// A first attempt can arrive after its retry, so it is checked like one.
+CallMemory::Seen CallMemory::meet(const protocol::CallNumber& call, Time deadline) {
+  using protocol::mutated;
+  using protocol::Mutation;
+  const bool deduplicates = !mutated(Mutation::handles_repeated_calls);
+  const bool too_old =
+      deduplicates && call.number <= forgotten_ && (call.again || !mutated(Mutation::trusts_first_attempts));
+  if (too_old && !callers_.contains(call.caller)) return Seen::too_old;
   auto& caller = callers_[call.caller];
   caller.settled = std::max(caller.settled, call.settled);
   while (!caller.calls.empty() && caller.calls.begin()->first < caller.settled) drop_first(caller);
-  const auto known = caller.calls.find(call.number);
-  const bool repeats = !protocol::mutated(protocol::Mutation::handles_repeated_calls);
-  if (known != caller.calls.end() && repeats) return known->second.state;
-  if (repeats && (call.number < caller.settled || (call.again && call.number <= forgotten_)))
-    return Seen::lost;
-  if (caller.calls.emplace(call.number, Call{}).second) ++calls_;
-  while (calls_ > kMostCalls || bytes_ > kMostBytes || callers_.size() > kMostCallers) forget_oldest();
+  if (const auto known = caller.calls.find(call.number); known != caller.calls.end() && deduplicates) {
+    known->second.deadline = std::max(known->second.deadline, deadline);
+    return known->second.state;
+  }
+  if (deduplicates && call.number < caller.settled) return Seen::lost;
+  if (too_old) return Seen::too_old;
+  if (caller.calls.emplace(call.number, Call{.deadline = deadline}).second) ++calls_;
+  while (bytes_ > limits_.bytes) drop_oldest_answer();
+  while (calls_ > limits_.calls || callers_.size() > limits_.callers) forget_oldest();
   return Seen::never;
+}
+
+void CallMemory::drop_answer(Call& call) {
+  bytes_ -= call.body.size();
+  call = {.state = Seen::lost};
+}
+
+void CallMemory::drop_oldest_answer() {
+  std::pair<const std::uint64_t, Call>* oldest = nullptr;
+  for (auto& [name, caller] : callers_) {
+    const auto first =
+        std::ranges::find_if(caller.calls, [](const auto& one) { return !one.second.body.empty(); });
+    if (first != caller.calls.end() && (oldest == nullptr || first->first < oldest->first)) oldest = &*first;
+  }
+  drop_answer(oldest->second);
+}
+
+void CallMemory::expire(Time now) {
+  using namespace std::chrono_literals;
+  constexpr std::size_t kNegligible = 4'096;
+  constexpr std::size_t kSmallAnswer = 16;
+  constexpr Duration kRetryOnItsWay = 2s;
+  constexpr Duration kWithoutDeadline = 10min;
+  if (bytes_ <= kNegligible || now < next_expiry_) return;
+  next_expiry_ = now + 1s;
+  for (auto& [name, caller] : callers_) {
+    for (auto& [number, call] : caller.calls) {
+      if (call.deadline == Time{}) call.deadline = now + kWithoutDeadline;
+      if (call.body.size() > kSmallAnswer && now - kRetryOnItsWay > call.deadline) drop_answer(call);
+    }
+  }
 }
 
 Result<Bytes> CallMemory::answer_to(const protocol::CallNumber& call) const {
@@ -39,20 +78,29 @@ void CallMemory::answer(const protocol::CallNumber& call, const Result<Bytes>& a
   if (caller == callers_.end()) return;
   const auto known = caller->second.calls.find(call.number);
   if (known == caller->second.calls.end()) return;  // its caller waits no more, or it is forgotten
+  bytes_ -= known->second.body.size();
   known->second = {Seen::answered, answer ? ErrorCode{} : answer.error().code,
-                   answer ? *answer : answer.error().message};
+                   answer ? *answer : answer.error().message, known->second.deadline};
   bytes_ += known->second.body.size();
 }
 
-/// Numbers are about times, so those of different callers can be compared.
+/// Numbers are about times, so those of different callers can be compared. A caller is forgotten only if
+/// there are too many, because that concerns all callers: see Seen::too_old.
 void CallMemory::forget_oldest() {
-  const auto oldest = std::min_element(callers_.begin(), callers_.end(), [](const auto& a, const auto& b) {
-    return a.second.oldest() < b.second.oldest();
+  const bool whole_caller = callers_.size() > limits_.callers;
+  const auto oldest = std::ranges::min_element(callers_, {}, [&](const auto& one) {
+    const auto& calls = one.second.calls;
+    if (whole_caller) return one.second.newest();
+    return calls.empty() ? ~std::uint64_t{0} : calls.begin()->first;
   });
   auto& caller = oldest->second;
-  forgotten_ = std::max(forgotten_, caller.oldest());
-  if (!caller.calls.empty()) drop_first(caller);
-  if (caller.calls.empty()) callers_.erase(oldest);
+  if (!whole_caller) {
+    caller.settled = caller.calls.begin()->first + 1;
+    return drop_first(caller);
+  }
+  forgotten_ = std::max(forgotten_, caller.newest());
+  while (!caller.calls.empty()) drop_first(caller);
+  callers_.erase(oldest);
 }
 
 void CallMemory::load(const Record& record) {

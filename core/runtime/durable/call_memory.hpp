@@ -1,6 +1,6 @@
 // CallMemory: the calls that a durable child has handled, so that it handles each once. A call that comes
 // again gets the answer that it got before, waits for the one that is under way, or is told that nobody knows
-// any more. Answers are kept until their caller says that it has them. Turns of the worker only.
+// any more. Answers are kept until their caller has them, or has stopped waiting. Turns of the worker only.
 #pragma once
 
 #include <cstddef>
@@ -10,23 +10,36 @@
 #include "core/protocol/messaging/call_number.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "processhub/result.hpp"
+#include "processhub/time.hpp"
 
 namespace processhub::runtime {
 
 class CallMemory {
  public:
-  // What is kept. Beyond that the oldest is forgotten.
   static constexpr std::size_t kMostCallers = 1'024;
   static constexpr std::size_t kMostCalls = 4'096;
   static constexpr std::size_t kMostBytes = 1U << 20;
+  /// Beyond `bytes` the oldest answers are dropped; beyond the other two, the oldest calls.
+  struct Limits {
+    std::size_t callers = kMostCallers;
+    std::size_t calls = kMostCalls;
+    std::size_t bytes = kMostBytes;
+  };
+  CallMemory() = default;
+  explicit CallMemory(const Limits& limits) : limits_(limits) {}
 
   enum class Seen : std::uint8_t {
     never,     ///< it is begun now
     open,      ///< its answer comes
     answered,  ///< see answer_to()
     lost,      ///< it was begun, or perhaps handled, and nobody knows its answer any more
+    too_old,   ///< its number is below those of calls that were forgotten: it may be one of them
   };
-  Seen meet(const protocol::CallNumber& call);
+  /// `deadline`: the caller waits no longer; zero: not known.
+  Seen meet(const protocol::CallNumber& call, Time deadline = {});
+  /// Drops the larger answers whose callers have stopped waiting, so that they are not written with each
+  /// save.
+  void expire(Time now);
   Result<Bytes> answer_to(const protocol::CallNumber& call) const;
   void answer(const protocol::CallNumber& call, const Result<Bytes>& answer);
 
@@ -41,16 +54,21 @@ class CallMemory {
     Seen state = Seen::open;
     ErrorCode code = ErrorCode{};
     Bytes body{};
+    Time deadline{};
   };
   struct Caller {
     std::uint64_t settled = 0;
     std::map<std::uint64_t, Call> calls{};
     /// When it was last heard of, as far as numbers say that.
-    std::uint64_t oldest() const { return calls.empty() ? settled : calls.begin()->first; }
+    std::uint64_t newest() const { return calls.empty() ? settled : calls.rbegin()->first; }
   };
   void drop_first(Caller& caller);
   void forget_oldest();
+  void drop_answer(Call& call);
+  void drop_oldest_answer();
 
+  Limits limits_{};
+  Time next_expiry_{};
   std::map<std::uint64_t, Caller> callers_{};
   std::size_t calls_ = 0;
   std::size_t bytes_ = 0;

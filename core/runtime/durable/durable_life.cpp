@@ -52,7 +52,9 @@ class DurableLife::HeldReply final : public ReplySink {
         name_(life.name_),
         tasks_(life.tasks_),
         number_(std::move(number)),
-        reply_(std::move(reply)) {}
+        reply_(std::move(reply)) {
+    ++life.calls_.unanswered;
+  }
 
   void finish(Result<Bytes> answer) override {
     if (life_of_this_turn != nullptr && life_of_this_turn->name_ == name_)
@@ -70,15 +72,36 @@ class DurableLife::HeldReply final : public ReplySink {
   const std::shared_ptr<OpenReply> reply_;
 };
 
+class DurableLife::ReminderEnd final : public ReplySink {
+ public:
+  ReminderEnd(DurableLife& life, ReminderBook::Key key)
+      : life_(&life), name_(life.name_), tasks_(life.tasks_), key_(std::move(key)) {}
+
+  void finish(Result<Bytes> how) override {
+    if (!how && how.error().code == ErrorCode::no_reply && !how.error().answered) return;  // it was cut off
+    if (life_of_this_turn != nullptr && life_of_this_turn->name_ == name_)
+      return life_->end_reminder(key_, how);
+    tasks_->post([life = life_, key = key_, how = std::move(how)] { life->end_reminder(key, how); });
+  }
+
+ private:
+  DurableLife* const life_;  ///< in its turns only
+  const std::uint64_t name_;
+  const std::shared_ptr<TurnTasks> tasks_;
+  const ReminderBook::Key key_;
+};
+
 DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared_ptr<store::Store> store,
-                         std::function<void()> wake, std::uint64_t max_state)
+                         std::function<void()> wake, const Limits& limits, LoseReminder lose_reminder)
     : name_(new_name()),
       claim_{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
       life_(hash64(start.uid.str() + ' ' + start.generation.str())),
       store_(std::move(store)),
-      max_state_(max_state),
+      max_state_(limits.max_state),
       tasks_(std::make_shared<TurnTasks>(std::move(wake))),
+      lose_reminder_(std::move(lose_reminder)),
       passive_(start.role == Role::passive),
+      calls_{CallMemory(limits.calls)},
       lives_{{life_, 0}} {}
 
 DurableLife::~DurableLife() { resume(); }
@@ -125,8 +148,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   const auto known = static_cast<std::ptrdiff_t>(std::min(lives.size(), kLives - 1));
   lives_.insert(lives_.begin(), lives.end() - known, lives.end());
   publishers_ = std::move(record->publishers);
-  for (auto& reminder : record->reminders) reminders_[reminder.name] = reminder;
-  if (!reminders_.empty()) saves_.last = answer.record;
+  reminders_.load(std::move(record->reminders));
   left_.state = std::make_shared<const Bytes>(std::move(record->state));
 }
 
@@ -214,7 +236,7 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
   if (reads || message.number->of_a_life)
     return std::make_shared<HeldReply>(*this, nullptr, std::move(reply));
   const auto& number = *message.number;
-  switch (calls_.memory.meet(number)) {
+  switch (calls_.memory.meet(number, message.until)) {
     case CallMemory::Seen::never:
       calls_.present = message.number;
       return std::make_shared<HeldReply>(*this, message.number, std::move(reply));
@@ -228,12 +250,20 @@ std::shared_ptr<ReplySink> DurableLife::meet(const protocol::PostedMessage& mess
       reply->finish(Error{ErrorCode::unknown,
                           "the call was begun, and its worker moved or ended before it answered", true});
       break;
+    case CallMemory::Seen::too_old:
+      reply->finish(
+          Error{ErrorCode::unknown,
+                "the call may have been handled: the child has forgotten callers that called later. "
+                "If this repeats, check the caller's clock",
+                true});
+      break;
   }
   return nullptr;
 }
 
 void DurableLife::answer(const protocol::CallNumberPtr& number, const std::shared_ptr<OpenReply>& reply,
                          Result<Bytes>&& answer) {
+  --calls_.unanswered;
   if (number) {
     change();
     calls_.memory.answer(*number, answer);
@@ -261,54 +291,44 @@ std::string DurableLife::call_id() const {
 
 void DurableLife::remind(Reminder reminder) {
   if (passive_) return;
+  // A handler that runs again has set this successor before, and the series may have gone on since.
+  if (reminding_ && has_successor_ && reminder.name == reminded_.back().second) return;
   change();
-  auto name = reminder.name;
-  reminders_[std::move(name)] = std::move(reminder);
+  reminders_.set(std::move(reminder));
 }
 
 void DurableLife::forget_reminder(const std::string& name) {
-  if (reminders_.erase(name) != 0) change();
-}
-
-std::optional<std::uint64_t> DurableLife::next_reminder() const {
-  if (reminders_.empty()) return std::nullopt;
-  return std::min_element(reminders_.begin(), reminders_.end(),
-                          [](const auto& a, const auto& b) { return a.second.due < b.second.due; })
-      ->second.due;
+  if (reminders_.forget(name)) change();
 }
 
 /// Each goes with the save that has what came of it. One may take back or put off those behind it.
 bool DurableLife::run_reminders(std::uint64_t now, const Handle& handle) {
-  std::vector<Due> all;
-  for (const auto& [name, reminder] : reminders_)
-    if (reminder.due <= now) all.emplace_back(reminder.due, name);
-  std::sort(all.begin(), all.end());
-  for (auto& due : all) {
-    const auto found = reminders_.find(due.second);
-    if (found == reminders_.end() || found->second.due != due.first) continue;
-    protocol::PostedMessage message{std::move(found->second.message), std::move(found->second.body)};
-    reminders_.erase(found);
-    reminded_.push_back(std::move(due));
+  for (const auto& key : reminders_.due(now)) {
+    has_successor_ = reminders_.has_successor(key);
+    const auto* reminder = reminders_.begin(key);
+    if (reminder == nullptr) continue;
+    protocol::PostedMessage message{reminder->message, reminder->body};
+    reminded_.push_back(key);
     change();
     reminding_ = true;
     if (!handle(message)) return false;
     reminding_ = false;
+    if (!std::exchange(prolonged_, false)) reminders_.end(key);
   }
   return true;
 }
 
-/// The last save once more, but for reminders that would end each life that finds them. The store takes it
-/// before the claim of the next life.
-void DurableLife::save_without(std::span<const Due> reminders) {
-  auto record = saves_.last ? decode_record(*saves_.last) : std::nullopt;
-  if (!record) return;
-  const auto is_one = [&](const Reminder& stored) {
-    return std::find(reminders.begin(), reminders.end(), Due{stored.due, stored.name}) != reminders.end();
-  };
-  if (std::erase_if(record->reminders, is_one) == 0) return;
-  store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision + 1,
-                          std::make_shared<const Bytes>(encode_record(*record)), saves_.bookmark},
-              [](const store::Answer& /*refused, if another life has come*/) {});
+std::shared_ptr<ReplySink> DurableLife::prolong_reminder() {
+  if (!reminding_) return nullptr;
+  prolonged_ = true;
+  return std::make_shared<ReminderEnd>(*this, reminded_.back());
+}
+
+void DurableLife::end_reminder(const ReminderBook::Key& key, const Result<Bytes>& how) {
+  const auto* reminder = how || how.error().answered ? nullptr : reminders_.begin(key);
+  if (reminder != nullptr) lose_reminder_({key.second, key.first, reminder->message}, how.error().message);
+  reminders_.end(key);
+  change();
 }
 
 // -- saves
@@ -339,16 +359,17 @@ Bytes DurableLife::to_save(const State& state) {
   }
 }
 
-void DurableLife::end_turn(const State& state, SteadyTime now) {
+void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
   if (!saves_.changed || saves_.under_way || refusal_ || (now < saves_.rests_until && !closed_)) return;
+  calls_.memory.expire(hub_time);
   auto bytes = std::make_shared<const Bytes>(
-      encode_record(to_save(state), calls_.memory, reminders_, lives_, publishers_, ended_child_));
+      encode_record(to_save(state), calls_.memory, reminders_.all(), lives_, publishers_, ended_child_));
   saves_.changed = false;
   saves_.under_way = saves_.stored = true;
   ++saves_.revision;
   if (bytes->size() > kSmall)
     saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * bytes->size());
-  saves_.last = tell_save_ || !reminders_.empty() ? bytes : nullptr;
+  saves_.last = tell_save_ ? bytes : nullptr;
   reminded_.clear();
   store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes), saves_.bookmark},
               [this, tasks = tasks_](store::Answer answer) {
@@ -368,6 +389,7 @@ void DurableLife::on_refused(const store::Answer& answer) {
 void DurableLife::on_claimed_again(const store::Answer& answer) {
   saves_.under_way = false;
   saves_.bookmark = answer.bookmark;
+  write_crash();
   if (answer.outcome == store::Outcome::done) return change();
   refusal_ = std::make_unique<const store::Answer>(answer);
 }
@@ -375,8 +397,7 @@ void DurableLife::on_claimed_again(const store::Answer& answer) {
 void DurableLife::on_saved() {
   saves_.under_way = false;
   saves_.done = saves_.revision;  // one save is under way at a time
-  if (tell_save_) tell_save_({claim_.uid, claim_.generation, saves_.done, saves_.last});
-  if (tell_save_ && reminders_.empty() && reminded_.empty()) saves_.last = nullptr;
+  if (tell_save_) tell_save_({claim_.uid, claim_.generation, saves_.done, std::move(saves_.last)});
   const auto is_safe = [this](const auto& one) { return one.revision <= saves_.done; };
   kept_.erase(kept_.begin(), std::partition_point(kept_.begin(), kept_.end(), is_safe));
   const auto safe = std::partition_point(outbox_.begin(), outbox_.end(), is_safe) - outbox_.begin();
@@ -385,6 +406,7 @@ void DurableLife::on_saved() {
     let_out(held);
   }
   outbox_.erase(outbox_.begin(), outbox_.begin() + safe);
+  write_crash();
 }
 
 void DurableLife::end_child() {
@@ -392,38 +414,10 @@ void DurableLife::end_child() {
   change();
 }
 
-bool DurableLife::owes_messages() const {
-  const auto is_owed = [this](const Held& held) {
-    return held.revision <= saves_.revision && std::holds_alternative<Said>(held.what);
-  };
-  return saves_.under_way && !given_up() && std::ranges::any_of(outbox_, is_owed);
-}
-
 bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
   if (refusal_) return refusal_->outcome == store::Outcome::erased;
   if (exit == protocol::WorkerExit::stopped) return reason == StopReason::user;
   return exit == protocol::WorkerExit::stop_self || (exit == protocol::WorkerExit::finished && ended_child_);
-}
-
-std::vector<protocol::PostedMessage> DurableLife::undo() {
-  if (saves_.impossible)
-    save_without(reminded_);
-  else if (reminding_)
-    save_without(std::span(reminded_).last(1));
-  outbox_.clear();
-  std::vector<protocol::PostedMessage> again;
-  again.reserve(kept_.size());
-  for (auto& kept : kept_) {
-    if (saves_.impossible && kept.changed && kept.revision > saves_.revision) {  // it would be so again
-      if (kept.reply) kept.reply->finish(*saves_.impossible);
-      continue;
-    }
-    if (kept.reply) kept.reply->abandon();
-    if (auto& number = kept.message.number) number = protocol::left_behind(*number);
-    again.push_back(std::move(kept.message));
-  }
-  kept_.clear();
-  return again;
 }
 
 }  // namespace processhub::runtime

@@ -17,7 +17,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <variant>
@@ -28,6 +27,7 @@
 #include "core/runtime/calls/open_reply.hpp"
 #include "core/runtime/durable/call_memory.hpp"
 #include "core/runtime/durable/record.hpp"
+#include "core/runtime/durable/reminder_book.hpp"
 #include "core/runtime/durable/turn_tasks.hpp"
 #include "core/store/store.hpp"
 #include "processhub/trace.hpp"
@@ -42,9 +42,16 @@ class DurableLife {
   /// What it is now. May throw what the user throws.
   using State = std::function<Bytes()>;
 
-  /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone. `max_state`: bytes.
+  struct Limits {
+    std::uint64_t max_state = 0;  ///< bytes
+    CallMemory::Limits calls{};
+  };
+  /// A reminder is dropped, and why. On a turn.
+  using LoseReminder = std::function<void(const Reminder&, const std::string& why)>;
+
+  /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone.
   DurableLife(const protocol::effect::StartWorker& start, std::shared_ptr<store::Store> store,
-              std::function<void()> wake, std::uint64_t max_state);
+              std::function<void()> wake, const Limits& limits, LoseReminder lose_reminder);
   DurableLife(const DurableLife&) = delete;
   DurableLife& operator=(const DurableLife&) = delete;
   ~DurableLife();
@@ -107,6 +114,13 @@ class DurableLife {
   /// Its handler has returned, or meet() has found nothing to be handled; `reply`: null for what nobody waits
   /// for.
   void keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply);
+  /// The handler of a message has thrown.
+  void note_thrown() { crash().in_message = true; }
+  /// The same of a call. True: this life keeps the call, and tells the caller when the store remembers the
+  /// failure; otherwise a delayed copy of the call could succeed later.
+  bool keep_failed(protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply, Error error);
+  /// Some call has been begun and has no answer yet, not even one that waits for the store.
+  bool has_unanswered_calls() const { return calls_.unanswered != 0; }
   /// Of the call that is being handled; empty: there is none.
   std::string call_id() const;
 
@@ -114,15 +128,18 @@ class DurableLife {
   void remind(Reminder reminder);
   void forget_reminder(const std::string& name);
   /// By the calendar, in µs.
-  std::optional<std::uint64_t> next_reminder() const;
+  std::optional<std::uint64_t> next_reminder() const { return reminders_.next(); }
   /// False: its handler has thrown.
   using Handle = std::function<bool(protocol::PostedMessage&)>;
   /// Those that are due, the earliest first, until one throws; false then.
   bool run_reminders(std::uint64_t now, const Handle& handle);
+  /// For a handler that is a coroutine: the reminder that it handles ends when this is answered. Null: the
+  /// message is no reminder.
+  std::shared_ptr<ReplySink> prolong_reminder();
 
   /// The end of a turn: saves what has changed, unless a save is under way, or the last one was so large that
   /// its worker would do little else.
-  void end_turn(const State& state, SteadyTime now);
+  void end_turn(const State& state, SteadyTime now, Time hub_time);
   /// There may be no later turn that could save.
   void hurry() { saves_.rests_until = {}; }
   /// When that is over; nothing: nothing waits for it.
@@ -130,7 +147,10 @@ class DurableLife {
   /// All is saved and said.
   bool safe() const { return !saves_.changed && !saves_.under_way && outbox_.empty(); }
   /// Too much waits for the store: the worker takes no messages until that has answered.
-  bool full() const { return outbox_.size() >= kMostHeld || kept_.size() >= kMostHeld; }
+  /// Nor does it before its first save has begun, because a failure is remembered in the last record.
+  bool full() const {
+    return outbox_.size() >= kMostHeld || kept_.size() >= kMostHeld || (!saves_.stored && !passive_);
+  }
   /// Something came for it that needs a turn. Any thread.
   bool has_tasks() const { return tasks_->any(); }
   /// The last thing in a turn. True: only answers wait for the save, and they need no other turn. The store's
@@ -150,9 +170,14 @@ class DurableLife {
   /// The store takes too long: it ends as if it had crashed. Any thread.
   void give_up() { given_up_.store(true); }
   bool given_up() const { return given_up_.load(); }
-  /// It has to end, and has sent something that the save under way makes safe. Nobody would send that again,
-  /// so it waits for the store.
-  bool owes_messages() const;
+  /// Its worker has thrown. The calls and reminders that have failed by that are written into the last
+  /// record. `now`: the wall clock, in µs.
+  void on_crash(std::uint64_t now, const std::string& why);
+  /// It has to end, but waits for the store: for that record, or because it has sent something that the save
+  /// under way makes safe, and that no other life would send again.
+  bool awaits_store() const;
+  /// It has crashed in the retry of a reminder, which has a limit of its own.
+  bool crashed_in_retry() const { return crash_ && crash_->in_retry; }
   /// No life follows one that ends so. A call that it has begun must not be repeated: the next child of its
   /// id would handle it again.
   bool is_last(protocol::WorkerExit exit, StopReason reason) const;
@@ -161,6 +186,7 @@ class DurableLife {
 
  private:
   class HeldReply;
+  class ReminderEnd;
   static constexpr std::size_t kMostHeld = 10'000;
   /// Between two saves, for each byte: ten times what it takes to write it down.
   static constexpr std::chrono::nanoseconds kRestOfAByte{50};
@@ -191,7 +217,7 @@ class DurableLife {
     bool under_way = false;
     std::uint64_t revision = 0;           ///< of the last one that was asked for
     std::uint64_t done = 0;               ///< that the store has
-    std::shared_ptr<const Bytes> last{};  ///< the record, while it is to be told or has reminders
+    std::shared_ptr<const Bytes> last{};  ///< the record, while it is to be told
     store::Bookmark bookmark{};
     SteadyTime rests_until{};
     std::unique_ptr<const Error> impossible{};  ///< why what it did last cannot be saved
@@ -207,9 +233,23 @@ class DurableLife {
     /// Repetitions of calls that are open, by caller and number.
     std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<std::shared_ptr<OpenReply>>> waiting{};
     protocol::CallNumberPtr present{};  ///< in its handler
+    std::uint32_t unanswered = 0;
   };
-  /// When it is due, and its name.
-  using Due = std::pair<std::uint64_t, std::string>;
+  struct FailedCall {
+    Kept call{};
+    Error error;
+  };
+  struct Crash {
+    enum class Stage : std::uint8_t { unseen, awaits_save, writing, written, not_written };
+    Stage stage = Stage::unseen;
+    std::vector<FailedCall> calls{};
+    std::vector<ReminderBook::Key> reminders{};
+    std::vector<Reminder> given_up{};
+    std::uint64_t when = 0;
+    std::string why{};
+    bool in_message = false;  ///< so no suspended reminder is to blame
+    bool in_retry = false;
+  };
   static void let_out(const Out& out);
   static void let_out(Held& held);
   bool is_news(const protocol::PostedMessage& message);
@@ -217,7 +257,12 @@ class DurableLife {
   void say(std::shared_ptr<OpenReply> to, Result<Bytes>&& answer);
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
-  void save_without(std::span<const Due> reminders);
+  Crash& crash();
+  void write_crash();
+  void on_read_for_crash(const store::Answer& answer);
+  void amend(const Bytes& last);
+  void on_amended(const store::Answer& answer);
+  void end_reminder(const ReminderBook::Key& key, const Result<Bytes>& how);
   Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);
   void on_read(const store::Answer& answer);
@@ -238,13 +283,16 @@ class DurableLife {
   const std::uint64_t max_state_;
   const std::shared_ptr<TurnTasks> tasks_;
   std::function<void(store::Save)> tell_save_{};
+  const LoseReminder lose_reminder_;
   const bool passive_;
   std::atomic<bool> given_up_{false};
 
   bool closed_ = false;
   bool ended_child_ = false;
-  bool reminding_ = false;  ///< the last of reminded_ is in its handler
-  bool starting_ = false;   ///< its code runs without a message
+  bool reminding_ = false;      ///< the last of reminded_ is in its handler …
+  bool prolonged_ = false;      ///< … which is a coroutine
+  bool has_successor_ = false;  ///< the reminder that is being handled had one when it began
+  bool starting_ = false;       ///< its code runs without a message
   Saves saves_{};
   Left left_{};
   std::unique_ptr<const store::Answer> refusal_{};
@@ -253,8 +301,9 @@ class DurableLife {
   Calls calls_{};
   std::vector<KnownLife> lives_{};  ///< this one is the last
   std::vector<KnownPublisher> publishers_{};
-  Reminders reminders_{};
-  std::vector<Due> reminded_{};  ///< since the last save
+  ReminderBook reminders_{};
+  std::vector<ReminderBook::Key> reminded_{};  ///< since the last save
+  std::unique_ptr<Crash> crash_{};
 };
 
 }  // namespace processhub::runtime

@@ -50,7 +50,8 @@ struct Reminder {
   std::uint64_t due = 0;  ///< by the calendar, in µs
   std::string message{};
   Bytes body{};
-  PROCESSHUB_FIELDS(name, due, message, body)
+  std::uint32_t failures = 0;  ///< how often its handler has thrown
+  PROCESSHUB_FIELDS(name, due, message, body, failures)
 };
 
 struct Record {

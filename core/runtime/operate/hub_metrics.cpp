@@ -179,6 +179,7 @@ void add_drops(Builder& b, const MetricSources& from) {
   b.add("reason", "send_refused", stats.send_refusals);
   b.add("reason", "bad_frame", stats.bad_frames);
   b.add("reason", "log_line", Logger::dropped());
+  b.counter("refused_casts_total", "Casts that met a full mailbox", from.workers.refused_casts);
 }
 
 void add_links(Builder& b, const MetricSources& from) {

@@ -111,14 +111,27 @@ class MailQueue {
     if (!has_inner()) return nullptr;  // without a look at a hundred thousand messages
     MailItem* before = nullptr;
     for (auto* slot = &head_; *slot; before = slot->get(), slot = &(*slot)->next) {
-      if ((*slot)->is_message()) continue;
-      auto item = std::move(*slot);
-      *slot = std::move(item->next);
-      if (!*slot) tail_ = before;
-      --size_;
-      return item;
+      if (!(*slot)->is_message()) return unlink(*slot, before);
     }
     return nullptr;
+  }
+  template <class Wanted>
+  std::unique_ptr<MailItem> pop_message_if(Wanted wanted) {
+    MailItem* before = nullptr;
+    for (auto* slot = &head_; *slot; before = slot->get(), slot = &(*slot)->next) {
+      const auto* message = std::get_if<protocol::PostedMessage>(&(*slot)->work);
+      if (message == nullptr || !wanted(*message)) continue;
+      --messages_;
+      weight_ -= weight_of(*message);
+      return unlink(*slot, before);
+    }
+    return nullptr;
+  }
+  template <class Wanted>
+  bool has_message(Wanted wanted) const {
+    for (const auto* item = head_.get(); item != nullptr; item = item->next.get())
+      if (item->is_message() && wanted(std::get<protocol::PostedMessage>(item->work))) return true;
+    return false;
   }
   bool has_inner() const { return size_ > messages_; }
   /// Puts `front` before everything that is here.
@@ -162,6 +175,13 @@ class MailQueue {
   }
 
  private:
+  std::unique_ptr<MailItem> unlink(std::unique_ptr<MailItem>& slot, MailItem* before) {
+    auto item = std::move(slot);
+    slot = std::move(item->next);
+    if (!slot) tail_ = before;
+    --size_;
+    return item;
+  }
   void swap(MailQueue& other) noexcept {
     std::swap(head_, other.head_);
     std::swap(tail_, other.tail_);

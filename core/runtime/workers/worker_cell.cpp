@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/runtime/admin/admin.hpp"
+#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/workers/worker_engine.hpp"
 #include "core/runtime/workers/worker_hub.hpp"
 
@@ -39,6 +40,12 @@ const std::string& WorkerCell::hub_id() const { return engine().hub_id(); }
 
 // -- what WorkerObject needs of its surroundings
 
+Time WorkerCell::hub_time() const { return boot_now(); }
+void WorkerCell::dead_letter(std::string_view message, const std::string& why) {
+  engine().report(protocol::LogLevel::error, describe() + ": " + why);
+  protocol::PostedMessage lost{std::string(message)};
+  engine().discard(*this, lost, {ErrorCode::worker_crashed, why});
+}
 void WorkerCell::arm(TimerId timer, SteadyTime due) { engine().timers().arm({due, serial(), timer}); }
 void WorkerCell::disarm(TimerId timer, SteadyTime due) { engine().timers().disarm({due, serial(), timer}); }
 void WorkerCell::watch(MonitorId monitor, std::string_view id) {
@@ -141,7 +148,10 @@ void WorkerCell::leak_object() {
 }
 
 bool WorkerCell::free_to_freeze() {
+  if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
   if (expects_answers() || merges_waiting.load() > 0) return false;
+  // The stop that follows waits for the store.
+  if (durable() != nullptr && freeze.how == Freeze::without_state) return !durable()->has_unanswered_calls();
   auto& turn = activity_->turn;
   const std::lock_guard lock(turn.lock);
   std::erase_if(turn.owed, [](const auto& answer) { return answer->done(); });
@@ -185,7 +195,10 @@ std::unique_ptr<MailItem> WorkerCell::next_item(bool& given_up_now) {
   given_up_now = given_up();
   turn.in_user_code = false;
   if (given_up_now) return nullptr;
-  auto item = freeze.hold.load(std::memory_order_relaxed) ? turn.batch.pop_inner() : turn.batch.pop_front();
+  const bool held = freeze.hold.load(std::memory_order_relaxed);
+  auto item = held ? turn.batch.pop_inner() : turn.batch.pop_front();
+  if (held && !item && has_open_calls())
+    item = turn.batch.pop_message_if([this](const auto& message) { return is_caused_by_own_call(message); });
   show_batch();
   turn.in_user_code = item != nullptr;
   return item;
@@ -223,6 +236,12 @@ void WorkerCell::load_batch(MailQueue&& batch) {
   const std::lock_guard lock(turn.lock);
   turn.batch = std::move(batch);
   show_batch();
+}
+
+bool WorkerCell::takes_while_held(const MailQueue& queue) const {
+  return queue.has_inner() || (has_open_calls() && queue.has_message([this](const auto& message) {
+           return is_caused_by_own_call(message);
+         }));
 }
 
 bool WorkerCell::has_items() {

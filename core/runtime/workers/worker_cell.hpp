@@ -50,6 +50,7 @@ enum class Freeze : std::uint8_t { no, with_state, without_state };
 struct FreezeOrder {
   std::atomic<Freeze> how{Freeze::no};
   std::atomic<bool> hold{false};  ///< takes no messages while it waits to be frozen
+  std::atomic<bool> was_cancelled{false};
 };
 
 /// How far its start has come.
@@ -122,6 +123,8 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   /// Nothing would be lost with its object but its state.
   bool free_to_sleep();
   bool has_items();
+  /// Of a worker that holds back messages: the queue has something that it takes all the same.
+  bool takes_while_held(const MailQueue& queue) const;
   void set_generation(const Generation& generation) {
     epoch_ = generation.epoch;
     restarts_ = generation.restarts;
@@ -184,6 +187,11 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   }
   bool is_heard() const override { return !given_up(); }
   SteadyTime clock() const override { return std::chrono::steady_clock::now(); }
+  Time hub_time() const override;
+  bool is_asked_to_freeze() const override {
+    return freeze.how.load(std::memory_order_relaxed) != Freeze::no;
+  }
+  void dead_letter(std::string_view message, const std::string& why) override;
   void arm(TimerId timer, SteadyTime due) override;
   void disarm(TimerId timer, SteadyTime due) override;
   void watch(MonitorId monitor, std::string_view id) override;
@@ -211,7 +219,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
  public:
   // -- written under the shard lock, read by any thread
   std::atomic<bool> stopping{false};
-  std::atomic<std::uint32_t> handled{0};  ///< messages, at the end of each turn; wraps
+  std::atomic<std::uint32_t> handled{0};  ///< messages; only the turn writes it; wraps
   FreezeOrder freeze{};
   std::atomic<std::uint16_t> merges_waiting{0};
 

@@ -61,12 +61,11 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
   port_.call([&](WorkerEvents& events) { altered = events.alters_starts(); });
   const CellPtr cell(new WorkerCell(setup_for(start, altered), start));
   if (start.spec->spec.kind->durable && store_)
-    cell->make_durable(
-        store_, start,
-        [engine = weak_from_this(), serial = start.serial] {
-          if (const auto alive = engine.lock()) alive->wake(serial);
-        },
-        limits_.max_state);
+    cell->make_durable(store_, start,
+                       [engine = weak_from_this(), serial = start.serial] {
+                         if (const auto alive = engine.lock()) alive->wake(serial);
+                       },
+                       {limits_.max_state});
   auto& shard = table_.shard(start.serial);
   {
     Lock lock(shard.mutex);
@@ -300,7 +299,7 @@ void WorkerEngine::enqueue(const CellPtr& cell, InnerWork work) {
 }
 
 void WorkerEngine::discard(const WorkerCell& cell, protocol::PostedMessage& message, Error why) {
-  if (why.code == ErrorCode::overloaded) counters_.mailbox_full();
+  if (why.code == ErrorCode::overloaded) counters_.mailbox_full(!wants_answer(message));
   if (wants_answer(message))
     return answer_now(port_, message, protocol::truth_of(message.number, std::move(why)));
   counters_.dead_letter();
@@ -400,7 +399,7 @@ void WorkerEngine::release(const CellPtr& cell, MailQueue used) {
   shard.tell_waiting_senders();
   const bool freezes =
       cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());  // asked for since it was looked
-  const bool waits = cell->freeze.hold ? inbox.has_inner() : !inbox.empty();
+  const bool waits = cell->freeze.hold ? cell->takes_while_held(inbox) : !inbox.empty();
   const bool more = durable != nullptr && durable->has_tasks() ? true
                     : held                                     ? false
                            : waits || cell->stopping || cell->ending() || freezes;
@@ -437,6 +436,7 @@ void WorkerEngine::announce_down(WorkerCell& cell, Ending ending,
   again.insert(again.end(), std::make_move_iterator(left.begin()), std::make_move_iterator(left.end()));
   protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), std::move(again),
                                    cell.begun.state_refused};
+  down.in_retry = cell.durable() != nullptr && cell.durable()->crashed_in_retry();
   if (ending.exit == protocol::WorkerExit::displaced) {
     down.outcome = cell.durable()->refusal()->outcome;
     down.latest = cell.durable()->refusal()->generation;

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <thread>
 #include <utility>
@@ -163,6 +164,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void announce_given_up(WorkerCell& cell, const std::string& why, bool guest);
   WorkerTimers::Clock::duration watch(WorkerTimers::Clock::time_point now);
   bool watch_lane(std::uint32_t index, WorkerTimers::Clock::time_point now);
+  void follow_wall_clock();
   void find_stuck(WorkerTimers::Clock::time_point now);
   void look_at_mailboxes();
   void release_waiting_senders();
@@ -202,6 +204,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     Backlog backlog{};
     WorkerTimers::Clock::time_point handlers_due{};
     WorkerTimers::Clock::time_point mailboxes_due{};
+    /// Of the wall clock over the steady one, since the store timers last fired.
+    std::optional<std::chrono::nanoseconds> least_wall_lead{};
   };
   Watch watch_;
   std::atomic<std::uint32_t> replaced_threads_{0};  ///< written by the timer thread

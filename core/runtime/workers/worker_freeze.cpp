@@ -39,6 +39,7 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
     if (it == shard.cells.end() || it->second->freeze.how == Freeze::no) return;
     auto& cell = *it->second;
     cell.freeze.how = Freeze::no;
+    cell.freeze.was_cancelled = true;
     const auto* activity = cell.activity();
     const bool has_mail = activity != nullptr && !activity->inbox.empty();
     if (cell.freeze.hold.exchange(false) && cell.state == CellState::idle && has_mail) {

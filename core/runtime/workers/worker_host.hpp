@@ -100,8 +100,9 @@ class WorkerHost {
     std::uint64_t turns = 0;
     std::uint64_t handled = 0;
     std::uint64_t crashes = 0;
-    std::uint64_t dead_letters = 0;  ///< casts; those for a full mailbox count as both
-    std::uint64_t mailbox_full = 0;  ///< messages, calls too
+    std::uint64_t dead_letters = 0;   ///< casts; those for a full mailbox count as both
+    std::uint64_t mailbox_full = 0;   ///< messages, calls too
+    std::uint64_t refused_casts = 0;  ///< those of them that are also dead letters
     std::uint64_t slow_inline = 0;
     std::uint64_t stuck = 0;
   };

@@ -5,6 +5,7 @@
 
 #include "core/make_worker.hpp"
 #include "core/runtime/durable/held_hub.hpp"
+#include "core/text/shortened.hpp"
 
 namespace processhub::runtime {
 
@@ -51,7 +52,8 @@ void WorkerObject::broadcast_raw(std::string_view tag, std::string_view message,
 void WorkerObject::call_raw(std::string_view to, std::string_view message, Bytes body,
                             const CallOptions& options, std::function<void(Result<Bytes>)> then) {
   if (!is_heard()) return;
-  const TraceScope scope(options.trace ? options.trace : present_trace());
+  const auto& given = options.trace ? options.trace : present_trace();
+  const TraceScope scope(given || !is_asked_to_freeze() ? given : Trace::start());
   const auto call = expect_answer(std::move(then));
   if (!durable_) return send_call(call, to, message, std::move(body), options);
   durable_->say([this, call, to = std::string(to), message = std::string(message), body = std::move(body),
@@ -145,7 +147,13 @@ std::uint64_t WorkerObject::expect_answer(std::function<void(Result<Bytes>)> the
 
 void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
   const InPlace constructing("the constructor");
-  worker_ = make_worker(spec(), worker_class(), node());
+  {
+    // Stored args may have fields that the class has dropped since.
+    using processhub::detail::UnknownName;
+    const processhub::detail::ReadsState args(recovered() ? UnknownName::is_skipped
+                                                          : UnknownName::is_refused);
+    worker_ = make_worker(spec(), worker_class(), node());
+  }
   attach(*worker_, this);
   state_refused = durable_ != nullptr;
   if (!state && durable_) state = durable_->take_state();
@@ -155,6 +163,30 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   const InPlace loading("load_state");
   worker_class()->load(*worker_, *state);
   state_refused = false;
+  // Saved at once, while the class still has the fields that the arrays in the record stand for.
+  if (durable_ && worker_class()->check_state &&
+      processhub::detail::StateAccess::gains_names(*state, record()))
+    durable_->change();
+}
+
+void WorkerObject::start(StartReason reason) {
+  run([&] { worker_->on_start(reason); });
+  stop_awaiting_spawned();
+}
+
+void WorkerObject::stop_awaiting_spawned() {
+  if (auto* all = tasks()) all->move_spawned_to_background();
+}
+
+bool WorkerObject::is_caused_by_own_call(const protocol::PostedMessage& message) const {
+  if (!own_ || !message.trace || !(message.reply || message.sink)) return false;
+  return std::ranges::any_of(own_->calls,
+                             [&](const auto& call) { return call.second.trace.id == message.trace->id; });
+}
+
+std::uint64_t WorkerObject::wall_clock() const {
+  const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0));
 }
 
 void WorkerObject::run_timer(TimerId timer) {
@@ -202,8 +234,11 @@ void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
 
 void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const protocol::effect::StartWorker& start, std::function<void()> wake,
-                                std::uint64_t max_state) {
-  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), max_state);
+                                const DurableLife::Limits& limits) {
+  const auto lose = [this](const Reminder& reminder, const std::string& why) {
+    dead_letter(reminder.message, "the reminder '" + shortened(reminder.name) + "' is dropped: " + why);
+  };
+  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits, lose);
   if (start.tells_saves)
     durable_->tell_saves([this](store::Save save) {
       tell_core(protocol::event::StoreAnswered{std::move(save), {}});
@@ -243,14 +278,14 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 }
 
 void WorkerObject::save_record() {
-  durable_->end_turn([this] { return record(); }, clock());
+  durable_->end_turn([this] { return record(); }, clock(), hub_time());
   if (const auto save = durable_->next_save()) wake_by(*save);
   const auto reminder = durable_->next_reminder();
   if (!reminder) return;
   using std::chrono::microseconds;
-  constexpr microseconds kLongest = std::chrono::hours(24);  // calendars are set now and then
-  const auto today = std::chrono::duration_cast<microseconds>(now().time_since_epoch());
-  wake_by(clock() + std::clamp(microseconds(*reminder) - today, microseconds(0), kLongest));
+  constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
+  wake_by(clock() +
+          std::clamp(microseconds(*reminder) - microseconds(wall_clock()), microseconds(0), kLongest));
 }
 
 void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
@@ -282,9 +317,7 @@ void WorkerObject::disarm_store_timer() {
 
 bool WorkerObject::run_reminders(const DurableLife::Handle& handle) {
   disarm_store_timer();
-  const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
-  return durable_->run_reminders(static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0)),
-                                 handle);
+  return durable_->run_reminders(wall_clock(), handle);
 }
 
 void WorkerObject::put_away() {

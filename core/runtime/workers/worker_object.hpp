@@ -79,7 +79,7 @@ class WorkerObject : public WorkerContext {
   /// Null: it is not durable.
   DurableLife* durable() const { return durable_.get(); }
   void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
-                    std::function<void()> wake, std::uint64_t max_state);
+                    std::function<void()> wake, const DurableLife::Limits& limits);
   /// What of it the store keeps.
   Bytes record();
   /// Runs its class's code without a message: on_start, on_stop.
@@ -88,6 +88,16 @@ class WorkerObject : public WorkerContext {
   void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
   /// The end of a turn of a durable one: what it is now goes to the store.
   void save_record();
+  /// Of a durable one whose code has thrown; see DurableLife::on_crash().
+  void note_crash(const std::string& why) { durable_->on_crash(wall_clock(), why); }
+  /// Its on_start. Coroutines that are spawned there are taken for endless, like timers.
+  void start(StartReason reason);
+  /// A move has waited in vain: the next one does not wait for the coroutines that are spawned by now.
+  void stop_awaiting_spawned();
+  /// While it waits to be moved it takes no messages but those that its own open calls have caused. Each of
+  /// those calls carries a trace for that.
+  bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
+  bool has_open_calls() const { return own_ && !own_->calls.empty(); }
   /// When kStoreTimer has fired. False: a handler has thrown.
   bool run_reminders(const DurableLife::Handle& handle);
 
@@ -107,6 +117,10 @@ class WorkerObject : public WorkerContext {
   /// By finish() or stop_self(). In on_stop it is decided how a life ends.
   bool may_end() const { return !follows() && !(durable_ && durable_->closed()); }
   virtual SteadyTime clock() const = 0;
+  /// The clock of the calls' deadlines.
+  virtual Time hub_time() const = 0;
+  virtual bool is_asked_to_freeze() const = 0;
+  virtual void dead_letter(std::string_view message, const std::string& why) = 0;
   /// A turn of this worker for the timer when it is due.
   virtual void arm(TimerId timer, SteadyTime due) = 0;
   virtual void disarm(TimerId timer, SteadyTime due) = 0;
@@ -123,8 +137,13 @@ class WorkerObject : public WorkerContext {
 
   /// A number for what this worker asks for; a CallAnswered with it runs `then`.
   std::uint64_t expect_answer(std::function<void(Result<Bytes>)> then);
-  bool expects_answers() const { return (own_ && !own_->calls.empty()) || (worker_ && has_tasks(*worker_)); }
-  bool has_timers_or_monitors() const { return own_ && !(own_->timers.empty() && own_->monitors.empty()); }
+  bool expects_answers() const {
+    return has_open_calls() || (tasks() != nullptr && !tasks()->only_background());
+  }
+  bool has_timers_or_monitors() const {
+    return (own_ && !(own_->timers.empty() && own_->monitors.empty())) ||
+           (tasks() != nullptr && tasks()->size() != 0);
+  }
 
  private:
   struct Timer {
@@ -152,6 +171,8 @@ class WorkerObject : public WorkerContext {
     using DurableLife::DurableLife;
     SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
   };
+  processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }
+  std::uint64_t wall_clock() const;
   void catch_up();
   void wake_by(SteadyTime due);
   void disarm_store_timer();

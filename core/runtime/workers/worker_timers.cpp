@@ -38,6 +38,17 @@ void WorkerTimers::disarm(const Entry& entry) {
   entries_.erase(entry);
 }
 
+void WorkerTimers::fire_all(std::uint64_t id) {
+  const std::lock_guard lock(mutex_);
+  std::vector<std::uint64_t> serials;
+  std::erase_if(entries_, [&](const Entry& entry) {
+    if (entry.id == id) serials.push_back(entry.serial);
+    return entry.id == id;
+  });
+  for (const auto serial : serials) entries_.insert({{}, serial, id});
+  changed_.notify_all();
+}
+
 void WorkerTimers::run() {
   auto next_tick = Clock::now();
   for (;;) {

@@ -39,6 +39,8 @@ class WorkerTimers {
 
   void arm(const Entry& entry);
   void disarm(const Entry& entry);
+  /// All timers with this id are due now. O(timers).
+  void fire_all(std::uint64_t id);
 
  private:
   void run();

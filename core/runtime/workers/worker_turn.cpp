@@ -91,7 +91,6 @@ TurnEnd WorkerTurn::run() {
   const DurableLife::Turn life(cell_->durable());
   const auto end = run_claimed();
   engine_.counters().turn(handled_);
-  cell_->handled.fetch_add(handled_, std::memory_order_relaxed);
   return end;
 }
 
@@ -131,8 +130,7 @@ WorkerTurn::Step WorkerTurn::start_worker() {
 }
 
 WorkerTurn::Step WorkerTurn::begin_worker() {
-  const auto step = user_code(
-      "on_start", [this] { cell_->run([this] { cell_->worker().on_start(cell_->start_reason()); }); });
+  const auto step = user_code("on_start", [this] { cell_->start(cell_->start_reason()); });
   if (step != Step::done) return step;
   engine_.mark_up(*cell_);
   engine_.port().call([this](WorkerEvents& events) { events.on_worker_up(cell_->serial()); });
@@ -142,7 +140,7 @@ WorkerTurn::Step WorkerTurn::begin_worker() {
 WorkerTurn::Step WorkerTurn::wake_worker() {
   const auto step = user_code("on_start", [this] {
     cell_->construct();
-    cell_->run([this] { cell_->worker().on_start(StartReason::activation); });
+    cell_->start(StartReason::activation);
   });
   if (step == Step::done) engine_.mark_awake(*cell_);
   return step;
@@ -169,7 +167,7 @@ bool WorkerTurn::took_long() {
 /// Not for a durable worker, whose answers wait for the end of the turn. And not soon after a sender has
 /// paused: that one may wait for its answers each time.
 void WorkerTurn::await_more() {
-  const auto handled = cell_->handled.load(std::memory_order_relaxed) + handled_;
+  const auto handled = cell_->handled.load(std::memory_order_relaxed);
   if (cell_->durable() != nullptr || handled - cell_->sender_paused_at < kStream) return;
   if (!engine_.let_mail_gather(*cell_, *runner_)) cell_->sender_paused_at = handled;
 }
@@ -204,7 +202,9 @@ bool WorkerTurn::run_item(MailItem& item) {
   if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;
-    return handle(*message, nullptr);
+    const bool fine = handle(*message, nullptr);
+    cell_->handled.store(cell_->handled.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+    return fine;
   }
   if (auto* answered = std::get_if<CallAnswered>(&item.work)) {
     return guarded({"a continuation"}, [&] { cell_->run_continuation(*answered); });
@@ -259,13 +259,22 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   };
   if (message.topic || !wants_answer(message)) {
     if (message.topic) cell_->set_topic(message.topic);
+    if (durable != nullptr && handler != nullptr && handler->is_coroutine)
+      delivery.reply = durable->prolong_reminder();
     const bool fine = run([&] { invoke(cell_->worker(), delivery); });
     if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
     if (message.topic) cell_->set_topic(nullptr);
-    if (durable != nullptr && fine) durable->keep(std::move(message), nullptr);
+    if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
     return fine;
   }
+  return handle_call(message, delivery, reads,
+                     [&] { return run([&] { invoke(cell_->up_to_date(), delivery); }); });
+}
 
+/// `invoke`: runs the handler; false if it threw.
+template <class F>
+bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke) {
+  auto* const durable = cell_->durable();
   const auto answer = std::make_shared<CallerReply>(engine_.port(), cell_, message);
   if (!cell_->answering(answer)) {
     answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
@@ -278,8 +287,11 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (!answer->done()) durable->keep(std::move(message), answer);
     return true;
   }
-  const bool returned = run([&] { invoke(cell_->up_to_date(), delivery); });
-  if (!returned) answer->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+  const bool returned = invoke();
+  if (!returned) {
+    const Error error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_};
+    if (durable == nullptr || !durable->keep_failed(message, answer, error)) answer->finish(error);
+  }
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->answered();
   if (durable != nullptr && returned) durable->keep(std::move(message), answer);
@@ -353,7 +365,8 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool s
     saves = step == Step::done;
   }
   if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
-  if (saves ? durable.safe() || durable.given_up() : !durable.owes_messages()) return std::nullopt;
+  if (crashed || (!saves && cell_->ending() != ending)) cell_->note_crash(cell_->ending()->why);
+  if (saves ? durable.safe() || durable.given_up() : !durable.awaits_store()) return std::nullopt;
   close(durable);
   engine_.release(cell_, std::move(used_));
   return TurnEnd::again;

@@ -58,6 +58,8 @@ class WorkerTurn {
   void await_more();
   bool run_item(MailItem& item);
   bool run_reminders();
+  template <class F>
+  bool handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke);
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
   void report_slow_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;

@@ -199,6 +199,7 @@ Clock::duration WorkerEngine::watch(Clock::time_point now) {
   if (now >= watch_.mailboxes_due) {
     watch_.mailboxes_due = now + kMailboxesEvery;
     look_at_mailboxes();
+    follow_wall_clock();
   }
   return busy ? kTickBusy : kTickIdle;
 }
@@ -232,6 +233,18 @@ bool WorkerEngine::watch_lane(std::uint32_t index, Clock::time_point now) {
   if (lane.owner && now - lane.since >= StuckWatch::kStuckAfter && replaced_threads_ < kMostReplacedThreads)
     replace_pool_thread(index);
   return true;
+}
+
+/// Reminders are due by the wall clock, and their timers run on the steady one. A timer that fires too early
+/// is armed again.
+void WorkerEngine::follow_wall_clock() {
+  const auto lead = std::chrono::system_clock::now().time_since_epoch() - Clock::now().time_since_epoch();
+  auto& least = watch_.least_wall_lead;
+  if (least && lead - *least > 1s) {
+    timers_.fire_all(kStoreTimer);
+    least = lead;
+  }
+  least = std::min(least.value_or(lead), lead);
 }
 
 void WorkerEngine::find_stuck(Clock::time_point now) {

@@ -13,6 +13,18 @@ namespace {
 
 constexpr std::string_view kLockNotAvailable = "55P03";
 
+/// By its SQLSTATE. All other errors concern the server or the session, such as a full disk or a lost
+/// connection.
+bool may_lie_in_statement(std::string_view state) {
+  constexpr std::array<std::string_view, 16> kClasses{
+      "09", "27",    "2F",    "38",    "39", "P0",  // a trigger or a function
+      "22", "23",    "44",    "42501",              // a value, an encoding, a constraint, a policy
+      "40", "55000",                                // a deadlock; a table without a replica identity
+      "54", "53200", "57014",                       // a limit, memory, statement_timeout
+      "XX"};                                        // a damaged row, or a value of a gigabyte
+  return std::ranges::any_of(kClasses, [&](std::string_view known) { return state.starts_with(known); });
+}
+
 /// A commit whose wait for the standby is cancelled reports success, with a warning.
 void on_notice(void* warning, const PGresult* notice) {
   const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
@@ -47,12 +59,13 @@ Connection::Connection(std::string where) : where_(std::move(where)) {
   connect();
 }
 
-void Connection::fail() const {
+void Connection::fail(std::string_view state) const {
   std::string why = db_ ? PQerrorMessage(db_.get()) : "out of memory";
   std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
   if (!is_open()) throw ServerAway(why);
+  if (may_lie_in_statement(state)) throw StatementRefused(why);
   throw std::runtime_error(why);
 }
 
@@ -124,7 +137,7 @@ Rows Connection::receive() {
   const bool good = is_open() && *PQerrorMessage(db_.get()) == '\0';
   while (auto* more = PQgetResult(db_.get())) PQclear(more);
   if (rows.state() == kLockNotAvailable) throw LockedOut("it waits for a lock");
-  if (!good) fail();
+  if (!good) fail(rows.state());
   if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
   return rows;
 }

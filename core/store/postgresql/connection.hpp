@@ -24,9 +24,15 @@ struct ServerAway : std::runtime_error {
   using std::runtime_error::runtime_error;
 };
 
-/// A statement has waited for a lock as long as it may.
-struct LockedOut : std::runtime_error {
+/// The server works, and has refused a statement for what is in it: its values, its size, the rows that it
+/// touches.
+struct StatementRefused : std::runtime_error {
   using std::runtime_error::runtime_error;
+};
+
+/// A statement has waited for a lock as long as it may.
+struct LockedOut : StatementRefused {
+  using StatementRefused::StatementRefused;
 };
 
 /// The server refuses a whole statement for one value of the type text that is not.
@@ -105,7 +111,7 @@ class Connection {
 
   Session new_session() const;
   bool leads_elsewhere() const;
-  [[noreturn]] void fail() const;
+  [[noreturn]] void fail(std::string_view state = {}) const;
   void wait();
 
   const std::string where_;

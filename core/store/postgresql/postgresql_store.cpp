@@ -34,6 +34,10 @@ void check_rights(Connection& db) {
   const auto lacking = db.ask(kPostgresqlLackingRights);
   if (lacking.count() != 0)
     throw std::runtime_error("this role lacks the right " + std::string(lacking.text(0, 0)));
+  if (db.holds(kPostgresqlLacksIdentity) && db.holds(kPostgresqlCannotAddIdentity))
+    throw std::runtime_error(
+        "processhub_changes is published and cannot be updated; as its owner run: ALTER TABLE "
+        "processhub_changes REPLICA IDENTITY FULL");
 }
 
 void refuse_later(std::uint64_t format) {
@@ -69,8 +73,7 @@ class PostgresqlBackend final : public Backend {
     id_ = id_in(db_, hub_id);
     check_rights(db_);
     keeps_notes_ = db_.holds(kPostgresqlMayWriteNotes);
-    renew_judge();
-    can_write_ = make_write();
+    migrate();
   }
 
   std::string id() const override { return id_; }
@@ -90,8 +93,7 @@ class PostgresqlBackend final : public Backend {
     if (!sent && !db_.is_open()) {
       db_.connect();
       about_server();
-      renew_judge();
-      can_write_ = make_write();
+      migrate();
     }
     std::vector<Answer> answers(batch.size());
     if (!sent) sent = send_saves(batch);
@@ -114,9 +116,10 @@ class PostgresqlBackend final : public Backend {
     }
     return answers;
   } catch (const std::exception& e) {
-    const auto why = e.what() + (dynamic_cast<const LockedOut*>(&e) != nullptr ? lock_holders() : "");
+    if (dynamic_cast<const LockedOut*>(&e) != nullptr) return {ErrorCode::refused, e.what() + lock_holders()};
     db_.close();  // a session may keep what is wrong, such as that it is read-only
-    return {ErrorCode::unknown, why};
+    return {dynamic_cast<const StatementRefused*>(&e) != nullptr ? ErrorCode::refused : ErrorCode::unknown,
+            e.what()};
   }
 
  private:
@@ -157,26 +160,27 @@ class PostgresqlBackend final : public Backend {
     return answer;
   }
 
+  /// Statements that are sent together are one transaction. With BEGIN, a pooler in statement mode would
+  /// close the connection at an error.
   void make_tables(const std::string& hub_id) try {
-    db_.run("BEGIN;" + std::string(kPostgresqlTables) + kPostgresqlJudge + kPostgresqlWrite +
+    db_.run(std::string(kPostgresqlTables) + kPostgresqlJudge + kPostgresqlWrite +
             "INSERT INTO processhub_about VALUES ('hub_id', " + db_.quoted(hub_id) + "), ('store', " +
-            db_.quoted(fresh_name()) + "), ('format', '1'); COMMIT");
+            db_.quoted(fresh_name()) + "), ('format', '1')");
   } catch (const std::runtime_error&) {
-    db_.run("ROLLBACK");
-    if (!has_tables(db_)) throw;  // else another node has made them at the same time
+    if (!db_.is_open() || !has_tables(db_)) throw;  // else another node has made them at the same time
   }
-  /// Only its owner may, and another node may do it at the same time.
-  void renew_judge() try {
-    if (db_.holds(kPostgresqlJudgeIsOld)) db_.run(kPostgresqlJudge);
+  /// Brings what an earlier version has made up to date.
+  void migrate() {
+    try_if(kPostgresqlJudgeIsOld, kPostgresqlJudge);
+    try_if(kPostgresqlWriteIsOld, kPostgresqlWrite);
+    try_if(kPostgresqlLacksIdentity, kPostgresqlAddIdentity);
+    can_write_ = may_run(db_, "processhub_write");
+  }
+  /// Only the owner may, and another node may do it at the same time.
+  void try_if(const char* condition, const char* change) try {
+    if (db_.holds(condition)) db_.run(change);
   } catch (const std::runtime_error&) {
     if (!db_.is_open()) throw;
-  }
-  /// An earlier version had none. Another node may make it at the same time, or this role may not.
-  bool make_write() try {
-    if (!db_.holds("SELECT to_regproc('processhub_write') IS NOT NULL")) db_.ask(kPostgresqlWrite);
-    return may_run(db_, "processhub_write");
-  } catch (const std::runtime_error&) {
-    return may_run(db_, "processhub_write");
   }
 
   /// Nothing: none were sent.
@@ -203,7 +207,7 @@ class PostgresqlBackend final : public Backend {
     const auto said = db_.ask(
         "SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
         "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true) || "
-        "set_config('lock_timeout', '5s', true)) IS NOT NULL",
+        "set_config('lock_timeout', '1s', true)) IS NOT NULL",
         rows.take(), Connection::binary);
     if (said.count() != static_cast<int>(judged.size())) throw std::runtime_error("the store gave no answer");
     for (int row = 0; row < said.count(); ++row) {

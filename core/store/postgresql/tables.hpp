@@ -8,6 +8,7 @@ namespace processhub::store {
 inline constexpr const char* kPostgresqlTables = R"sql(
 CREATE TABLE processhub_about (name text PRIMARY KEY, value text NOT NULL);
 CREATE TABLE processhub_changes (last bigint NOT NULL);
+ALTER TABLE processhub_changes REPLICA IDENTITY FULL;
 INSERT INTO processhub_changes VALUES (0);
 CREATE TABLE processhub_children (
   uid text COLLATE "C" PRIMARY KEY, id text COLLATE "C" NOT NULL, spec bytea NOT NULL,
@@ -39,6 +40,7 @@ BEGIN
   IF kinds && ARRAY['claim', 'erase', 'reset'] THEN
     SELECT last INTO n FROM processhub_changes FOR UPDATE;
   END IF;
+  PERFORM set_config('lock_timeout', '100ms', true);
   PERFORM 1 FROM processhub_children c WHERE c.uid = ANY(uids) ORDER BY c.uid FOR NO KEY UPDATE;
   FOR i IN 1 .. array_length(kinds, 1) LOOP
     at := i; verdict := 0; latest_epoch := 0; latest_restarts := 0; latest_node := ''; latest_incarnation := 0;
@@ -109,25 +111,43 @@ BEGIN
   END IF;
 END
 $judge$;
-COMMENT ON FUNCTION processhub_judge IS 'rules 2';
+COMMENT ON FUNCTION processhub_judge IS 'rules 3';
 )sql";
 
 /// Whether processhub_judge is of an earlier version than the one above.
 inline constexpr const char* kPostgresqlJudgeIsOld = R"(
-SELECT coalesce(substring(obj_description(to_regproc('processhub_judge'), 'pg_proc') FROM 'rules (\d+)')::int, 1) < 2
+SELECT coalesce(substring(obj_description(to_regproc('processhub_judge'), 'pg_proc') FROM 'rules (\d+)')::int, 1) < 3
+)";
+
+/// Whether processhub_write is missing, or waits longer for a locked row than the one below.
+inline constexpr const char* kPostgresqlWriteIsOld = R"(
+SELECT NOT EXISTS (SELECT FROM pg_proc WHERE oid = to_regproc('processhub_write') AND NOT 'lock_timeout=5s' = ANY(proconfig))
+)";
+
+/// processhub_changes has no key. Without a replica identity it cannot be updated once it is published.
+inline constexpr const char* kPostgresqlLacksIdentity = R"(
+SELECT relreplident = 'd' AND NOT relhasindex FROM pg_class WHERE oid = 'processhub_changes'::regclass
+)";
+inline constexpr const char* kPostgresqlAddIdentity = R"(
+DO $$ BEGIN SET LOCAL lock_timeout = '1s'; ALTER TABLE processhub_changes REPLICA IDENTITY FULL; END $$
+)";
+inline constexpr const char* kPostgresqlCannotAddIdentity = R"(
+SELECT NOT pg_has_role(relowner, 'USAGE') AND EXISTS (SELECT FROM pg_publication_tables t JOIN pg_publication p USING (pubname)
+    WHERE p.pubupdate AND t.tablename = relname AND t.schemaname = relnamespace::regnamespace::text)
+FROM pg_class WHERE oid = 'processhub_changes'::regclass
 )";
 
 /// Most of what comes are saves of the generation that has the row. This does those of one node in one
 /// statement, and says which ones are left for the judge: mostly none. The server plans it once for each
 /// connection, so it must go by the index however small the table is then. That also locks the rows in the
-/// order in which they are given. A wait for a lock ends, so that somebody can be told of it.
+/// order in which they are given. It hardly waits for a locked row, because the whole batch would wait.
 inline constexpr const char* kPostgresqlWrite = R"sql(
 CREATE OR REPLACE FUNCTION processhub_write(
   uids text[], records bytea[], epochs bigint[], restart_counts bigint[], revisions bigint[], of_node text,
   of_incarnation bigint)
 RETURNS SETOF bigint LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
-SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off SET lock_timeout = '5s' AS $write$
+SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off SET lock_timeout = '100ms' AS $write$
 DECLARE
   now_us bigint := (extract(epoch FROM clock_timestamp()) * 1000000)::bigint;
   written bigint;
@@ -153,12 +173,14 @@ $write$;
 
 /// The id of the store, a number for the life of its server, whether a crash, or a failover, can lose a
 /// commit, and the format. A server that recovers from the crash of one process keeps its time of start, but
-/// begins its statistics anew. A standby that is away may have left its slot.
+/// begins its statistics anew. A standby that is away may have left its slot. A reader of logical
+/// replication, which is connected to a database, is no standby.
 inline constexpr const char* kPostgresqlServer = R"(
 SELECT value, ((extract(epoch FROM pg_postmaster_start_time()) +
     coalesce((SELECT extract(epoch FROM stats_reset) FROM pg_stat_bgwriter), 0)) * 1000000)::bigint,
   'off' IN (current_setting('fsync'), current_setting('synchronous_commit')),
-  (EXISTS (SELECT FROM pg_stat_replication WHERE application_name <> 'pg_basebackup') OR
+  (EXISTS (SELECT FROM pg_stat_replication r WHERE application_name <> 'pg_basebackup' AND
+           NOT EXISTS (SELECT FROM pg_stat_activity a WHERE a.pid = r.pid AND a.datid IS NOT NULL)) OR
    EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)) AND
     (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
   (SELECT value FROM processhub_about WHERE name = 'format')

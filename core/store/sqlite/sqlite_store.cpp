@@ -1,21 +1,20 @@
 #include "core/store/sqlite/sqlite_store.hpp"
 
-#include <fcntl.h>
-#include <sys/file.h>
 #include <sys/stat.h>
-#include <unistd.h>
 
+#include <algorithm>
 #include <array>
 #include <cerrno>
 #include <chrono>
-#include <cstring>
 #include <optional>
+#include <system_error>
 #include <tuple>
 #include <utility>
 
 #include "core/store/referee.hpp"
 #include "core/store/rewinds.hpp"
 #include "core/store/row_text.hpp"
+#include "core/store/sqlite/file_lock.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/store_file.hpp"
 
@@ -31,40 +30,33 @@ std::uint64_t calendar() {
 
 std::shared_ptr<const Bytes> bytes_of(std::string_view text) { return std::make_shared<const Bytes>(text); }
 
-class File {
- public:
-  explicit File(const std::string& path) : fd_(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600)) {
-    if (fd_ < 0) throw std::runtime_error("cannot open " + path + ": " + std::strerror(errno));
+constexpr std::chrono::seconds kLockAtStart{30};
+constexpr std::chrono::seconds kLockForBatch{2};
+
+/// It may pass without a change of the configuration.
+bool is_passing(const std::exception& e) {
+  if (const auto* error = dynamic_cast<const SqliteError*>(&e)) {
+    const int code = error->code() & 0xff;
+    return code == SQLITE_FULL || code == SQLITE_IOERR || code == SQLITE_BUSY || code == SQLITE_NOMEM ||
+           code == SQLITE_CANTOPEN;  // check_place() has found nothing wrong with the path
   }
-  File(const File&) = delete;
-  File& operator=(const File&) = delete;
-  ~File() { ::close(fd_); }
-  int get() const { return fd_; }
+  const auto* error = dynamic_cast<const std::system_error*>(&e);
+  constexpr std::array kPassing{ENOSPC, EDQUOT, EIO, EBUSY, EMFILE, ENFILE, ENOMEM, EAGAIN};
+  return error != nullptr && std::ranges::count(kPassing, error->code().value()) != 0;
+}
 
- private:
-  const int fd_;
-};
-
-class Locked {
- public:
-  explicit Locked(const File& file) : file_(file) {
-    while (flock(file.get(), LOCK_EX) != 0)
-      if (errno != EINTR)
-        throw std::runtime_error(std::string("cannot lock the store: ") + std::strerror(errno));
-  }
-  Locked(const Locked&) = delete;
-  Locked& operator=(const Locked&) = delete;
-  ~Locked() { flock(file_.get(), LOCK_UN); }
-
- private:
-  const File& file_;
-};
+/// The cause may be one value, or the page of one row.
+bool may_lie_in_request(const std::exception& e) {
+  const auto* error = dynamic_cast<const SqliteError*>(&e);
+  const int code = error != nullptr ? error->code() & 0xff : SQLITE_OK;
+  return code == SQLITE_TOOBIG || code == SQLITE_CONSTRAINT || code == SQLITE_CORRUPT;
+}
 
 class SqliteBackend final : public Backend {
  public:
   SqliteBackend(std::string path, const std::string& hub_id)
       : path_(std::move(path)), lock_(path_ + ".lock") {
-    const Locked locked(lock_);
+    const FileLock::Held locked(lock_, kLockAtStart);
     db_.emplace(path_);
     id_ = prepare_file(*db_, hub_id);
     remember_identity();
@@ -109,18 +101,25 @@ class SqliteBackend final : public Backend {
   }
   SqliteBackend(const SqliteBackend&) = delete;
   SqliteBackend& operator=(const SqliteBackend&) = delete;
-  /// The last connection to a file makes a checkpoint when it closes.
+  /// The last connection to a file makes a checkpoint when it closes. While another process has the lock,
+  /// this is not the last one.
   ~SqliteBackend() override {
-    const Locked locked(lock_);
+    std::optional<FileLock::Held> locked;
+    try {
+      locked.emplace(lock_, kLockForBatch);
+    } catch (const std::system_error&) {
+      sqlite3_db_config(db_->get(), SQLITE_DBCONFIG_NO_CKPT_ON_CLOSE, 1, nullptr);
+    }
     for (auto* statement : all()) statement->reset();
     db_.reset();
   }
 
   std::string id() const override { return id_; }
   bool keeps_notes() const override { return true; }
+  void interrupt() override { lock_.interrupt(); }
 
   Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override try {
-    const Locked locked(lock_);
+    const FileLock::Held locked(lock_, kLockForBatch);
     check_identity();
     db_->run("BEGIN IMMEDIATE");
     const auto rewinds = rewinds_;
@@ -142,7 +141,7 @@ class SqliteBackend final : public Backend {
       throw;
     }
   } catch (const std::exception& e) {
-    return {ErrorCode::unknown, path_ + ": " + e.what()};
+    return {may_lie_in_request(e) ? ErrorCode::refused : ErrorCode::unknown, path_ + ": " + e.what()};
   }
 
  private:
@@ -242,9 +241,13 @@ class SqliteBackend final : public Backend {
   Answer judge(const Look& look) {
     Answer answer;
     times_->with(look.node.name(), look.node.incarnation()).step();
-    answer.server = rewinds_.count(look.node, {times_->number(0), times_->number(1), now_});
-    hear_->with(look.node.name(), look.node.incarnation(), now_).run();
-    forget_->with(now_ - static_cast<std::uint64_t>(Referee::kAlive.count())).run();
+    // A clock that was set back must neither keep ended nodes alive nor make this one look silent.
+    const auto newest = times_->number(1);
+    if (newest > now_ + behind_) behind_ = newest - now_;
+    const auto now = now_ + behind_;
+    answer.server = rewinds_.count(look.node, {times_->number(0), newest, now});
+    hear_->with(look.node.name(), look.node.incarnation(), now).run();
+    forget_->with(now - static_cast<std::uint64_t>(Referee::kAlive.count())).run();
     heard_->with();
     while (heard_->step()) answer.alive.push_back(node_of(heard_->text(0), heard_->number(1)));
     answer.upto = look.since;
@@ -325,10 +328,11 @@ class SqliteBackend final : public Backend {
 
   const std::string path_;
   std::string id_{};
-  const File lock_;
+  FileLock lock_;
   std::optional<Sqlite> db_{};
   std::pair<dev_t, ino_t> identity_{};
-  std::uint64_t now_ = 0;  ///< of this batch
+  std::uint64_t now_ = 0;     ///< of this batch
+  std::uint64_t behind_ = 0;  ///< how far this clock is behind the times in the table of nodes
   std::uint64_t last_change_ = 0;
   Rewinds rewinds_{};
   UidTexts uid_texts_{};
@@ -343,7 +347,7 @@ Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std:
   if (auto fit = check_place(path); !fit) return fit.error();
   return std::unique_ptr<Backend>(std::make_unique<SqliteBackend>(path, hub_id));
 } catch (const std::exception& e) {
-  return {ErrorCode::invalid, "store: " + path + ": " + e.what()};
+  return {is_passing(e) ? ErrorCode::system : ErrorCode::invalid, "store: " + path + ": " + e.what()};
 }
 
 }  // namespace processhub::store

@@ -96,6 +96,11 @@ void refuse_later_format(std::int64_t format) {
 Result<void> check_place(const std::string& path) {
   if (path.empty())
     return {ErrorCode::invalid, "store: sqlite: needs a file, as in sqlite:/var/lib/processhub/shop.db"};
+  if (path == ":memory:" || path.starts_with("file:") || path.starts_with("sqlite:"))
+    return {ErrorCode::invalid,
+            "store: '" + path + "' is not the path of a file, such as /var/lib/processhub/shop.db"};
+  if (std::filesystem::is_directory(path))
+    return {ErrorCode::invalid, "store: " + path + " is a folder, not a file"};
   if (is_network_folder(path))
     return {ErrorCode::invalid, "store: " + path +
                                     " is in a network folder, where SQLite loses data; for several "

@@ -26,6 +26,7 @@ spec:
       labels: {app: hub}
     spec:
       terminationGracePeriodSeconds: 30 # longer than drain_timeout and shutdown_timeout together
+      securityContext: {fsGroup: 2000} # lets a user other than root read the keys
       containers:
         - name: hub
           image: shop:latest # yours: hubd, and the plugin with your workers
@@ -57,7 +58,7 @@ spec:
             - {name: keys, mountPath: /keys, readOnly: true}
       volumes:
         - name: keys
-          secret: {secretName: hub-keys, defaultMode: 0400}
+          secret: {secretName: hub-keys, defaultMode: 0440}
 ---
 apiVersion: policy/v1
 kind: PodDisruptionBudget

@@ -168,7 +168,7 @@ TEST_CASE("zmq-monitor tells a key that is narrowed what it lacks, and finds no 
     for (const auto& flag : locked.with("app.key")) words.push_back(flag);
     return live::run_program(words);
   };
-  for (const auto* verb : {"doctor", "timeline"}) {
+  for (const auto* verb : {"doctor", "timeline", "tail"}) {
     const auto told = monitor_as_app({verb});
     CHECK_MESSAGE(told.err.find("the key 'app' reaches shop-* only") != std::string::npos, told.out,
                   told.err);

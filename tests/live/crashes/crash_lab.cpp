@@ -76,15 +76,16 @@ void CrashLab::check_quarantined(const std::string& id, const std::string& text)
 }
 
 CrashLab::Death CrashLab::check_contained(const std::string& id, const std::string& how) {
-  const auto death = await_death();
+  auto death = await_death();
   INFO(death.log);
   CHECK(has(death.log, "child '" + id + "' crashed node " + death.node));
   CHECK(has(death.log, how));
   REQUIRE(eventually([&] { return cluster.all_see(cluster.names()); }));
   const auto text = "crashed node " + death.node + "/";
+  const auto line = "child '" + id + "' " + text;
   for (const auto& name : cluster.names()) {
     const auto log = cluster.log(name);
-    CHECK_MESSAGE(occurrences(log, "child '" + id + "' " + text) == 1, log);
+    CHECK_MESSAGE(occurrences(log, line) == 1, log);
     CHECK_MESSAGE(has(log, how), log);
   }
   // The node that ran the child owns it again.

@@ -9,6 +9,8 @@
 #include "core/store/open_store.hpp"
 #include "core/store/postgresql/postgresql_store.hpp"
 #include "tests/live/store/postgresql_server.hpp"
+#include "tests/live/support/ledger_load.hpp"
+#include "tests/live/support/process_cluster.hpp"
 #include "tests/support/store_histories.hpp"
 
 namespace postgresql_faults_test {
@@ -68,7 +70,7 @@ TEST_CASE("postgresql: a node replaces the rules of an earlier version, and not 
     REQUIRE(processhub::store::open_postgresql(where, "probe").ok());
     return server.sql("SELECT obj_description('processhub_judge'::regproc, 'pg_proc')");
   };
-  CHECK(rules_after_start("NULL", server.where()) == "rules 2\n");
+  CHECK(rules_after_start("NULL", server.where()) == "rules 3\n");
   CHECK(rules_after_start("'rules 10'", server.where()) == "rules 10\n");
   server.sql("CREATE ROLE node LOGIN; GRANT ALL ON ALL TABLES IN SCHEMA public TO node");
   CHECK(rules_after_start("NULL", server.where() + "&user=node") == "\n");  // it may not, and starts
@@ -86,6 +88,38 @@ TEST_CASE("postgresql: an address that cannot be read is refused without its pas
     CHECK(checked.error().code == processhub::ErrorCode::invalid);
     CHECK_MESSAGE(checked.error().message.find("s3cret") == std::string::npos, checked.error().message);
   }
+}
+
+TEST_CASE("postgresql: a locked row holds up its own child alone, and the doctor names it" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  live::ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  cluster.start("a");
+  for (const auto* id : {"locked", "free"})
+    REQUIRE(cluster.ask("a", {"start", id, "--type", "counter", "--durable"}).exit == 0);
+  const auto holder = server.begin_sql(
+      "SELECT FROM processhub_children WHERE id = 'locked' FOR UPDATE; SELECT pg_sleep(600)");
+  const std::string sleepers = " FROM pg_stat_activity WHERE wait_event = 'PgSleep'";
+  REQUIRE(eventually([&] { return !server.sql("SELECT pid" + sleepers).empty(); }));
+  CHECK(cluster.ask("a", {"--timeout", "1s", "call", "locked", "add", R"({"by": 1})"}).exit != 0);
+  CHECK(cluster.query("a", {"call", "free", "add", R"({"by": 1})"}).at("total") == 1);
+  CHECK(eventually([&] {
+    return live::run_program({live::program_path("zmq-monitor"), cluster.endpoint("a"), "doctor"})
+               .out.find("refuses a request for child 'locked'") != std::string::npos;
+  }));
+  server.sql("SELECT pg_terminate_backend(pid)" + sleepers);
+  CHECK(cluster.query("a", {"--timeout", "30s", "call", "locked", "get"}).at("total") == 1);
+}
+
+TEST_CASE("postgresql: tables of release 0.1 can be written after they were published" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  server.sql("ALTER TABLE processhub_changes REPLICA IDENTITY DEFAULT");
+  server.sql("CREATE PUBLICATION everything FOR ALL TABLES");
+  const auto backend = store::open_postgresql(server.where(), "probe");
+  CHECK(backend.value()->carry_out({store::claim(1, "ada", store::gen(1))}).ok());
 }
 
 }  // namespace postgresql_faults_test

@@ -104,7 +104,7 @@ TEST_CASE("undo: a reminder counts once when a message behind it throws") {
   }
 }
 
-TEST_CASE("undo: a reminder that throws is gone, and those before and behind it come") {
+TEST_CASE("undo: a reminder that throws holds up neither those before it nor those behind it") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);
     World world(seed);
@@ -117,7 +117,9 @@ TEST_CASE("undo: a reminder that throws is gone, and those before and behind it 
       --Diary::lives;
     }
     CHECK(world.noted() == "^ab");
-    CHECK(Diary::lives == 2);
+    world.cluster.run_for(2min);
+    CHECK(world.noted() == "^ab");
+    CHECK(Diary::lives == 7);  // it was tried six times
   }
 }
 

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "core/config/draft.hpp"
+#include "core/config/environment.hpp"
 #include "processhub/config.hpp"
 #include "tests/unit/config/temporary_file.hpp"
 
@@ -171,6 +172,19 @@ TEST_CASE("options of the environment win over the file, and flags over them") {
     REQUIRE_FALSE(refused.ok());
     CHECK_MESSAGE(refused.error().message.starts_with(text), refused.error().message);
   }
+}
+
+TEST_CASE("environment: a variable without effect gets a warning, unless Kubernetes has set it") {
+  const std::vector<const char*> variables{"PROCESSHUB_WEB_SERVICE_HOST=10.0.0.9",
+                                           "PROCESSHUB_WEB_PORT=tcp://10.0.0.9:80",
+                                           "PROCESSHUB_METRICS_PORT=9464",
+                                           "processhub_name=a",
+                                           "PROCESSHUB_ZONE=east",
+                                           nullptr};
+  const auto warnings = config::ignored_variables(variables.data());
+  REQUIRE(warnings.size() == 2);
+  CHECK(warnings[0].starts_with("PROCESSHUB_METRICS_PORT is ignored"));
+  CHECK(warnings[1].starts_with("processhub_name is ignored"));
 }
 
 }  // namespace command_line_test

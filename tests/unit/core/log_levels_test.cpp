@@ -27,4 +27,11 @@ TEST_CASE("log levels: mistakes are named") {
   CHECK(said("info,").find("PART=LEVEL") != std::string::npos);
 }
 
+TEST_CASE("log levels: the audit lines stay in a quiet log, unless it names them") {
+  CHECK(LogLevels::parse("error")->enabled(LogPart::clients, LogLevel::info));
+  CHECK_FALSE(LogLevels::parse("warn")->enabled(LogPart::clients, LogLevel::debug));
+  CHECK_FALSE(LogLevels::parse("warn,clients=warn")->enabled(LogPart::clients, LogLevel::info));
+  CHECK_FALSE(LogLevels::parse("off")->enabled(LogPart::clients, LogLevel::info));
+}
+
 }  // namespace log_levels_test

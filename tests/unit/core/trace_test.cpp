@@ -2,7 +2,10 @@
 #include "processhub/trace.hpp"
 
 #include <doctest/doctest.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
+#include <array>
 #include <string>
 
 namespace trace_test {
@@ -48,6 +51,21 @@ TEST_CASE("trace: a new one is like no other, the next is of the same request") 
     CHECK_FALSE(present_trace());
   }
   CHECK_FALSE(present_trace());
+}
+
+TEST_CASE("trace: a forked process draws other ids than its parent") {
+  REQUIRE(Trace::start());
+  std::array<int, 2> ends{};
+  REQUIRE(::pipe(ends.data()) == 0);
+  const auto child = ::fork();
+  REQUIRE(child >= 0);
+  const auto own = Trace::start().id;
+  if (child == 0) ::_exit(::write(ends[1], &own, sizeof own) > 0 ? 0 : 1);
+  auto theirs = own;
+  CHECK(::read(ends[0], &theirs, sizeof theirs) > 0);
+  CHECK((own != theirs));
+  ::waitpid(child, nullptr, 0);
+  for (const int end : ends) ::close(end);
 }
 
 }  // namespace trace_test

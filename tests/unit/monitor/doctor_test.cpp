@@ -303,4 +303,27 @@ TEST_CASE("doctor: each stuck child is a finding, also if their ids differ only 
   CHECK(lasting(of) == Names{"stuck_worker", "stuck_worker"});
 }
 
+TEST_CASE("doctor: a child whose calls keep timing out is named, unless another finding explains it") {
+  auto of = well();
+  auto timeouts = event(998, "calls time out repeatedly: 1 child (mute)", "workers");
+  timeouts["children"] = {"mute"};
+  of.journals = {{"a", {{"events", Json::array({timeouts})}}}};
+  const auto found = only(examine(of));
+  CHECK(found.check == "calls_time_out");
+  CHECK(found.advice.ends_with("explain mute"));
+  of.now.nodes[1].error = "refuses connections";
+  CHECK(checks(of) == Names{"silent_node"});
+}
+
+TEST_CASE("doctor: lost messages are reported for a minute") {
+  auto of = well();
+  const std::string text = "40 messages without a taker, the last: 'nap' for 'slow': its mailbox is full";
+  of.journals = {{"a", {{"events", Json::array({event(950, text, "workers")})}}}};
+  const auto found = only(examine(of));
+  CHECK(found.check == "mailbox_full");
+  CHECK(found.severity == Severity::ok);
+  of.now_us += 20'000'000;
+  CHECK(checks(of).empty());
+}
+
 }  // namespace doctor_test

@@ -61,6 +61,7 @@ TEST_CASE("held loop: every other call is answered once and in order, and the he
   const Hold message{std::string(1000, 'x')};
   std::vector<Future<Total>> others;
   std::vector<Future<Total>> behind;
+  others.reserve(100);
   for (int i = 0; i < 50; ++i) others.push_back(t.client.call<Total>("other", Add{1}, kPatience));
   auto held = t.client.call<Hold>("held", message, kPatience);
   for (int i = 0; i < 50; ++i) {

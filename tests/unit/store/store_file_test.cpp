@@ -199,4 +199,9 @@ TEST_CASE("store: it has gone back if it lacks the last look, unless the node wa
   }
 }
 
+TEST_CASE("store file: what SQLite would not take as the path of a file is refused") {
+  for (const auto* path : {":memory:", "file:shop.db?mode=memory", "sqlite:shop.db"})
+    CHECK(open_sqlite(path, "shop").error().code == ErrorCode::invalid);
+}
+
 }  // namespace store_file_test

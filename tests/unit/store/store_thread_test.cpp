@@ -3,6 +3,8 @@
 
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <atomic>
 #include <future>
 #include <memory>
 #include <string>
@@ -53,7 +55,49 @@ std::string history(bool is_server) {
   return script.log;
 }
 
+/// Refuses each batch that has a request for "locked", or more than two requests.
+struct Picky final : Backend {
+  Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override {
+    all_are_asked.wait();
+    const auto is_locked = [](const Request& request) { return std::get<Reset>(request).id == "locked"; };
+    if (batch.size() > 2 || (locked && std::ranges::any_of(batch, is_locked)))
+      return {ErrorCode::refused, "no"};
+    return std::vector<Answer>(batch.size());
+  }
+  std::string id() const override { return "picky"; }
+
+  std::future<void> all_are_asked{};
+  std::atomic<bool> locked{true};
+};
+
 }  // namespace
+
+TEST_CASE("store thread: a request that is refused holds up only later requests for the same child") {
+  auto owned = std::make_unique<Picky>();
+  auto& backend = *owned;
+  std::promise<void> asked;
+  backend.all_are_asked = asked.get_future();
+  StoreThread store(std::move(owned), [](const std::string&) {});
+  std::string answered;
+  std::promise<void> done;
+  const auto ask = [&](const char* id, char mark) {
+    store.ask(Reset{id}, [&, mark](const Answer&) {
+      answered += mark;
+      if (mark == 'd') backend.locked = false;
+      if (mark == '2') done.set_value();
+    });
+  };
+  ask("a", 'a');
+  ask("locked", '1');
+  ask("b", 'b');
+  ask("c", 'c');
+  ask("locked", '2');
+  ask("d", 'd');
+  asked.set_value();
+  done.get_future().wait();
+  store.close();
+  CHECK(answered == "abcd12");
+}
 
 TEST_CASE("store thread: a server has the next batch while answers are given, a file takes all that came") {
   CHECK(history(true) == "write a, send b, a, write b, send c, b, write c, ");

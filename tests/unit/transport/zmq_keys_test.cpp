@@ -1,4 +1,5 @@
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include <fstream>
 #include <sstream>
@@ -119,13 +120,25 @@ TEST_CASE("a secret that others may read is refused, and the error says what to 
   TemporaryDirectory directory;
   const KeyPair keys = new_keys();
   REQUIRE(write_key_pair(directory / "a", keys));
-  for (const mode_t mode : {0640, 0604, 0660, 0666}) {
+  for (const mode_t mode : {0604, 0620, 0660, 0666}) {
     REQUIRE(::chmod((directory / "a.key").c_str(), mode) == 0);
     const auto read = read_key_file(directory / "a.key");
     REQUIRE_FALSE(read);
     CHECK(read.error().code == ErrorCode::invalid);
     CHECK(read.error().message.find("chmod 600") != std::string::npos);
   }
+}
+
+TEST_CASE("a secret that a group may read is taken only if it belongs to root") {
+  TemporaryDirectory directory;
+  REQUIRE(write_key_pair(directory / "a", new_keys()));
+  const auto path = directory / "a.key";
+  REQUIRE(::chmod(path.c_str(), 0440) == 0);
+  if (::geteuid() == 0) {
+    CHECK(read_key_file(path));
+    REQUIRE(::chown(path.c_str(), 1'000, 0) == 0);
+  }
+  CHECK_FALSE(read_key_file(path));
 }
 
 TEST_CASE("malformed key files are named, with the reason") {

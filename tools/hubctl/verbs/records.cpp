@@ -19,7 +19,7 @@ namespace {
 constexpr std::size_t kAtOnce = 100;  // children in one message
 
 /// All are read before the first is sent: a slip in the last line changes nothing.
-Result<Json> records_in(const std::string& path) {
+Result<Json> records_in(const std::string& path, std::vector<std::string>& places) {
   const auto text = read_all(path);
   if (!text) return text.error();
   auto records = Json::array();
@@ -35,6 +35,7 @@ Result<Json> records_in(const std::string& path) {
         !line.contains("id") || !(line.contains("spec") || line.contains("all_hex")))
       return Error{ErrorCode::invalid, (*item)->where + ": this is no record, as hubctl export writes them"};
     records.push_back(std::move((*item)->value));
+    places.push_back((*item)->where);
   }
   if (records.empty()) return Error{ErrorCode::invalid, path + ": there are no records"};
   return records;
@@ -49,6 +50,31 @@ std::size_t end_of_part(const Json& records, std::size_t at) {
     if (bytes > kMostBytes) break;
   }
   return std::max(end, at + 1);
+}
+
+Json part_of(const Json& records, std::size_t at, std::size_t end) {
+  return std::vector<Json>(records.begin() + static_cast<std::ptrdiff_t>(at),
+                           records.begin() + static_cast<std::ptrdiff_t>(end));
+}
+
+/// The node reads all records as it would for the import. `places`: their files and lines.
+Result<void> check_records(Client& client, const Json& records, const std::vector<std::string>& places,
+                           const Command& command) {
+  for (std::size_t at = 0, end = 0; at < records.size(); at = end) {
+    end = end_of_part(records, at);
+    const Json part{{"children", part_of(records, at, end)},
+                    {"unknown_fields", command.has("unknown-fields")}};
+    const auto mistake = ask(client, {"check-import", part, true}, command.timeout);
+    if (!mistake && mistake.error().message.starts_with("there is no verb")) return {};  // release 0.1
+    if (!mistake) return mistake.error();
+    if (mistake->is_null()) continue;
+    const auto why = mistake->value("error", "");
+    const bool unknown = mistake->contains("of_class") && why.find("unknown field") != std::string::npos;
+    return {ErrorCode::invalid,
+            places.at(at + mistake->value("index", 0U)) + ": " + why +
+                (unknown ? ". If the class has dropped that field, add --unknown-fields" : "")};
+  }
+  return {};
 }
 
 /// What became of each. It is no error that some ids are taken.
@@ -146,16 +172,16 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
 }
 
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress) {
-  const auto records = records_in(command.words.empty() ? "-" : command.words[0]);
+  std::vector<std::string> places;
+  const auto records = records_in(command.words.empty() ? "-" : command.words[0], places);
   if (!records) return records.error();
   auto client = connect_to(options.endpoints, command.timeout, options.security, true);
   if (!client) return client.error();
+  if (auto good = check_records(*client, *records, places, command); !good) return good.error();
   Json out{{"children", Json::array()}};
   for (std::size_t at = 0, end = 0; at < records->size(); at = end) {
     end = end_of_part(*records, at);
-    const Json some(std::vector<Json>(records->begin() + static_cast<std::ptrdiff_t>(at),
-                                      records->begin() + static_cast<std::ptrdiff_t>(end)));
-    const auto part = import_some(*client, some, command.timeout);
+    const auto part = import_some(*client, part_of(*records, at, end), command.timeout);
     if (!part && at == 0) return part.error();
     if (!part) {  // it is told how far it came
       out.update({{"code", to_string(part.error().code)}, {"error", part.error().message}});

@@ -146,6 +146,7 @@ std::vector<Finding> examine(const Examination& of) {
   check_journals(of, out);
   check_agreement(of, out);
   check_children(of, out);
+  check_timeouts(of, out);
   return out.take();
 }
 

@@ -185,11 +185,46 @@ void check_crashes(const Examination& of, Findings& out) {
                    " tells why; it fails for good at max_restarts");
 }
 
+/// The newest event of the journal whose text has `mark`; null: none.
+Json newest_with(std::string_view mark, const Json& journal) {
+  Json newest;
+  for (const auto& event : journal.value("events", Json::array()))
+    if (event.value("text", "").find(mark) != std::string::npos) newest = event;
+  return newest;
+}
+
+/// The counters show only what is lost between two looks.
+void check_earlier_losses(const std::string& node, const Json& journal, const Examination& of,
+                          Findings& out) {
+  const auto event = newest_with(" without a taker, ", journal);
+  if (event.is_null()) return;
+  const auto text = event.value("text", "");
+  const auto* check = text.find("mailbox is full") == std::string::npos ? "dead_letters" : "mailbox_full";
+  out.over(of.now_us - event.value("time_us", std::int64_t{0}), {Severity::warning, check, node, text, ""});
+}
+
 }  // namespace
+
+void check_timeouts(const Examination& of, Findings& out) {
+  if (out.has_trouble()) return;  // that is the likely cause
+  for (const auto& [node, journal] : of.journals) {
+    const auto event = newest_with("calls time out repeatedly: ", journal);
+    const auto ids = event.is_null() ? Json() : event.value("children", Json());
+    if (ids.empty()) continue;
+    out.happened(
+        of.now_us - event.value("time_us", std::int64_t{0}),
+        {Severity::warning, "calls_time_out", node, event.value("text", ""),
+         "a handler does not answer, or its callers allow too little time: see zmq-monitor explain " +
+             as_argument(ids.front().get<std::string>())});
+  }
+}
 
 void check_journals(const Examination& of, Findings& out) {
   check_crashes(of, out);
-  for (const auto& [node, journal] : of.journals) check_journal(node, journal, of, out);
+  for (const auto& [node, journal] : of.journals) {
+    check_journal(node, journal, of, out);
+    check_earlier_losses(node, journal, of, out);
+  }
   BadTimes(of).tell(of, out);
 }
 

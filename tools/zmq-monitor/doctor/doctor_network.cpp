@@ -93,7 +93,9 @@ void check_views(const Examination& of, Findings& out) {
 bool is_to_earlier_life(const ClusterLook& look, const Json& link) {
   const auto incarnation = link.value("incarnation", std::uint64_t{0});
   return std::any_of(look.nodes.begin(), look.nodes.end(), [&](const NodeLook& node) {
-    return node.name == link.value("peer", "") && incarnation != 0 && node.incarnation > incarnation;
+    // The life that answers is the newest, also if its clock was set back and gave it a lower number.
+    const bool other = node.answered() ? node.incarnation != incarnation : node.incarnation > incarnation;
+    return node.name == link.value("peer", "") && incarnation != 0 && other;
   });
 }
 

@@ -40,10 +40,10 @@ void check_stuck_workers(const NodeLook& node, Findings& out) {
   }
   const auto leaked =
       metric(node, "processhub_stuck_handlers") - static_cast<double>(stuck_workers(node).size());
-  if (leaked > 0)
-    out.warn("leaked_threads", node.name,
-             "threads that still run a handler of a worker that was restarted or stopped: " + number(leaked),
-             "restart the node to free them");
+  if (leaked > 0)  // harmless until the pool's limit, which has a finding of its own
+    out.add(Severity::ok, "leaked_threads", node.name,
+            "threads that still run a handler of a worker that was restarted or stopped: " + number(leaked),
+            "restart the node to free them");
   const auto replaced = metric(node, "processhub_pool_threads_replaced");
   if (replaced >= runtime::kMostReplacedThreads)
     out.critical(
@@ -59,12 +59,13 @@ void check_native_crashes(const Examination& of, Findings& out) {
     for (const auto& crash : node.answer(kInspect).value("native_crashes", Json::array()))
       children[crash.value("text", "")] = crash.value("child", "");
   }
-  for (const auto& [text, child] : children) {
+  const auto report = [&](const std::string& child, const std::string& text) {
     const auto id = as_argument(child);
     out.critical("native_crash", "", "child '" + child + "' " + text + ", and is quarantined",
                  "zmq-monitor explain " + id + " shows the stack; after a fix hubctl restart " + id +
                      " runs it again, and hubctl stop " + id + " removes it");
-  }
+  };
+  for (const auto& [text, child] : children) report(child, text);
 }
 
 }  // namespace processhub::monitor

@@ -54,6 +54,9 @@ class Findings {
   bool has(std::string_view check) const {
     return std::any_of(all_.begin(), all_.end(), [&](const Finding& f) { return f.check == check; });
   }
+  bool has_trouble() const {
+    return std::any_of(all_.begin(), all_.end(), [](const Finding& f) { return f.severity != Severity::ok; });
+  }
   std::vector<Finding> take() {
     const auto goes_on = [this](const Finding& past) {
       return past.severity == Severity::ok && std::any_of(all_.begin(), all_.end(), [&](const Finding& f) {
@@ -87,5 +90,7 @@ Finding stuck_finding(const std::string& node, const std::string& child, std::st
 bool waits_for_stuck_worker(const NodeLook& node, const std::string& child);
 /// What the nodes' own events tell: refusals, stuck workers, members that were lost for a while.
 void check_journals(const Examination& of, Findings& out);
+/// Children whose calls keep timing out, if no other finding explains it.
+void check_timeouts(const Examination& of, Findings& out);
 
 }  // namespace processhub::monitor

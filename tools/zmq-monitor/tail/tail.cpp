@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iostream>
 #include <mutex>
+#include <optional>
 #include <utility>
 
 #include "core/text/log_levels.hpp"
@@ -39,12 +40,15 @@ class EventTail {
   Result<void> follow() {
     if (!lines_.refresh(nodes_)) return {ErrorCode::node_down, "no node answers"};
     std::vector<std::pair<std::string, Json>> journals;
+    std::optional<Error> refusal;
     std::mutex mutex;
     lines_.each(nodes_, [&](hubctl::NodeLook& node, Client& client) {
       auto read = ask(node, client);
       const std::lock_guard lock(mutex);
       if (read) journals.emplace_back(node.name, note(node, *read));
+      if (!read && read.error().code == ErrorCode::refused) refusal = read.error();
     });
+    if (refusal && journals.empty()) return *refusal;
     std::sort(journals.begin(), journals.end());
     auto events = timeline_view("", journals);
     events.erase(std::remove_if(events.begin(), events.end(),

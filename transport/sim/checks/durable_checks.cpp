@@ -79,14 +79,19 @@ std::optional<Violation> durable_problem(SimCluster& cluster) {
     if (was_removed_last(cluster, id)) return broken("I13", fmt::format("{} was removed, and runs", id));
   }
   for (const auto& op : cluster.operations()) {
-    if (op.kind != OpKind::call || op.booking.empty() || !op.ok()) continue;
+    if (op.kind != OpKind::call || op.booking.empty()) continue;
     const auto& id = op.ids.front();
-    if (was_stopped(cluster, id)) continue;
+    const bool undone = op.error && op.error->code == ErrorCode::worker_crashed;
+    if ((!op.ok() && !undone) || was_stopped(cluster, id)) continue;
     const auto found = ledgers.find(id);
+    const auto number = number_in(std::string_view(op.booking).substr(1));
+    if (undone && found != ledgers.end() && std::ranges::count(found->second.numbers, number) != 0)
+      return broken("I12",
+                    fmt::format("call #{} was reported as undone, and {} has booked it", op.number, id));
+    if (undone) continue;
     if (found == ledgers.end()) return broken("I11", fmt::format("{} has answered, and is gone", id));
     const auto& numbers = found->second.numbers;
     const auto place = number_in(op.answer);
-    const auto number = number_in(std::string_view(op.booking).substr(1));
     if (place == 0 || place > numbers.size())
       return broken("I11", fmt::format("call #{} was answered as entry {} of {}, which has {}", op.number,
                                        place, id, numbers.size()));

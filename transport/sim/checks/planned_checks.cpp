@@ -275,7 +275,9 @@ std::optional<Violation> probe_at_rest(SimCluster& cluster) {
   const auto count = handled(cluster);
   for (const auto* op : sent) {
     const bool well = (count.contains(op->message) || !op->booking.empty()) && (op->token == 0 || op->ok());
-    if (well) continue;
+    // Simulated clocks are far apart, so a child that remembers few callers cannot trust those that lag.
+    const bool forgotten = op->error && op->error->message.find("has forgotten callers") != std::string::npos;
+    if (well || (forgotten && cluster.faults().store.call_memory != 0)) continue;
     return Violation{cluster.now(), op->token == 0 ? "I7" : "I6",
                      fmt::format("at rest, {} to {} from {} {}", to_string(op->kind), op->ids.front(),
                                  op->node.str(), op->error ? "ended " + describe(*op->error) : "was lost")};

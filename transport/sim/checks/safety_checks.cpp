@@ -88,7 +88,8 @@ void SafetyChecks::on_set_role(const SimNode& node, const effect::SetRole& chang
     return cluster_.report("I4", fmt::format("{} gives worker {} a role, which it never started",
                                              node.id().str(), change.serial));
   }
-  if (change.role == Role::active) check_activation(node, *known, change);
+  const bool only_saves = known->role == change.role && known->generation == change.generation;
+  if (change.role == Role::active && !only_saves) check_activation(node, *known, change);
 }
 
 void SafetyChecks::check_activation(const SimNode& node, const Activation& known,

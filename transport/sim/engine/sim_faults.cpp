@@ -41,6 +41,8 @@ void each_option(Options& faults, Visit visit) {
   visit("store_delay_max", faults.store.delay_max);
   visit("store_loss", faults.store.loss);
   visit("store_repeat", faults.store.repeat);
+  visit("late_copy", faults.store.late_copy);
+  visit("call_memory", faults.store.call_memory);
 }
 
 std::string to_text(double value) { return fmt::format("{}", value); }
@@ -95,7 +97,7 @@ std::string Faults::value(std::string_view name) const {
 
 void Faults::end() {
   loss = duplicate = reorder = reset = pub_loss = delay_tail = 0;
-  worker.start_failure = worker.crash = worker.hang = store.loss = store.repeat = 0;
+  worker.start_failure = worker.crash = worker.hang = store.loss = store.repeat = store.late_copy = 0;
   bandwidth = 0;
   link_queue = pub_queue = 100'000;
 }

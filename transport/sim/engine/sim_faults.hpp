@@ -24,9 +24,11 @@ struct WorkerFaults {
 
 /// Of durable children.
 struct StoreFaults {
-  Duration delay_max{1'000};  ///< to the store, and back
-  double loss = 0;            ///< something was done there, and the answer is lost
-  double repeat = 0;          ///< it arrives again, up to two seconds later
+  Duration delay_max{1'000};      ///< to the store, and back
+  double loss = 0;                ///< something was done there, and the answer is lost
+  double repeat = 0;              ///< it arrives again, up to two seconds later
+  double late_copy = 0;           ///< a call to a durable child arrives again, up to ten seconds later
+  std::uint64_t call_memory = 0;  ///< callers that a durable child remembers; 0: as in the product
 };
 
 struct Faults {

@@ -9,42 +9,26 @@
 namespace processhub::sim {
 
 const std::vector<PlanPlayer::Verb>& PlanPlayer::verbs() {
-  static const std::vector<Verb> all{{"boot", &PlanPlayer::boot},
-                                     {"crash", &PlanPlayer::crash},
-                                     {"vanish", &PlanPlayer::vanish},
-                                     {"restart", &PlanPlayer::restart},
-                                     {"leave", &PlanPlayer::leave},
-                                     {"pause", &PlanPlayer::pause},
-                                     {"split", &PlanPlayer::split},
-                                     {"cut", &PlanPlayer::cut},
-                                     {"one_way", &PlanPlayer::one_way},
-                                     {"flap", &PlanPlayer::flap},
-                                     {"reset", &PlanPlayer::reset},
-                                     {"reset_size", &PlanPlayer::reset_size},
-                                     {"forget", &PlanPlayer::forget},
-                                     {"clog", &PlanPlayer::clog},
-                                     {"calm", &PlanPlayer::calm},
-                                     {"slow", &PlanPlayer::slow},
-                                     {"jump", &PlanPlayer::jump},
-                                     {"lose_store", &PlanPlayer::lose_store},
-                                     {"fail_over", &PlanPlayer::fail_over},
-                                     {"start", &PlanPlayer::start},
-                                     {"stop", &PlanPlayer::stop},
-                                     {"stop_prefix", &PlanPlayer::stop_prefix},
-                                     {"stop_tag", &PlanPlayer::stop_tag},
-                                     {"metadata", &PlanPlayer::metadata},
-                                     {"client", &PlanPlayer::client},
-                                     {"call", &PlanPlayer::call},
-                                     {"cast", &PlanPlayer::cast},
-                                     {"book", &PlanPlayer::book},
-                                     {"fail", &PlanPlayer::fail},
-                                     {"broadcast", &PlanPlayer::broadcast},
-                                     {"crash_child", &PlanPlayer::crash_child},
-                                     {"segv", &PlanPlayer::segv},
-                                     {"restart_child", &PlanPlayer::restart_child},
-                                     {"migrate", &PlanPlayer::migrate},
-                                     {"lock", &PlanPlayer::lock},
-                                     {"dispatch", &PlanPlayer::dispatch}};
+  static const std::vector<Verb> all{
+      {"boot", &PlanPlayer::boot},           {"crash", &PlanPlayer::crash},
+      {"vanish", &PlanPlayer::vanish},       {"restart", &PlanPlayer::restart},
+      {"leave", &PlanPlayer::leave},         {"pause", &PlanPlayer::pause},
+      {"split", &PlanPlayer::split},         {"cut", &PlanPlayer::cut},
+      {"one_way", &PlanPlayer::one_way},     {"flap", &PlanPlayer::flap},
+      {"reset", &PlanPlayer::reset},         {"reset_size", &PlanPlayer::reset_size},
+      {"forget", &PlanPlayer::forget},       {"clog", &PlanPlayer::clog},
+      {"calm", &PlanPlayer::calm},           {"slow", &PlanPlayer::slow},
+      {"jump", &PlanPlayer::jump},           {"lose_store", &PlanPlayer::lose_store},
+      {"fail_over", &PlanPlayer::fail_over}, {"start", &PlanPlayer::start},
+      {"stop", &PlanPlayer::stop},           {"stop_prefix", &PlanPlayer::stop_prefix},
+      {"stop_tag", &PlanPlayer::stop_tag},   {"metadata", &PlanPlayer::metadata},
+      {"client", &PlanPlayer::client},       {"call", &PlanPlayer::call},
+      {"cast", &PlanPlayer::cast},           {"book", &PlanPlayer::book},
+      {"fail", &PlanPlayer::fail},           {"try", &PlanPlayer::try_to_book},
+      {"broadcast", &PlanPlayer::broadcast}, {"crash_child", &PlanPlayer::crash_child},
+      {"segv", &PlanPlayer::segv},           {"restart_child", &PlanPlayer::restart_child},
+      {"migrate", &PlanPlayer::migrate},     {"lock", &PlanPlayer::lock},
+      {"dispatch", &PlanPlayer::dispatch}};
   return all;
 }
 
@@ -91,6 +75,7 @@ void PlanPlayer::boot(Words& words) {
   const auto roles = take_option(words, "roles").value_or("");
   const auto cpu = take_option(words, "cpu");
   const auto declared = take_option(words, "static");
+  const bool durable = take_option(words, "and").has_value();
   const bool next_version = !words.empty() && words.front() == "next_version";
   if (next_version) words.erase(words.begin());
   take_keyword(words, "seeds");
@@ -104,6 +89,8 @@ void PlanPlayer::boot(Words& words) {
     if (!roles.empty()) set_hub_option(config, "roles", roles);
     for (const auto& id : declared ? expand({*declared}) : Words())
       config.static_children.push_back({.id = id, .type = "counter"});
+    if (declared && durable)
+      config.static_children.push_back({.id = "ledger-of-file", .type = "ledger", .durable = true});
   });
   if (cpu) cluster_.node(name).set_load({.cpu = std::stod(*cpu)});
 }

@@ -1,6 +1,6 @@
 // Carries out the lines of a plan on a simulated cluster, one verb with its words at a time.
 //
-//   boot a [at HOST] [zone Z] [cpu SHARE] [static IDS] [next_version] seeds a b
+//   boot a [at HOST] [zone Z] [cpu SHARE] [static IDS [and ledger]] [next_version] seeds a b
 //   crash a / vanish a / restart a / leave a / pause a 1.2s
 //   split a b | c d / cut a b / one_way a b / flap a b 200ms 5 / reset a b / clog a b 1s / calm
 //   slow a 20ms / jump a 3s                      its loop takes longer; its clock jumps ahead
@@ -11,9 +11,9 @@
 //   client k knows a b                           k calls and casts like a node
 //   call a ID add 5 #17 1.5s / cast a ID 1 #18 / broadcast a blue
 //   crash_child a ID / restart_child a ID / migrate a ID b      somebody at a wants it on b
-//   segv a ID 1.5s                               a call that crashes the child's node; so does the tag
-//   `fragile` book a ID @17 1.5s / fail a ID @17 1.5s      calls to a ledger, a durable child lock a [2s] /
-//   dispatch a global
+//   segv a ID 1.5s                               crashes the child's node, as the tag `fragile` does
+//   book a ID @17 1.5s / fail … / try …          calls to a ledger, a durable child
+//   lock a [2s] / dispatch a global
 #pragma once
 
 #include <string>
@@ -78,6 +78,7 @@ class PlanPlayer {
   void broadcast(Words& words);
   void book(Words& words) { call_ledger(words, "book"); }
   void fail(Words& words) { call_ledger(words, "fail"); }
+  void try_to_book(Words& words) { call_ledger(words, "try"); }
   void call_ledger(Words& words, const std::string& message);
   void crash_child(Words& words);
   void segv(Words& words);

@@ -86,8 +86,11 @@ class Swarm {
 
   void act(Time at, Words words) {
     if (words.empty()) return;
-    if (words.front() == "boot") more_.change_boot(words);
-    if (words.front() == "boot") files_.change_boot(words);
+    if (words.front() == "boot") {
+      more_.change_boot(words);
+      files_.change_boot(words);
+      durables_.change_boot(words);
+    }
     if (more_.planned_only() && !keep_to_plan(words)) return;
     const bool starts = words.front() == "start" && !words.back().ends_with("/durable") &&
                         !words.back().starts_with("fragile-");

@@ -18,6 +18,21 @@ void SwarmDurables::change(Plan& plan) {
   if (rng_.chance(0.5)) plan.faults.store.repeat = 0.1;
   if (rng_.chance(0.3)) plan.faults.store.delay_max = Duration(50'000);
   if (rng_.chance(0.3)) plan.options.emplace_back("store_wait", "4s");  // shorter than a node may miss it
+  if (rng_.chance(0.5)) plan.faults.store.late_copy = 0.2;
+  if (rng_.chance(0.25)) plan.faults.store.call_memory = 1 + rng_.below(3);
+  families_ = rng_.chance(0.3);
+}
+
+void SwarmDurables::change_boot(Words& words) {
+  const auto declared = std::ranges::find(words, "static");
+  if (!here_ || declared == words.end()) return;
+  words.insert(declared + 2, {"and", "ledger"});
+  of_file_ = true;
+}
+
+std::string SwarmDurables::ledger() {
+  const auto number = rng_.below(of_file_ ? 5 : 4);
+  return number == 4 ? "ledger-of-file" : "ledger-" + std::to_string(number);
 }
 
 /// All nodes end, and come back one after the other.
@@ -33,8 +48,11 @@ std::vector<Words> SwarmDurables::book(const std::string& at) {
   const auto id = ledger();
   for (auto left = 1 + rng_.below(5); left > 0; --left) {
     const auto timeout = rng_.between(Duration(500'000), Duration(8'000'000));
-    out.push_back({rng_.chance(0.05) ? "fail" : "book", at, id, fmt::format("@{}", ++last_booking_),
-                   format_duration(timeout)});
+    const auto kind = rng_.below(100);
+    out.push_back({kind < 4    ? "fail"
+                   : kind < 12 ? "try"
+                               : "book",
+                   at, id, fmt::format("@{}", ++last_booking_), format_duration(timeout)});
   }
   return out;
 }
@@ -53,6 +71,8 @@ std::vector<Words> SwarmDurables::draw(const SimCluster& cluster) {
     return {{"lose_store", "all", format_duration(rng_.between(Duration(100'000), Duration(6'000'000)))}};
   if (what < 26) return {{"migrate", at, ledger(), rng_.pick(nodes)->name()}};
   if (what < 28) return {{"restart_child", at, ledger()}};
+  if (what < 36 && families_)
+    return {{"start", at, "ensure", fmt::format("page-{}/ledger////{}/durable", rng_.below(4), ledger())}};
   return book(at);
 }
 

@@ -17,6 +17,8 @@ class SwarmDurables {
 
   /// Gives the cluster a store, if it is one of one instance a child.
   void change(Plan& plan);
+  /// A node that declares static children declares a durable one, too.
+  void change_boot(Words& words);
   /// Lines of a plan that begin now; often none.
   std::vector<Words> draw(const SimCluster& cluster);
   std::string str() const { return here_ ? " store" : ""; }
@@ -24,10 +26,12 @@ class SwarmDurables {
  private:
   std::vector<Words> blackout(const SimCluster& cluster);
   std::vector<Words> book(const std::string& at);
-  std::string ledger() { return "ledger-" + std::to_string(rng_.below(4)); }
+  std::string ledger();
 
   Rng rng_;
   bool here_ = false;
+  bool families_ = false;
+  bool of_file_ = false;
   std::uint64_t last_booking_ = 0;
 };
 

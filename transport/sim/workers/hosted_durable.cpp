@@ -8,13 +8,26 @@ namespace processhub::sim {
 using protocol::WorkerExit;
 
 void HostedWorkers::claim(HostedWorker& worker, const protocol::effect::StartWorker& start) {
+  const auto most = site_.faults.store.call_memory;
   worker.make_durable(
       site_.store, start,
       [this, port = port_, serial = start.serial] {
         if (port->open) wake_up(serial);
       },
-      site_.config.max_state);
+      {site_.config.max_state,
+       most == 0 ? runtime::CallMemory::Limits() : runtime::CallMemory::Limits{most, 2 * most, 2 * most}});
   worker.durable()->claim();
+}
+
+/// The copy is routed again much later, as if it had waited in a paused node. Nobody waits for its answer.
+void HostedWorkers::copy_for_later(const protocol::effect::Post& post) {
+  const auto& number = post.message.number;
+  const auto chance = site_.faults.store.late_copy;
+  if (chance == 0 || !number || number->of_a_life || !post.message.reply || !site_.rng.chance(chance)) return;
+  protocol::event::Undelivered copy{0, post.child, post.message};
+  copy.message.reply.token = protocol::Token{1} << 50U;
+  tasks_.after(site_.rng.between(Duration(0), std::chrono::seconds(10)),
+               [this, copy] { site_.deliver(copy); });
 }
 
 /// The store has answered, or somebody outside of its turns.

@@ -42,7 +42,7 @@ bool HostedWorkers::put_away(HostedWorker& worker) {
 bool HostedWorkers::wake(HostedWorker& worker, std::string& why) {
   const auto threw = guarded([&] {
     worker.construct();
-    worker.run([&] { worker.object()->on_start(StartReason::activation); });
+    worker.start(StartReason::activation);
   });
   if (threw) why = *threw;
   worker.asleep = false;

@@ -35,6 +35,10 @@ const std::string& HostedWorker::hub_id() const { return host_.hub_id(); }
 // -- what WorkerObject needs of its surroundings
 
 HostedWorker::SteadyTime HostedWorker::clock() const { return SteadyTime(host_.now()); }
+Time HostedWorker::hub_time() const { return host_.now(); }
+void HostedWorker::dead_letter(std::string_view /*message*/, const std::string& /*why*/) {
+  host_.count_dead_letter();
+}
 void HostedWorker::arm(TimerId timer, SteadyTime due) {
   host_.timer_in(std::chrono::duration_cast<Duration>(due - clock()), serial(), timer);
 }
@@ -89,7 +93,9 @@ bool HostedWorker::free_to_freeze() {
   const bool merges = std::any_of(mailbox.begin(), mailbox.end(), [](const Item& item) {
     return std::holds_alternative<protocol::effect::MergeState>(item);
   });
-  return !merges && open_answers.empty() && open_requests == 0 && !expects_answers();
+  const bool stops_next = durable() != nullptr && freeze && !freeze->save;  // and waits for the store then
+  const bool owes = stops_next ? durable()->has_unanswered_calls() : !open_answers.empty();
+  return !merges && !owes && open_requests == 0 && !expects_answers();
 }
 
 void HostedWorker::take_role(const protocol::effect::SetRole& change) {

@@ -114,6 +114,9 @@ class HostedWorker final : public runtime::WorkerObject {
 
  private:
   SteadyTime clock() const override;
+  Time hub_time() const override;
+  bool is_asked_to_freeze() const override { return freeze.has_value(); }
+  void dead_letter(std::string_view message, const std::string& why) override;
   void arm(TimerId timer, SteadyTime due) override;
   void disarm(TimerId, SteadyTime) override {}
   void watch(MonitorId monitor, std::string_view id) override;

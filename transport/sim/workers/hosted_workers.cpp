@@ -89,7 +89,7 @@ void HostedWorkers::come_up(HostedWorker& worker) {
 void HostedWorkers::begin(HostedWorker& worker) {
   if (worker.state != HostedWorker::State::starting) return;
   const auto reason = log_of(worker).reason;
-  if (const auto threw = guarded([&] { worker.run([&] { worker.object()->on_start(reason); }); }))
+  if (const auto threw = guarded([&] { worker.start(reason); }))
     return end(worker, WorkerExit::start_failed, *threw, false);
   worker.state = HostedWorker::State::up;
   log_of(worker).up = now();
@@ -119,6 +119,7 @@ void HostedWorkers::post(protocol::effect::Post post) {
   if (found == workers_.end() || !takes(*found->second))
     return site_.deliver(protocol::event::Undelivered{post.serial, post.child, std::move(message)});
   auto& worker = *found->second;
+  copy_for_later(post);
   const auto limit = std::max(1U, site_.config.mailbox_limit);
   if (worker.mailbox.size() >= limit && worker.waiting_messages() >= limit) {
     auto full = runtime::mailbox_full(site_.config);
@@ -164,6 +165,7 @@ void HostedWorkers::merge(const protocol::effect::MergeState& merge) {
 void HostedWorkers::cancel_freeze(std::uint64_t serial) {
   auto found = workers_.find(serial);
   if (found == workers_.end() || !std::exchange(found->second->freeze, {})) return;
+  found->second->stop_awaiting_spawned();
   next_turn(*found->second);
   site_.deliver(
       protocol::event::WorkerFrozen{serial, false, true, false, {}, "it waits for answers of its own", {}});
@@ -301,6 +303,7 @@ void HostedWorkers::call(std::uint64_t serial, std::uint64_t number, std::string
   call.body = std::move(body);
   call.timeout = options.timeout;
   call.retry = options.retry;
+  if (present_trace()) call.trace = std::make_shared<const Trace>(present_trace());
   site_.deliver(std::move(call));
 }
 
@@ -314,7 +317,8 @@ bool freezes(HostedWorker& worker) { return worker.freeze && worker.free_to_free
 std::deque<HostedWorker::Item>::iterator next_item(HostedWorker& worker) {
   const bool held = worker.freeze && worker.freeze->hold;
   return std::find_if(worker.mailbox.begin(), worker.mailbox.end(), [&](const HostedWorker::Item& item) {
-    return !held || !std::holds_alternative<protocol::PostedMessage>(item);
+    const auto* message = std::get_if<protocol::PostedMessage>(&item);
+    return !held || message == nullptr || worker.is_caused_by_own_call(*message);
   });
 }
 
@@ -380,7 +384,8 @@ bool HostedWorkers::take(HostedWorker& worker, HostedWorker::Item& item, std::st
 }
 
 bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& message, std::string& why) {
-  if (site_.rng.chance(site_.faults.worker.crash)) {
+  const bool faults = site_.rng.chance(site_.faults.worker.crash);
+  if (faults && worker.durable() == nullptr) {
     why = "fault worker_crash";
     discard(message, {ErrorCode::worker_crashed, worker.describe() + " crashed: " + why});
     return false;
@@ -408,12 +413,19 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
     return true;
   }
   worker.set_topic(message.topic);
-  const auto threw = guarded([&] { invoke(worker.up_to_date(), delivery); });
+  if (!answer && durable != nullptr && handler != nullptr && handler->is_coroutine)
+    delivery.reply = durable->prolong_reminder();
+  const TraceScope scope(message.trace ? *message.trace : Trace{});
+  const auto threw = faults ? "fault worker_crash" : guarded([&] { invoke(worker.up_to_date(), delivery); });
   worker.set_topic(nullptr);
   if (delivery.refused) discard(message, *delivery.refused);
-  if (threw) why = *threw;
+  if (threw) {
+    why = *threw;
+    const Error error{ErrorCode::worker_crashed, worker.describe() + " crashed: " + why};
+    if ((durable == nullptr || !durable->keep_failed(message, answer, error)) && answer)
+      answer->finish(error);
+  }
   if (answer) {
-    if (threw) answer->finish({ErrorCode::worker_crashed, worker.describe() + " crashed: " + why});
     if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
     std::erase_if(worker.open_answers, [](const auto& open) { return open->done(); });
   }
@@ -428,7 +440,8 @@ void HostedWorkers::discard(protocol::PostedMessage& message, Error why) {
 
 void HostedWorkers::end(HostedWorker& worker, WorkerExit exit, std::string why, bool call_on_stop) {
   auto* const durable = worker.durable();
-  if (durable != nullptr && durable->owes_messages()) return end_after_save(worker, exit, std::move(why));
+  if (durable != nullptr && exit == WorkerExit::crashed) worker.note_crash(why);
+  if (durable != nullptr && durable->awaits_store()) return end_after_save(worker, exit, std::move(why));
   const runtime::DurableLife::Turn life(durable);
   std::vector<protocol::PostedMessage> again;
   if (durable != nullptr) again = durable->undo();
@@ -450,6 +463,7 @@ void HostedWorkers::end(HostedWorker& worker, WorkerExit exit, std::string why, 
   log_of(worker).exit = exit;
   protocol::event::WorkerDown down{worker.serial(), exit, std::move(why), std::move(again),
                                    worker.state_refused};
+  down.in_retry = durable != nullptr && durable->crashed_in_retry();
   if (exit == WorkerExit::displaced) {
     down.outcome = durable->refusal()->outcome;
     down.latest = durable->refusal()->generation;

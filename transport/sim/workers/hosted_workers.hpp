@@ -64,6 +64,7 @@ class HostedWorkers final : public NodeWorkers {
   NodeId self() const { return site_.self; }
   const std::string& hub_id() const { return site_.config.hub_id; }
   Time now() const { return site_.scheduler.now(); }
+  void count_dead_letter() { ++dead_letters_; }
   void timer_in(Duration delay, std::uint64_t serial, TimerId timer);
   void tell(protocol::Event event);
   const NodeReader& reader() const { return *site_.reader; }
@@ -89,6 +90,7 @@ class HostedWorkers final : public NodeWorkers {
   void take_turn(HostedWorker& worker);
   void end_turn(HostedWorker& worker);
   void end_after_save(HostedWorker& worker, protocol::WorkerExit exit, std::string why);
+  void copy_for_later(const protocol::effect::Post& post);
   void give_up_later(HostedWorker& worker);
   void close(HostedWorker& worker, protocol::WorkerExit exit);
   // Of durable ones (hosted_durable.cpp).

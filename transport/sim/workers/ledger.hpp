@@ -24,7 +24,8 @@ class Ledger final : public Worker {
   std::uint64_t revision() const;
 
  private:
-  /// "book" with the body "@17"; its answer is the number of entries as text. "fail" writes, and throws.
+  /// "book" with the body "@17"; its answer is the number of entries as text. "fail" writes, and throws;
+  /// "try" does so at every second place.
   Result<Bytes> handle(std::string_view message, std::string_view body);
 
   Entries entries_{};

@@ -138,6 +138,19 @@ bool is_in_use(std::string_view endpoint) {
   return ::bind(socket.get(), address->data(), address->size) != 0 && errno == EADDRINUSE;
 }
 
+std::string numeric_host(std::string_view endpoint) {
+  const auto parsed = parse_bind_address(endpoint);
+  const auto numeric = parsed ? numeric_bind_address(*parsed) : parsed;
+  return numeric && is_numeric(numeric->host) ? numeric->host : std::string();
+}
+
+bool is_foreign(const std::string& host) {
+  const auto address = socket_address({host, 0});
+  if (!address) return false;
+  const UniqueFd socket(::socket(address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0));
+  return ::bind(socket.get(), address->data(), address->size) != 0 && errno == EADDRNOTAVAIL;
+}
+
 bool want_one_port(std::string_view one, std::string_view other) {
   const auto a = parse_bind_address(one);
   const auto b = parse_bind_address(other);

@@ -39,5 +39,9 @@ Result<TcpAddress> numeric_bind_address(TcpAddress address);
 PROCESSHUB_API bool want_one_port(std::string_view one, std::string_view other);
 /// Somebody listens there. To ask keeps nobody from doing so. Waits for the name server.
 PROCESSHUB_API bool is_in_use(std::string_view endpoint);
+/// The numeric host that `endpoint` listens on. Empty for a network device. Waits for the name server.
+PROCESSHUB_API std::string numeric_host(std::string_view endpoint);
+/// The machine does not have this numeric address.
+PROCESSHUB_API bool is_foreign(const std::string& host);
 
 }  // namespace processhub::zmq_detail

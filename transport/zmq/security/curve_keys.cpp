@@ -50,13 +50,18 @@ struct FileText {
   bool open_to_others = false;
 };
 
+/// Root's file that a group may read is taken: Kubernetes hands a secret to another user in that way.
+bool is_open_to_others(const struct stat& info) {
+  return (info.st_mode & kOthers & ~(info.st_uid == 0 ? mode_t{S_IRGRP} : mode_t{0})) != 0;
+}
+
 Result<FileText> read_text(const std::string& path) {
   const UniqueFd file(::open(path.c_str(), O_RDONLY | O_CLOEXEC));
   if (!file) return bad_file(path, fmt::format("cannot be opened: {}", std::strerror(errno)));
   struct stat info {};
   if (::fstat(file.get(), &info) != 0) return system_error("cannot read key file", path);
   if (!S_ISREG(info.st_mode)) return bad_file(path, "not a regular file");
-  FileText result{std::string(kMaxFileSize + 1, '\0'), (info.st_mode & kOthers) != 0};
+  FileText result{std::string(kMaxFileSize + 1, '\0'), is_open_to_others(info)};
   std::size_t size = 0;
   while (size < result.text.size()) {
     const auto count = ::read(file.get(), result.text.data() + size, result.text.size() - size);

@@ -60,7 +60,8 @@ TEST_CASE("a long answer to a tool is not copied, and travels as one that is") {
     CHECK(reply.body.empty() == is_long);
     ends.settle();
     REQUIRE(ends.got.size() == 2);
-    CHECK((ends.got[0] == ends.got[1]));
+    const auto given = decode_body<AdminReply>(ends.got[1]).value();
+    CHECK((given.request == 300 && given.code == 2 && given.body == Bytes(size, 'x')));
   }
 }
 

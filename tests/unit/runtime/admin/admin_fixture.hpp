@@ -8,6 +8,7 @@
 #include "core/rights.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "processhub/message.hpp"
+#include "processhub/worker.hpp"
 
 namespace processhub::runtime::admin_test {
 
@@ -116,6 +117,12 @@ class FakeHub final : public AdminHub {
     refusals.push_back(who.str() + ": " + why.message);
   }
 
+  store::Store* store() const override { return its_store; }
+  const WorkerClass* worker_class(std::string_view type) const override { return types.find(type).get(); }
+
+  store::Store* its_store = nullptr;
+  WorkerTypes types{};
+  Time deadline = kNever;  ///< of each request
   std::vector<std::string> hidden{};
   std::vector<Change> changes{};
   std::vector<std::string> refusals{};
@@ -165,12 +172,19 @@ inline Answer ask(FakeHub& hub, std::string_view verb, const Json& args) {
   Answer out;
   Bytes packed;
   Json::to_msgpack(args, nlohmann::detail::output_adapter<char>(packed));
-  handle_admin(
-      hub, {1, 1, std::string(verb), packed, std::make_shared<protocol::Report>(hub.report), {}, hub.asker},
-      [&](const AdminResult& reply) {
-        REQUIRE(out.code == -1);
-        out = {reply.code, Json::from_msgpack(reply.body)};
-      });
+  handle_admin(hub,
+               {1,
+                1,
+                std::string(verb),
+                packed,
+                std::make_shared<protocol::Report>(hub.report),
+                {},
+                hub.asker,
+                hub.deadline},
+               [&](const AdminResult& reply) {
+                 REQUIRE(out.code == -1);
+                 out = {reply.code, Json::from_msgpack(reply.body)};
+               });
   REQUIRE(out.code != -1);
   return out;
 }

@@ -108,6 +108,30 @@ TEST_CASE("admin: what is masked is shown by no tool, at any depth") {
   CHECK(ask(hub, "lookup", {{"id", "c1"}}).body.at("spec").at("args") == "***");
 }
 
+namespace {
+struct Login {
+  std::string user{};
+  std::string password{};
+  PROCESSHUB_FIELDS(user, password)
+};
+}  // namespace
+
+TEST_CASE("admin: fields of args from a C++ program are masked by name") {
+  FakeHub hub;
+  hub.child.spec.args = std::vector{Login{"ada", "secret"}};
+  hub.hidden = {"password"};
+  CHECK(ask(hub, "lookup", {{"id", "c1"}}).body.at("spec").at("args").dump() == R"([["ada","***"]])");
+}
+
+TEST_CASE("admin: a change that arrives after its deadline is not made") {
+  FakeHub hub;
+  hub.deadline = Time(1);
+  CHECK(ask(hub, "restart", {{"id", "c1"}}).code == static_cast<int>(ErrorCode::timeout));
+  CHECK(ask(hub, "stop", {{"ids", {"c1"}}}).code == static_cast<int>(ErrorCode::timeout));
+  CHECK((hub.restarted.empty() && hub.stopped.empty()));
+  CHECK(ask(hub, "lookup", {{"id", "c1"}}).code == 0);
+}
+
 TEST_CASE("admin: a spec is compared with what lookup shows of it") {
   using Args = std::map<std::string, std::vector<int>>;
   FakeHub hub;

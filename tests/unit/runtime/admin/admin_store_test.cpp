@@ -9,9 +9,26 @@
 #include "core/protocol/children/stored_spec.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "core/store/referee.hpp"
+#include "processhub/worker.hpp"
+#include "tests/unit/runtime/admin/admin_fixture.hpp"
 
 namespace processhub::admin_store_test {
 namespace {
+
+using runtime::admin_test::FakeHub;
+using Json = runtime::Json;
+
+struct Drawer {
+  std::int64_t total = 0;
+  double rate = 0;
+  PROCESSHUB_FIELDS(total, rate)
+};
+
+struct Till : Worker {
+  static void handlers(Handlers<Till>& /*none*/) {}
+  Drawer& state() { return drawer; }
+  Drawer drawer;
+};
 
 class StoreInMemory final : public store::Store {
  public:
@@ -19,12 +36,13 @@ class StoreInMemory final : public store::Store {
   std::string id() const override { return "memory"; }
   void close() override {}
 
-  void add(const std::string& child, bool ended) {
+  void add(const std::string& child, bool ended, const Bytes& state = "1") {
     const Uid uid{NodeId::of("a", 1), referee_.rows().size() + 1};
     const Generation first{1, 0, uid.origin};
     const protocol::SharedSpec spec(ChildSpec{.id = child, .type = "till", .durable = true});
     referee_.judge(store::Claim{uid, child, protocol::stored_spec({uid, spec}), first}, {});
-    const auto record = std::make_shared<const Bytes>(runtime::encode_record({.state = "1", .ended = ended}));
+    const auto record =
+        std::make_shared<const Bytes>(runtime::encode_record({.state = state, .ended = ended}));
     REQUIRE(referee_.judge(store::Save{uid, first, 1, record}, {}).outcome == store::Outcome::done);
   }
 
@@ -37,6 +55,8 @@ TEST_CASE("export: children that have ended are left out, wherever they stand in
   for (unsigned ended = 0; ended < 1U << ids.size(); ++ended) {
     CAPTURE(ended);
     StoreInMemory store;
+    FakeHub hub;
+    hub.its_store = &store;
     std::string living;
     for (std::size_t i = 0; i < ids.size(); ++i) {
       const bool ends = (ended >> i & 1U) != 0;
@@ -47,8 +67,7 @@ TEST_CASE("export: children that have ended are left out, wherever they stand in
     std::string after;
     for (bool more = true; more;) {
       runtime::Json page;
-      runtime::read_records(&store, after, 2,
-                            [&](const auto& answer) { page = runtime::json_of(answer.body); });
+      runtime::read_records(hub, after, 2, [&](const auto& answer) { page = runtime::json_of(answer.body); });
       more = page.at("more");
       REQUIRE((!more || !page.at("children").empty()));
       for (const auto& child : page.at("children")) {
@@ -58,6 +77,40 @@ TEST_CASE("export: children that have ended are left out, wherever they stand in
     }
     CHECK(exported == living);
   }
+}
+
+TEST_CASE("export: a typed state is readable JSON, and the export is written to the audit log") {
+  StoreInMemory store;
+  store.add("a", false, encode_named(Drawer{5, 0.5}));
+  FakeHub hub;
+  hub.its_store = &store;
+  hub.types.add<Till>("till");
+  const auto page = ask(hub, "records", Json::object()).body;
+  CHECK(page.at("children").at(0).at("state") == Json{{"total", 5}, {"rate", 0.5}});
+  REQUIRE(hub.changes.size() == 1);
+  CHECK(hub.changes[0].text.find("export") != std::string::npos);
+}
+
+TEST_CASE("import: a misspelt field is found before anything is stored") {
+  FakeHub hub;
+  hub.types.add<Till>("till");
+  const auto mistake = [&](const Json& state, bool lenient) {
+    const Json record{
+        {"id", "a"}, {"spec", {{"id", "a"}, {"type", "till"}, {"durable", true}}}, {"state", state}};
+    return runtime::first_mistake(hub, Json::array({record}), lenient);
+  };
+  CHECK(mistake({{"total", 5}}, false).is_null());
+  CHECK(mistake({{"total", 5}, {"rate", 1}, {"dropped", 1}}, false).is_null());
+  CHECK(mistake({{"totl", 5}}, false).at("error").get<std::string>().find("totl") != std::string::npos);
+  CHECK(mistake({{"totl", 5}}, true).is_null());
+  CHECK_FALSE(mistake({{"total", "five"}}, true).is_null());
+  const Json reminded{
+      {"id", "a"},
+      {"spec", {{"id", "a"}, {"type", "till"}, {"durable", true}}},
+      {"state", Json::object()},
+      {"reminders", {{{"name", "r"}, {"due_us", 1}, {"message", "blil"}, {"body", Json::array()}}}}};
+  CHECK(runtime::first_mistake(hub, Json::array({reminded}), false).at("error") ==
+        "reminders: the class has no handler for 'blil'");
 }
 
 }  // namespace

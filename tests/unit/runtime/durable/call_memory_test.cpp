@@ -71,4 +71,25 @@ TEST_CASE("call memory: it stays small, and what it had to forget is not handled
   CHECK(record.callers.size() <= CallMemory::kMostCallers);
 }
 
+TEST_CASE("call memory: a first attempt that arrives after its caller was forgotten is not handled") {
+  CallMemory calls({.callers = 1});
+  REQUIRE(calls.meet({7, 100, 100, true}) == Seen::never);
+  REQUIRE(calls.meet({8, 200, 200}) == Seen::never);
+  CHECK(calls.meet({7, 100, 100}) == Seen::too_old);
+  CHECK(calls.meet({7, 300, 300}) == Seen::never);
+}
+
+TEST_CASE("call memory: a large answer goes when its caller has stopped waiting, and the call stays known") {
+  using std::chrono::seconds;
+  CallMemory calls;
+  const CallNumber call{7, 100, 100};
+  calls.meet(call, seconds(5));
+  calls.answer(call, Bytes(100'000, 'x'));
+  calls.expire(seconds(5));
+  CHECK(calls.meet(call) == Seen::answered);
+  calls.expire(seconds(10));
+  CHECK(calls.meet(call) == Seen::lost);
+  CHECK(runtime::encode_record(stored(calls)).size() < 100);
+}
+
 }  // namespace call_memory_test

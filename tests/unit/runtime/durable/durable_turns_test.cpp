@@ -267,11 +267,13 @@ TEST_CASE("durable on threads: what a handler has sent leaves, though the next o
   std::optional<StoreHeld> held(std::in_place, node);
   auto given = node.hub->call<void>("k", Give{"other"}, {.timeout = kPatience});
   REQUIRE(eventually([] { return added == 1; }));
-  CHECK(node.call(Crash{}).error().code == ErrorCode::worker_crashed);
+  auto thrown = node.hub->call<void>("k", Crash{}, {.timeout = kPatience});
+  REQUIRE(eventually([&] { return node.hub->metrics().value("processhub_handled_total") >= 2; }));
   SUBCASE("for however long the store is away") {
     CHECK_FALSE(node.hub->call<Total>("k", Get{}, {.timeout = 4 * options.shutdown_timeout}).get());
     held.reset();
     CHECK(given.get());
+    CHECK(thrown.get().error().code == ErrorCode::worker_crashed);
     CHECK(eventually([&] { return node.hub->call<Total>("other", Get{}).get().value().total == 1; }));
   }
   SUBCASE("but a stop does not wait for ever") {

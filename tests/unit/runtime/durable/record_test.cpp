@@ -15,6 +15,8 @@ using namespace std::string_view_literals;
 
 /// State "five", no callers, nothing forgotten, the reminder "r" of "m" at 9, one life.
 constexpr auto kFields = "\xa4\x66ive\x90\x00\x91\x94\xa1r\x09\xa1m\xa0\x91\x92\x07\x02"sv;
+/// The same with the reminder's count of failures.
+constexpr auto kFieldsNow = "\xa4\x66ive\x90\x00\x91\x95\xa1r\x09\xa1m\xa0\x00\x91\x92\x07\x02"sv;
 
 TEST_CASE("record: one without a checksum is read whole, and so is one with later fields") {
   Bytes later = "\x97" + Bytes(kFields);
@@ -27,7 +29,7 @@ TEST_CASE("record: one without a checksum is read whole, and so is one with late
     CHECK(record->state == "five");
     CHECK(record->reminders.at(0).due == 9);
     CHECK(record->lives.at(0).handled == 2);
-    CHECK(encode_record(*record).starts_with("\x96" + Bytes(kFields)));
+    CHECK(encode_record(*record).starts_with("\x96" + Bytes(kFieldsNow)));
   }
 }
 

@@ -1,0 +1,69 @@
+// What a type contains, at any depth of fields and standard containers. For the headers that encode and
+// decode.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "processhub/payload.hpp"
+
+namespace processhub::detail {
+
+template <class... T>
+struct TypeList {};
+struct ListTypes {
+  template <class... F>
+  TypeList<F...> operator()(const F&...) const {
+    return {};
+  }
+};
+
+template <class T>
+inline constexpr bool kIsStandard = full_type_name<T>().starts_with("std::");
+
+/// The elements of an array, or the arguments of a template of the standard library.
+template <class T>
+struct ElementsOf : TypeList<> {};
+template <class T, std::size_t kSize>
+struct ElementsOf<T[kSize]> : TypeList<T> {};  // NOLINT(cppcoreguidelines-avoid-c-arrays): a user's field
+template <class T, std::size_t kSize>
+struct ElementsOf<std::array<T, kSize>> : TypeList<T> {};
+template <template <class...> class Template, class... T>
+requires kIsStandard<Template<T...>>
+struct ElementsOf<Template<T...>> : TypeList<std::remove_cv_t<T>...> {
+};
+
+/// It is, or contains, a struct with PROCESSHUB_FIELDS.
+template <class T>
+constexpr bool contains_fields() {
+  if constexpr (HasFields<T>)
+    return true;
+  else
+    return []<class... E>(TypeList<E...>) { return (contains_fields<E>() || ...); }(ElementsOf<T>());
+}
+
+/// A decoded T may point into the bytes that it was decoded from. `kUnknown`: the answer for classes whose
+/// fields cannot be seen, and for types that contain themselves.
+template <class T, bool kUnknown, int kDepth = 0>
+constexpr bool borrows_bytes() {
+  constexpr int kDeepest = 8;
+  if constexpr (std::is_same_v<T, std::string_view> || std::is_pointer_v<T> ||
+                full_type_name<T>().starts_with("std::span<")) {
+    return true;
+  } else if constexpr (kDepth == kDeepest || (std::is_class_v<T> && !HasFields<T> && !kIsStandard<T>)) {
+    return kUnknown;
+  } else {
+    const auto any = []<class... E>(TypeList<E...>) {
+      return (borrows_bytes<E, kUnknown, kDepth + 1>() || ...);
+    };
+    if constexpr (HasFields<T>)
+      return any(decltype(std::declval<T&>().ph_fields()(ListTypes()))());
+    else
+      return any(ElementsOf<T>());
+  }
+}
+
+}  // namespace processhub::detail
