@@ -126,6 +126,10 @@ void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time unt
 void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   if (++request.hops > kMaxHops)
     return ends_.fail(request, ErrorCode::moved, "child '" + request.id + "' moves faster than the message");
+  // Its caller has given up, and may have sent later calls on a shorter way.
+  if (request.token != 0 && request.hops > 1 && until <= ctx_.now)
+    return ends_.fail(request, ErrorCode::timeout,
+                      "child '" + request.id + "' has moved before it got to the call");
   request.timeout = std::max(Duration::zero(), until - ctx_.now);
   const NodeId origin = request.origin;
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends

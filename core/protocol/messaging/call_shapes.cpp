@@ -30,7 +30,7 @@ CallRequest request_of(event::CastChild&& cast, NodeId self) {
 }
 
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now) {
-  const auto until = m.until > now ? m.until : now + kCastPatience;
+  const auto until = m.until != Time{} ? std::max(m.until, now) : now + kCastPatience;
   return {m.reply.origin ? m.reply.origin : self,
           m.reply.token,
           id,
