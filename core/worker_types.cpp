@@ -31,6 +31,12 @@ std::string mistake_in(const WorkerClass& c) {
 }  // namespace
 
 const HandlerEntry* WorkerClass::find(std::string_view message) const {
+  constexpr std::size_t kFew = 8;  // most names differ in length, which is cheaper to see than their order
+  if (handlers.size() <= kFew) {
+    for (const auto& entry : handlers)
+      if (entry.name == message) return &entry;
+    return nullptr;
+  }
   const auto before = [](const HandlerEntry& entry, std::string_view name) { return entry.name < name; };
   const auto it = std::lower_bound(handlers.begin(), handlers.end(), message, before);
   return it != handlers.end() && it->name == message ? &*it : nullptr;

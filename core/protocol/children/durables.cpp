@@ -251,7 +251,7 @@ void Durables::take(const store::Answer& news) {
     if (row.erased) {
       if (lives) registry_.remove_spec(row.uid);
       awaited_.on_erased(row.uid);
-      if (const auto record = read_ && !lives ? nullptr : read_spec(row))
+      if (const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row))
         events_.on_stopped_before(record->spec.whole(), row.uid.origin);
     } else if (lives) {
       see_claim(*child, row.generation);

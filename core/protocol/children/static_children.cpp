@@ -64,7 +64,15 @@ void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped
 
 void StaticChildren::on_removed(std::string_view id) {
   auto it = values_.find(id);
-  if (it != values_.end() && !it->second.stopped) set(it->first, it->second.spec_hash, true);
+  if (it != values_.end()) {
+    if (!it->second.stopped) set(it->first, it->second.spec_hash, true);
+    return;
+  }
+  // A durable one that has outlived all nodes can be stopped before the files have been looked at.
+  if (!std::binary_search(declared_.begin(), declared_.end(), hash64(id))) return;
+  const auto& all = ctx_.config.static_children;
+  const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
+  if (spec != all.end() && spec->durable) set(spec->id, spec_hash(*spec), true);
 }
 
 bool StaticChildren::is_wanted(std::string_view id) const {

@@ -34,13 +34,19 @@ std::optional<Violation> moved_without_need(SimCluster& cluster, QuietChecks& qu
     for (const auto& i : record->instances)
       if (record->spec->spec.kind->durable && i.role == Role::active)
         durable_actives.emplace(record->spec->uid, i.ref.node);
+  // A temporary child counts as at rest while its instances still wait for a lease to end.
+  const bool has_copies = cluster.config().redundancy.name != "singularity";
+  std::set<std::string> may_wait;
+  for (const auto& [id, record] : running.front()->registry())
+    if (record->spec->spec.kind->restart == Restart::temporary && (has_copies || record->instances.empty()))
+      may_wait.insert(id);
   const auto before = cluster.workers().activations.size();
   const auto newcomer = cluster.add_node("newcomer", seeds).id();
   if (!quiet.settle(limit, Duration(0))) return {};  // told already
   const auto& all = cluster.workers().activations;
   for (auto at = before; at < all.size(); ++at) {
     const bool moved = all[at].reason == StartReason::move || all[at].reason == StartReason::takeover;
-    if (!moved || all[at].node == newcomer) continue;
+    if (!moved || all[at].node == newcomer || may_wait.contains(all[at].id)) continue;
     // A durable child changes its role with a new worker.
     if (all[at].role == Role::passive && durable_actives.contains({all[at].uid, all[at].node})) continue;
     return Violation{cluster.now(), "I9",

@@ -6,6 +6,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/protocol/quorum/vote_storage.hpp"
+#include "core/protocol/wire/note_text.hpp"
 #include "transport/sim/workers/ledger.hpp"
 
 namespace processhub::sim {
@@ -32,13 +34,21 @@ bool is_failed(const protocol::ChildRecord& record) {
                      [](const Instance& i) { return i.state == InstanceState::failed; });
 }
 
+/// An incarnation may have died before its first note was written.
+bool has_votes_of(const SimNode& node, const std::string& seat) {
+  if (node.notes() == nullptr || !seat.starts_with(node.name() + "/")) return false;
+  if (seat == node.id().str()) return true;
+  const auto name = protocol::vote_note(node.name());
+  auto notes = node.notes()->referee.judge(store::ReadNotes{name}, {}).notes;
+  const auto record = protocol::read_note<protocol::VoteRecord>(notes[name]);
+  return record && std::ranges::any_of(record->incarnations, [&](NodeId one) { return one.str() == seat; });
+}
+
 /// `seats`: "name/incarnation".
 bool are_most_voters_back(const std::vector<std::string>& seats,
                           const std::vector<const SimNode*>& component) {
   const auto is_back = [&](const std::string& seat) {
-    return std::ranges::any_of(component, [&](const SimNode* node) {
-      return node->notes() != nullptr && seat.starts_with(node->name() + "/");
-    });
+    return std::ranges::any_of(component, [&](const SimNode* node) { return has_votes_of(*node, seat); });
   };
   return static_cast<std::size_t>(std::ranges::count_if(seats, is_back)) * 2 > seats.size();
 }

@@ -7,7 +7,6 @@
 namespace processhub::sim {
 
 using namespace protocol;
-using std::chrono::milliseconds;
 
 NativeCrashes::NativeCrashes(SimCluster& cluster)
     : cluster_(cluster), rng_(cluster.seed() ^ 0x5E6FA017C0DEULL) {
@@ -19,7 +18,8 @@ void NativeCrashes::on_effect(const SimNode& node, const Effect& effect) {
     workers_[{node.id(), start->serial}] = start->spec;
     if (start->spec->spec.kind->tag != kTag) return;
     if (rng_.chance(0.5)) return crash_later(Duration(0), node.id(), start->serial, "the constructor");
-    crash_later(rng_.between(milliseconds(1), milliseconds(500)), node.id(), start->serial, "a timer");
+    crash_later(rng_.between(std::chrono::milliseconds(1), std::chrono::milliseconds(500)), node.id(),
+                start->serial, "a timer");
   } else if (const auto* stop = get_if<effect::StopWorker>(&effect)) {
     workers_.erase({node.id(), stop->serial});
   } else if (const auto* post = get_if<effect::Post>(&effect);
@@ -57,7 +57,7 @@ void NativeCrashes::crash(NodeId node, std::uint64_t serial, const char* place) 
                   "SIGSEGV", place,   static_cast<std::uint64_t>(now.count())};
   crashes_.push_back({spec.id, node, now, dying_[node].spec});
   cluster_.pause(node.name());
-  cluster_.scheduler().after(rng_.between(milliseconds(25), milliseconds(125)),
+  cluster_.scheduler().after(rng_.between(std::chrono::milliseconds(25), std::chrono::milliseconds(125)),
                              [=, this] { report_and_die(node); });
 }
 

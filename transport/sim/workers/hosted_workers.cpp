@@ -303,7 +303,7 @@ void HostedWorkers::call(std::uint64_t serial, std::uint64_t number, std::string
   call.body = std::move(body);
   call.timeout = options.timeout;
   call.retry = options.retry;
-  if (present_trace()) call.trace = std::make_shared<const Trace>(present_trace());
+  if (present_trace()) call.trace = std::make_shared<const processhub::Trace>(present_trace());
   site_.deliver(std::move(call));
 }
 
@@ -415,7 +415,7 @@ bool HostedWorkers::handle(HostedWorker& worker, protocol::PostedMessage& messag
   worker.set_topic(message.topic);
   if (!answer && durable != nullptr && handler != nullptr && handler->is_coroutine)
     delivery.reply = durable->prolong_reminder();
-  const TraceScope scope(message.trace ? *message.trace : Trace{});
+  const TraceScope scope(message.trace ? *message.trace : processhub::Trace{});
   const auto threw = faults ? "fault worker_crash" : guarded([&] { invoke(worker.up_to_date(), delivery); });
   worker.set_topic(nullptr);
   if (delivery.refused) discard(message, *delivery.refused);
