@@ -106,7 +106,7 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
                                    StartOptions options) {
   std::vector<std::string> ids;
   for (const auto& spec : specs) ids.push_back(spec.id);
-  auto& operation = new_operation(name, OpKind::start, std::move(ids), options.timeout, true);
+  auto& operation = new_operation(name, OpKind::start, std::move(ids), in_range(options.timeout), true);
   for (const auto& spec : specs) {
     if (is_durable(spec) && !options.ensure) operation.durable.insert(spec.id);
     operation.specs.push_back(protocol::spec_fingerprint(spec));
@@ -117,7 +117,7 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
 
 const Operation& SimCluster::stop(std::string_view name, event::Select select,
                                   std::vector<std::string> values, StopOptions options) {
-  auto& operation = new_operation(name, OpKind::stop, values, options.timeout, true);
+  auto& operation = new_operation(name, OpKind::stop, values, in_range(options.timeout), true);
   operation.select = select;
   node(name).submit(event::StopChildren{operation.token, select, std::move(values), options});
   return operation;
