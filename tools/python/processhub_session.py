@@ -242,7 +242,7 @@ class Session:
             self._on_session(frame)
 
     def note_clock(self, theirs: int) -> None:
-        """A reading of the node's clock in microseconds, or 0. It has been on its way: the best one counts."""
+        """A reading of the node's clock in microseconds, or 0. It was in transit: the best one counts."""
         if not theirs:
             return
         now = time.monotonic()
