@@ -1,5 +1,5 @@
 // The addresses that a node's hubs listen on, and whether the machine still has them. A node tells its peers
-// one address for its whole life, so it cannot follow a change.
+// one address per incarnation, so it cannot follow a change.
 #pragma once
 
 #include <optional>

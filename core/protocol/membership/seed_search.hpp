@@ -53,7 +53,7 @@ class SeedSearch {
   const AgreedView& view_;
   MembershipEvents& events_;
   bool met_ = false;
-  Duration own_again_{};  ///< until a seed that led to this node is tried anew
+  Duration own_again_{};  ///< until a seed that led to this node is retried
   Time due_{};
   Time started_{};
   NodeId awaited_{};  ///< while joining: the member whose snapshot was missing at the last look

@@ -93,7 +93,7 @@ void check_views(const Examination& of, Findings& out) {
 bool is_to_earlier_life(const ClusterLook& look, const Json& link) {
   const auto incarnation = link.value("incarnation", std::uint64_t{0});
   return std::any_of(look.nodes.begin(), look.nodes.end(), [&](const NodeLook& node) {
-    // The life that answers is the newest, also if its clock was set back and gave it a lower number.
+    // The incarnation that answers is the newest, even if a clock set back gave it a lower number.
     const bool other = node.answered() ? node.incarnation != incarnation : node.incarnation > incarnation;
     return node.name == link.value("peer", "") && incarnation != 0 && other;
   });
