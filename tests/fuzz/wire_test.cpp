@@ -7,7 +7,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
-#include "tests/support/encoded.hpp"
+#include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol::wire_test {
 namespace {
@@ -40,19 +40,19 @@ SpecDelta rich_delta() {
 
 TEST_CASE("every message kind survives a round trip with default fields") {
   for_each_kind([]<class M>() {
-    auto bytes = encoded(M{});
+    auto bytes = encode_body(M{});
     auto back = decode_message(message_kind<M>(), bytes);
     REQUIRE(back);
     CHECK(holds_alternative<M>(*back));
-    CHECK(encoded(get<M>(*back)) == bytes);
+    CHECK(encode_body(get<M>(*back)) == bytes);
   });
 }
 
 TEST_CASE("a rich spec delta survives a round trip to the byte") {
-  auto bytes = encoded(rich_delta());
+  auto bytes = encode_body(rich_delta());
   auto back = decode_message(message_kind<SpecDelta>(), bytes);
   REQUIRE(back);
-  CHECK(encoded(get<SpecDelta>(*back)) == bytes);
+  CHECK(encode_body(get<SpecDelta>(*back)) == bytes);
   CHECK(get<SpecDelta>(*back).added[0]->spec.kind->metadata.size() == 2);
 }
 
@@ -77,7 +77,7 @@ TEST_CASE("fields of a later version are skipped and missing ones keep their def
 }
 
 TEST_CASE("truncated messages of every kind are refused") {
-  auto bytes = encoded(rich_delta());
+  auto bytes = encode_body(rich_delta());
   for (std::size_t n = 0; n + 1 < bytes.size(); n += 1 + n / 64) {
     CHECK_FALSE(decode_message(message_kind<SpecDelta>(), std::string_view(bytes).substr(0, n)));
   }
@@ -87,9 +87,10 @@ TEST_CASE("truncated messages of every kind are refused") {
 
 TEST_CASE("random bytes and flipped bits never crash a decoder") {
   Rng rng(20'26);
-  const Bytes goods[] = {encoded(Heartbeat{1, 2, 3, 1ULL << 60, MemberStatus::synced, 70'000, 5}),
-                         encoded(CallRequest{NodeId::of("a", 1), 7, "id", "message", "body", true, {}, 1}),
-                         encoded(CallReply{7, ErrorCode::moved, "body", {}})};
+  const Bytes goods[] = {
+      encode_body(Heartbeat{1, 2, 3, 1ULL << 60, MemberStatus::synced, 70'000, 5}),
+      encode_body(CallRequest{NodeId::of("a", 1), 7, "id", "message", "body", true, {}, 1}),
+      encode_body(CallReply{7, ErrorCode::moved, "body", {}})};
   const std::uint16_t kinds[] = {message_kind<Heartbeat>(), message_kind<CallRequest>(),
                                  message_kind<CallReply>()};
   int parsed = 0;

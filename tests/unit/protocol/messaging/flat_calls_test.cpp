@@ -5,7 +5,7 @@
 #include <tuple>
 
 #include "core/protocol/wire/messages.hpp"
-#include "tests/support/encoded.hpp"
+#include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol::flat_calls_test {
 namespace {
@@ -24,12 +24,12 @@ TEST_CASE("flat calls: every field survives, with and without an origin") {
   for (const auto origin : {NodeId{}, NodeId::of("node-a", 12'345)}) {
     auto request = full_request();
     request.origin = origin;
-    const auto back = decode_body<CallRequest>(encoded(request));
+    const auto back = decode_body<CallRequest>(encode_body(request));
     REQUIRE(back);
     CHECK(fields(*back) == fields(request));
   }
   const CallReply reply{9, ErrorCode::moved, "gone", {}};
-  const auto back = decode_body<CallReply>(encoded(reply));
+  const auto back = decode_body<CallReply>(encode_body(reply));
   REQUIRE(back);
   CHECK(fields(*back) == fields(reply));
 }
@@ -37,8 +37,8 @@ TEST_CASE("flat calls: every field survives, with and without an origin") {
 TEST_CASE("flat calls: a call of this node's own names no node") {
   auto request = full_request();
   request.origin = {};
-  CHECK(encoded(request).find("node-a") == std::string::npos);
-  CHECK(encoded(request).size() == 28 + 5 + 3 + 300);
+  CHECK(encode_body(request).find("node-a") == std::string::npos);
+  CHECK(encode_body(request).size() == 28 + 5 + 3 + 300);
 }
 
 TEST_CASE("flat calls: a trace travels in the header, and a reader that does not know it skips it") {
@@ -46,7 +46,7 @@ TEST_CASE("flat calls: a trace travels in the header, and a reader that does not
     auto request = full_request();
     request.origin = origin;
     request.trace = std::make_shared<const Trace>(Trace{{1, 2, 3}, {4}, 1});
-    auto bytes = encoded(request);
+    auto bytes = encode_body(request);
     const auto back = decode_body<CallRequest>(bytes);
     REQUIRE(back);
     CHECK(fields(*back) == fields(request));
@@ -64,7 +64,7 @@ TEST_CASE("flat calls: a trace travels in the header, and a reader that does not
 }
 
 TEST_CASE("flat calls: a longer header of a later version is skipped") {
-  auto bytes = encoded(full_request());
+  auto bytes = encode_body(full_request());
   bytes.insert(28, "later");
   bytes[0] = 33;
   const auto back = decode_body<CallRequest>(bytes);
@@ -75,7 +75,7 @@ TEST_CASE("flat calls: a longer header of a later version is skipped") {
 TEST_CASE("flat calls: what is cut short or claims too much is refused") {
   auto request = full_request();
   request.body.clear();
-  const auto bytes = encoded(request);
+  const auto bytes = encode_body(request);
   for (std::size_t n = 0; n < bytes.size(); ++n)
     CHECK_FALSE(decode_body<CallRequest>(std::string_view(bytes).substr(0, n)));
   for (const std::size_t at : {4U, 8U}) {  // the sizes of id and message

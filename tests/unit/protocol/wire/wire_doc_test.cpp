@@ -14,7 +14,7 @@
 
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
-#include "tests/support/encoded.hpp"
+#include "core/protocol/wire/note_text.hpp"
 
 namespace wire_doc_test {
 
@@ -192,7 +192,7 @@ TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
   request.timeout = Duration(5'000'000);
   request.hops = 3;
   const auto layout = between(text, "    call_request ", "[trace id");
-  auto fields = read_as(layout, encoded(request));
+  auto fields = read_as(layout, encode_body(request));
   using Fields = std::map<std::string, std::uint64_t>;
   const auto header = fields["end"];
   CHECK(fields == Fields{{"header", header},
@@ -204,11 +204,11 @@ TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
                          {"token", request.token},
                          {"timeout µs", 5'000'000},
                          {"end", header}});
-  CHECK(encoded(request).substr(header) == "childaddbody");
+  CHECK(encode_body(request).substr(header) == "childaddbody");
 
   request.origin = NodeId::of("node-a", 12'345);
   request.trace = std::make_shared<const Trace>(Trace{{1, 2, 3}, {4}, 1});
-  const auto bytes = encoded(request);
+  const auto bytes = encode_body(request);
   auto trace = read_as("trace id" + between(text, "[trace id", "] [number"), bytes, header);
   CHECK(trace["trace id"] == 0x030201);
   CHECK(trace["span"] == 4);
@@ -220,7 +220,7 @@ TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
   CHECK(bytes.substr(origin["end"]) == "node-achildaddbody");
 
   request.number = std::make_shared<const CallNumber>(CallNumber{77, 9, 8, true, false, true});
-  const auto again = encoded(request);
+  const auto again = encode_body(request);
   auto number = read_as(between(text, "[number: ", "] [node name]"), again, trace["end"]);
   CHECK(number["caller"] == 77);
   CHECK(number["number"] == 9);
@@ -230,7 +230,7 @@ TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
   CHECK(again.substr(read_as(origin_layout, again, number["end"])["end"]) == "node-achildaddbody");
 
   const CallReply reply{9, ErrorCode::moved, "gone", NodeId::of("node-a", 12'345)};
-  const auto answer = encoded(reply);
+  const auto answer = encode_body(reply);
   auto head = read_as(between(text, "    call_reply ", "[incarnation"), answer);
   CHECK(head["code"] == static_cast<std::uint64_t>(ErrorCode::moved));
   CHECK(head["token"] == 9);
@@ -245,7 +245,7 @@ TEST_CASE("docs/wire.md names the flags of calls") {
   const auto flags = [](auto set) {
     CallRequest request;
     set(request);
-    return std::to_string(static_cast<int>(encoded(request)[1]));
+    return std::to_string(static_cast<int>(encode_body(request)[1]));
   };
   for (const auto& line :
        {"Flag " + flags([](auto& r) { r.named_reply = true; }) + " asks for an answer with field names",
