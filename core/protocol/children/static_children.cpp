@@ -62,6 +62,10 @@ void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped
   registry_sync_.set_static(v);
 }
 
+bool StaticChildren::declares(std::string_view id) const {
+  return std::binary_search(declared_.begin(), declared_.end(), hash64(id));
+}
+
 void StaticChildren::on_removed(std::string_view id) {
   auto it = values_.find(id);
   if (it != values_.end()) {
@@ -69,7 +73,7 @@ void StaticChildren::on_removed(std::string_view id) {
     return;
   }
   // A durable one that has outlived all nodes can be stopped before the files have been looked at.
-  if (!std::binary_search(declared_.begin(), declared_.end(), hash64(id))) return;
+  if (!declares(id)) return;
   const auto& all = ctx_.config.static_children;
   const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
   if (spec != all.end() && spec->durable) set(spec->id, spec_hash(*spec), true);
@@ -82,8 +86,7 @@ bool StaticChildren::is_wanted(std::string_view id) const {
 
 /// Nobody has to hear of it from here: all read the same in the store.
 void StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
-  if (std::binary_search(declared_.begin(), declared_.end(), hash64(spec.id)))
-    stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
+  if (declares(spec.id)) stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
 }
 
 bool StaticChildren::ours_to_start(const std::string& id) const {
@@ -97,8 +100,7 @@ bool StaticChildren::ours_to_start(const std::string& id) const {
 /// Tells once of a parent that is nowhere, which may be a slip of the pen.
 bool StaticChildren::awaits_parent(const ChildSpec& spec) {
   if (spec.parent.empty() || registry_.winner(spec.parent) != nullptr) return false;
-  const bool comes = std::binary_search(declared_.begin(), declared_.end(), hash64(spec.parent));
-  if (!comes && unable_.insert(spec.id).second)
+  if (!declares(spec.parent) && unable_.insert(spec.id).second)
     ctx_.log(LogPart::children, LogLevel::warn,
              "the static child '" + spec.id + "' waits for its parent '" + spec.parent +
                  "', which does not exist");
@@ -108,9 +110,9 @@ bool StaticChildren::awaits_parent(const ChildSpec& spec) {
 bool StaticChildren::somebody_declares(const std::string& id) const {
   const auto hash = hash64(id);
   const auto& members = membership_.members();
-  return std::binary_search(declared_.begin(), declared_.end(), hash) ||
-         std::any_of(members.begin(), members.end(),
-                     [&](const auto& m) { return membership_.is_up(m.first) && m.second.may_declare(hash); });
+  return declares(id) || std::any_of(members.begin(), members.end(), [&](const auto& m) {
+           return membership_.is_up(m.first) && m.second.may_declare(hash);
+         });
 }
 
 /// One node tells, and mends, what concerns no file.
@@ -253,8 +255,8 @@ bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
     count -= std::max<std::size_t>(slots.size(), 1);
     applying.next_child = slots.empty() ? 0 : slots.back() + 1;
     if (!slots.empty()) continue;
-    if (const auto known = values_.find(id); known != values_.end() && !known->second.stopped)
-      set(id, 0, false);
+    // Without a value, on_removed() would take the end of a declared child for a stop by hand.
+    if (values_.contains(id) ? is_wanted(id) : declares(id)) set(id, 0, false);
     ++applying.next;
   }
   return applying.next == applying.ending.size();
@@ -262,10 +264,9 @@ bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
 
 void StaticChildren::look_again(const std::vector<std::string>& ids) {
   // One that could not start may have waited for any of them, its parent.
-  changed_ =
-      changed_ || !unable_.empty() || std::any_of(ids.begin(), ids.end(), [&](const std::string& id) {
-        return std::binary_search(declared_.begin(), declared_.end(), hash64(id)) || values_.contains(id);
-      });
+  changed_ = changed_ || !unable_.empty() || std::any_of(ids.begin(), ids.end(), [&](const std::string& id) {
+               return declares(id) || values_.contains(id);
+             });
 }
 
 void StaticChildren::begin() {

@@ -84,6 +84,7 @@ class StaticChildren {
   bool go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
   bool forget_values(Applying& applying, std::size_t count);
   void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
+  bool declares(std::string_view id) const;
   bool ours_to_start(const std::string& id) const;
   bool awaits_parent(const ChildSpec& spec);
   bool somebody_declares(const std::string& id) const;
