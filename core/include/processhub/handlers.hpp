@@ -33,6 +33,7 @@ struct HandlerEntry {
   std::string_view type{};  ///< of the message, with its namespaces; empty: not known
   bool reads = false;       ///< it is const: it changes nothing
   bool is_coroutine = false;
+  Result<void> (*check)(std::string_view body) = nullptr;  ///< whether the body fits; null: not known
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
@@ -40,12 +41,23 @@ struct InlineHandler {};
 inline constexpr InlineHandler run_inline{};
 
 namespace detail {
-inline void answer(Delivery& d, Result<Bytes> answer) {
-  if (auto sink = std::exchange(d.reply, nullptr)) sink->finish(std::move(answer));
+/// The result of a cast is not encoded.
+template <class R>
+void answer(Delivery& d, const R& result) {
+  if (!d.reply) return;
+  d.reply->finish(answer_of(result, d.named_reply));
+  d.reply = nullptr;
+}
+
+/// Whether the bytes are a T.
+template <class T>
+Result<void> check_as(std::string_view bytes) {
+  const auto value = decode<T>(bytes);
+  return value ? Result<void>() : value.error();
 }
 
 inline void refuse(Delivery& d, const Error& why) {
-  if (d.reply) return answer(d, why);
+  if (const auto sink = std::exchange(d.reply, nullptr)) return sink->finish(why);
   d.refused = why;
 }
 
@@ -59,10 +71,9 @@ struct ReturningHandler {
     auto& self = static_cast<W&>(worker);
     if constexpr (std::is_void_v<R>) {
       (self.*Method)(*message);
-      if (d.reply) answer(d, answer_of(Result<void>(), d.named_reply));
+      answer(d, Result<void>());
     } else {
-      const auto& result = (self.*Method)(*message);
-      if (d.reply) answer(d, answer_of(result, d.named_reply));  // nobody needs that of a cast encoded
+      answer(d, (self.*Method)(*message));
     }
   }
 };
@@ -197,7 +208,8 @@ class Handlers {
     using Handler = detail::MethodHandler<Method>;
     using Message = typename Handler::Message;
     entries.push_back({std::string(message_name<Message>()), &Handler::Handler::invoke, run_inline,
-                       detail::full_type_name<Message>(), Handler::kReads, Handler::kIsCoroutine});
+                       detail::full_type_name<Message>(), Handler::kReads, Handler::kIsCoroutine,
+                       &detail::check_as<Message>});
     return *this;
   }
   HandlerFn raw_ = nullptr;

@@ -14,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/answer.hpp"
 #include "processhub/child.hpp"
 #include "processhub/config.hpp"
 #include "processhub/export.hpp"

@@ -242,16 +242,4 @@ class Payload {
   Bytes bytes_{};
 };
 
-namespace detail {
-/// What came back from a call. The handler has run, also if its answer is no R.
-template <class R>
-Result<R> decode_answer(const Result<Bytes>& answer) {
-  if (!answer) return answer.error();
-  auto value = decode<R>(*answer);
-  if (!value)
-    return {ErrorCode::no_reply, "handled, but the answer is another one: " + value.error().message};
-  return value;
-}
-}  // namespace detail
-
 }  // namespace processhub

@@ -3,10 +3,12 @@
 #pragma once
 
 #include <cstdint>
+#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -66,6 +68,19 @@ inline Delivered delivered(const Error& error) {
   return error.answered ? Delivered::yes : delivered(error.code);
 }
 
+namespace detail {
+struct ResultAccess;
+struct NoBytes {};
+
+/// A T could contain a string_view. Its fields are not inspected, because they may be incomplete here.
+template <class T>
+inline constexpr bool kMayBorrow =
+    !std::is_same_v<T, std::string> &&
+    (sizeof(T) >= sizeof(std::string_view) || !std::is_trivially_destructible_v<T>);
+}  // namespace detail
+
+/// A value or an Error. If the value is the answer of a call, its `string_view` fields are valid as long as
+/// the Result, or a copy of it, exists.
 template <class T>
 class Result {
  public:
@@ -94,6 +109,8 @@ class Result {
   }
 
  private:
+  friend struct detail::ResultAccess;
+
   T& checked() {
     if (!ok()) throw_failure();
     return *std::get_if<0>(&state_);
@@ -102,7 +119,10 @@ class Result {
   [[noreturn, gnu::cold]] void throw_failure() const {
     throw std::logic_error("processhub::Result: value() of a failure: " + std::get<1>(state_).message);
   }
+  using KeptBytes =
+      std::conditional_t<detail::kMayBorrow<T>, std::shared_ptr<const std::string>, detail::NoBytes>;
   std::variant<T, Error> state_;
+  [[no_unique_address]] KeptBytes kept_{};  ///< what the value points into
 };
 
 /// Success without a value, or an Error.

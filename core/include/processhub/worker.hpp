@@ -90,7 +90,7 @@ class PROCESSHUB_API WorkerTypes {
     c.make = [](const Bytes& args) { return make<W>(args); };
     if constexpr (requires { typename W::Args; })
       c.check_args = [](const Bytes& args) {
-        return args.empty() ? Result<void>() : check<typename W::Args>(args);
+        return args.empty() ? Result<void>() : detail::check_as<typename W::Args>(args);
       };
     if constexpr (requires(W & w, std::string_view s) {
                     Bytes(w.save_state());
@@ -115,7 +115,7 @@ class PROCESSHUB_API WorkerTypes {
       };
       c.check_state = [](std::string_view s, detail::UnknownName unknown) {
         const detail::ReadsState reading(unknown);
-        return check<State>(s);
+        return detail::check_as<State>(s);
       };
       if constexpr (requires(W & w, const State& other) { w.merge_state(other); })
         c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(read_state<State>(s)); };
@@ -161,11 +161,6 @@ class PROCESSHUB_API WorkerTypes {
       };
       static_assert(merges, "merge_state() takes what state() returns: void merge_state(const State&)");
     }
-  }
-  template <class T>
-  static Result<void> check(std::string_view bytes) {
-    const auto value = decode<T>(bytes);
-    return value ? Result<void>() : value.error();
   }
   template <class State>
   static State read_state(std::string_view bytes) {

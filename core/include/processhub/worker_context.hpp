@@ -17,6 +17,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/answer.hpp"
 #include "processhub/asked.hpp"
 #include "processhub/child.hpp"
 #include "processhub/hub_access.hpp"

@@ -19,11 +19,13 @@ struct Halves { PROCESSHUB_FIELDS() };
 struct Count  { PROCESSHUB_FIELDS() };
 struct Relay  { std::string to{}; std::string then{};  PROCESSHUB_FIELDS(to, then) };
 struct Echo   { std::string_view text{};               PROCESSHUB_FIELDS(text) };
+struct Quote  { std::string text{};                    PROCESSHUB_FIELDS(text) };
 // clang-format on
 
 struct Busy : ph::Worker {
   static void handlers(ph::Handlers<Busy>& h) {
     h.on<&Busy::halves>().on<&Busy::count>().on<&Busy::relay>().on<&Busy::echo>();
+    h.on<&Busy::quote>();
   }
   int& state() { return steps; }
   void on_start(ph::StartReason /*why*/) override { spawn(idle()); }
@@ -46,6 +48,12 @@ struct Busy : ph::Worker {
   ph::Task<std::string> echo(const Echo& m) {
     co_await ctx().sleep(1s);
     co_return std::string(m.text);
+  }
+  ph::Task<std::string> quote(const Quote& m) {
+    const std::string other(m.text.size(), '-');
+    const auto first = co_await ctx().call<std::string_view>("y", Echo{m.text});
+    co_await ctx().call<std::string_view>("y", Echo{other});
+    co_return std::string(first.value());
   }
   int steps = 0;
 };
@@ -105,6 +113,16 @@ TEST_CASE("coroutines: a string_view in a message is valid until the handler end
   pair.cluster.run_for(100ms);
   CHECK(pair.cluster.call<std::string>("b", "x", Echo{second}).value() == second);
   CHECK(one.result().value() == first);
+}
+
+TEST_CASE("calls: a string_view in an answer is valid as long as its Result") {
+  Pair pair(false);
+  const std::string first(100, 'a');
+  const std::string second(100, 'b');
+  CHECK(pair.cluster.call<std::string>("b", "x", Quote{first}).value() == first);
+  const auto one = pair.cluster.call<std::string_view>("b", "x", Echo{first});
+  CHECK(pair.cluster.call<std::string_view>("b", "x", Echo{second}).value() == second);
+  CHECK(one.value() == first);
 }
 
 TEST_CASE("planned moves: nodes that all leave at once do not wait for calls that nobody can answer") {
