@@ -28,7 +28,7 @@ std::string note_text(const T& value) {
 /// Nothing if the note is damaged.
 template <class T>
 std::optional<T> read_note(const std::string& text) {
-  if (text.find_first_not_of("0123456789abcdef") != std::string::npos) return std::nullopt;
+  if (!is_hex(text)) return std::nullopt;
   return decode_body<T>(bytes_in_hex(text));
 }
 

@@ -7,7 +7,6 @@
 
 #include "core/runtime/admin/admin_children.hpp"
 #include "core/text/shortened.hpp"
-#include "processhub/message.hpp"
 
 namespace processhub::runtime {
 
@@ -130,22 +129,6 @@ std::optional<std::vector<std::string>> AdminArgs::texts(std::string_view key) {
 
 void AdminArgs::done() const {
   if (!map_.empty()) refuse(map_.begin().key(), "is unknown here");
-}
-
-Json json_of(const Bytes& msgpack) {
-  try {
-    // The JSON reader recurses and trusts claimed sizes: look at the text first.
-    const processhub::detail::Unpacked checked(msgpack);
-    return Json::from_msgpack(msgpack);
-  } catch (const std::exception& e) {
-    throw BadRequest(std::string("no msgpack: ") + e.what());
-  }
-}
-
-Bytes bytes_of(const Json& json) {
-  Bytes out;
-  Json::to_msgpack(json, nlohmann::detail::output_adapter<char>(out));
-  return out;
 }
 
 Json spec_json(const ChildSpec& spec) {

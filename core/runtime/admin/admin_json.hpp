@@ -5,22 +5,15 @@
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
-#include <stdexcept>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/runtime/admin/msgpack_json.hpp"
 #include "processhub/child.hpp"
 #include "processhub/hub.hpp"
 
 namespace processhub::runtime {
-
-using Json = nlohmann::json;
-
-/// A request that does not fit; the text names the argument. Caught by handle_admin.
-struct BadRequest : std::runtime_error {
-  using std::runtime_error::runtime_error;
-};
 
 /// Arguments of one request (or of one spec in it). Each is taken once; done() refuses what nobody took.
 class AdminArgs {
@@ -43,10 +36,6 @@ class AdminArgs {
   const std::string where_;
   Json map_;
 };
-
-/// msgpack to JSON, bounded in depth and size; BadRequest if it is no msgpack.
-Json json_of(const Bytes& msgpack);
-Bytes bytes_of(const Json& json);
 
 ChildSpec spec_of(Json json, std::size_t index);
 /// Without args, which may be no msgpack, and metadata, which may have changed since.

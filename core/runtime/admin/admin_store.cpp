@@ -5,12 +5,12 @@
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <set>
 #include <utility>
 #include <vector>
 
 #include "core/hex.hpp"
 #include "core/protocol/children/stored_spec.hpp"
+#include "core/runtime/admin/msgpack_json.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "core/runtime/loop/clock.hpp"
@@ -37,33 +37,12 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
   return true;
 }
 
-/// A multimap's other entries would be lost in JSON.
-bool has_unique_keys(const msgpack::object& value) {
-  if (value.type == msgpack::type::ARRAY)
-    return std::all_of(begin(value.via.array), end(value.via.array),
-                       [](const auto& one) { return has_unique_keys(one); });
-  if (value.type != msgpack::type::MAP) return true;
-  std::set<std::string> keys;
-  return std::all_of(begin(value.via.map), end(value.via.map), [&](const msgpack::object_kv& pair) {
-    return keys.insert(pair.key.as<std::string>()).second && has_unique_keys(pair.val);
-  });
-}
-
-/// JSON from which an import makes the same bytes; nothing: there is none. `typed`: a class reads them, to
-/// which the order of names and the width of numbers mean nothing.
-std::optional<Json> readable(const Bytes& msgpack, bool typed) try {
-  auto json = json_of(msgpack);
-  const auto again = Json::parse(json.dump());
-  typed = typed && has_unique_keys(processhub::detail::Unpacked(msgpack).get());
-  if (typed ? again != json : bytes_of(again) != msgpack) return std::nullopt;
-  return json;
-} catch (const std::exception&) {
-  return std::nullopt;
-}
-
+/// `typed`: a class reads the bytes, and ignores the order of names and the width of numbers. Other bytes are
+/// shown as JSON only if an import restores them exactly.
 void put_bytes(Json& out, const std::string& name, const Bytes& bytes, bool typed) {
-  if (auto json = readable(bytes, typed)) {
-    out[name] = std::move(*json);
+  auto value = tagged_json_of(bytes);
+  if (value && (typed || (!value->has_tags && bytes_of(Json::parse(value->json.dump())) == bytes))) {
+    out[value->has_tags ? name + "_tagged" : name] = std::move(value->json);
     return;
   }
   std::string hex;
@@ -74,6 +53,7 @@ void put_bytes(Json& out, const std::string& name, const Bytes& bytes, bool type
 /// `args` are those of `all`. Here a null is a value: that of an empty optional, for instance.
 Bytes take_bytes(AdminArgs& args, const Json& all, const std::string& name) {
   if (const auto hex = args.text_or(name + "_hex", {}); !hex.empty()) return bytes_in_hex(hex);
+  if (const auto tagged = args.take(name + "_tagged")) return bytes_of_tagged(*tagged);
   args.take(name);
   return all.contains(name) ? bytes_of(all.at(name)) : Bytes();
 }
@@ -152,7 +132,8 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   args.take("revision");
   args.take("saved_us");
   Record record;
-  const bool has_state = json.contains("state") || json.contains("state_hex");
+  const bool has_state =
+      json.contains("state") || json.contains("state_hex") || json.contains("state_tagged");
   record.state = take_bytes(args, json, "state");
   for (const auto& reminder : args.take("reminders").value_or(Json::array()))
     record.reminders.push_back(reminder_of(reminder));
@@ -161,6 +142,18 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   Import out{{uid, id, protocol::stored_spec(stored), {1, 0, uid.origin}}, nullptr};
   if (has_state) out.record = std::make_shared<const Bytes>(encode_record(record));
   return out;
+}
+
+Result<void> check_reminder(const WorkerClass& type, const Reminder& reminder, bool lenient) {
+  const auto* handler = type.find(reminder.message);
+  if (handler == nullptr && type.raw == nullptr && !lenient)
+    return {ErrorCode::invalid, "reminders: the class has no handler for '" + reminder.message + "'"};
+  if (handler == nullptr || handler->check == nullptr) return {};
+  // A handler refuses every unknown name, so this check does too.
+  const processhub::detail::ReadsState as_message(processhub::detail::UnknownName::is_refused);
+  const auto good = handler->check(reminder.body);
+  if (good) return {};
+  return {ErrorCode::invalid, "reminder '" + reminder.name + "': " + good.error().message};
 }
 
 /// What the child's class would not read, or would read as a default.
@@ -176,8 +169,7 @@ Result<void> check_with_class(const AdminHub& hub, const Import& import, bool le
   if (!import.record || !type->check_state) return {};
   const auto record = decode_record(*import.record);
   for (const auto& reminder : record->reminders)
-    if (type->find(reminder.message) == nullptr && type->raw == nullptr && !lenient)
-      return {ErrorCode::invalid, "reminders: the class has no handler for '" + reminder.message + "'"};
+    if (auto good = check_reminder(*type, reminder, lenient); !good) return good;
   const auto good = type->check_state(record->state, unknown);
   return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
 }

@@ -69,7 +69,8 @@ Result<void> check_records(Client& client, const Json& records, const std::vecto
     if (!mistake) return mistake.error();
     if (mistake->is_null()) continue;
     const auto why = mistake->value("error", "");
-    const bool unknown = mistake->contains("of_class") && why.find("unknown field") != std::string::npos;
+    const bool unknown = mistake->contains("of_class") && !why.starts_with("reminder") &&
+                         why.find("unknown field") != std::string::npos;
     return {ErrorCode::invalid,
             places.at(at + mistake->value("index", 0U)) + ": " + why +
                 (unknown ? ". If the class has dropped that field, add --unknown-fields" : "")};

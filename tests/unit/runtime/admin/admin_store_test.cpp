@@ -3,8 +3,11 @@
 
 #include <doctest/doctest.h>
 
+#include <limits>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/protocol/children/stored_spec.hpp"
 #include "core/runtime/durable/record.hpp"
@@ -24,10 +27,33 @@ struct Drawer {
   PROCESSHUB_FIELDS(total, rate)
 };
 
+struct Bill {
+  std::int64_t cents = 0;
+  PROCESSHUB_FIELDS(cents)
+};
+
 struct Till : Worker {
-  static void handlers(Handlers<Till>& /*none*/) {}
+  static void handlers(Handlers<Till>& h) { h.on<&Till::bill>(); }
+  void bill(const Bill& m) { drawer.total += m.cents; }
   Drawer& state() { return drawer; }
   Drawer drawer;
+};
+
+/// Nothing of it fits into plain JSON.
+struct Odd {
+  std::map<int, Bill> by_number{};
+  std::multimap<std::string, int> repeated{};
+  std::map<std::string, int> like_a_tag{};
+  std::vector<unsigned char> bytes{};
+  std::string latin1{};
+  double limit = 0;
+  PROCESSHUB_FIELDS(by_number, repeated, like_a_tag, bytes, latin1, limit)
+};
+
+struct OddTill : Worker {
+  static void handlers(Handlers<OddTill>& /*none*/) {}
+  Odd& state() { return odd; }
+  Odd odd;
 };
 
 class StoreInMemory final : public store::Store {
@@ -91,6 +117,32 @@ TEST_CASE("export: a typed state is readable JSON, and the export is written to 
   CHECK(hub.changes[0].text.find("export") != std::string::npos);
 }
 
+TEST_CASE("export: what JSON cannot hold is tagged, and an import restores it") {
+  const Odd odd{{{7, {5}}},      {{"a", 1}, {"a", 2}},
+                {{"ph.map", 1}}, {0, 255},
+                "K\xf6ln",       std::numeric_limits<double>::infinity()};
+  StoreInMemory store;
+  store.add("a", false, encode_named(odd));
+  FakeHub hub;
+  hub.its_store = &store;
+  hub.types.add<OddTill>("till");
+  const auto line = Json::parse(ask(hub, "records", Json::object()).body.at("children").at(0).dump());
+  CHECK(line.at("state_tagged").at("by_number") == Json::parse(R"({"ph.map": [[7, {"cents": 5}]]})"));
+
+  StoreInMemory other;
+  hub.its_store = &other;
+  CHECK(runtime::first_mistake(hub, Json::array({line}), false).is_null());
+  runtime::import_records(&other, Json::array({line}), [](const auto& answer) { CHECK(answer.code == 0); });
+  other.ask(store::Read{"a", 1}, [&](const store::Answer& read) {
+    const auto state = runtime::decode_record(*read.rows.at(0).record).value().state;
+    CHECK(encode(decode<Odd>(state).value()) == encode(odd));
+  });
+
+  for (const auto* bad : {R"({"ph.map": [[1]]})", R"({"ph.hex": 1})", R"({"ph.hex": "92"})",
+                          R"({"ph.hex": "1g"})", R"({"ph.hex": "011"})"})
+    CHECK_THROWS(runtime::bytes_of_tagged(Json::parse(bad)));
+}
+
 TEST_CASE("import: a misspelt field is found before anything is stored") {
   FakeHub hub;
   hub.types.add<Till>("till");
@@ -104,13 +156,24 @@ TEST_CASE("import: a misspelt field is found before anything is stored") {
   CHECK(mistake({{"totl", 5}}, false).at("error").get<std::string>().find("totl") != std::string::npos);
   CHECK(mistake({{"totl", 5}}, true).is_null());
   CHECK_FALSE(mistake({{"total", "five"}}, true).is_null());
-  const Json reminded{
-      {"id", "a"},
-      {"spec", {{"id", "a"}, {"type", "till"}, {"durable", true}}},
-      {"state", Json::object()},
-      {"reminders", {{{"name", "r"}, {"due_us", 1}, {"message", "blil"}, {"body", Json::array()}}}}};
-  CHECK(runtime::first_mistake(hub, Json::array({reminded}), false).at("error") ==
-        "reminders: the class has no handler for 'blil'");
+}
+
+TEST_CASE("import: a reminder that its handler would refuse is found before anything is stored") {
+  FakeHub hub;
+  hub.types.add<Till>("till");
+  const auto mistake = [&](const char* message, const Json& body) {
+    const Json record{{"id", "a"},
+                      {"spec", {{"id", "a"}, {"type", "till"}, {"durable", true}}},
+                      {"state", Json::object()},
+                      {"reminders", {{{"name", "r"}, {"due_us", 1}, {"message", message}, {"body", body}}}}};
+    const auto found = runtime::first_mistake(hub, Json::array({record}), false);
+    return found.is_null() ? std::string() : found.at("error").get<std::string>();
+  };
+  CHECK(mistake("bill", {{"cents", 5}}).empty());
+  CHECK(mistake("bill", runtime::json_of(detail::encode_labelled(Bill{5}))).empty());
+  CHECK(mistake("blil", {{"cents", 5}}) == "reminders: the class has no handler for 'blil'");
+  CHECK(mistake("bill", {{"cnets", 5}}).ends_with("unknown field 'cnets'; there are: cents"));
+  CHECK(mistake("bill", Json::array({"five"})).starts_with("reminder 'r': payload does not fit"));
 }
 
 }  // namespace
