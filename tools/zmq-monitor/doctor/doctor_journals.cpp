@@ -182,7 +182,7 @@ void check_crashes(const Examination& of, Findings& out) {
       out.warn("crash_loop", where.first,
                "child '" + where.second + "' crashed " + std::to_string(times) + " times within a minute",
                "zmq-monitor timeline " + as_argument(where.second) +
-                   " tells why; it fails for good at max_restarts");
+                   " tells why; unless a reminder throws, the child fails at max_restarts");
 }
 
 /// The newest event of the journal whose text has `mark`; null: none.
@@ -196,7 +196,7 @@ Json newest_with(std::string_view mark, const Json& journal) {
 /// The counters show only what is lost between two looks.
 void check_earlier_losses(const std::string& node, const Json& journal, const Examination& of,
                           Findings& out) {
-  const auto event = newest_with(" without a taker, ", journal);
+  const auto event = newest_with(kDeadLetterMark, journal);
   if (event.is_null()) return;
   const auto text = event.value("text", "");
   const auto* check = text.find("mailbox is full") == std::string::npos ? "dead_letters" : "mailbox_full";

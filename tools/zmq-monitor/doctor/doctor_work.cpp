@@ -22,7 +22,6 @@ double growth(const NodeLook& before, const NodeLook& now, const char* name, con
 /// What the node's log says of the last message that no worker got: "'add' for 'till': there is no such
 /// child".
 std::string last_letter(const NodeLook& node, const Examination& of, std::string_view why) {
-  static constexpr std::string_view kMark = " without a taker, ";
   static constexpr std::string_view kOfMany = "the last: ";
   const auto since_us = of.now_us - static_cast<std::int64_t>(of.seconds * 1e6) - kGoesOn_us;
   std::string out;
@@ -31,11 +30,11 @@ std::string last_letter(const NodeLook& node, const Examination& of, std::string
     const auto events = journal.value("events", Json::array());
     for (const auto& event : events) {
       const auto text = event.value("text", "");
-      const auto at = text.find(kMark);
+      const auto at = text.find(kDeadLetterMark);
       if (at == std::string::npos || event.value("time_us", std::int64_t{0}) < since_us ||
           text.find(why) == std::string::npos)
         continue;
-      out = text.substr(at + kMark.size());
+      out = text.substr(at + kDeadLetterMark.size());
       if (out.rfind(kOfMany, 0) == 0) out.erase(0, kOfMany.size());
     }
   }

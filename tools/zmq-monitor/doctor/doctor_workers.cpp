@@ -31,15 +31,15 @@ bool waits_for_stuck_worker(const NodeLook& node, const std::string& child) {
 }
 
 void check_stuck_workers(const NodeLook& node, Findings& out) {
-  for (const auto& one : stuck_workers(node)) {
+  const auto stuck = stuck_workers(node);
+  for (const auto& one : stuck) {
     const auto child = one.value("id", "");
     out.happened(0, stuck_finding(node.name, child,
                                   "child '" + child + "' has been in one " +
                                       (one.value("inline", false) ? "inline handler" : "handler") + " for " +
                                       number(one.value("ms", 0.0) / 1000) + " s"));
   }
-  const auto leaked =
-      metric(node, "processhub_stuck_handlers") - static_cast<double>(stuck_workers(node).size());
+  const auto leaked = metric(node, "processhub_stuck_handlers") - static_cast<double>(stuck.size());
   if (leaked > 0)  // harmless until the pool's limit, which has a finding of its own
     out.add(Severity::ok, "leaked_threads", node.name,
             "threads that still run a handler of a worker that was restarted or stopped: " + number(leaked),

@@ -14,6 +14,9 @@
 
 namespace processhub::monitor {
 
+/// Part of every log line about dead letters.
+inline constexpr std::string_view kDeadLetterMark = " without a taker, ";
+
 inline constexpr std::int64_t kRecent_us = 60'000'000;  ///< what is over is told for so long
 inline constexpr std::int64_t kGoesOn_us = 10'000'000;  ///< who is not let in tries again within this
 inline constexpr std::uint64_t kLockLong_ms = 3'000;    ///< only a person holds the event queue so long
