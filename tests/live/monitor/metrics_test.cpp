@@ -1,8 +1,14 @@
 // What a hubd process tells of itself: metrics over HTTP, and its log as JSON.
 #include <doctest/doctest.h>
 
+#include <algorithm>
+#include <array>
+#include <deque>
 #include <sstream>
 
+#include "core/text/utf8.hpp"
+#include "processhub/client.hpp"
+#include "processhub/message.hpp"
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/live/support/scrape.hpp"
 #include "tools/http/server.hpp"
@@ -55,6 +61,33 @@ TEST_CASE("metrics: hubd answers Prometheus with what its hub counts") {
   CHECK(taken.err.find("metrics: cannot listen on") != std::string::npos);
   CHECK(live::run_program({live::program_path("hubd"), "--listen", "tcp://127.0.0.1:0", "--metrics", "9464"})
             .exit == 2);
+}
+
+TEST_CASE("metrics: a backlog is not overstated, and the id of its child is escaped if it is not UTF-8") {
+  namespace ph = processhub;
+  using Seconds = std::chrono::duration<double>;
+  ProcessCluster cluster;
+  cluster.start("a", {"--metrics", "127.0.0.1:0"});
+  const auto port = metrics_port(cluster, "a");
+  const std::string latin1 = "K\xf6ln";
+  auto client = ph::Client::connect({.nodes = {cluster.endpoint("a")}});
+  REQUIRE(client.value().start_child({.id = latin1, .type = "counter"}).get());
+  // Four calls are open at all times, so one turn of the worker never ends.
+  std::deque<std::pair<live::Clock::time_point, ph::Future<ph::Bytes>>> open;
+  Seconds longest_call{};
+  double longest_reported = 0;
+  for (int call = 0; call < 16; ++call) {
+    open.emplace_back(live::Clock::now(), client->call_raw(latin1, "sleep", ph::encode(std::array{600}),
+                                                           std::chrono::seconds(60)));
+    if (open.size() < 4) continue;
+    REQUIRE(open.front().second.get());
+    longest_call = std::max<Seconds>(longest_call, live::Clock::now() - open.front().first);
+    open.pop_front();
+    longest_reported = std::max(longest_reported, live::scraped(port, "processhub_mailbox_wait_seconds"));
+    CHECK(ph::is_utf8(scrape(port)));
+  }
+  CHECK(longest_reported > 0);
+  CHECK(longest_reported < 2 * longest_call.count());
 }
 
 TEST_CASE("metrics: of too many half requests the oldest go, and nobody else waits") {

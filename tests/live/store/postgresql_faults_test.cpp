@@ -3,6 +3,8 @@
 #include <doctest/doctest.h>
 
 #include <csignal>
+#include <filesystem>
+#include <future>
 #include <string>
 #include <vector>
 
@@ -21,6 +23,10 @@ namespace {
 
 const std::vector<processhub::store::Request> kLook{
     processhub::store::Look{0, processhub::store::gen(1).node}};
+
+std::string doctor(const live::ProcessCluster& cluster) {
+  return live::run_program({live::program_path("zmq-monitor"), cluster.endpoint("a"), "doctor"}).out;
+}
 
 }  // namespace
 
@@ -104,10 +110,8 @@ TEST_CASE("postgresql: a locked row holds up its own child alone, and the doctor
   REQUIRE(eventually([&] { return !server.sql("SELECT pid" + sleepers).empty(); }));
   CHECK(cluster.ask("a", {"--timeout", "1s", "call", "locked", "add", R"({"by": 1})"}).exit != 0);
   CHECK(cluster.query("a", {"call", "free", "add", R"({"by": 1})"}).at("total") == 1);
-  CHECK(eventually([&] {
-    return live::run_program({live::program_path("zmq-monitor"), cluster.endpoint("a"), "doctor"})
-               .out.find("refuses a request for child 'locked'") != std::string::npos;
-  }));
+  CHECK(eventually(
+      [&] { return doctor(cluster).find("refuses a request for child 'locked'") != std::string::npos; }));
   server.sql("SELECT pg_terminate_backend(pid)" + sleepers);
   CHECK(cluster.query("a", {"--timeout", "30s", "call", "locked", "get"}).at("total") == 1);
 }
@@ -120,6 +124,53 @@ TEST_CASE("postgresql: tables of release 0.1 can be written after they were publ
   server.sql("CREATE PUBLICATION everything FOR ALL TABLES");
   const auto backend = store::open_postgresql(server.where(), "probe");
   CHECK(backend.value()->carry_out({store::claim(1, "ada", store::gen(1))}).ok());
+}
+
+TEST_CASE("postgresql: nodes start together on an empty database behind pgbouncer in statement mode" *
+          doctest::skip(!is_here() || !std::filesystem::exists(kPgbouncer))) {
+  namespace store = processhub::store;
+  const Server server;
+  const auto pooler = server.add_pooler();
+  REQUIRE(eventually([&] { return store::open_postgresql(server.where() + kPooled, "probe").ok(); }));
+  server.add_database("fresh");
+  std::vector<std::future<std::string>> ids(8);
+  for (auto& id : ids)
+    id = std::async(std::launch::async, [&] {
+      return store::open_postgresql(server.where("fresh") + kPooled, "probe").value()->id();
+    });
+  for (auto& id : ids)
+    CHECK(id.get() == store::open_postgresql(server.where("fresh"), "probe").value()->id());
+}
+
+TEST_CASE("postgresql: a logical replication reader is no standby that commits should wait for" *
+          doctest::skip(!is_here())) {
+  Server server;
+  server.sql("ALTER SYSTEM SET wal_level = logical");
+  server.stop();
+  server.start();
+  const auto reader = server.add_logical_reader();
+  REQUIRE(eventually([&] { return server.sql("SELECT state FROM pg_stat_replication") == "streaming\n"; }));
+  const auto backend = processhub::store::open_postgresql(server.where(), "probe");
+  CHECK(backend.value()->carry_out(kLook).value().at(0).risk == nullptr);
+}
+
+TEST_CASE("postgresql: doctor reports slow writes, though the polls between them are fast" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  live::ProcessCluster cluster("probe");
+  live::use_ledgers(cluster, server.where());
+  cluster.start("a");
+  REQUIRE(cluster.ask("a", {"start", "till", "--type", "counter", "--durable"}).exit == 0);
+  server.sql(
+      "CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS "
+      "$$BEGIN PERFORM pg_sleep(1.1); RETURN NULL; END$$; "
+      "CREATE TRIGGER slow AFTER UPDATE ON processhub_children FOR EACH ROW EXECUTE FUNCTION slow()");
+  const auto add = [&] { REQUIRE(cluster.ask("a", {"call", "till", "add", R"({"by": 1})"}).exit == 0); };
+  add();
+  for (int write = 0; write < 3; ++write) {
+    add();
+    CHECK(doctor(cluster).find("store_slow") != std::string::npos);
+  }
 }
 
 }  // namespace postgresql_faults_test

@@ -31,6 +31,9 @@ inline std::string program(const std::string& name) {
   return {};
 }
 
+inline constexpr const char* kPgbouncer = "/usr/sbin/pgbouncer";
+inline constexpr const char* kPooled = "&port=6432";  ///< the number in the name of its socket
+
 class Server {
  public:
   Server() {
@@ -98,6 +101,19 @@ class Server {
     const std::string folder = folder_.path();
     return run(
         {program("pg_receivewal"), "-h", folder, "-U", "hub", "-D", folder, "--synchronous", "--no-loop"});
+  }
+  /// As for change data capture. Needs `wal_level = logical`.
+  Process add_logical_reader() const {
+    return run({program("pg_recvlogical"), "-h", folder_.path(), "-U", "hub", "-d", "postgres", "-S",
+                "reader", "--create-slot", "--start", "-P", "test_decoding", "--no-loop", "-f", "/dev/null"});
+  }
+  /// A pgbouncer in statement mode, at where() + kPooled.
+  Process add_pooler() const {
+    const std::string folder = folder_.path();
+    return run(
+        {kPgbouncer, folder_.write("pooler.ini", "[databases]\n* = host=" + folder +
+                                                     " user=hub\n[pgbouncer]\nunix_socket_dir = " + folder +
+                                                     "\nauth_type = any\npool_mode = statement\n")});
   }
   void add_database(const std::string& name) const {
     auto made = run({program("createdb"), "-h", folder_.path(), "-U", "hub", name});

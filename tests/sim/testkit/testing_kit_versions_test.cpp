@@ -136,6 +136,22 @@ TEST_CASE("a state that cannot stay waits, and is there for the next node that c
   CHECK(two.cluster.call<v1::Total>("b", "c", v1::Add{0}).value().total == 7);
 }
 
+TEST_CASE("a durable child that a new version cannot read runs again after the rollback") {
+  Two two;
+  REQUIRE(two.cluster.stop("a", {"c"}));
+  REQUIRE(two.cluster.ensure("a", {{.id = "d", .type = "counter", .durable = true}}));
+  REQUIRE(two.cluster.call<v1::Total>("a", "d", v1::Add{7}));
+  REQUIRE(two.cluster.migrate("a", "d", "a"));
+  two.replace("b", types_of_3);
+  two.cluster.crash("a");
+  two.cluster.run_for(10s);
+  REQUIRE(two.cluster.runs_on("d").empty());
+  two.cluster.restart("a", types_of_1);
+  two.cluster.run_for(10s);
+  two.replace("b", types_of_1);
+  CHECK(two.cluster.call<v1::Total>("a", "d", v1::Add{0}).value().total == 7);
+}
+
 TEST_CASE("with replicas, too, a state that cannot stay waits for the next node that can read it") {
   Cluster cluster{{.types = types_of_1,
                    .config = ph::HubConfig::from_text("migration = hot_swap\nredundancy = replication\n"
