@@ -1,7 +1,6 @@
 // Turns the bytes of a call's answer into its Result<R>. For the headers that make calls.
 #pragma once
 
-#include <memory>
 #include <type_traits>
 #include <utility>
 
@@ -15,8 +14,8 @@ struct ResultAccess {
   /// The result owns a copy of the bytes, which the string_views of its value point into.
   template <class R>
   static Result<R> decode_keeping(const Bytes& bytes) {
-    auto kept = std::make_shared<const Bytes>(bytes);
-    auto result = decode<R>(*kept);
+    KeptBytes kept(bytes);
+    auto result = decode<R>(kept.view());
     result.kept_ = std::move(kept);
     return result;
   }

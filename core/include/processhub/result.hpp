@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <memory>
 #include <optional>
 #include <stdexcept>
 #include <string>
@@ -13,33 +12,51 @@
 #include <variant>
 
 #include "processhub/export.hpp"
+#include "processhub/kept_bytes.hpp"
 
 namespace processhub {
 
 /// Why something failed. A code exists only where a caller can act on it. Values are part of the wire
 /// protocol.
 enum class ErrorCode : std::uint8_t {
-  invalid = 1,          ///< an argument, option or spec is wrong; nothing was changed
-  no_such_child = 2,    ///< no live child has this id (not delivered)
-  already_started = 3,  ///< a child with this id lives already
-  timeout = 4,          ///< the deadline passed; the message may have been handled
-  node_down = 5,        ///< the node that held the request went down; it may have been handled
-  overloaded = 6,       ///< a bounded queue was full; not delivered
-  partitioned = 7,      ///< this side of the cluster has no quorum; nothing was done
-  moved = 8,            ///< the child was moving and the request could not follow; not delivered
-  stopped = 9,          ///< the child or the hub stopped before a handler got the request
-  unknown =
-      10,  ///< the link, the hub or the worker ended with the request in flight; it may have been handled
-  worker_crashed = 11,   ///< the handler threw
-  no_reply = 12,         ///< the handler dropped its Reply, or its answer is of another type
-  no_such_message = 13,  ///< the worker has no handler of this name, or the payload does not fit it
-  would_block = 14,      ///< a blocking wait inside a worker
-  start_failed = 15,     ///< the worker's constructor or on_start threw, or its type is unknown on the owner
-  rolled_back = 16,      ///< undone because another child of the same call failed
-  refused = 17,    ///< the peer refused us (duplicate name, other hub, other options, no key), or a client
-                   ///< found no node
-  system = 18,     ///< the operating system or a file failed
-  discarded = 19,  ///< the event was dropped because the queue is locked with discarding
+  /// An argument, option or spec is wrong, or a limit is exceeded.
+  invalid = 1,
+  /// No child has this id.
+  no_such_child = 2,
+  /// A child with this id exists already.
+  already_started = 3,
+  /// The deadline passed before an answer came.
+  timeout = 4,
+  /// The node that had the request went down.
+  node_down = 5,
+  /// A mailbox, link or queue is full.
+  overloaded = 6,
+  /// This side of a network partition has no quorum.
+  partitioned = 7,
+  /// The child was moving, and the request could not follow it.
+  moved = 8,
+  /// The child, hub or client has stopped, or no node will run the child.
+  stopped = 9,
+  /// The connection, hub or worker ended while the request was in flight.
+  unknown = 10,
+  /// The handler threw an exception.
+  worker_crashed = 11,
+  /// The handler dropped its Reply, or the answer has another type or could not be sent.
+  no_reply = 12,
+  /// The worker has no handler for this message, or the fields do not fit.
+  no_such_message = 13,
+  /// A worker tried to wait for a Future.
+  would_block = 14,
+  /// The constructor or on_start threw, the type is unknown, or the child is quarantined.
+  start_failed = 15,
+  /// The start was undone because another child of the same request failed.
+  rolled_back = 16,
+  /// A client found no node, or a peer refused the name, options, key or request.
+  refused = 17,
+  /// The operating system, a file or the store failed.
+  system = 18,
+  /// The event queue is locked and discards events.
+  discarded = 19,
 };
 
 PROCESSHUB_API std::string_view to_string(ErrorCode code);
@@ -119,10 +136,9 @@ class Result {
   [[noreturn, gnu::cold]] void throw_failure() const {
     throw std::logic_error("processhub::Result: value() of a failure: " + std::get<1>(state_).message);
   }
-  using KeptBytes =
-      std::conditional_t<detail::kMayBorrow<T>, std::shared_ptr<const std::string>, detail::NoBytes>;
+  using Kept = std::conditional_t<detail::kMayBorrow<T>, detail::KeptBytes, detail::NoBytes>;
   std::variant<T, Error> state_;
-  [[no_unique_address]] KeptBytes kept_{};  ///< what the value points into
+  [[no_unique_address]] Kept kept_{};  ///< what the value points into
 };
 
 /// Success without a value, or an Error.
