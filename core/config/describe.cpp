@@ -89,11 +89,11 @@ std::string describe_node(const NodeConfig& node) {
   out +=
       described("shared library with worker types, for hubd; a relative path starts at the working directory",
                 "path, may come several times", lines_of(config::kPlugin, node.plugins));
-  out += described("where hubd answers Prometheus; everybody who reaches it may read it", "HOST:PORT",
+  out += described("where hubd serves /metrics, /live and /ready, without authentication", "HOST:PORT",
                    lines_of(config::kMetrics, node.metrics.empty() ? Values{} : Values{node.metrics}));
   out += described("hubd writes each log line as a JSON object", "true or false",
                    lines_of(config::kLogJson, {node.log_json ? "true" : "false"}));
-  out += described("where hubd writes log lines, instead of standard error; SIGHUP opens it anew", "path",
+  out += described("file to which hubd logs instead of standard error; SIGHUP reopens it", "path",
                    lines_of(config::kLogFile, node.log_file.empty() ? Values{} : Values{node.log_file}));
   for (const auto& hub : node.hubs) out += describe_hub(hub, node.hubs.size() > 1);
   return out;
@@ -103,20 +103,18 @@ std::string describe_child_section() {
   std::string out = "# [child.ID]  or, for several alike, [children.PREFIX] with count\n";
   for (const auto& option : config::child_options())
     out += described(option.help, option.unit, lines_of(option.name, {}));
-  out += described("a value that travels with the child; any number of them", "text",
-                   lines_of("metadata.NAME", {}));
-  out += described("in [children.PREFIX] only: how many, named PREFIX-0, PREFIX-1, ...", "count",
-                   lines_of(config::kCount, {}));
+  out += described("one entry of the metadata of the child", "text", lines_of("metadata.NAME", {}));
+  out += described("only in [children.PREFIX]: the number of children, named PREFIX-0, PREFIX-1, ...",
+                   "count", lines_of(config::kCount, {}));
   return out;
 }
 
 std::string describe_hook_section() {
-  return "# [hook.ID]  a function of a plugin is told of events\n" +
+  return "# [hook.ID]  calls a function of a plugin for events\n" +
          described("name of the function, as registered by a plugin; required", "text",
                    lines_of(config::kHookFunction, {})) +
          described(
-             "what it is told of: a hook; or child_data or child_starting alone, which may change children "
-             "before they start",
+             "event for which it is called; child_data and child_starting each need a section of their own",
              "name, may come several times", lines_of(config::kHookEvent, {})) +
          described("lower numbers run first; default: 100", "count", lines_of(config::kHookPriority, {}));
 }

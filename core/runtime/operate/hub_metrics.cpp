@@ -56,74 +56,79 @@ class Builder {
 
 void add_hub(Builder& b, const MetricSources& from) {
   const auto& now = from.meters.core.now;
-  b.begin(MetricKind::gauge, "info", "1, with the version of this node");
+  b.begin(MetricKind::gauge, "info", "Always 1; the label has the ProcessHub version of this node");
   b.add("version", PROCESSHUB_VERSION, 1.0);
-  b.gauge("joined", "1 once this node has joined", from.cluster.joined ? 1 : 0);
-  b.gauge("partitioned", "1 while this side of the cluster has no quorum", from.cluster.partitioned ? 1 : 0);
-  b.gauge("settled", "1 while the view is agreed and every table is current", now.settled ? 1 : 0);
-  b.gauge("alone", "1 while this node has seeds and none of them has ever led to another node",
+  b.gauge("joined", "1 once this node has joined its cluster", from.cluster.joined ? 1 : 0);
+  b.gauge("partitioned", "1 while this node has no quorum", from.cluster.partitioned ? 1 : 0);
+  b.gauge("settled", "1 while this node agrees with all others on the members and knows what they run",
+          now.settled ? 1 : 0);
+  b.gauge("alone", "1 while this node has seeds but has never reached another node through them",
           now.alone ? 1 : 0);
-  b.gauge("publishers_unheard", "Nodes whose publications do not arrive and come over their sessions",
+  b.gauge("publishers_unheard",
+          "Nodes whose pub_listen address is unreachable, so that their events take the "
+          "slower request connection",
           static_cast<double>(now.unheard));
-  b.gauge("static_children_differing", "Static children that run otherwise than the nodes' files say",
+  b.gauge("static_children_differing", "Static children whose spec differs from the config files",
           static_cast<double>(now.statics_differ));
 }
 
 void add_queue(Builder& b, const MetricSources& from) {
   const auto& core = from.meters.core;
-  b.gauge("queue_waiting", "Events that wait in the event queue",
-          static_cast<double>(core.now.queue_waiting));
-  b.gauge("queue_level", "Events below this priority wait; 0 while nothing locks the queue",
+  b.gauge("queue_waiting", "Events waiting in the event queue", static_cast<double>(core.now.queue_waiting));
+  b.gauge("queue_level", "Priority below which events wait; 0 while the event queue is not locked",
           core.now.queue_level);
   b.histogram("queue_wait_seconds", "How long events waited in the event queue", core.queue_wait);
-  b.gauge("commands_waiting", "What threads have handed to the loop and it has not taken yet",
+  b.gauge("commands_waiting", "Requests of other threads that the event loop has not taken yet",
           static_cast<double>(from.commands_waiting));
 }
 
 void add_loop(Builder& b, const MetricSources& from) {
-  b.histogram("loop_lag_seconds", "Stretches in which the loop did not look at the network", from.meters.lag);
-  b.gauge("loop_lag_max_seconds", "The longest of them since the start", seconds(from.stats.loop_lag_max));
+  b.histogram("loop_lag_seconds", "Time between two network polls of the event loop", from.meters.lag);
+  b.gauge("loop_lag_max_seconds", "Longest time between two network polls since the start",
+          seconds(from.stats.loop_lag_max));
 }
 
 void add_lock(Builder& b, const MetricSources& from) {
   static constexpr std::array kHolders = {"joining", "quorum", "redistribution", "user"};
   const auto& core = from.meters.core;
-  b.gauge("locked", "1 while what users ask for waits", from.cluster.locked ? 1 : 0);
-  b.begin(MetricKind::gauge, "lock_holders", "Who holds the lock of the event queue");
+  b.gauge("locked", "1 while the event queue is locked and user requests wait", from.cluster.locked ? 1 : 0);
+  b.begin(MetricKind::gauge, "lock_holders", "Holders of the lock of the event queue, by kind");
   for (std::size_t i = 0; i < kHolders.size(); ++i)
     b.add("holder", kHolders.at(i), core.now.lock_holders.at(i));
-  b.gauge("lock_age_seconds", "How long the oldest of them has held it", seconds(core.now.lock_age));
-  b.counter("locks_freed_total", "Locks freed because they were held too long", core.locks_freed);
+  b.gauge("lock_age_seconds", "Age of the oldest lock of the event queue", seconds(core.now.lock_age));
+  b.counter("locks_freed_total", "Locks that were released because they were held too long",
+            core.locks_freed);
 }
 
 void add_membership(Builder& b, const MetricSources& from) {
   constexpr std::array kStates = {NodeState::joining,  NodeState::up,      NodeState::suspect,
                                   NodeState::indirect, NodeState::leaving, NodeState::down};
-  b.begin(MetricKind::gauge, "members", "Nodes as this node sees them, itself included");
+  b.begin(MetricKind::gauge, "members", "Nodes by state as this node sees them, itself included");
   for (const auto state : kStates) {
     std::uint64_t count = 0;
     for (const auto& node : from.cluster.nodes) count += node.state == state ? 1 : 0;
     b.add("state", to_string(state), count);
   }
-  b.begin(MetricKind::counter, "member_changes_total", "What became of other nodes");
+  b.begin(MetricKind::counter, "member_changes_total", "State changes of other nodes");
   b.add("change", "up", from.meters.core.members_up);
   b.add("change", "down", from.meters.core.members_down);
   b.add("change", "left", from.meters.core.members_left);
 }
 
 void add_registry(Builder& b, const MetricSources& from) {
-  b.begin(MetricKind::gauge, "children", "Children in the registry: on this node, and in all");
+  b.begin(MetricKind::gauge, "children",
+          "Children in the registry: on this node (local) and in the cluster (total)");
   b.add("scope", "local", from.cluster.children_local);
   b.add("scope", "total", from.cluster.children_total);
   b.gauge("children_waiting", "Children that this node cannot place yet",
           static_cast<double>(from.meters.core.now.children_waiting));
-  b.gauge("registry_digest", "53 bits of the digest; equal on all nodes of a quiet cluster",
+  b.gauge("registry_digest", "53 bits of the registry digest; equal on all nodes of a stable cluster",
           comparable(from.cluster.digest));
 }
 
 void add_moves(Builder& b, const MetricSources& from) {
   const auto& core = from.meters.core;
-  b.begin(MetricKind::gauge, "moves_running", "Children on their way to this node and from it");
+  b.begin(MetricKind::gauge, "moves_running", "Children that are moving to or from this node");
   b.add("direction", "in", core.now.moves_in);
   b.add("direction", "out", core.now.moves_out);
   b.begin(MetricKind::counter, "moves_total",
@@ -131,7 +136,7 @@ void add_moves(Builder& b, const MetricSources& from) {
   b.add("result", "moved_here", core.moved_here);
   b.add("result", "taken_over", core.taken_over);
   b.add("result", "undone", core.moves_undone);
-  b.histogram("move_seconds", "From the first request for a child to its start here", core.move_time);
+  b.histogram("move_seconds", "Time from the request to move a child here until it runs", core.move_time);
 }
 
 /// Every code of which there is one, and success.
@@ -144,15 +149,12 @@ void add_codes(Builder& b, const char* label, const CountByCode& counts) {
 
 void add_calls(Builder& b, const MetricSources& from) {
   const auto& core = from.meters.core;
-  b.gauge("calls_open", "Calls through the loop without an answer", static_cast<double>(core.now.calls_open));
-  b.begin(MetricKind::counter, "calls_total", "Calls through the loop by how they ended");
+  b.gauge("calls_open", "Calls that have no answer yet", static_cast<double>(core.now.calls_open));
+  b.begin(MetricKind::counter, "calls_total", "Completed calls, by result: ok or the error code");
   b.add("result", "ok", core.calls_ended.counts[0]);
   add_codes(b, "result", core.calls_ended);
-  b.histogram("call_seconds",
-              "Calls through the loop from there to their end; calls that a thread hands to a worker "
-              "of the same process are not among them",
-              core.call_time);
-  b.gauge("messages_held", "Messages that wait for a child in transit",
+  b.histogram("call_seconds", "Duration of calls", core.call_time);
+  b.gauge("messages_held", "Messages that wait for a starting or moving child",
           static_cast<double>(core.now.messages_held));
 }
 
@@ -160,26 +162,33 @@ void add_mailboxes(Builder& b, const MetricSources& from) {
   b.gauge("mailbox_waiting", "Messages in all mailboxes of this node",
           static_cast<double>(from.load.waiting));
   b.gauge("mailbox_largest", "Messages in the fullest mailbox", static_cast<double>(from.load.largest));
-  b.gauge("mailbox_limit", "Messages that a mailbox takes", from.config.mailbox_limit);
+  b.gauge("mailbox_limit", "Value of the option mailbox_limit", from.config.mailbox_limit);
   b.begin(MetricKind::gauge, "mailbox_wait_seconds",
-          "How long a message that comes now waits at the child that is furthest behind");
+          "Expected wait of a new message at the child that is furthest behind; 0 if all "
+          "keep up");
   b.add("child", from.load.behind_id, seconds(from.load.wait));
 }
 
 void add_drops(Builder& b, const MetricSources& from) {
   const auto& stats = from.stats;
-  b.begin(MetricKind::counter, "dead_letters_total", "Messages without an answer that no worker got");
+  b.begin(MetricKind::counter, "dead_letters_total",
+          "Casts that no worker handled, by error code; worker: refused at a mailbox");
   std::uint64_t at_core = 0;
   for (const auto count : from.meters.core.dead_letters.counts) at_core += count;
   add_codes(b, "reason", from.meters.core.dead_letters);
   b.add("reason", "worker", stats.dead_letters - at_core);
-  b.begin(MetricKind::counter, "drops_total", "What was dropped or refused, by reason");
+  b.begin(MetricKind::counter, "drops_total",
+          "Dropped items; send_refused: a connected peer does not read; bad_frame: "
+          "malformed or for another hub");
   b.add("reason", "dead_letter", stats.dead_letters);
   b.add("reason", "mailbox_full", from.workers.mailbox_full);
   b.add("reason", "send_refused", stats.send_refusals);
   b.add("reason", "bad_frame", stats.bad_frames);
   b.add("reason", "log_line", Logger::dropped());
-  b.counter("refused_casts_total", "Casts that met a full mailbox", from.workers.refused_casts);
+  b.counter("refused_casts_total",
+            "Casts refused by a full mailbox; drops_total counts each as both dead_letter and "
+            "mailbox_full",
+            from.workers.refused_casts);
 }
 
 void add_links(Builder& b, const MetricSources& from) {
@@ -188,31 +197,32 @@ void add_links(Builder& b, const MetricSources& from) {
   b.add("direction", "in", stats.messages_in);
   b.add("direction", "out", stats.messages_out);
   b.add("direction", "published", stats.published);
-  b.counter("gaps_total", "Publications found missing and repaired", stats.gaps);
-  b.counter("resends_total", "Frames sent again because no acknowledgement came", stats.resends);
+  b.counter("gaps_total", "Cluster events that were found missing and repaired", stats.gaps);
+  b.counter("resends_total", "Frames that were resent for lack of an acknowledgement", stats.resends);
 }
 
 void add_executor(Builder& b, const MetricSources& from) {
   b.gauge("workers", "Workers on this node", static_cast<double>(from.load.workers));
-  b.gauge("workers_passivated", "Of these, without an object until the next message",
-          static_cast<double>(from.load.passivated));
+  b.gauge("workers_passivated", "Passivated workers on this node", static_cast<double>(from.load.passivated));
   b.gauge("pool_threads", "Threads for pooled workers", from.load.threads);
-  b.gauge("pool_busy", "Of these, in a worker's code", from.load.busy);
-  b.counter("turns_total", "Turns of workers", from.workers.turns);
+  b.gauge("pool_busy", "Pool threads that are running a worker's code", from.load.busy);
+  b.counter("turns_total", "Turns that workers have run", from.workers.turns);
   b.counter("handled_total", "Messages handled by workers", from.workers.handled);
   b.counter("worker_crashes_total", "Workers that ended by an exception", from.stats.worker_crashes);
   b.counter("native_crashes_total",
-            "Nodes that a worker's code has crashed, as this node has learnt since its start",
+            "Node crashes caused by a worker's code that this node has seen since its start",
             from.meters.core.native_crashes);
   b.gauge("children_quarantined",
           "Children of the cluster that have crashed a node and are not started again",
           static_cast<double>(from.meters.core.now.quarantined));
-  b.counter("workers_stuck_total", "Pooled and inline handlers that took over a second, and workers given up",
+  b.counter("workers_stuck_total",
+            "Pooled and inline handlers that took over a second, and workers that did not "
+            "stop in time",
             from.workers.stuck);
   b.gauge("stuck_handlers", "Pooled and inline handlers that have not returned for a second or more",
           from.load.stuck);
   b.gauge("pool_threads_replaced",
-          "Threads that such a handler still holds, and whose place another thread has taken",
+          "Threads that were replaced because a stuck handler holds them; /live fails at 64",
           from.load.replaced);
   b.counter("inline_overruns_total", "Inline handlers that took longer than inline_limit",
             from.workers.slow_inline);
@@ -222,7 +232,8 @@ void add_store(Builder& b, const MetricSources& from) {
   if (!from.store) return;
   b.gauge("store_waiting", "Requests that the store has not answered",
           static_cast<double>(from.store->waiting));
-  b.gauge("store_wait_seconds", "How long the first of them has waited", seconds(from.store->oldest));
+  b.gauge("store_wait_seconds", "Age of the oldest request that the store has not answered",
+          seconds(from.store->oldest));
   b.counter("store_requests_total", "Requests that the store has answered", from.store->done);
   b.counter("children_displaced_total",
             "Durable children that stopped here because another node has claimed them",

@@ -61,6 +61,13 @@ TEST_CASE("an option of another verb is a mistake") {
   CHECK_FALSE(parse({"nodes", "--type", "counter"}).ok());
 }
 
+TEST_CASE("help lists the verbs in groups, and a verb's help has its details") {
+  const auto all = parse({"--help"})->text;
+  CHECK(all.find("\nSend messages:\n  call ") != std::string::npos);
+  CHECK(all.find("Send messages:") == all.rfind("Send messages:"));
+  CHECK(parse({"metadata", "--help"})->text.find("replace all existing metadata") != std::string::npos);
+}
+
 TEST_CASE("help is a text, of the whole or of the verb") {
   CHECK(parse({"--help"})->text.find("Exit codes") != std::string::npos);
   CHECK(parse({"start", "--help"})->text.find("--count") != std::string::npos);

@@ -4,6 +4,7 @@
 #include <boost/program_options.hpp>
 #include <charconv>
 #include <sstream>
+#include <utility>
 
 #include "core/config/forms/values.hpp"
 #include "tools/hubctl/line/contexts.hpp"
@@ -54,7 +55,9 @@ std::string general_help(const std::vector<VerbRule>& verbs, const ProgramText& 
       << " VERB --help):\n";
   std::size_t width = 0;
   for (const auto& verb : verbs) width = std::max(width, verb.name.size() + 1 + verb.words.size());
+  std::string_view group;
   for (const auto& verb : verbs) {
+    if (std::exchange(group, verb.group) != verb.group) out << "\n" << verb.group << ":\n";
     auto left = verb.name + " " + verb.words;
     out << "  " << left << std::string(width + 2 - left.size(), ' ') << verb.summary << "\n";
   }
@@ -63,10 +66,23 @@ std::string general_help(const std::vector<VerbRule>& verbs, const ProgramText& 
   return out.str();
 }
 
+/// To the width at which Boost wraps the options below it.
+std::string wrapped(std::string text) {
+  constexpr std::size_t kWidth = 79;
+  for (std::size_t line = 0; text.size() - line > kWidth;) {
+    const auto blank = text.rfind(' ', line + kWidth);
+    if (blank == std::string::npos || blank < line) break;
+    text[blank] = '\n';
+    line = blank + 1;
+  }
+  return text;
+}
+
 std::string verb_help(const VerbRule& verb, const ProgramText& program) {
   std::ostringstream out;
   out << program.name << " " << verb.name << (verb.words.empty() ? "" : " ") << verb.words << "\n  "
       << verb.summary << "\n\n";
+  if (!verb.details.empty()) out << wrapped(verb.details) << "\n\n";
   if (!verb.options.empty()) out << verb_options(verb) << "\n";
   out << global_options(program) << "\n";
   for (const auto& example : verb.examples) out << "Example: " << program.name << " " << example << "\n";
@@ -210,14 +226,13 @@ const std::vector<OptionRule>& global_rules() {
   static const std::vector<OptionRule> all = {
       {"connect", "EP[,EP...]",
        "addresses of nodes, tried in turn; repeatable (default: $HUBCTL_CONNECT, else tcp://127.0.0.1:7001)"},
-      {"context", "CONTEXT",
-       "addresses and keys by name, as `contexts` lists them (default: $HUBCTL_CONTEXT)"},
-      {"json", "", "one line of JSON for programs instead of a table"},
+      {"context", "CONTEXT", "named addresses and keys, as listed by `contexts` (default: $HUBCTL_CONTEXT)"},
+      {"json", "", "print one line of JSON instead of a table"},
       {"timeout", "TIME", "how long to wait for the answer: 250ms, 5s, 2m, or plain seconds"},
-      {"key", "FILE", "own CURVE key pair, as keygen writes it"},
+      {"key", "FILE", "your CURVE key pair, from keygen"},
       {"server-key", "FILE", "public CURVE key of the nodes"},
-      {"help", "", "this text, or that of the verb; also -h"},
-      {"version", "", "the version of this program"},
+      {"help", "", "show the help of the program or the verb; also -h"},
+      {"version", "", "show the version of this program"},
   };
   return all;
 }

@@ -29,6 +29,8 @@ struct VerbRule {
   std::size_t max_words = 0;
   std::vector<OptionRule> options{};
   std::vector<std::string> examples{};  ///< what may stand behind "hubctl "
+  std::string group{};                  ///< heading in the list of verbs; empty: none
+  std::string details{};                ///< a paragraph for the verb's own help
 };
 
 inline constexpr std::size_t kAnyNumber = static_cast<std::size_t>(-1);
@@ -56,7 +58,7 @@ const std::vector<OptionRule>& global_rules();
 /// How a program that reads such command lines is called, and what its help says.
 struct ProgramText {
   std::string name = "hubctl";
-  std::string summary = "asks a ProcessHub cluster, or tells it what to run.";
+  std::string summary = "inspects and controls a ProcessHub cluster.";
   std::string timeout = "10s";  ///< what --timeout is by default
   std::string exit_codes = "0 done, 1 the cluster said no, 2 wrong usage, 3 nobody answered.";
 };

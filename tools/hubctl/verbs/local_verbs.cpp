@@ -5,19 +5,13 @@ namespace processhub::hubctl {
 
 std::vector<Verb> local_verbs() {
   return {
-      {{"contexts",
-        "",
-        "the clusters that --context knows by name, and the file that has them",
-        0,
-        0,
-        {},
-        {}}},
+      {{"contexts", "", "lists the clusters that --context knows", 0, 0, {}, {}}},
       {{"keygen",
         "NAME",
-        "writes a new CURVE key pair: NAME.key (keep it secret) and NAME.pub",
+        "writes a new CURVE key pair",
         1,
         1,
-        {{"dir", "DIR", "where to write; made if it is not there (default: here)"}},
+        {{"dir", "DIR", "folder to write to; created if missing (default: the current one)"}},
         {"keygen cluster --dir keys"}}},
   };
 }

@@ -33,11 +33,11 @@ void add_versions(Client&, const Command& command, Json& nodes) {
 Verb nodes_verb() {
   Verb verb{{"nodes",
              "",
-             "the members of the cluster",
+             "lists the nodes of the cluster",
              0,
              0,
-             {{"all", "", "also those that are down or left"},
-              {"versions", "", "with --json: also the version of each, which is asked for it"}},
+             {{"all", "", "also nodes that are down or have left"},
+              {"versions", "", "with --json: also ask each node for its version"}},
              {"--connect tcp://10.0.0.1:7101,tcp://10.0.0.2:7101 nodes --all"}},
             ask_nodes,
             [](std::ostream& out, const Json& nodes, const Command&) { print_nodes(out, nodes); }};

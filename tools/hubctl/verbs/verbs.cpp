@@ -13,7 +13,7 @@ namespace processhub::hubctl {
 
 namespace {
 
-const OptionRule kYes{"yes", "", "does not ask whether you mean it"};
+const OptionRule kYes{"yes", "", "do not ask for confirmation"};
 
 Result<Question> ask_lookup(const Command& c) { return Question{"lookup", {{"id", c.words[0]}}}; }
 Result<Question> ask_tag(const Command& c) { return Question{"tag", {{"tag", c.words[0]}}}; }
@@ -75,7 +75,7 @@ void show(std::ostream& out, const Json& answer, const Command&) {
 }
 
 Verb lookup_verb() {
-  Verb verb{{"lookup", "ID", "one child with its spec and metadata", 1, 1, {}, {"lookup c-0"}},
+  Verb verb{{"lookup", "ID", "shows one child with its spec and metadata", 1, 1, {}, {"lookup c-0"}},
             ask_lookup,
             show<print_child>};
   verb.complete = add_stored;
@@ -147,39 +147,45 @@ Result<Question> ask_metadata(const Command& c) {
 
 std::vector<Verb> cluster_verbs() {
   const std::vector<OptionRule> list_options = {
-      {"local", "", "only those that run on the asked node"},
-      {"type", "TYPE", "only those of this worker type"},
-      {"node", "NAME", "only those with an instance on this node"},
-      {"state", "STATE", "only those with an instance in this state; waiting: those without an instance"},
-      {"parent", "ID", "only those that belong to this child"},
-      {"tree", "", "each child under the one that it belongs to"},
-      {"wide", "", "also the generation and the ref of each instance"},
+      {"local", "", "only children on the connected node"},
+      {"type", "TYPE", "only children of this worker type"},
+      {"node", "NAME", "only children with an instance on this node"},
+      {"state", "STATE", "only children with an instance in this state; waiting: without an instance"},
+      {"parent", "ID", "only the children of this parent"},
+      {"tree", "", "show each child under its parent"},
+      {"wide", "", "also show the generation and ref of each instance"},
   };
   return {
       nodes_verb(),
-      {{"list", "", "all children and where they run", 0, 0, list_options, {"list --state failed --wide"}},
+      {{"list",
+        "",
+        "lists the children and where they run",
+        0,
+        0,
+        list_options,
+        {"list --state failed --wide"}},
        ask_list,
        print_list,
        narrow_list},
       lookup_verb(),
-      {{"tag", "TAG", "the children with a tag", 1, 1, {}, {"tag tills"}},
+      {{"tag", "TAG", "lists the children with a tag", 1, 1, {}, {"tag tills"}},
        ask_tag,
        [](std::ostream& out, const Json& children, const Command&) { print_children(out, children); }},
-      {{"dump", "", "the whole registry as text", 0, 0, {}, {}}, ask_that_node, show<print_value>},
-      {{"status", "", "the asked node: lock, partition, children, digest, counters", 0, 0, {}, {}},
+      {{"dump", "", "prints the whole registry of one node", 0, 0, {}, {}}, ask_that_node, show<print_value>},
+      {{"status", "", "shows the state and counters of one node", 0, 0, {}, {}},
        ask_that_node,
        show<print_status>},
-      {{"moves", "", "how many children have come to each node, are on their way and wait", 0, 0, {}, {}},
+      {{"moves", "", "shows the progress of moves", 0, 0, {}, {}},
        nullptr,
        show<print_moves>,
        nullptr,
        run_moves},
-      {{"digest", "", "the digest of the registry, equal on all nodes of a quiet cluster", 0, 0, {}, {}},
+      {{"digest", "", "prints the registry digest of one node", 0, 0, {}, {}},
        ask_that_node,
        show<print_fields>},
       {{"reset-cluster-size",
         "",
-        "counts the nodes that are up, and no others, for the quorum from now on",
+        "counts only the nodes that are up for the quorum",
         0,
         0,
         {kYes},
@@ -206,10 +212,10 @@ std::vector<Verb> lock_verbs() {
   return {
       {{"lock",
         "",
-        "locks the asked node's event queue: starts and stops given to it wait; prints the token for unlock",
+        "makes starts and stops on one node wait",
         0,
         0,
-        {{"reason", "TEXT", "shown to others"},
+        {{"reason", "TEXT", "shown to other operators"},
          {"level", "N", "events below this priority wait (default: 10)"},
          kYes},
         {"lock --reason backup --yes"}},
@@ -218,7 +224,7 @@ std::vector<Verb> lock_verbs() {
        nullptr,
        nullptr,
        "What users ask of this node waits, for at most deadlock_recovery_timeout. Go on?"},
-      {{"unlock", "TOKEN", "ends a lock of the asked node", 1, 1, {}, {"unlock 7"}},
+      {{"unlock", "TOKEN", "releases a lock", 1, 1, {}, {"unlock 7"}},
        nullptr,
        show<print_nothing>,
        nullptr,
@@ -230,7 +236,7 @@ std::vector<Verb> lock_verbs() {
 Verb join_verb() {
   return {{"join",
            "ENDPOINT",
-           "makes one cluster of the asked one and of that behind an address, with all their children",
+           "merges this cluster with another one",
            1,
            1,
            {kYes},
@@ -245,31 +251,18 @@ Verb join_verb() {
 
 /// It asks when it knows what will happen.
 Verb apply_verb() {
-  return {
-      {"apply",
-       "",
-       "brings static children to what the nodes' files say: starts changed ones anew, stops removed ones",
-       0,
-       0,
-       {kYes},
-       {"apply --yes"}},
-      nullptr,
-      show<print_fields>,
-      nullptr,
-      run_apply,
-      kApplyQuestion,
-      [](const Command&) { return false; }};
+  return {{"apply", "", "makes static children match the config files", 0, 0, {kYes}, {"apply --yes"}},
+          nullptr,
+          show<print_fields>,
+          nullptr,
+          run_apply,
+          kApplyQuestion,
+          [](const Command&) { return false; }};
 }
 
 std::vector<Verb> operation_verbs() {
   return {
-      {{"drain",
-        "NODE",
-        "moves all children off a node, which takes none from then on and stays a member",
-        1,
-        1,
-        {kYes},
-        {"--timeout 5m drain node-b --yes"}},
+      {{"drain", "NODE", "moves all children off a node", 1, 1, {kYes}, {"--timeout 5m drain node-b --yes"}},
        nullptr,
        show<print_fields>,
        nullptr,
@@ -280,36 +273,26 @@ std::vector<Verb> operation_verbs() {
        show<print_nothing>,
        nullptr,
        run_undrain},
-      {{"forget",
-        "NODE",
-        "a node that is down does not come back: all others show it as left",
-        1,
-        1,
-        {},
-        {"forget node-b"}},
+      {{"forget", "NODE", "marks a node that is down as gone for good", 1, 1, {}, {"forget node-b"}},
        ask_forget,
        show<print_nothing>},
       join_verb(),
       apply_verb(),
-      {{"freeze",
-        "",
-        "holds all redistribution on all nodes: nothing moves, nothing of lost nodes is taken over",
-        0,
-        0,
-        {kYes},
-        {"freeze --yes"}},
+      {{"freeze", "", "suspends automatic moves and takeovers", 0, 0, {kYes}, {"freeze --yes"}},
        ask_plain,
        show<print_nothing>,
        nullptr,
        nullptr,
        "Children of a node that dies do not run again before unfreeze. Go on?"},
-      {{"unfreeze", "", "ends freeze", 0, 0, {}, {}}, ask_plain, show<print_nothing>},
+      {{"unfreeze", "", "resumes automatic moves and takeovers", 0, 0, {}, {}},
+       ask_plain,
+       show<print_nothing>},
       {{"wait",
         "",
-        "waits until nothing moves and all nodes agree on everything",
+        "waits until all nodes agree and nothing moves",
         0,
         0,
-        {{"stable", "", "say so"}},
+        {{"stable", "", "the condition to wait for; required"}},
         {"--timeout 60s wait --stable"}},
        nullptr,
        show<print_fields>,
@@ -321,28 +304,28 @@ std::vector<Verb> operation_verbs() {
 std::vector<OptionRule> start_options() {
   return {
       {"type", "TYPE", "worker type, as registered by a plugin"},
-      {"args", "JSON", "given to the worker's constructor"},
-      {"tag", "TAG", "a group for tag and stop --tag"},
+      {"args", "JSON", "arguments for the worker's constructor"},
+      {"tag", "TAG", "group name for lookups, broadcasts and stops"},
       {"count", "N", "start N children PREFIX-0, PREFIX-1 ..."},
       {"restart", "KIND", "permanent (default), transient or temporary"},
       {"executor", "KIND", "pooled (default) or dedicated"},
-      {"requires-role", "ROLE", "runs only on nodes with this role"},
-      {"nodes", "A,B", "its nodes, where the distribution is guided"},
-      {"passivate-after", "TIME", "put away with its state when nothing came for so long"},
-      {"parent", "ID", "the child that it belongs to; ends before that one does"},
-      {"crashes-with-parent", "", "stopped when its parent crashes or loses its node"},
-      {"durable", "", "its state outlives all nodes; they need a store"},
-      {"quiet", "", "its start is not logged"},
+      {"requires-role", "ROLE", "run only on nodes with this role"},
+      {"nodes", "A,B", "nodes that run the child, with distribution = guided"},
+      {"passivate-after", "TIME", "passivate the worker when it has been idle this long"},
+      {"parent", "ID", "the parent; stopping it stops this child first"},
+      {"crashes-with-parent", "", "stop this child when its parent crashes or loses its node"},
+      {"durable", "", "save the state in the store before each answer"},
+      {"quiet", "", "do not log the start"},
       {"file", "FILE",
        "one spec per line, as JSON: id, type, args, tag, metadata, restart, executor ...; - is stdin"},
-      {"rollback", "", "start none if one fails"},
+      {"rollback", "", "undo all starts if one fails"},
   };
 }
 
 Verb ensure_verb() {
   return {{"ensure",
            "[ID|PREFIX]",
-           "done when they run, whoever started them: starts those that do not live",
+           "starts children unless they exist, and waits until they run",
            0,
            1,
            start_options(),
@@ -365,19 +348,18 @@ Verb start_verb() {
 }
 
 Verb restart_verb() {
-  return {
-      {"restart",
-       "ID...",
-       "lets failed children run again; others start again where they are, from their args or their record",
-       1,
-       kAnyNumber,
-       {{"node", "NAME", "of a child with replicas only the one on this node"}, kYes},
-       {"restart till --yes"}},
-      nullptr,
-      show<print_restarted>,
-      nullptr,
-      run_restart,
-      "Children that run lose their state. Go on?"};
+  return {{"restart",
+           "ID...",
+           "restarts failed, quarantined or running children",
+           1,
+           kAnyNumber,
+           {{"node", "NAME", "restart only the replica on this node"}, kYes},
+           {"restart till --yes"}},
+          nullptr,
+          show<print_restarted>,
+          nullptr,
+          run_restart,
+          "Children that run lose their state. Go on?"};
 }
 
 Verb call_verb() {
@@ -386,9 +368,9 @@ Verb call_verb() {
            "sends a message and prints the answer",
            2,
            3,
-           {{"any", "", "of a child with replicas the nearest instance, perhaps a passive one"},
-            {"node", "NAME", "the instance on this node"},
-            {"all", "", "every instance: a line for each"}},
+           {{"any", "", "call the nearest replica, which may be passive"},
+            {"node", "NAME", "call the replica on this node"},
+            {"all", "", "call every replica and print one line for each"}},
            {R"(call till add '{"by": 2}')", "call till get --all"}},
           ask_call,
           show<print_value>};
@@ -400,12 +382,12 @@ std::vector<Verb> child_verbs() {
       ensure_verb(),
       {{"stop",
         "[ID...]",
-        "stops children for good",
+        "stops and removes children",
         0,
         kAnyNumber,
-        {{"prefix", "P", "all whose id begins with P"},
-         {"tag", "TAG", "all with this tag"},
-         {"parent", "ID", "all that belong to this child, which stays"},
+        {{"prefix", "P", "all children whose id begins with P"},
+         {"tag", "TAG", "all children with this tag"},
+         {"parent", "ID", "all children of this parent, but not the parent"},
          kYes},
         {"stop till shelf-0", "stop --prefix shelf- --yes"}},
        ask_stop,
@@ -418,28 +400,22 @@ std::vector<Verb> child_verbs() {
       call_verb(),
       {{"cast",
         "ID MESSAGE [JSON]",
-        "sends a message and waits for no answer",
+        "sends a message without waiting for an answer",
         2,
         3,
         {},
         {R"(cast till add '{"by": 2}')"}},
        ask_message,
        show<print_nothing>},
-      {{"migrate",
-        "ID NODE",
-        "moves a child to a node; done when it runs there",
-        2,
-        2,
-        {},
-        {"migrate till node-b"}},
+      {{"migrate", "ID NODE", "moves a child to a node", 2, 2, {}, {"migrate till node-b"}},
        ask_migrate,
        show<print_nothing>},
       {{"metadata",
         "ID [KEY=VALUE...]",
-        "replaces all metadata of a child, or shows it",
+        "shows or replaces the metadata of a child",
         1,
         kAnyNumber,
-        {{"clear", "", "removes all of it"}},
+        {{"clear", "", "remove all metadata"}},
         {"metadata till owner=ops shelf=3"}},
        ask_metadata,
        show<print_fields>},
@@ -464,7 +440,7 @@ const std::vector<Verb>& verbs() {
 std::vector<VerbRule> verb_rules() {
   std::vector<VerbRule> rules;
   for (const auto& verb : verbs()) rules.push_back(verb.rule);
-  return rules;
+  return in_help_order(std::move(rules));
 }
 
 const Verb& verb_named(const std::string& name) {

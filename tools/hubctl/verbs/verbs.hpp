@@ -1,5 +1,5 @@
 // Every verb of hubctl: what it takes, what it asks the cluster, how its answer is shown. To add one: a row
-// in verbs.cpp.
+// in verbs.cpp, and one in verb_help.cpp.
 #pragma once
 
 #include <chrono>
@@ -35,6 +35,8 @@ std::vector<Verb> record_verbs();  ///< in record_verbs.cpp
 std::vector<Verb> local_verbs();   ///< those that need no cluster, in local_verbs.cpp
 Verb nodes_verb();                 ///< in nodes_verb.cpp
 std::vector<VerbRule> verb_rules();
+/// Sorts the rules into the groups of --help and adds their details; in verb_help.cpp.
+std::vector<VerbRule> in_help_order(std::vector<VerbRule> rules);
 const Verb& verb_named(const std::string& name);
 
 }  // namespace processhub::hubctl

@@ -1,0 +1,118 @@
+// How --help and the manual present the verbs: their groups, their order, and what a summary leaves out.
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+#include <string_view>
+#include <utility>
+
+#include "tools/hubctl/verbs/verbs.hpp"
+
+namespace processhub::hubctl {
+
+namespace {
+
+struct Help {
+  std::string_view group;
+  std::string_view verb;
+  std::string_view details{};
+};
+
+constexpr std::string_view kInspect = "Inspect the cluster";
+constexpr std::string_view kChildren = "Manage children";
+constexpr std::string_view kMessages = "Send messages";
+constexpr std::string_view kDurable = "Back up and repair durable children";
+constexpr std::string_view kMaintain = "Maintain nodes";
+constexpr std::string_view kMembership = "Change the membership";
+constexpr std::string_view kAccess = "Set up access (no cluster needed)";
+
+constexpr std::array kHelp{
+    Help{kInspect, "nodes"},
+    Help{kInspect, "list", "Children are sorted by id and printed as they arrive. --json has no tree."},
+    Help{kInspect, "lookup",
+         "For a durable child it also shows the revision, age and size of the stored record."},
+    Help{kInspect, "tag"},
+    Help{kInspect, "moves",
+         "Counts the children that have arrived at each node, are moving to it, and wait for their "
+         "turn, and lists up to 20 moving children. The counts reset when a node has had no child to "
+         "take for a second."},
+    Help{kInspect, "status"},
+    Help{kInspect, "digest", "The digest is equal on all nodes of a stable cluster."},
+    Help{kInspect, "dump"},
+    Help{kChildren, "start",
+         "A file holds one JSON object for each child, or a JSON list of them. A mistake is reported "
+         "with its line, and nothing is started."},
+    Help{kChildren, "ensure",
+         "Like start, but a child that exists is no error, and a failed child is tried again unless it "
+         "is quarantined."},
+    Help{kChildren, "stop",
+         "Also stops their descendants and erases the stored state of durable children. Asks for "
+         "confirmation with --prefix, --tag or --parent."},
+    Help{kChildren, "restart",
+         "A running or stuck worker is stopped, within shutdown_timeout, and recreated on its node. It "
+         "keeps its mailbox. It loses its state unless the child is durable. This does not count "
+         "towards max_restarts. Replicas restart in turn, the active one last."},
+    Help{kChildren, "migrate",
+         "Returns when the child runs there; with replicas, when that instance is active. The child "
+         "belongs there until that node restarts or leaves, even after drain and undrain."},
+    Help{kChildren, "metadata", "KEY=VALUE pairs replace all existing metadata."},
+    Help{kChildren, "apply",
+         "Restarts static children whose section has changed, and stops those that no file declares "
+         "any more. Lists them and asks for confirmation."},
+    Help{kMessages, "call", "If the call fails, the error says whether the message was delivered."},
+    Help{kMessages, "cast",
+         "An unknown id is an error. What happens to the message after it was sent is not reported."},
+    Help{kDurable, "export",
+         "Each line has the spec, state and reminders of one child. The output is complete only if the "
+         "exit code is 0."},
+    Help{kDurable, "import",
+         "Checks all lines against the workers' classes first, and changes nothing if one is wrong. "
+         "Ids that exist are skipped and named, and the exit code is then 1. Returns when every node "
+         "knows the children."},
+    Help{kDurable, "reset", "The children restart from their args. Returns when the new workers run."},
+    Help{kMaintain, "drain",
+         "The node stays a member, is listed as leaving, and takes no children until undrain or its "
+         "next start. Children that no other node can run stay. Refused if no other node can own "
+         "children. At the timeout the exit code is 1 and the drain continues."},
+    Help{kMaintain, "undrain"},
+    Help{kMaintain, "wait",
+         "All nodes must answer, agree on the members and voters, and list the same children. At the "
+         "timeout the exit code is 1, and the output says what is missing."},
+    Help{kMaintain, "freeze",
+         "Applies to all nodes, including those that join later, and lasts while one of them runs. The "
+         "children of a node that dies stay down until unfreeze. Starts, stops, restarts, promotions, "
+         "migrate, drain and a graceful leave continue. After a network partition, the side with more "
+         "freeze and unfreeze commands wins."},
+    Help{kMaintain, "unfreeze"},
+    Help{kMaintain, "lock",
+         "Locks the event queue of the connected node until unlock or deadlock_recovery_timeout, and "
+         "prints the token for unlock."},
+    Help{kMaintain, "unlock", "With a wrong token it lists the holders of locks."},
+    Help{kMembership, "join",
+         "Both clusters keep their nodes and children. Shows what both have, asks for confirmation, "
+         "and returns when all nodes agree."},
+    Help{kMembership, "forget",
+         "The node is listed as left, so doctor and the alerts stop reporting it. It can still join "
+         "again. The quorum does not change; see reset-cluster-size."},
+    Help{kMembership, "reset-cluster-size",
+         "For a quorum whose other nodes are gone for good. If those nodes still run somewhere, both "
+         "sides run all children."},
+    Help{kAccess, "keygen", "Writes NAME.key, which must stay secret, and NAME.pub."},
+    Help{kAccess, "contexts"},
+};
+
+}  // namespace
+
+std::vector<VerbRule> in_help_order(std::vector<VerbRule> rules) {
+  std::vector<VerbRule> sorted;
+  for (const auto& help : kHelp) {
+    const auto rule = std::ranges::find(rules, help.verb, &VerbRule::name);
+    if (rule == rules.end()) throw std::logic_error("there is help for an unknown verb");
+    rule->group = help.group;
+    rule->details = help.details;
+    sorted.push_back(*rule);
+  }
+  if (sorted.size() != rules.size()) throw std::logic_error("a verb is missing in verb_help.cpp");
+  return sorted;
+}
+
+}  // namespace processhub::hubctl
