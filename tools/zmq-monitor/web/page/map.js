@@ -117,6 +117,8 @@ class ClusterMap {
       const part = Math.min(1, (now - began) / lasts);
       const at = calm ? 0.5 : part < 0.5 ? 2 * part * part : 1 - (-2 * part + 2) ** 2 / 2;
       group.setAttribute('transform', `translate(${a.x + (b.x - a.x) * at} ${a.y + (b.y - a.y) * at})`);
+      // Moves from or to one node meet at that node, where their labels would overlap.
+      text.setAttribute('opacity', at > 0.3 && at < 0.7 ? 1 : 0);
       if (part < 1) requestAnimationFrame(step); else group.remove();
     };
     text.setAttribute('y', -13);
