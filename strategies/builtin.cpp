@@ -16,7 +16,7 @@
 
 namespace processhub {
 
-// One row for each strategy. docs/contributing.md has the other steps for a new one.
+// One row for each strategy. docs/internals/contributing.md has the other steps for a new one.
 StrategyCatalog builtin_strategies() {
   StrategyCatalog catalog;
   catalog.add_distribution("rendezvous", make_rendezvous);

@@ -6,6 +6,7 @@ set(ph_tool_libs_hubd processhub ph_dep_prometheus ph_http)
 set(ph_tool_libs_hub-bench processhub ph_dep_zmq ph_dep_sqlite ph_dep_postgresql)
 set(ph_tool_libs_hub-sim ph_sim ph_strategies ph_core)
 set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_http ph_assembly ph_zmq ph_strategies ph_core)
+set(ph_tool_libs_hub-reference hubctl_parts ph_assembly ph_zmq ph_strategies ph_core)
 set(ph_tool_libs_default ph_assembly ph_zmq ph_strategies ph_core)
 
 # The page of zmq-monitor is part of the program.

@@ -1,4 +1,4 @@
-# Prometheus alert rules for ProcessHub nodes; docs/operations/metrics.md describes the metrics.
+# Prometheus alert rules for ProcessHub nodes; docs/reference/metrics.md describes the metrics.
 groups:
   - name: processhub
     rules:

@@ -38,7 +38,7 @@ endif()
 # What README and guide tell the reader to write and to type. Needs the programs, so it belongs to the whole build.
 set(documented ini sh)
 if(NOT PROCESSHUB_SANITIZE)
-  list(APPEND documented cpp kit)  # they link, which would need the sanitizer's flags
+  list(APPEND documented cpp kit tutorial)  # they link, which would need the sanitizer's flags
 endif()
 foreach(what IN LISTS documented)
   add_test(NAME docs/${what}_blocks_work
@@ -46,6 +46,11 @@ foreach(what IN LISTS documented)
       "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" ${what})
   set_tests_properties(docs/${what}_blocks_work PROPERTIES LABELS docs TIMEOUT 300)
 endforeach()
+add_test(NAME docs/links_work COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/tools/docs/links.py")
+add_test(NAME docs/the_checks_can_fail COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py")
+add_test(NAME docs/the_reference_is_current
+  COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/tools/docs/reference.py" "${PROJECT_BINARY_DIR}" --check)
+set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference_is_current PROPERTIES LABELS docs TIMEOUT 60)
 
 set_tests_properties(
   checks/includes checks/third_party checks/bans checks/tests_do_not_sleep checks/tests_are_namespaces checks/sizes checks/notes

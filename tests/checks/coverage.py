@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""The tables of docs/testing.md that say what tests each strategy and each hook: every strategy and hook of the source
+"""The tables of docs/internals/testing.md that say what tests each strategy and each hook: every strategy and hook of the source
 has its row, no cell is empty, and what a cell names is there.
 
     coverage.py ROOT
@@ -65,7 +65,7 @@ def tells_of(root, name, cell):
 
 def mistakes(root):
     root = Path(root)
-    found = tables((root / 'docs/testing.md').read_text(encoding='utf-8'))
+    found = tables((root / 'docs/internals/testing.md').read_text(encoding='utf-8'))
     out = []
     for kind, (columns, source, pattern) in TABLES.items():
         names = set(pattern.findall((root / source).read_text(encoding='utf-8')))

@@ -24,7 +24,7 @@ class Coverage(unittest.TestCase):
     def found(self, text, strategies='catalog.add_distribution("ring", make);'):
         with tempfile.TemporaryDirectory() as root:
             for name, content in {
-                'docs/testing.md': text,
+                'docs/internals/testing.md': text,
                 'strategies/builtin.cpp': strategies,
                 'core/include/processhub/hooks.hpp': 'static constexpr std::string_view name = "left";',
                 'tests/unit/a_test.cpp': 'TEST_CASE("ring: it is round") { "left"; }\nTEST_CASE(\n    "in two "\n    "parts") {}\n',

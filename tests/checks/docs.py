@@ -1,4 +1,4 @@
-"""docs.py ROOT BUILD CXX cpp|kit|ini|sh: the fenced blocks of README.md and docs/guide do what a reader expects.
+"""docs.py ROOT BUILD CXX cpp|kit|ini|sh|tutorial: the fenced blocks of README.md and docs/ do what they say.
 
 cpp  all C++ blocks of a page, one after the other, compile and link as one file (with the includes and the alias `ph` that the
      page takes for granted in front, unless it has a program of its own)
@@ -6,6 +6,7 @@ kit  the C++ blocks of a page about the test kit, which are tests, pass
 ini  every INI block, and every .ini file of the examples, is read by hubd without a complaint
 sh   every block marked ```sh that starts with `cd build/release`, pasted as it stands, with other ports: each command
      of it must succeed
+tutorial  every step of docs/tutorial, in order and with other ports; see tutorial.py
 """
 import os
 import pathlib
@@ -15,6 +16,8 @@ import socket
 import subprocess
 import sys
 import tempfile
+
+import tutorial
 
 PRELUDE = """#include <processhub/plugin.hpp>
 #include <processhub/processhub.hpp>
@@ -119,9 +122,21 @@ def paste_blocks(root, pages, build, work):
             yield f"{page}:{line}", run(["bash", "-c", body], timeout=60)
 
 
+def follow_tutorial(folder, build, cxx, work):
+    pages = [folder / "index.md", *sorted(folder.glob("[0-9]*.md"))]
+    texts = [page.read_text(encoding="utf-8") for page in pages]
+    named = sorted(set(PORT.findall("".join(texts))))
+    ports = dict(zip(named, free_ports(len(named))))
+    found = [(page.name, block[1], with_other_ports(block[2], ports))
+             for page, text in zip(pages, texts) for block in FENCE.finditer(text)]
+    default = f"$ export HUBCTL_CONNECT=tcp://127.0.0.1:{ports['7001']}\n"  # stands in for hubctl's default
+    return tutorial.follow([("setup", "console", default), *found], build, cxx, work)
+
+
 def main():
     root, build, cxx, what = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]).resolve(), sys.argv[3], sys.argv[4]
-    pages = [root / "README.md", *sorted((root / "docs").glob("**/*.md"))]
+    lessons = root / "docs/tutorial"
+    pages = [root / "README.md", *sorted(set(root.glob("docs/**/*.md")) - set(lessons.iterdir()))]
     failed = seen = 0
     with tempfile.TemporaryDirectory() as folder:
         work = pathlib.Path(folder)
@@ -130,6 +145,7 @@ def main():
             "kit": lambda: run_test_pages(root, pages, build, cxx, work),
             "ini": lambda: load_samples(root, pages, build, work),
             "sh": lambda: paste_blocks(root, pages, build, work),
+            "tutorial": lambda: follow_tutorial(lessons, build, cxx, work),
         }
         for where, outcome in checks[what]():
             seen += 1

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """production.py PACKAGES PLUGIN ROOT: follows docs/operations/production.md, each command as it stands there.
 
-Three nodes and an operator's machine boot systemd from a fresh Debian, which is made in ROOT unless that
+Three nodes, a database server and an operator's machine boot systemd from a fresh Debian, which is made in ROOT unless that
 exists. PACKAGES is what `tools/dev package` wrote, PLUGIN libcounter.so. As root, with debootstrap and
 systemd-container."""
 import json
@@ -56,11 +56,13 @@ def prepare(packages, plugin, debian):
             apt-get -qq update
             apt-get -qq install --no-install-recommends systemd-sysv dbus adduser curl >/dev/null
             apt-get -qq install --no-install-recommends --download-only prometheus
+            apt-get -qq install --download-only postgresql
             apt-get -qq install --download-only /root/*.deb
             : >/etc/machine-id''')
 
 
-def set_up(page, nodes, desk):
+def set_up(page, nodes, desk, db):
+    db.run(page.block('apt install postgresql'))
     install = page.block('apt install')
     for machine in [*nodes, desk]:
         machine.run(install)
@@ -97,6 +99,19 @@ def monitor(page, desk):
         said = desk.attempt('curl -sf localhost:9090/api/v1/query?query=processhub_info')
         return said.returncode == 0 and len(json.loads(said.stdout)['data']['result']) == 3
     eventually('Prometheus has read all nodes', nodes_scraped, 150)
+
+
+def back_up(page, nodes, desk, db):
+    """Restores as backup.md says. The totals are then those of the backup, which upgrade() relies on."""
+    db.run(page.block('runuser -u postgres -- pg_dump'))
+    desk.run(ASKS + """hubctl call till-0 add '{"by": 1}'""")
+    for node in nodes:
+        node.run(f'systemctl stop {UNIT}')
+    restore = re.search(r'`(pg_restore [^`]+)`', (PAGES / 'backup.md').read_text(encoding='utf-8'))[1]
+    db.run(f'install -m 644 shop.dump /tmp && cd /tmp && runuser -u postgres -- {restore}')
+    for node in nodes:
+        node.run(f'systemctl start {UNIT}')
+    desk.run(ASKS + 'hubctl --timeout 2m wait --stable')
 
 
 def upgrade(page, nodes, desk):
@@ -145,14 +160,15 @@ def later(page, node, desk):
 def follow(debian):
     page = Page()
     with tempfile.TemporaryDirectory(prefix='production-', dir=debian.parent) as work:
-        with Lab(debian, Path(work), ['node-a', 'node-b', 'node-c', 'desk']) as machines:
-            *nodes, desk = machines
+        with Lab(debian, Path(work), ['node-a', 'node-b', 'node-c', 'desk', 'db']) as machines:
+            *nodes, desk, db = machines
             for machine in machines:
                 machine.boot()
             try:
-                set_up(page, nodes, desk)
+                set_up(page, nodes, desk, db)
                 look(page, nodes, desk)
                 monitor(page, desk)
+                back_up(page, nodes, desk, db)
                 upgrade(page, nodes, desk)
                 later(page, nodes[1], desk)
             except AssertionError:

@@ -1,4 +1,5 @@
-// The table of docs/guide/hooks.md names every hook once, and tells on which nodes it is told: that is so.
+// The table of docs/reference/hooks.md names every hook once, and tells on which nodes it is told: that is
+// so.
 #include <doctest/doctest.h>
 
 #include <chrono>
@@ -24,13 +25,13 @@ namespace {
 
 using Names = std::set<std::string>;
 
-/// What stands in the column "told on", for each hook.
+/// What stands in the column "Runs on", for each hook.
 std::map<std::string, std::string> told_on() {
   std::map<std::string, std::string> out;
-  std::ifstream page(PH_SOURCE_DIR "/docs/guide/hooks.md");
+  std::ifstream page(PH_SOURCE_DIR "/docs/reference/hooks.md");
   bool inside = false;
   for (std::string line; std::getline(page, line);) {
-    if (line.starts_with("| hook | told on |")) inside = true;
+    if (line.starts_with("| Hook | Runs on |")) inside = true;
     if (!inside || !line.starts_with("| `")) continue;
     std::istringstream cells(line.substr(2));
     std::string hooks;

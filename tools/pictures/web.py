@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""tools/pictures/web.py [BUILD_DIR [OUT_DIR]]: pictures of zmq-monitor's page for docs/operations/, of a live cluster.
+"""tools/pictures/web.py [BUILD_DIR [OUT_DIR]]: pictures of zmq-monitor's page for the manual, of a live cluster.
 
 Five nodes with 80 children get calls, one is drained, one is killed; all ends with the script. Needs hubd, hubctl,
 zmq-monitor and libcounter.so in BUILD_DIR (build/release), chromium (`tools/dev install`) and pngquant to
@@ -20,9 +20,20 @@ import browser  # noqa: E402
 import processhub  # noqa: E402
 
 BUILD = Path(sys.argv[1] if len(sys.argv) > 1 else ROOT / 'build/release').resolve()
-OUT = Path(sys.argv[2] if len(sys.argv) > 2 else ROOT / 'docs/operations/pictures').resolve()
+OUT = Path(sys.argv[2] if len(sys.argv) > 2 else ROOT / 'docs/pictures').resolve()
 CHILDREN = 80
 NAMES = ['north-1', 'north-2', 'west-1', 'west-2', 'east-1']
+# A move is animated for 1.4 s, and a picture takes an unknown time.
+STOP_MOVERS_HALFWAY = '''(() => {
+  const real = requestAnimationFrame;
+  let first;
+  window.requestAnimationFrame = (step) => real((now) => {
+    if (!document.querySelector('.mover')) return step(now);
+    first ??= now;
+    window.halfway = now > first + 800;
+    step(Math.min(now, first + 700));
+  });
+})()'''
 
 
 class Cluster:
@@ -98,8 +109,9 @@ def main():
             page.open(url)
             settled(page, 25)
             take(page, 'web-light')
+            page.value(STOP_MOVERS_HALFWAY)
             cluster.hubctl('drain', 'west-1', '--yes')
-            page.wait('document.querySelectorAll(".mover").length > 0')
+            page.wait('window.halfway')
             take(page, 'web-moves')
         with browser.Browser(1280, 900, dark=True) as page:
             page.open(url)

@@ -24,7 +24,7 @@ import zmq
 
 from processhub_session import CONTROL, DATA, EPOCH, Broken, Route, Session, pack, unpack
 
-CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/wire.md
+CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/reference/wire.md
 NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
 IDLE_LIMIT = 60.0  # a node forgets clients that it has not heard of for two minutes
 KEEP_ALIVE = 20.0  # between signs of life of one that only listens
@@ -314,7 +314,7 @@ class Client:
 
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:
-        """An admin request by its verb: docs/wire.md."""
+        """An admin request by its verb: docs/reference/wire.md."""
         deadline, body = time.monotonic() + timeout, pack(arguments)
         return self._ask(CONTROL, timeout,
                          lambda number: pack([number, verb, body, self._session.on_their_clock(deadline)]))

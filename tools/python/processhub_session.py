@@ -1,4 +1,4 @@
-"""One conversation of a client with one node: frames, numbers and acknowledgements as docs/wire.md describes.
+"""One conversation of a client with one node: frames, numbers and acknowledgements as docs/reference/wire.md describes.
 processhub.py is what programs use."""
 
 import collections
@@ -21,7 +21,7 @@ HELLO, REFUSAL, RESET, SESSION = 1, 2, 3, 4
 CLOCK_DRIFT = 2e-4  # at most
 CONTROL, DATA = 0, 1
 FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
-LEAVING, TOPIC_NEWS = 6, 34  # places in docs/wire.md
+LEAVING, TOPIC_NEWS = 6, 34  # places in docs/reference/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
 FRAME_TARGET = 64 * 1024
 WINDOW = 256

@@ -99,7 +99,7 @@ class SharedClient:
         return self._cluster.give('publish', topic, message, body, reliable, timeout=timeout)
 
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Reply:
-        """An admin request by its verb: docs/wire.md."""
+        """An admin request by its verb: docs/reference/wire.md."""
         return self._cluster.give('request', verb, timeout=timeout, **arguments)
 
     def list(self, timeout: float = 5.0) -> Reply:

@@ -156,8 +156,8 @@ class PROCESSHUB_API Client {
   Future<std::vector<ChildInfo>> by_tag(std::string_view tag, ms timeout = kPatience);
   Future<std::vector<ChildInfo>> children_of(std::string_view parent, ms timeout = kPatience);
   Future<std::vector<NodeInfo>> nodes(bool include_down = false, ms timeout = kPatience);
-  /// Any request of hubctl: a verb, its arguments as a msgpack map, the msgpack answer (docs/wire.md). An
-  /// error means that no node answered.
+  /// Any request of hubctl: a verb, its arguments as a msgpack map, the msgpack answer
+  /// (docs/reference/wire.md). An error means that no node answered.
   Future<AdminAnswer> ask(std::string_view verb, Bytes arguments, ms timeout = kPatience);
 
   /// The node that is asked when nothing better is known; none while there is no connection.

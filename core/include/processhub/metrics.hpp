@@ -1,5 +1,5 @@
 // Metrics: what a hub measures of itself, as plain values. Hub::metrics() takes a snapshot; hubd offers the
-// same numbers to Prometheus (--metrics). docs/operations/metrics.md lists all of them.
+// same numbers to Prometheus (--metrics). docs/reference/metrics.md lists all of them.
 //
 // Threads: any. A snapshot is made from counters that the hub keeps anyway; only the mailboxes are walked, so
 // taking one costs about a microsecond for each hundred children on this node. It never waits for the hub's

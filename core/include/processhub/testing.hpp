@@ -46,7 +46,8 @@ struct ClusterOptions {
   bool rebuild_workers = false;
 };
 
-/// A promise of the hub that was broken (I1 … I10, see docs/testing.md): a bug of the hub, or of a strategy.
+/// A promise of the hub that was broken (I1 … I10, see docs/internals/testing.md): a bug of the hub, or of a
+/// strategy.
 struct Violation {
   Time when{};
   std::string invariant{};

@@ -1,4 +1,4 @@
-// Each row of the first table in docs/operations/limits.md is tried with a little more than it allows.
+// Each row of the first table in docs/reference/limits.md is tried with a little more than it allows.
 #include <doctest/doctest.h>
 
 #include <fstream>

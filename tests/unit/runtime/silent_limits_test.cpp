@@ -1,4 +1,4 @@
-// Each row of the second table in docs/operations/limits.md: what is let go, because nobody can be refused.
+// Each row of the second table in docs/reference/limits.md: what is let go, because nobody can be refused.
 #include <doctest/doctest.h>
 #include <unistd.h>
 

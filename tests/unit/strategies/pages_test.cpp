@@ -16,7 +16,7 @@ namespace {
 
 /// Empty: there is none.
 std::string page_of(const std::string& name) {
-  std::ifstream file(std::string(PH_SOURCE_DIR) + "/docs/strategies/" + name + ".md");
+  std::ifstream file(std::string(PH_SOURCE_DIR) + "/docs/reference/strategies/" + name + ".md");
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();

@@ -1,5 +1,5 @@
-// docs/wire.md lists every message with its number and its fields; the list is made from the definitions, and
-// this fails when they differ. PH_REWRITE=1 writes it anew.
+// docs/reference/wire.md lists every message with its number and its fields; the list is made from the
+// definitions, and this fails when they differ. PH_REWRITE=1 writes it anew.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -146,7 +146,7 @@ std::string generated() {
 
 std::string wire_doc() {
   std::stringstream in;
-  in << std::ifstream(PH_SOURCE_DIR "/docs/wire.md").rdbuf();
+  in << std::ifstream(PH_SOURCE_DIR "/docs/reference/wire.md").rdbuf();
   return in.str();
 }
 
@@ -182,7 +182,7 @@ std::string between(const std::string& text, const std::string& begin, const std
 
 }  // namespace
 
-TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
+TEST_CASE("wire.md says where the fields of calls and replies are") {
   const auto text = wire_doc();
   CallRequest request;
   request.id = "child";
@@ -240,7 +240,7 @@ TEST_CASE("docs/wire.md says where the fields of calls and replies are") {
   CHECK(answer.substr(place["end"]) == "node-agone");
 }
 
-TEST_CASE("docs/wire.md names the flags of calls") {
+TEST_CASE("wire.md names the flags of calls") {
   const auto text = wire_doc();
   const auto flags = [](auto set) {
     CallRequest request;
@@ -256,8 +256,8 @@ TEST_CASE("docs/wire.md names the flags of calls") {
     CHECK_MESSAGE(text.find(line) != std::string::npos, line);
 }
 
-TEST_CASE("docs/wire.md says what the definitions of the messages say") {
-  const std::string path = PH_SOURCE_DIR "/docs/wire.md";
+TEST_CASE("wire.md says what the definitions of the messages say") {
+  const std::string path = PH_SOURCE_DIR "/docs/reference/wire.md";
   const auto text = wire_doc();
   const auto begin = text.find(kBegin);
   const auto end = text.find(kEnd);
@@ -270,7 +270,7 @@ TEST_CASE("docs/wire.md says what the definitions of the messages say") {
     CHECK(text.substr(from, end - from) == generated());
 }
 
-TEST_CASE("docs/wire.md names the sizes and flags of the frames") {
+TEST_CASE("wire.md names the sizes and flags of the frames") {
   const auto text = wire_doc();
   for (const std::string& line :
        {"protocol version " + std::to_string(kProtocolVersion),

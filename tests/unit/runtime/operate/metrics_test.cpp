@@ -39,7 +39,7 @@ std::set<std::string> names_of(const Metrics& metrics) {
 
 }  // namespace
 
-TEST_CASE("metrics: every metric of the alerts and the dashboard exists, and the page has all of them") {
+TEST_CASE("metrics: every metric of the alerts and the dashboard exists") {
   const TemporaryDirectory folder;
   auto options = config();
   options.store = "sqlite:" + folder / "states.db";
@@ -50,7 +50,6 @@ TEST_CASE("metrics: every metric of the alerts and the dashboard exists, and the
       CHECK(exist.count(name) == 1);
     }
   }
-  CHECK(named_in(page("metrics.md")) == exist);
   const auto dashboard = nlohmann::json::parse(page("dashboard.json"));
   CHECK(dashboard.at("panels").size() > 10);
 }

@@ -1,0 +1,119 @@
+# The manual as a site: tools/dev docs
+site_name: ProcessHub for C++
+docs_dir: ../../docs
+site_dir: ../../build/site
+strict: true
+use_directory_urls: false
+hooks: [site_hooks.py]
+extra_css: [site.css]
+theme:
+  name: material
+  font: false
+  features: [navigation.tabs, navigation.sections, search.highlight]
+markdown_extensions:
+  - tables
+  - toc:
+      permalink: true
+      slugify: !!python/object/apply:pymdownx.slugs.slugify {kwds: {case: lower}}
+  - pymdownx.highlight
+  - pymdownx.superfences:
+      custom_fences:
+        - {name: mermaid, class: mermaid, format: !!python/name:pymdownx.superfences.fence_code_format }
+
+nav:
+  - Home: index.md
+  - Tutorial:
+      - tutorial/index.md
+      - tutorial/1-worker.md
+      - tutorial/2-cluster.md
+      - tutorial/3-crash.md
+      - tutorial/4-durable.md
+      - tutorial/5-test.md
+      - tutorial/6-upgrade.md
+  - Concepts:
+      - concepts/index.md
+      - concepts/life-cycle.md
+      - concepts/messages.md
+      - concepts/durability.md
+      - concepts/moves.md
+      - concepts/partitions.md
+      - concepts/guarantees.md
+      - concepts/coming-from.md
+      - concepts/glossary.md
+  - How-to guides:
+      - Overview: guide/index.md
+      - operations/install.md
+      - For programmers:
+          - guide/writing-a-worker.md
+          - guide/embedding.md
+          - guide/durable-children.md
+          - guide/changing-messages.md
+          - guide/workers-that-run-others.md
+          - guide/testing-your-workers.md
+          - guide/clients.md
+          - guide/python.md
+          - guide/topics.md
+          - guide/hooks.md
+          - guide/when-a-worker-crashes.md
+          - guide/writing-a-strategy.md
+          - guide/examples.md
+      - For operators:
+          - operations/running-a-cluster.md
+          - operations/production.md
+          - operations/containers.md
+          - operations/security.md
+          - operations/monitoring.md
+          - operations/troubleshooting.md
+          - operations/maintenance.md
+          - operations/backup.md
+          - operations/upgrade.md
+  - Reference:
+      - Overview: reference/index.md
+      - reference/cpp-api.md
+      - reference/errors.md
+      - reference/field-types.md
+      - reference/hooks.md
+      - reference/options.md
+      - reference/stores.md
+      - reference/limits.md
+      - reference/hubd.md
+      - reference/hubctl.md
+      - reference/zmq-monitor.md
+      - reference/doctor.md
+      - reference/metrics.md
+      - reference/logs.md
+      - reference/wire.md
+      - durable-format.md
+      - reference/performance.md
+      - Strategies:
+          - Overview: reference/strategies/index.md
+          - rendezvous: reference/strategies/rendezvous.md
+          - guided: reference/strategies/guided.md
+          - load_balancer: reference/strategies/load_balancer.md
+          - singularity: reference/strategies/singularity.md
+          - replication: reference/strategies/replication.md
+          - cold_swap: reference/strategies/cold_swap.md
+          - hot_swap: reference/strategies/hot_swap.md
+          - pubsub: reference/strategies/pubsub.md
+          - gossip: reference/strategies/gossip.md
+          - divergence: reference/strategies/divergence.md
+          - majority_quorum: reference/strategies/majority_quorum.md
+          - static_quorum: reference/strategies/static_quorum.md
+          - dynamic_quorum: reference/strategies/dynamic_quorum.md
+  - Internals:
+      - internals/index.md
+      - Links: internals/links.md
+      - Membership: internals/membership.md
+      - Quorum: internals/quorum.md
+      - Registry: internals/registry.md
+      - Placement: internals/placement.md
+      - Children: internals/children.md
+      - Messaging: internals/messaging.md
+      - Durable children: internals/durable.md
+      - Runtime: internals/runtime.md
+      - Crashes: internals/crashes.md
+      - Simulator: internals/simulator.md
+      - Profiles: internals/profiles.md
+      - Conventions: internals/conventions.md
+      - Testing: internals/testing.md
+      - Contributing: internals/contributing.md
