@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/protocol/children/stored_spec.hpp"
 #include "core/protocol/mutation.hpp"
 
 namespace processhub::protocol {
@@ -68,13 +69,19 @@ bool Families::is_ours(const Child& child) const {
 bool Families::end_orphans(const std::string& parent) {
   const bool was_stopped = durables_.stopped().contains(parent);  // only this node knows that
   bool some = false;
+  bool spared = false;
   for (const auto slot : registry_.children_of(parent)) {
     const auto* child = registry_.at(slot);
-    if (child == nullptr || !child->spec || (child->durable() && !was_stopped)) continue;
+    if (child == nullptr || !child->spec) continue;
+    // An import is no start that has crossed the stop, and brings data that exists nowhere else here.
+    if (child->durable() && (!was_stopped || child->uid.origin.name() == kImportOrigin)) {
+      spared = true;
+      continue;
+    }
     some = true;
     if (was_stopped || is_ours(*child)) end(*child, was_stopped);
   }
-  if (!some && !was_stopped)
+  if (!some && spared)
     ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
   return some;
 }

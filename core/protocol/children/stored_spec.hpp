@@ -3,11 +3,15 @@
 #pragma once
 
 #include <memory>
+#include <string_view>
 
 #include "core/protocol/wire/messages.hpp"
 #include "core/store/store.hpp"
 
 namespace processhub::protocol {
+
+/// The node name in the uid of a child that `hubctl import` has written.
+inline constexpr std::string_view kImportOrigin = "import";
 
 std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record);
 /// Null: nobody here can read it. `epoch`: one that was given out since.

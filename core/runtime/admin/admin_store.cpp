@@ -228,8 +228,8 @@ void describe_record(store::Store* store, const std::string& id, const AnswerAdm
 Json first_mistake(const AdminHub& hub, const Json& records, bool lenient) {
   for (std::size_t at = 0; at < records.size(); ++at) {
     try {
-      const auto good =
-          check_with_class(hub, import_of(records[at], {NodeId::of("import", 1), 1}, at), lenient);
+      const auto good = check_with_class(
+          hub, import_of(records[at], {NodeId::of(protocol::kImportOrigin, 1), 1}, at), lenient);
       if (!good) return {{"index", at}, {"error", good.error().message}, {"of_class", true}};
     } catch (const std::exception& e) {
       const std::string_view why = e.what();  // without "specs[49]: "
@@ -263,7 +263,7 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
   if (lacks_store(store, answer)) return;
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch());
-  const auto origin = NodeId::of("import", static_cast<std::uint64_t>(now.count()));
+  const auto origin = NodeId::of(protocol::kImportOrigin, static_cast<std::uint64_t>(now.count()));
   std::vector<Import> imports;
   for (const auto& record : records)
     imports.push_back(import_of(record, {origin, imports.size() + 1}, imports.size()));

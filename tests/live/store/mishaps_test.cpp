@@ -196,4 +196,19 @@ TEST_CASE("durable: nodes that run put back what a restore has taken from under 
   CHECK(has(cluster.log("a"), "been restored"));
 }
 
+TEST_CASE("durable: an imported child lives on though its parent was just stopped") {
+  ProcessCluster cluster;
+  use_store(cluster);
+  cluster.start("a", {"--sync_interval", "200ms"});
+  REQUIRE(cluster.ask("a", {"start", "shop", "--type", "counter"}).exit == live::done);
+  REQUIRE(cluster.ask("a", {"start", "till", "--type", "counter", "--durable", "--parent", "shop"}).exit ==
+          0);
+  REQUIRE(cluster.query("a", {"call", "till", "add", R"({"by": 5})"}).at("total") == 5);
+  const auto file = cluster.directory().write("export.json", cluster.query("a", {"export"}).dump());
+  REQUIRE(cluster.ask("a", {"stop", "shop"}).exit == live::done);
+  REQUIRE(cluster.ask("a", {"import", file}).exit == live::done);
+  REQUIRE(eventually([&] { return has(cluster.log("a"), "its durable children live on"); }));
+  CHECK(cluster.query("a", {"call", "till", "get"}) == Json{{"total", 5}});
+}
+
 }  // namespace mishaps_test
