@@ -27,13 +27,12 @@ using ph::hubctl::Json;
 using namespace std::chrono_literals;
 
 Json errors() {
-  static constexpr std::array kDelivered{"no", "yes", "unknown"};
   auto all = Json::array();
   for (std::uint8_t number = 1; to_string(ph::ErrorCode{number}) != "?"; ++number) {
     const ph::Error error{ph::ErrorCode{number}};
     all.push_back({{"name", to_string(error.code)},
                    {"number", number},
-                   {"delivered", kDelivered.at(static_cast<std::size_t>(delivered(error)))},
+                   {"delivered", ph::hubctl::call_failure(error).at("delivered")},
                    {"retried", ph::protocol::CallRetry().again(error, ph::Time(), ph::kNever)}});
   }
   return all;

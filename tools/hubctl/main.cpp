@@ -93,7 +93,7 @@ Future<Bytes> begin_call(Client& client, const Question& call, const Command& co
                          to_msgpack(args.at("body")), options, true);
 }
 
-/// {"node","answer"} or {"node","code","error"} of each instance.
+/// {"node","answer"} or {"node","code","error","delivered"} of each instance.
 int show_calls(Client& client, const Question& call, const Command& command, const Verb& verb) {
   const auto child = client.lookup(call.args.at("id").get<std::string>(), command.timeout).get();
   if (!child) return fail(child.error(), kSaidNo, command.json);
@@ -109,7 +109,7 @@ int show_calls(Client& client, const Question& call, const Command& command, con
     all.push_back({{"node", node}});
     if (!answer) {
       said_no = true;
-      all.back().update({{"code", to_string(answer.error().code)}, {"error", answer.error().message}});
+      all.back().update(call_failure(answer.error()));
     } else if (const auto value = from_msgpack(*answer)) {
       all.back()["answer"] = *value;
     }
@@ -124,10 +124,7 @@ int show_call(Client& client, const Question& call, const Command& command, cons
   const auto node = command.get("node");
   const auto to = command.has("any") ? To::any : command.has("node") ? To::node(node) : To();
   const auto answer = begin_call(client, call, command, to).get();
-  if (!answer) {
-    const Json no{{"code", to_string(answer.error().code)}, {"error", answer.error().message}};
-    return show(no, true, command, verb);
-  }
+  if (!answer) return show(call_failure(answer.error()), true, command, verb);
   const auto value = from_msgpack(*answer);
   return value ? show(*value, false, command, verb) : fail(value.error(), kSaidNo, command.json);
 }

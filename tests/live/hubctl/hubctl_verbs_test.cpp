@@ -202,6 +202,8 @@ TEST_CASE("the cluster says no with exit code 1 and names the reason") {
   refused({"call", "c", "unheard_of", "{}"}, "no_such_message");
   refused({"call", "c", "add", R"({"beyond": 1})"}, "no_such_message");
   refused({"call", "c", "crash", "{}"}, "worker_crashed");
+  refused({"call", "c", "crash", "{}"}, R"("delivered":"yes")");
+  refused({"call", "nobody", "get", "{}"}, R"("delivered":"no")");
   refused({"start", "c", "--type", "counter"}, "already_started");
   refused({"start", "d", "--type", "no_such_type"}, "no_such_type");
   refused({"cast", "nobody", "get", "{}"}, "no_such_child");

@@ -97,6 +97,12 @@ Result<Json> from_msgpack(std::string_view bytes) {
   return value;
 }
 
+Json call_failure(const Error& error) {
+  const auto said = delivered(error);
+  const auto* word = said == Delivered::no ? "no" : said == Delivered::yes ? "yes" : "unknown";
+  return {{"code", to_string(error.code)}, {"error", error.message}, {"delivered", word}};
+}
+
 std::string to_line(const Json& value) { return value.dump(-1, ' ', false, Json::error_handler_t::replace); }
 
 std::string to_text(const Json& value) { return value.dump(2, ' ', false, Json::error_handler_t::replace); }

@@ -24,6 +24,9 @@ Bytes to_msgpack(const Json& value);
 /// No bytes at all read as null, which is how an answer without a value travels.
 Result<Json> from_msgpack(std::string_view bytes);
 
+/// {"code", "error", "delivered"}; the last is "no", "yes" or "unknown", as in the Python client.
+Json call_failure(const Error& error);
+
 /// One line, always valid UTF-8: bytes that are no text are replaced.
 std::string to_line(const Json& value);
 /// Indented, for people.
