@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""The tables of docs/internals/testing.md that say what tests each strategy and each hook: every strategy and hook of the source
-has its row, no cell is empty, and what a cell names is there.
+"""The tables of docs/internals/testing.md that say what tests each strategy and each hook: every strategy
+and hook of the source has its row, no cell is empty, and what a cell names is there.
 
     coverage.py ROOT
 

@@ -10,6 +10,7 @@ import signal
 import subprocess
 
 FILE_NAME = re.compile(r"(?://|#) (\S+\.\w+)\n")
+JOB_NOTICE = re.compile(r"^bash: line \d+: +\d+ Killed .*\n", re.MULTILINE)  # comes with any later command
 
 
 def edited(text, diff):
@@ -39,7 +40,7 @@ def steps_of(blocks):
 
 def matches(expected, output):
     pattern = ".*".join(re.escape(" ".join(part.split())) for part in expected.split("..."))
-    return re.fullmatch(pattern, " ".join(output.split())) is not None
+    return re.fullmatch(pattern, " ".join(JOB_NOTICE.sub("", output).split())) is not None
 
 
 def follow(blocks, build, cxx, work):
@@ -52,7 +53,8 @@ def follow(blocks, build, cxx, work):
     script = "".join(f"{{ {command}\n}} >{work}/{at}.out 2>&1\necho $? >{work}/{at}.code\n"
                      for at, (_, command, _) in enumerate(steps))
     environment = {"HOME": str(home), "PATH": os.environ["PATH"], "CXX": cxx}
-    with subprocess.Popen(["bash", "-c", script], cwd=source, env=environment, start_new_session=True) as shell:
+    with subprocess.Popen(["bash", "-c", script], cwd=source, env=environment,
+                          start_new_session=True) as shell:
         try:
             shell.wait(240)
         except subprocess.TimeoutExpired:
@@ -66,6 +68,7 @@ def follow(blocks, build, cxx, work):
         wanted_code = "1" if expected.startswith("hubctl: ") else "0"
         good = code.exists() and code.read_text(encoding="utf-8").strip() == wanted_code
         good = good and (not expected or matches(expected, output))
-        yield where, subprocess.CompletedProcess(where, 0 if good else 1, f"expected:\n{expected}got:\n{output}")
+        report = f"expected:\n{expected}got:\n{output}"
+        yield where, subprocess.CompletedProcess(where, 0 if good else 1, report)
         if not good:
             return

@@ -1,9 +1,9 @@
 #!/usr/bin/env python3
 """production.py PACKAGES PLUGIN ROOT: follows docs/operations/production.md, each command as it stands there.
 
-Three nodes, a database server and an operator's machine boot systemd from a fresh Debian, which is made in ROOT unless that
-exists. PACKAGES is what `tools/dev package` wrote, PLUGIN libcounter.so. As root, with debootstrap and
-systemd-container."""
+Three nodes, a database server and an operator's machine boot systemd from a fresh Debian, which is made in
+ROOT unless that exists. PACKAGES is what `tools/dev package` wrote, PLUGIN libcounter.so. As root, with
+debootstrap and systemd-container."""
 import json
 import os
 import re

@@ -1,4 +1,5 @@
-"""links.py [ROOT]: checks that each relative link in the Markdown pages leads to a file, and to a heading of it.
+"""links.py [ROOT]: checks that each relative link in the Markdown pages leads to a file, and to a heading
+of it.
 
 Anchors are those that GitHub and the site both make from headings. The exit code is 1 if a link is broken."""
 import re

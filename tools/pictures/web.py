@@ -1,5 +1,6 @@
 #!/usr/bin/python3
-"""tools/pictures/web.py [BUILD_DIR [OUT_DIR]]: pictures of zmq-monitor's page for the manual, of a live cluster.
+"""tools/pictures/web.py [BUILD_DIR [OUT_DIR]]: pictures of zmq-monitor's page for the manual, of a live
+cluster.
 
 Five nodes with 80 children get calls, one is drained, one is killed; all ends with the script. Needs hubd, hubctl,
 zmq-monitor and libcounter.so in BUILD_DIR (build/release), chromium (`tools/dev install`) and pngquant to

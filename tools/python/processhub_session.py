@@ -1,5 +1,5 @@
-"""One conversation of a client with one node: frames, numbers and acknowledgements as docs/reference/wire.md describes.
-processhub.py is what programs use."""
+"""One conversation of a client with one node: frames, numbers and acknowledgements as
+docs/reference/wire.md describes. processhub.py is what programs use."""
 
 import collections
 import contextlib

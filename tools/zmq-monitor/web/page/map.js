@@ -121,7 +121,7 @@ class ClusterMap {
       text.setAttribute('opacity', at > 0.3 && at < 0.7 ? 1 : 0);
       if (part < 1) requestAnimationFrame(step); else group.remove();
     };
-    text.setAttribute('y', -13);
+    text.setAttribute('y', 23);
     step(began);
   }
 }
