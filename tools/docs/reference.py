@@ -23,11 +23,9 @@ def output_of(*command: str | Path) -> str:
 
 
 def prose(text: str) -> str:
-    """Help texts are plain text, in which Markdown would find emphasis and links."""
-    def escape(part: str) -> str:
-        part = re.sub(r'([*\[\]<$])', lambda found: '&#%d;' % ord(found[1]), part)
-        return re.sub(r'(?<![\w/=])(--[a-z-]+|[a-z]+(?:_[a-z]+)+)\b', r'`\1`', part)
-    return ''.join(part if part.startswith('`') else escape(part) for part in re.split(r'(`[^`]*`)', text))
+    """Help texts are plain text. Flags, names and variables become code, which Markdown leaves alone."""
+    return re.sub(r'`[^`]*`|(?<![\w/=])(--[a-z-]+|[a-z]+(?:_[a-z]+)+|\$\w+|\*+|\[[\w.]+\])',
+                  lambda found: code(found[1]) if found[1] else found[0], text)
 
 
 def code(text: str) -> str:
