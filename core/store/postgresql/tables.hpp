@@ -173,7 +173,7 @@ $write$;
 
 /// The id of the store, a number for the life of its server, whether a crash, or a failover, can lose a
 /// commit, and the format. A server that recovers from the crash of one process keeps its time of start, but
-/// resets its statistics. A standby that is away may have left its slot. A reader of logical
+/// resets its statistics. An unavailable standby may have left its slot. A reader of logical
 /// replication, which is connected to a database, is no standby.
 inline constexpr const char* kPostgresqlServer = R"(
 SELECT value, ((extract(epoch FROM pg_postmaster_start_time()) +

@@ -1,5 +1,5 @@
 // docs/reference/wire.md lists every message with its number and its fields; the list is made from the
-// definitions, and this fails when they differ. PH_REWRITE=1 writes it anew.
+// definitions, and this fails when they differ. PH_REWRITE=1 regenerates it.
 #include <doctest/doctest.h>
 
 #include <algorithm>
