@@ -19,9 +19,7 @@ live::Answer run_hubd(std::vector<std::string> flags) {
   return live::run_program(std::move(flags));
 }
 
-bool logged(const ProcessCluster& cluster, const std::string& text) {
-  return live::eventually([&] { return cluster.log("a").find(text) != std::string::npos; });
-}
+bool logged(const ProcessCluster& cluster, const std::string& text) { return cluster.logs("a", text); }
 
 }  // namespace
 

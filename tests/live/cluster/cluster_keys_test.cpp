@@ -82,7 +82,7 @@ TEST_CASE("a key may do what its file says, from the next second on, and the log
   CHECK(refused.exit == live::said_no);
   CHECK(refused.err.find("the key 'dash' may not do this: stop needs the right 'operate'") !=
         std::string::npos);
-  CHECK(cluster.log("a").find("refused a request of dash (127.0.0.1)") != std::string::npos);
+  CHECK(cluster.logs("a", "refused a request of dash (127.0.0.1)"));
   auto tail = locked.with("dash.key");
   tail.insert(tail.begin(), {live::program_path("zmq-monitor"), cluster.endpoint("a"), "tail", "--messages"});
   const auto tapped = live::run_program(tail);

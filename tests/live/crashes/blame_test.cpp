@@ -84,8 +84,8 @@ TEST_CASE("blame: a node without the reporter says so when it starts") {
   lab.cluster.start("with");
   lab.cluster.set_program(script);
   lab.cluster.start("without");
-  CHECK_MESSAGE(has(lab.cluster.log("without"), "processhub-report is neither in"),
-                lab.cluster.log("without"));
+  CHECK_MESSAGE(lab.cluster.logs("without", "processhub-report is neither in"), lab.cluster.log("without"));
+  REQUIRE(lab.cluster.logs("with", " listens on "));
   CHECK_FALSE(has(lab.cluster.log("with"), "processhub-report"));
 }
 

@@ -84,6 +84,7 @@ CrashLab::Death CrashLab::check_contained(const std::string& id, const std::stri
   const auto text = "crashed node " + death.node + "/";
   const auto line = "child '" + id + "' " + text;
   for (const auto& name : cluster.names()) {
+    CHECK(cluster.logs(name, line));
     const auto log = cluster.log(name);
     CHECK_MESSAGE(occurrences(log, line) == 1, log);
     CHECK_MESSAGE(has(log, how), log);

@@ -96,7 +96,7 @@ TEST_CASE("quarantine: a lone node remembers it in its crash_file, until the sta
   lab.send({"call", "x", "go"});
   lab.check_contained("x", "SIGSEGV");
   REQUIRE(eventually([&] { return has(lab.failure("a", "x"), "quarantined"); }));
-  CHECK(has(lab.cluster.log("a"), "write_through_null"));
+  CHECK(lab.cluster.logs("a", "write_through_null"));
 
   declare("nowhere");
   lab.restart_all();
@@ -109,7 +109,7 @@ TEST_CASE("quarantine: the log, doctor, explain and the metrics name the child a
   REQUIRE(lab.ask({"start", "bystander", "--count", "9", "--type", "counter"}).exit == live::done);
   crash_child(lab);
   for (const auto& name : lab.cluster.names()) {
-    CHECK_MESSAGE(has(lab.cluster.log(name), "#0 faulty::write_through_null()"), lab.cluster.log(name));
+    CHECK_MESSAGE(lab.cluster.logs(name, "#0 faulty::write_through_null()"), lab.cluster.log(name));
     const auto port = live::metrics_port(lab.cluster, name);
     CHECK(eventually([&] { return live::scraped(port, "processhub_children_quarantined") == 1; }));
     const bool restarted = has(lab.cluster.log(name), "before this node started");

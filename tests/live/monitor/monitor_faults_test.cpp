@@ -98,6 +98,7 @@ class Lab {
         processhub::zmq_detail::open_subscriber(context_, processhub::zmq_detail::client_setup(*options));
     subscriber_.set(zmq::sockopt::rcvhwm, 1);
     subscriber_.set(zmq::sockopt::rcvbuf, 4'096);
+    REQUIRE(cluster.logs("b", "; seeds:"));
     const auto log = cluster.log("b");
     const auto at = log.find("publishes on ") + 13;
     subscriber_.connect(log.substr(at, log.find(';', at) - at));

@@ -193,7 +193,7 @@ TEST_CASE("durable: nodes that run put back what a restore has taken from under 
       states[record.at("id").get<std::string>()] = record.value("state", Json());
     return states == Json::parse(R"({"new": {"total": 5}, "newer": {"total": 5}, "old": {"total": 7}})");
   }));
-  CHECK(has(cluster.log("a"), "been restored"));
+  CHECK(cluster.logs("a", "been restored"));
 }
 
 TEST_CASE("durable: an imported child lives on though its parent was just stopped") {

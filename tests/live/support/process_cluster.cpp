@@ -118,6 +118,10 @@ void ProcessCluster::start(const std::string& name, const std::vector<std::strin
   nodes_.emplace(name, Node{std::move(process), *line, std::move(place)});
 }
 
+bool ProcessCluster::logs(const std::string& name, const std::string& text) const {
+  return eventually([&] { return log(name).find(text) != std::string::npos; });
+}
+
 void ProcessCluster::start(const std::vector<std::string>& names) {
   for (const auto& name : names) start(name);
   REQUIRE_MESSAGE(eventually([&] { return all_see(this->names()); }), "the nodes do not find each other");

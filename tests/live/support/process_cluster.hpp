@@ -98,6 +98,8 @@ class ProcessCluster {
   Process& process(const std::string& name);
   /// What the node wrote to stderr so far.
   std::string log(const std::string& name) const;
+  /// Waits until the log contains `text`. A thread of its own writes the log, so a line may follow its cause.
+  bool logs(const std::string& name, const std::string& text) const;
   const TempDir& directory() const { return directory_; }
 
   /// hubctl --connect <address of `node`> --json <arguments>.
