@@ -137,7 +137,7 @@ void Quarantine::on_read(const store::Notes& notes) {
   }
 }
 
-void Quarantine::apply() {
+void Quarantine::apply_to_changed() {
   while (!changed_.empty()) {
     const auto id = std::move(changed_.extract(changed_.begin()).value());
     if (!by_child_.contains(id)) continue;

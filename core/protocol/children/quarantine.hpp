@@ -59,7 +59,9 @@ class Quarantine {
       changed_.insert(child.spec->spec.id);
   }
   /// Applies the marks to the children that have changed. Call it before placement starts any.
-  void apply();
+  void apply() {
+    if (!changed_.empty()) apply_to_changed();
+  }
 
   std::size_t active_count() const { return marks_.size() - released_; }
   std::vector<CrashMark> active() const;
@@ -68,6 +70,7 @@ class Quarantine {
   template <class Select>
   bool release_if(const std::string& id, Select select);
   bool drop_oldest_released(NodeId newest);
+  void apply_to_changed();
   void apply(Child& child);
   void log(const CrashMark& mark);
   void log_stack(const CrashMark& mark);

@@ -243,6 +243,7 @@ class Links {
   Time deadline_of(const Peer& peer) const;
   void reschedule(NodeId id);
   void touch_due();
+  void flush_touched(bool through_others);
 
   Context& ctx_;
   LinkEvents& events_;

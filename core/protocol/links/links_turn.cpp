@@ -39,15 +39,18 @@ void Links::touch_due() {
   for (auto it = due_.begin(); it != due_.end() && it->first <= ctx_.now; ++it) touched_.insert(it->second);
 }
 
+void Links::flush_touched(bool through_others) {
+  for (auto id : touched_) {
+    if (relayed(id) != through_others) continue;
+    if (auto it = peers_.find(id); it != peers_.end()) flush_peer(id, it->second);
+  }
+}
+
 void Links::flush() {
   touch_due();
   // What is relayed becomes a message of another session: first, so that it leaves in this turn.
-  for (const bool through_others : {true, false}) {
-    for (auto id : touched_) {
-      auto it = peers_.find(id);
-      if (it != peers_.end() && relayed(id) == through_others) flush_peer(id, it->second);
-    }
-  }
+  if (relays_.any()) flush_touched(true);
+  flush_touched(false);
   for (auto id : touched_) reschedule(id);
   touched_.clear();
   for (auto& client : clients_) {

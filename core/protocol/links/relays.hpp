@@ -13,6 +13,7 @@ class Relays {
  public:
   void use(NodeId peer, NodeId via, Time until) { ways_[peer] = {via, until}; }
   void drop(NodeId peer) { ways_.erase(peer); }
+  bool any() const { return !ways_.empty(); }
   /// No node: the peer is reached directly, as far as is known.
   NodeId via(NodeId peer, Time now) const {
     auto it = ways_.find(peer);
