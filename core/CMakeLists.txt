@@ -10,6 +10,6 @@ target_compile_definitions(ph_core PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION
 # A message looks at two dozen thread-local variables. They are in the static block anyway: runtime/views/read_section.hpp.
 target_compile_options(ph_core PRIVATE -ftls-model=initial-exec -fno-semantic-interposition -fno-plt)
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
-  target_compile_options(ph_core PRIVATE -mprfchw)  # else runtime/loop/prefetch.hpp only asks to read
+  target_compile_options(ph_core PRIVATE -mprfchw)  # else base/prefetch.hpp only asks to read
 endif()
 ph_compile_for_size(ph_core "^(config|runtime/(admin|crash|operate)|protocol/quorum)/")

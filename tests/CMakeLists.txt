@@ -73,8 +73,8 @@ if(TARGET unit_tests AND TARGET hubctl_parts)
   target_link_libraries(unit_tests PRIVATE zmq-monitor_parts hubctl_parts)
 endif()
 ph_doctest(fuzz 120)
-ph_doctest(sim 600 ph_sim)
-ph_doctest(live 120 ph_sim)  # its cases speak the words of the simulator's scenarios
+ph_doctest(sim 600 hub-sim_parts)
+ph_doctest(live 120 hub-sim_parts)  # its cases speak the words of the simulator's scenarios
 
 # The demo where nodes have networks of their own.
 if(TARGET demo AND NOT PROCESSHUB_SANITIZE)
@@ -95,14 +95,14 @@ endif()
 # the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
-       "${PROJECT_SOURCE_DIR}/core/runtime/durable/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/engine/sim_store.cpp")
+       "${PROJECT_SOURCE_DIR}/core/runtime/durable/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
   set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)
-  ph_doctest(mutation 300 ph_sim)
+  ph_doctest(mutation 300 hub-sim_parts)
   target_sources(mutation_tests PRIVATE $<TARGET_OBJECTS:ph_mutable_protocol>)
   target_compile_definitions(mutation_tests PRIVATE PROCESSHUB_MUTATIONS)
   # The library's objects hold several files each, so one that is needed may bring its own copy of what stands here:

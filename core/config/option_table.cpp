@@ -5,9 +5,9 @@
 #include <cmath>
 #include <limits>
 
+#include "core/base/text/log_levels.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
-#include "core/text/log_levels.hpp"
 
 namespace processhub::config {
 namespace {

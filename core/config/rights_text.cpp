@@ -3,10 +3,10 @@
 #include <array>
 #include <utility>
 
+#include "core/base/text/listed.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/written_value.hpp"
-#include "core/text/listed.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::config {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::config {

@@ -4,11 +4,11 @@
 #include <map>
 #include <set>
 
+#include "core/base/text/utf8.hpp"
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/hook_options.hpp"
 #include "core/config/option_table.hpp"
-#include "core/text/utf8.hpp"
 
 namespace processhub::config {
 namespace {

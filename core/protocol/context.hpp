@@ -7,8 +7,9 @@
 #include <utility>
 
 #include "core/protocol/effect.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/identity.hpp"
 #include "core/protocol/meters.hpp"
+#include "core/protocol/published.hpp"
 #include "core/protocol/tally.hpp"
 #include "core/protocol/tap.hpp"
 #include "processhub/config.hpp"

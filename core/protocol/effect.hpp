@@ -6,10 +6,10 @@
 #include <string>
 #include <vector>
 
+#include "core/base/one_of.hpp"
+#include "core/base/text/log_levels.hpp"
 #include "core/protocol/event.hpp"
-#include "core/protocol/one_of.hpp"
-#include "core/protocol/registry/spec_record.hpp"
-#include "core/text/log_levels.hpp"
+#include "core/protocol/wire/spec_record.hpp"
 #include "processhub/hooks.hpp"
 
 namespace processhub::protocol {

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/messaging/call_number.hpp"
-#include "core/protocol/messaging/target.hpp"
-#include "core/protocol/one_of.hpp"
+#include "core/api/rights.hpp"
+#include "core/base/one_of.hpp"
+#include "core/protocol/wire/call_number.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
-#include "core/rights.hpp"
+#include "core/protocol/wire/target.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"

@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/context.hpp"
 
 namespace processhub::protocol {

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "core/ensure.hpp"
+#include "core/api/ensure.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/hub_impl.hpp"
 #include "core/runtime/hub_parts.hpp"

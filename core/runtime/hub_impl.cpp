@@ -4,14 +4,14 @@
 
 #include <utility>
 
-#include "core/host_name.hpp"
+#include "core/base/clock.hpp"
+#include "core/base/host_name.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/calls/checked_specs.hpp"
 #include "core/runtime/identity.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
 #include "core/runtime/views/snapshot.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub {
 
@@ -148,7 +148,7 @@ Result<void> Hub::Impl::alter_static_children(HubConfig& config) {
   const auto answer = altered.future();
   auto specs = answer.wait_for(config.hook_timeout);
   while (!specs) {  // no loop runs yet that would look at the clock
-    hooks_.report_slow(runtime::boot_now());
+    hooks_.report_slow(boot_now());
     specs = answer.wait_for(std::chrono::milliseconds(1));
   }
   if (!*specs) return specs->error();
@@ -252,11 +252,11 @@ Future<void> Hub::Impl::join(std::string endpoint, std::chrono::milliseconds tim
   if (home_.left()) return Future<void>(runtime::HomeProcess::error());
   const Promise<void> promise;
   callbacks_.post([this, promise, endpoint = std::move(endpoint), timeout] {
-    const auto begin = runtime::boot_now();
+    const auto begin = boot_now();
     if (auto may = may_join(endpoint, timeout); !may)
       return runtime::OpenAnswers::end(callbacks_, promise, may.error());
-    const auto left = std::chrono::duration_cast<std::chrono::milliseconds>(Duration(timeout) -
-                                                                            (runtime::boot_now() - begin));
+    const auto left =
+        std::chrono::duration_cast<std::chrono::milliseconds>(Duration(timeout) - (boot_now() - begin));
     request(promise, [&](Token token) { return event::JoinCluster{token, endpoint, left}; });
   });
   return promise.future();
@@ -340,7 +340,7 @@ Result<void> Hub::Impl::stop() {
     last.stop(StopWorkers::at_once);  // its workers were stopped when it ended; this joins the loop
     return {ErrorCode::stopped, "the hub had ended: " + why};
   }
-  const auto until = runtime::boot_now() + Duration(last.config().drain_timeout);
+  const auto until = boot_now() + Duration(last.config().drain_timeout);
   auto left = leave(last);
   hooks_.await_shutdown(until);
   last.stop(StopWorkers::gracefully);

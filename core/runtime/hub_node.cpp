@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/durable/durable_life.hpp"
 #include "core/runtime/identity.hpp"

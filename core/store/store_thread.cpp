@@ -4,7 +4,7 @@
 #include <iterator>
 #include <utility>
 
-#include "core/dying.hpp"
+#include "core/base/dying.hpp"
 
 namespace processhub::store {
 

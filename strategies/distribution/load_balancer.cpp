@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "strategies/distribution/rendezvous.hpp"
-#include "strategies/number_text.hpp"
-#include "strategies/option_reader.hpp"
+#include "strategies/options/number_text.hpp"
+#include "strategies/options/option_reader.hpp"
 
 namespace processhub {
 namespace {

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "strategies/distribution/fixed_log.hpp"
-#include "strategies/number_text.hpp"
+#include "strategies/options/number_text.hpp"
 
 namespace processhub {
 namespace {

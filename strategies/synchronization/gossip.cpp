@@ -1,6 +1,6 @@
 #include "strategies/synchronization/gossip.hpp"
 
-#include "strategies/option_reader.hpp"
+#include "strategies/options/option_reader.hpp"
 
 namespace processhub {
 namespace {

@@ -8,6 +8,7 @@ no rule has a list of exceptions.
 """
 
 import argparse
+import graphlib
 import re
 import sys
 from pathlib import Path
@@ -22,24 +23,33 @@ CPP = {'.cpp', '.hpp', '.h', '.cc', '.inl'}
 TEST_PROGRAMS = ['unit', 'sim', 'live', 'fuzz', 'mutation']
 SOURCE_FOLDERS = ['core', 'strategies', 'transport', 'examples', 'tools', 'tests']
 INTERFACE = 'core/include/processhub/'
-CORE_ROOT = 'core/*'  # files directly in core/, such as hash.hpp
+BASE = [INTERFACE, 'core/base/']
+API = [*BASE, 'core/api/']
+STORE = 'core/store/store.hpp'
+PROTOCOL_ROOT = 'core/protocol/*'  # the files directly in that folder: events, effects, the context
+# The layers of the protocol, lowest first.
+PROTOCOL = [f'core/protocol/{name}/' for name in [
+    'wire', 'links', 'membership', 'quorum', 'registry', 'children', 'durable', 'handover', 'placement',
+    'requests', 'messaging', 'topics', 'clients', 'hub']]
 
 # Which folder may include what of this repository. <processhub/x.hpp> counts as core/include/processhub/x.hpp.
 # The first matching folder decides, so inner folders come first.
 LAYERS = [
     ('core/include/', [INTERFACE]),
-    ('core/text/', [INTERFACE, CORE_ROOT, 'core/text/']),
-    ('core/store/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/']),
-    ('core/protocol/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/store.hpp', 'core/protocol/']),
-    ('core/runtime/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/store/store.hpp', 'core/protocol/',
-                       'core/runtime/']),
-    ('core/config/', [INTERFACE, CORE_ROOT, 'core/text/', 'core/config/']),
-    ('core/', [INTERFACE, CORE_ROOT, 'core/text/']),
+    ('core/base/', BASE),
+    ('core/api/', API),
+    ('core/config/', [*API, 'core/config/']),
+    ('core/store/', [*API, 'core/store/']),
+    *[(folder, [*API, STORE, PROTOCOL_ROOT, *PROTOCOL[:at + 1]]) for at, folder in enumerate(PROTOCOL)],
+    ('core/protocol/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0]]),
+    ('core/worker/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0], 'core/protocol/messaging/', 'core/worker/']),
+    ('core/runtime/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/runtime/']),
+    ('core/', []),
     ('strategies/', [INTERFACE, 'strategies/']),
     ('transport/zmq/', ['core/', 'transport/zmq/']),
     ('transport/sim/', ['core/', 'strategies/', 'transport/sim/']),
     ('transport/assembly/', ['core/', 'strategies/', 'transport/zmq/', 'transport/assembly/']),
-    ('transport/reporter/', ['core/']),
+    ('transport/reporter/', ['core/', 'transport/assembly/']),
     ('examples/', [INTERFACE, '<own folder>']),
     ('tools/', ['core/', 'strategies/', 'transport/', 'tools/']),
     ('tests/', ['core/', 'strategies/', 'transport/', 'tools/', 'tests/']),
@@ -47,8 +57,8 @@ LAYERS = [
 
 # Headers from outside and the places that may include them. Tests may include any.
 THIRD_PARTY = [
-    (r'boost/pool/', ['core/pooled_memory'], 'Boost.Pool only in pooled_memory.hpp'),
-    (r'boost/smart_ptr/', ['core/protocol/counted'], 'Boost.SmartPtr only in counted.hpp'),
+    (r'boost/pool/', ['core/base/pooled_memory'], 'Boost.Pool only in pooled_memory.hpp'),
+    (r'boost/smart_ptr/', ['core/base/counted'], 'Boost.SmartPtr only in counted.hpp'),
     (r'boost/(?!pool/|smart_ptr/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
     (r'zmq(_addon)?\.hp?p?$', ['transport/zmq/', 'tools/hub-bench/', 'tools/peers/'],
      'ZeroMQ only in transport/zmq, tools/hub-bench and tools/peers'),
@@ -58,11 +68,12 @@ THIRD_PARTY = [
      'libpq only in core/store/postgresql and tools/hub-bench'),
     (r'prometheus/', ['tools/hubd/'], 'prometheus-cpp only in tools/hubd'),
     (r'microhttpd\.h$', ['tools/http/'], 'libmicrohttpd only in tools/http'),
-    (r'msgpack', [INTERFACE + 'message.hpp', INTERFACE + 'forms.hpp', INTERFACE + 'named_forms.hpp',
-                  'core/protocol/wire/codec'],
+    (r'msgpack', [INTERFACE + 'message.hpp', INTERFACE + 'forms.hpp',
+                  INTERFACE + 'detail/named_forms.hpp', 'core/protocol/wire/codec'],
      'msgpack only in message.hpp, forms.hpp and named_forms.hpp, and in core/protocol/wire/codec*'),
-    (r'(xxhash|spdlog/|absl/|fmt/|nlohmann/)', ['core/protocol/', 'core/runtime/', 'core/config/', CORE_ROOT, 'core/text/',
-                                               'strategies/', 'transport/', 'tools/'],
+    (r'(xxhash|spdlog/|absl/|fmt/|nlohmann/)',
+     ['core/base/', 'core/api/', 'core/config/', 'core/protocol/', 'core/worker/', 'core/runtime/',
+      'strategies/', 'transport/', 'tools/'],
      'public headers and examples need no such library'),
 ]
 # Libraries that few files know, so that they can be replaced.
@@ -139,6 +150,20 @@ class Checker:
                     self.report(name, line, 'includes', f'{layer} must not include {path}; it may include '
                                 + ', '.join(allowed))
 
+    def cycles(self) -> None:
+        """No folder includes, directly or through others, a folder that includes it."""
+        arrows: dict[str, dict[str, tuple[str, int]]] = {}
+        for name, text in self.files(CPP, [folder for folder in SOURCE_FOLDERS if folder != 'tests']):
+            for line, target, quoted in cpp_text.includes(text):
+                path = self.resolve(name, target, quoted)
+                if path is not None and _folder(path) != _folder(name):
+                    arrows.setdefault(_folder(name), {}).setdefault(_folder(path), (name, line))
+        try:
+            graphlib.TopologicalSorter(arrows).prepare()
+        except graphlib.CycleError as error:
+            cycle = error.args[1][::-1]
+            self.report(*arrows[cycle[0]][cycle[1]], 'cycles', ' includes '.join(cycle))
+
     def third_party(self):
         users = {what: [] for what, _ in FEW_FILES}
         for name, text in self.files(CPP):
@@ -204,9 +229,14 @@ class Checker:
                     self.report(name, number, 'notes', f'{found.group(0)}: do it now, or write an issue')
 
 
+def _folder(path: str) -> str:
+    """The public headers count as one folder: their paths are released."""
+    return INTERFACE.rstrip('/') if path.startswith(INTERFACE) else path.rpartition('/')[0]
+
+
 def _within(path, place):
-    if place == CORE_ROOT:
-        return path.startswith('core/') and path.count('/') == 1
+    if place.endswith('*'):
+        return path.rpartition('/')[0] + '/*' == place
     return path.startswith(place)
 
 

@@ -37,7 +37,7 @@ def body(lines, head='void work() {', tail='}'):
 class Includes(unittest.TestCase):
     EVERYTHING = {
         'core/include/processhub/ids.hpp': '#pragma once\n#include <string>\n',
-        'core/log.hpp': '', 'core/protocol/wire/codec.hpp': '', 'core/runtime/loop.hpp': '', 'core/config/ini.hpp': '',
+        'core/base/log.hpp': '', 'core/protocol/wire/codec.hpp': '', 'core/runtime/loop.hpp': '', 'core/config/ini.hpp': '',
         'strategies/distribution/ring.hpp': '', 'transport/zmq/socket.hpp': '', 'transport/sim/net.hpp': '',
         'transport/assembly/all.hpp': '', 'examples/a/a.hpp': '', 'examples/b/b.hpp': '', 'tools/hubd/x.hpp': '',
         'tests/support/x.hpp': '',
@@ -52,7 +52,7 @@ class Includes(unittest.TestCase):
     def test_arrows_that_are_allowed(self):
         for name, include in [
             ('core/include/processhub/a.hpp', '<processhub/ids.hpp>'), ('core/protocol/a.cpp', '<processhub/ids.hpp>'),
-            ('core/protocol/a.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/log.hpp"'),
+            ('core/protocol/a.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/base/log.hpp"'),
             ('core/runtime/a.cpp', '"core/protocol/wire/codec.hpp"'), ('core/config/a.cpp', '<processhub/ids.hpp>'),
             ('strategies/distribution/a.cpp', '"strategies/distribution/ring.hpp"'),
             ('transport/zmq/a.cpp', '"core/protocol/wire/codec.hpp"'), ('transport/sim/a.cpp', '"core/protocol/wire/codec.hpp"'),
@@ -65,17 +65,31 @@ class Includes(unittest.TestCase):
     def test_arrows_that_point_back(self):
         for name, include in [
             ('core/include/processhub/a.hpp', '"core/protocol/wire/codec.hpp"'),
-            ('core/include/processhub/a.hpp', '"core/log.hpp"'),
-            ('core/log.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/runtime/loop.hpp"'),
+            ('core/include/processhub/a.hpp', '"core/base/log.hpp"'),
+            ('core/base/log.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/runtime/loop.hpp"'),
             ('core/protocol/a.cpp', '"core/config/ini.hpp"'), ('core/protocol/a.cpp', '"strategies/distribution/ring.hpp"'),
             ('core/runtime/a.cpp', '"transport/zmq/socket.hpp"'), ('core/config/a.cpp', '"core/runtime/loop.hpp"'),
-            ('strategies/distribution/a.cpp', '"core/protocol/wire/codec.hpp"'), ('strategies/a.cpp', '"core/log.hpp"'),
+            ('strategies/distribution/a.cpp', '"core/protocol/wire/codec.hpp"'), ('strategies/a.cpp', '"core/base/log.hpp"'),
             ('transport/zmq/a.cpp', '"transport/sim/net.hpp"'),
             ('transport/zmq/a.cpp', '"strategies/distribution/ring.hpp"'),
-            ('transport/assembly/a.cpp', '"transport/sim/net.hpp"'), ('examples/a/main.cpp', '"core/log.hpp"'),
+            ('transport/assembly/a.cpp', '"transport/sim/net.hpp"'), ('examples/a/main.cpp', '"core/base/log.hpp"'),
             ('examples/a/main.cpp', '"examples/b/b.hpp"'), ('tools/hubd/a.cpp', '"tests/support/x.hpp"'),
         ]:
             self.check(name, include, False)
+
+    def test_the_layers_of_the_protocol_have_an_order(self):
+        self.check('core/protocol/links/a.cpp', '"core/protocol/wire/codec.hpp"', True)
+        files = {'core/protocol/links/a.hpp': '',
+                 'core/protocol/wire/a.cpp': '#include "core/protocol/links/a.hpp"\n'}
+        self.assertEqual(len(findings_of('includes', files)), 1)
+
+    def test_a_cycle_of_folders_is_named(self):
+        files = {'tools/a/a.hpp': '#include "tools/b/b.hpp"\n', 'tools/b/b.hpp': '#include "tools/c/c.hpp"\n',
+                 'tools/c/c.hpp': ''}
+        self.assertEqual(findings_of('cycles', files), [])
+        found = findings_of('cycles', {**files, 'tools/c/c.cpp': '#include "tools/a/a.hpp"\n'})
+        self.assertEqual(len(found), 1)
+        self.assertIn('tools/c includes tools/a', found[0])
 
     def test_form_of_an_include(self):
         self.check('core/protocol/a.cpp', '"processhub/ids.hpp"', True)
@@ -109,7 +123,7 @@ class ThirdParty(unittest.TestCase):
         self.check('core/include/processhub/hub.hpp', 'msgpack.hpp', False)
         self.check('core/include/processhub/hub.hpp', 'fmt/format.h', False)
         self.check('examples/a/main.cpp', 'nlohmann/json.hpp', False)
-        self.check('core/log.cpp', 'spdlog/spdlog.h', True)
+        self.check('core/base/log.cpp', 'spdlog/spdlog.h', True)
 
     def test_few_files(self):
         files = {f'core/runtime/f{n}.cpp': '#include <xxhash.h>\n' for n in range(3)}

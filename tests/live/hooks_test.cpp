@@ -8,7 +8,7 @@
 #include <set>
 #include <string>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "processhub/hooks.hpp"
 #include "strategies/distribution/rendezvous.hpp"
 #include "tests/live/support/fault_checks.hpp"

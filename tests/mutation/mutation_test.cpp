@@ -11,16 +11,15 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 #include "tests/support/seat_model.hpp"
-#include "transport/sim/scenario/scenario.hpp"
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/scenario/scenario.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace mutation_test {
 
 using namespace processhub;
 using namespace processhub::sim;
-using protocol::Mutation;
 
 namespace {
 
@@ -94,9 +93,9 @@ std::string difference(const char* scenario, Mutation mutation) {
   std::ifstream in(PH_SOURCE_DIR "/tests/cases/" + std::string(scenario) + ".txt");
   REQUIRE(in.good());
   const auto text = split_scenario((std::ostringstream() << in.rdbuf()).str());
-  protocol::active_mutation = mutation;
+  active_mutation = mutation;
   std::istringstream given(Scenario().run(text.commands));
-  protocol::active_mutation = Mutation::none;
+  active_mutation = Mutation::none;
   std::istringstream wanted(text.expected);
   std::string is;
   std::string should;
@@ -108,7 +107,7 @@ std::string difference(const char* scenario, Mutation mutation) {
 
 /// The first seed that breaks an invariant; 0: none does.
 std::uint64_t first_broken(Mutation mutation, std::uint64_t seeds, std::string& what) {
-  protocol::active_mutation = mutation;
+  active_mutation = mutation;
   std::uint64_t found = 0;
   for (std::uint64_t seed = 1; seed <= seeds && found == 0; ++seed) {
     const auto result = run_swarm(seed, {});
@@ -116,7 +115,7 @@ std::uint64_t first_broken(Mutation mutation, std::uint64_t seeds, std::string& 
     what = result.violation->invariant + ": " + result.violation->what;
     found = seed;
   }
-  protocol::active_mutation = Mutation::none;
+  active_mutation = Mutation::none;
   return found;
 }
 
@@ -134,9 +133,9 @@ void find_all(std::size_t part, std::size_t parts) {
     const auto seed = first_broken(mutant.mutation, mutant.within, what);
     std::string found = "seed " + std::to_string(seed);
     if (seed == 0) {
-      protocol::active_mutation = mutant.mutation;
+      active_mutation = mutant.mutation;
       found = broken_plan(what);
-      protocol::active_mutation = Mutation::none;
+      active_mutation = Mutation::none;
     }
     std::printf("%-28s %-18s %s\n", mutant.name, found.c_str(), what.substr(0, 110).c_str());
     CHECK_MESSAGE(!found.empty(), std::string(mutant.name)
@@ -162,20 +161,20 @@ TEST_CASE("the model of votes finds who proposes without asking for earlier ones
     return what;
   };
   CHECK(wrong().empty());
-  protocol::active_mutation = Mutation::forgets_votes;
+  active_mutation = Mutation::forgets_votes;
   const auto what = wrong();
-  protocol::active_mutation = Mutation::none;
+  active_mutation = Mutation::none;
   std::printf("%-28s %-18s %s\n", "forgets_votes", "votes", what.c_str());
   CHECK_FALSE(what.empty());
 }
 
 TEST_CASE("the model of votes finds restarted nodes that forget their promises or count for too much") {
   for (const auto mutation : {Mutation::forgets_stored_votes, Mutation::counts_half_of_successors}) {
-    protocol::active_mutation = mutation;
+    active_mutation = mutation;
     std::string what;
     for (std::uint64_t seed = 1; seed <= 3000 && what.empty(); ++seed)
       what = test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
-    protocol::active_mutation = Mutation::none;
+    active_mutation = Mutation::none;
     CAPTURE(static_cast<int>(mutation));
     CHECK_FALSE(what.empty());
   }

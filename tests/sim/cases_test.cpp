@@ -13,7 +13,7 @@
 
 #include "processhub/hooks.hpp"
 #include "tests/sim/hooks_of_a_quorum.hpp"
-#include "transport/sim/scenario/scenario.hpp"
+#include "tools/hub-sim/scenario/scenario.hpp"
 
 namespace cases_test {
 

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "transport/sim/checks/quiet_checks.hpp"
-#include "transport/sim/engine/sim_client.hpp"
+#include "transport/sim/node/sim_client.hpp"
 
 namespace client_silence_test {
 

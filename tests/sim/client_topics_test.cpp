@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
-#include "transport/sim/engine/sim_client.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
+#include "transport/sim/node/sim_client.hpp"
 
 namespace client_topics_test {
 

@@ -8,7 +8,7 @@
 #include "transport/sim/checks/quiet_checks.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
-#include "transport/sim/engine/sim_store.hpp"
+#include "transport/sim/machine/sim_store.hpp"
 #include "transport/sim/workers/mixed_workers.hpp"
 
 namespace durable_client_test {

@@ -9,10 +9,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "processhub/testing.hpp"
 #include "strategies/distribution/rendezvous.hpp"
-#include "transport/sim/scenario/scenario.hpp"
+#include "tools/hub-sim/scenario/scenario.hpp"
 
 namespace owner_search_test {
 

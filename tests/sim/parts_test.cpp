@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
-#include "transport/sim/engine/sim_faults.hpp"
-#include "transport/sim/engine/sim_rng.hpp"
-#include "transport/sim/engine/sim_scheduler.hpp"
+#include "transport/sim/machine/sim_faults.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
+#include "transport/sim/machine/sim_scheduler.hpp"
 
 namespace parts_test {
 

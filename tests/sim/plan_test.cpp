@@ -11,9 +11,9 @@
 
 #include "tests/sim/engine/tiny_core.hpp"
 #include "tests/support/sanitized.hpp"
-#include "transport/sim/swarm/plan.hpp"
-#include "transport/sim/swarm/shrink.hpp"
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/plan.hpp"
+#include "tools/hub-sim/swarm/shrink.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace plan_test {
 

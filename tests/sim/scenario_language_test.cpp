@@ -4,8 +4,8 @@
 #include <string>
 
 #include "tests/sim/engine/tiny_core.hpp"
-#include "transport/sim/scenario/scenario.hpp"
-#include "transport/sim/scenario/scenario_words.hpp"
+#include "tools/hub-sim/scenario/scenario.hpp"
+#include "tools/hub-sim/scenario/scenario_words.hpp"
 
 namespace scenario_language_test {
 

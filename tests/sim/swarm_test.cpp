@@ -4,7 +4,7 @@
 #include <cstdlib>
 #include <string>
 
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace swarm_test {
 

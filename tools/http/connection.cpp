@@ -7,7 +7,7 @@
 #include <array>
 #include <memory>
 
-#include "core/text/lower.hpp"
+#include "core/base/text/lower.hpp"
 
 namespace processhub::http {
 

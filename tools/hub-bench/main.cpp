@@ -18,7 +18,7 @@
 #include <sstream>
 
 #include "tools/hub-bench/cases/cases.hpp"
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 #include "tools/hub-bench/nodes/node_program.hpp"
 
 namespace po = boost::program_options;

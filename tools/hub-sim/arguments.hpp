@@ -7,7 +7,7 @@
 
 #include "tools/hub-sim/scale_run.hpp"
 #include "tools/hub-sim/seed_runner.hpp"
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace processhub::hub_sim {
 

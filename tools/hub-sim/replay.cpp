@@ -7,7 +7,7 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/seed_runner.hpp"
-#include "transport/sim/swarm/shrink.hpp"
+#include "tools/hub-sim/swarm/shrink.hpp"
 
 namespace processhub::hub_sim {
 namespace {

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace processhub::hub_sim {
 

@@ -5,7 +5,7 @@
 #include <fstream>
 #include <string>
 
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace processhub::hub_sim {
 

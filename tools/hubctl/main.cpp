@@ -7,17 +7,17 @@
 #include <iostream>
 #include <sstream>
 
-#include "core/text/shortened.hpp"
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shortened.hpp"
+#include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/ask/child_pages.hpp"
 #include "tools/hubctl/ask/in_parts.hpp"
-#include "tools/hubctl/ask/interruptible.hpp"
 #include "tools/hubctl/forms/change_printer.hpp"
 #include "tools/hubctl/forms/list_printer.hpp"
 #include "tools/hubctl/forms/tables.hpp"
-#include "tools/hubctl/line/completion.hpp"
 #include "tools/hubctl/line/confirm.hpp"
 #include "tools/hubctl/line/contexts.hpp"
+#include "tools/hubctl/verbs/completion.hpp"
+#include "tools/hubctl/verbs/interruptible.hpp"
 #include "tools/hubctl/verbs/keygen.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
 #include "transport/zmq/client_poller.hpp"

@@ -6,18 +6,18 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/store_id.hpp"
+#include "core/base/text/listed.hpp"
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/runtime/admin/spec_check.hpp"
 #include "core/runtime/operate/options_check.hpp"
-#include "core/store/open_store.hpp"
-#include "core/store_id.hpp"
-#include "core/text/listed.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/preparation.hpp"
 #include "transport/assembly/hub_check.hpp"
+#include "transport/assembly/open_store.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
 
 namespace processhub::hubd {

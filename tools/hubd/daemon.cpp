@@ -8,8 +8,8 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/text/listed.hpp"
 #include "core/config/forms/values.hpp"
-#include "core/text/listed.hpp"
 #include "tools/hubd/check.hpp"
 #include "tools/hubd/exit_code.hpp"
 #include "tools/hubd/preparation.hpp"

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/text/listed.hpp"
 #include "core/runtime/workers/replaced_threads.hpp"
-#include "core/text/listed.hpp"
 #include "processhub/metrics.hpp"
 
 namespace processhub::hubd {

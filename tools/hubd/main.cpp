@@ -12,8 +12,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text/shortened.hpp"
 #include "core/config/describe.hpp"
-#include "core/text/shortened.hpp"
 #include "processhub/config.hpp"
 #include "tools/hubd/arguments.hpp"
 #include "tools/hubd/check.hpp"

@@ -8,8 +8,8 @@
 #include <map>
 #include <utility>
 
-#include "core/text/shown_text.hpp"
-#include "core/text/utf8.hpp"
+#include "core/base/text/shown_text.hpp"
+#include "core/base/text/utf8.hpp"
 
 namespace processhub::hubd {
 

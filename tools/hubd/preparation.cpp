@@ -2,8 +2,8 @@
 
 #include <filesystem>
 
+#include "core/base/text/listed.hpp"
 #include "core/runtime/operate/plugin_loader.hpp"
-#include "core/text/listed.hpp"
 #include "processhub/plugin.hpp"
 
 namespace processhub::hubd {

@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/text/listed.hpp"
 #include "core/config/describe.hpp"
-#include "core/text/listed.hpp"
 #include "tools/hubd/daemon.hpp"
 
 namespace processhub::hubd {

@@ -14,7 +14,7 @@
 #include <cstdio>
 #include <cstdlib>
 
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 
 namespace processhub::hubd {
 namespace {

@@ -8,8 +8,8 @@
 #include <thread>
 #include <vector>
 
-#include "tools/hub-bench/own_process.hpp"
-#include "tools/hub-bench/samples.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
+#include "tools/hub-bench/measure/samples.hpp"
 
 namespace processhub::peers {
 namespace {

@@ -10,7 +10,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "tools/hub-bench/own_process.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
 #include "tools/peers/peer.hpp"
 
 namespace processhub::peers {

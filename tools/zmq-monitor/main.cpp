@@ -13,13 +13,13 @@
 #include <sstream>
 #include <thread>
 
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/line/command_line.hpp"
-#include "tools/zmq-monitor/asking.hpp"
-#include "tools/zmq-monitor/tables.hpp"
 #include "tools/zmq-monitor/tail/record.hpp"
 #include "tools/zmq-monitor/tail/tail.hpp"
 #include "tools/zmq-monitor/top/top_terminal.hpp"
+#include "tools/zmq-monitor/view/asking.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 #include "tools/zmq-monitor/web/run_web.hpp"
 #include "transport/zmq/client_poller.hpp"
 

@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/ensure.hpp"
+#include "core/api/ensure.hpp"
+#include "core/base/clock.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "core/runtime/calls/let_go.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/operate/signals.hpp"
 #include "processhub/message.hpp"
 #include "transport/assembly/client_engine.hpp"
@@ -33,7 +33,7 @@ std::chrono::milliseconds bounded(std::chrono::milliseconds time) {
   return std::clamp(time, std::chrono::milliseconds(0), kLongestWait);
 }
 
-Time deadline_in(std::chrono::milliseconds time) { return runtime::boot_now() + bounded(time); }
+Time deadline_in(std::chrono::milliseconds time) { return boot_now() + bounded(time); }
 
 }  // namespace
 

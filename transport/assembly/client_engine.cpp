@@ -4,15 +4,14 @@
 #include <nlohmann/json.hpp>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/identity.hpp"
-#include "core/runtime/loop/clock.hpp"
 
 namespace processhub::assembly {
 
 namespace {
 
-using runtime::boot_now;
 constexpr Duration kLongestWait = std::chrono::hours(1);
 constexpr Duration kForOtherNodes = std::chrono::seconds(1);  // that answer waits behind the node's callbacks
 

@@ -4,7 +4,7 @@
 #include <charconv>
 #include <string>
 
-#include "core/call_status.hpp"
+#include "core/api/call_status.hpp"
 
 namespace processhub::assembly {
 

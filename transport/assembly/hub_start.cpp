@@ -2,11 +2,11 @@
 #include <utility>
 
 #include "core/runtime/hub_parts.hpp"
-#include "core/store/open_store.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/strategy_catalog.hpp"
 #include "strategies/builtin.hpp"
+#include "transport/assembly/open_store.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
 namespace processhub {

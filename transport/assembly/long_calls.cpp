@@ -4,7 +4,7 @@
 #include <optional>
 #include <utility>
 
-#include "core/call_status.hpp"
+#include "core/api/call_status.hpp"
 #include "core/runtime/calls/checked_specs.hpp"
 #include "processhub/time.hpp"
 #include "transport/assembly/page_order.hpp"

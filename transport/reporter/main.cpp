@@ -16,11 +16,11 @@
 #include <sstream>
 #include <thread>
 
+#include "core/base/text/shown_text.hpp"
 #include "core/protocol/wire/note_text.hpp"
 #include "core/runtime/crash/crash_contacts.hpp"
-#include "core/store/open_store.hpp"
-#include "core/text/shown_text.hpp"
 #include "processhub/client.hpp"
+#include "transport/assembly/open_store.hpp"
 
 namespace processhub::reporter {
 namespace {

@@ -10,10 +10,10 @@
 #include "transport/zmq/addresses/host_names.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/capacity.hpp"
+#include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/sockets/event_poll.hpp"
 #include "transport/zmq/sockets/socket_io.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
-#include "transport/zmq/sockets/socket_options.hpp"
 
 namespace processhub {
 namespace {
@@ -254,3 +254,16 @@ void ClientPoller::wait(std::chrono::microseconds timeout, std::vector<Event>& e
 void ClientPoller::wake() { impl_->wake(); }
 
 }  // namespace processhub
+
+namespace processhub::zmq_detail {
+
+SocketSetup client_setup(const ClientOptions& options) {
+  SocketSetup setup;
+  setup.max_frame = static_cast<std::int64_t>(options.max_frame_size) + kFrameOverhead;
+  setup.own_keys = options.keys;
+  if (options.keys) setup.expected = {options.server_public_key};
+  if (!options.second_server_key.empty()) setup.expected.push_back(options.second_server_key);
+  return setup;
+}
+
+}  // namespace processhub::zmq_detail

@@ -66,3 +66,11 @@ class ClientPoller {
 };
 
 }  // namespace processhub
+
+namespace processhub::zmq_detail {
+
+struct SocketSetup;
+/// Of a program that is no node.
+SocketSetup client_setup(const ClientOptions& options);
+
+}  // namespace processhub::zmq_detail

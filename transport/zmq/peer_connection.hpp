@@ -15,8 +15,8 @@
 #include "transport/zmq/addresses/reachability_probe.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/outage.hpp"
+#include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
-#include "transport/zmq/sockets/socket_options.hpp"
 
 namespace processhub::zmq_detail {
 

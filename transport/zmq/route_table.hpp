@@ -8,7 +8,7 @@
 #include <string_view>
 #include <unordered_map>
 
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 #include "processhub/transport.hpp"
 
 namespace processhub::zmq_detail {

@@ -16,14 +16,14 @@
 #include "transport/zmq/capacity.hpp"
 #include "transport/zmq/connection_table.hpp"
 #include "transport/zmq/peer_connection.hpp"
-#include "transport/zmq/repeats.hpp"
 #include "transport/zmq/route_table.hpp"
 #include "transport/zmq/security/curve_settings.hpp"
 #include "transport/zmq/security/proven_keys.hpp"
+#include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/security/zap_handler.hpp"
 #include "transport/zmq/sockets/event_poll.hpp"
+#include "transport/zmq/sockets/repeats.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
-#include "transport/zmq/sockets/socket_options.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
 namespace processhub::zmq_detail {

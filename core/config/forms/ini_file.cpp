@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text/shortened.hpp"
 #include "core/config/forms/text.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::config {
 namespace {

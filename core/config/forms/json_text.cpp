@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/text/utf8.hpp"
 #include "core/config/forms/text.hpp"
-#include "core/text/utf8.hpp"
 
 namespace processhub::config {
 namespace {

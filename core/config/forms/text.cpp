@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "core/text/utf8.hpp"
+#include "core/base/text/utf8.hpp"
 
 namespace processhub::config {
 namespace {

@@ -10,9 +10,9 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/text/shortened.hpp"
 #include "core/config/forms/json_text.hpp"
 #include "core/config/forms/text.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::config {
 namespace {

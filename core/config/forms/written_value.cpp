@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <cstdlib>
 
+#include "core/base/host_name.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
-#include "core/host_name.hpp"
 
 namespace processhub::config {
 namespace {

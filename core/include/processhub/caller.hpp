@@ -8,7 +8,7 @@
 #include <string_view>
 #include <type_traits>
 
-#include "processhub/answer.hpp"
+#include "processhub/detail/answer.hpp"
 #include "processhub/export.hpp"
 #include "processhub/fwd.hpp"
 #include "processhub/payload.hpp"

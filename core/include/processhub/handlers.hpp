@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/contents.hpp"
+#include "processhub/detail/contents.hpp"
 #include "processhub/task.hpp"
 #include "processhub/worker_context.hpp"
 

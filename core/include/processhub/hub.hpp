@@ -14,9 +14,9 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/answer.hpp"
 #include "processhub/child.hpp"
 #include "processhub/config.hpp"
+#include "processhub/detail/answer.hpp"
 #include "processhub/export.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hooks.hpp"

@@ -21,10 +21,10 @@
 #include <variant>
 #include <vector>
 
+#include "processhub/detail/named_forms.hpp"
 #include "processhub/export.hpp"
 #include "processhub/flat_reader.hpp"
 #include "processhub/forms.hpp"
-#include "processhub/named_forms.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 

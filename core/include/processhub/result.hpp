@@ -11,8 +11,8 @@
 #include <utility>
 #include <variant>
 
+#include "processhub/detail/kept_bytes.hpp"
 #include "processhub/export.hpp"
-#include "processhub/kept_bytes.hpp"
 
 namespace processhub {
 

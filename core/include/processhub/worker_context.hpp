@@ -17,9 +17,9 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/answer.hpp"
 #include "processhub/asked.hpp"
 #include "processhub/child.hpp"
+#include "processhub/detail/answer.hpp"
 #include "processhub/hub_access.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {

@@ -14,7 +14,7 @@
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
 
 namespace processhub::protocol {

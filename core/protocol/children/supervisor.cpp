@@ -4,8 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/children/stored_spec.hpp"
-#include "core/protocol/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -10,10 +10,10 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
 #include "processhub/strategy/redundancy.hpp"
 
 namespace processhub::protocol {

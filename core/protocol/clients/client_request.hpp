@@ -8,9 +8,9 @@
 #include <utility>
 
 #include "core/protocol/messaging/call_deaths.hpp"
-#include "core/protocol/messaging/call_number.hpp"
 #include "core/protocol/messaging/call_retry.hpp"
-#include "core/protocol/messaging/target.hpp"
+#include "core/protocol/wire/call_number.hpp"
+#include "core/protocol/wire/target.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/time.hpp"
 #include "processhub/trace.hpp"

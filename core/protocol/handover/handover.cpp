@@ -5,7 +5,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

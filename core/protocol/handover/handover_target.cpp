@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/handover/handover.hpp"
-#include "core/protocol/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -4,14 +4,14 @@
 
 #include <cstdint>
 
-#include "core/protocol/children/static_children.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/hub/maintenance.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/publications.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/requests/static_children.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

@@ -7,7 +7,6 @@
 #include <set>
 #include <string>
 
-#include "core/protocol/children/requests.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/hub/commands.hpp"
@@ -16,7 +15,8 @@
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/quorum/quorum.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/requests/requests.hpp"
 #include "core/protocol/topics/topics.hpp"
 
 namespace processhub::protocol {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

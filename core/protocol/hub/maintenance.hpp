@@ -4,7 +4,6 @@
 
 #include <cstdint>
 
-#include "core/protocol/children/static_children.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/hub/departure.hpp"
@@ -12,6 +11,7 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/report.hpp"
+#include "core/protocol/requests/static_children.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::protocol {

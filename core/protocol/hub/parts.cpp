@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/protocol/membership/cluster_options.hpp"
+#include "core/protocol/cluster_options.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 
 namespace processhub::protocol {

@@ -1,5 +1,5 @@
 // HubCore::Parts, continued: what comes from other nodes and from clients.
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/hub/parts.hpp"
 
 namespace processhub::protocol {

@@ -1,6 +1,6 @@
 // Other strategies in the place of those that a node runs with.
+#include "core/protocol/cluster_options.hpp"
 #include "core/protocol/hub/parts.hpp"
-#include "core/protocol/membership/cluster_options.hpp"
 
 namespace processhub::protocol {
 

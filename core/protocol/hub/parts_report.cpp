@@ -1,8 +1,8 @@
 // HubCore::Parts, continued: what tools and programs are told.
 #include <algorithm>
 
+#include "core/protocol/cluster_options.hpp"
 #include "core/protocol/hub/parts.hpp"
-#include "core/protocol/membership/cluster_options.hpp"
 
 namespace processhub::protocol {
 

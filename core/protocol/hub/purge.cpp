@@ -8,7 +8,7 @@ namespace processhub::protocol {
 /// Of its first rows: one is of a child that has run nowhere since.
 bool Purge::is_needed(NodeId gone) const {
   Slot from = 0;
-  const auto rows = registry_.rows_of(gone, from, HubCore::kSlice);
+  const auto rows = registry_.rows_of(gone, from, kSlice);
   return std::any_of(rows.begin(), rows.end(), [&](const Uid& uid) {
     const auto& child = *registry_.find(uid);
     return child.spec && child.ran_last(*child.entry_of(gone));
@@ -22,7 +22,7 @@ void Purge::tick() {
   for (const auto& [node, table] : registry_.tables())
     if (membership_.has_left(node) && !membership_.is_up(node)) gone.push_back(node);
   for (auto node : gone) {
-    if (is_needed(node) || registry_.drop_table(node, HubCore::kSlice)) continue;
+    if (is_needed(node) || registry_.drop_table(node, kSlice)) continue;
     due_ = ctx_.now + std::chrono::milliseconds(10);  // a large table goes in slices
     return;
   }

@@ -6,7 +6,7 @@
 #include "core/protocol/links/publications.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
 #include "core/protocol/topics/topics.hpp"
 
 namespace processhub::protocol {

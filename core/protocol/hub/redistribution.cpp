@@ -1,6 +1,6 @@
 #include "core/protocol/hub/redistribution.hpp"
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

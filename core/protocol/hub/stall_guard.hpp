@@ -12,7 +12,7 @@
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
 
 namespace processhub::protocol {
 

@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/wire/frame.hpp"
 
 namespace processhub::protocol {

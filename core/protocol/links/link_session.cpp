@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

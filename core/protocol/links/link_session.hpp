@@ -19,7 +19,7 @@
 #include <functional>
 #include <map>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/links/lane_queue.hpp"
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"

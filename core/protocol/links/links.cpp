@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/text/utf8.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/text/utf8.hpp"
 
 namespace processhub::protocol {
 

@@ -15,8 +15,8 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/link_session.hpp"
 #include "core/protocol/links/relays.hpp"
-#include "core/protocol/membership/node_map.hpp"
-#include "core/protocol/membership/seeds.hpp"
+#include "core/protocol/links/seeds.hpp"
+#include "core/protocol/node_map.hpp"
 #include "core/protocol/report.hpp"
 #include "core/protocol/wire/messages.hpp"
 

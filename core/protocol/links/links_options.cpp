@@ -1,9 +1,9 @@
 // What Links does about nodes with other cluster-wide options.
 #include <utility>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
+#include "core/protocol/cluster_options.hpp"
 #include "core/protocol/links/links.hpp"
-#include "core/protocol/membership/cluster_options.hpp"
 
 namespace processhub::protocol {
 

@@ -1,7 +1,7 @@
 #include "core/protocol/links/publications.hpp"
 
-#include "core/hash.hpp"
-#include "core/protocol/mutation.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

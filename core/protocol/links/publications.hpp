@@ -10,7 +10,7 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
-#include "core/protocol/membership/node_map.hpp"
+#include "core/protocol/node_map.hpp"
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 

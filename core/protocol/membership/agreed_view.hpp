@@ -5,7 +5,7 @@
 #include <cstddef>
 #include <cstdint>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/membership/member.hpp"
 
 namespace processhub::protocol {

@@ -9,7 +9,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
-#include "core/protocol/membership/node_map.hpp"
+#include "core/protocol/node_map.hpp"
 
 namespace processhub::protocol {
 

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -8,10 +8,10 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/member.hpp"
-#include "core/protocol/membership/node_map.hpp"
+#include "core/protocol/node_map.hpp"
 
 namespace processhub::protocol {
 

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/protocol/membership/cluster_options.hpp"
-#include "core/store_id.hpp"
+#include "core/api/store_id.hpp"
+#include "core/base/hash.hpp"
+#include "core/protocol/cluster_options.hpp"
 
 namespace processhub::protocol {
 

@@ -13,15 +13,15 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/links/seeds.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
 #include "core/protocol/membership/join_requests.hpp"
 #include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
 #include "core/protocol/membership/membership_events.hpp"
-#include "core/protocol/membership/node_map.hpp"
 #include "core/protocol/membership/seed_search.hpp"
-#include "core/protocol/membership/seeds.hpp"
 #include "core/protocol/membership/suspicions.hpp"
+#include "core/protocol/node_map.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/strategy/view.hpp"
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/protocol/membership/cluster_options.hpp"
+#include "core/base/hash.hpp"
+#include "core/protocol/cluster_options.hpp"
 
 namespace processhub::protocol {
 

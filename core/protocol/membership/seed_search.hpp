@@ -7,10 +7,10 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/links/seeds.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
 #include "core/protocol/membership/member_table.hpp"
 #include "core/protocol/membership/membership_events.hpp"
-#include "core/protocol/membership/seeds.hpp"
 
 namespace processhub::protocol {
 

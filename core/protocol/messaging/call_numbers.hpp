@@ -6,8 +6,8 @@
 #include <memory>
 #include <utility>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/messaging/call_number.hpp"
+#include "core/base/containers.hpp"
+#include "core/protocol/wire/call_number.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"

@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::protocol {
 

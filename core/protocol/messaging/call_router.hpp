@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/children/durables.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
+#include "core/protocol/durable/durables.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/messaging/call_ends.hpp"

@@ -1,8 +1,8 @@
 // When what waits for a child goes on, and when threads of this process may hand it messages themselves.
 #include <utility>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_router.hpp"
-#include "core/protocol/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
-#include "core/protocol/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -1,5 +1,5 @@
 #include "core/protocol/messaging/recipients.hpp"
-#include "core/text/shortened.hpp"
+#include "core/base/text/shortened.hpp"
 
 namespace processhub::protocol {
 

@@ -7,8 +7,8 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
-#include "core/protocol/messaging/target.hpp"
 #include "core/protocol/registry/registry.hpp"
+#include "core/protocol/wire/target.hpp"
 
 namespace processhub::protocol {
 

@@ -4,8 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/protocol/mutation.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

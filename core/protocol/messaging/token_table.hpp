@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 
 namespace processhub::protocol {
 

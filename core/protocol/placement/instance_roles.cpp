@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/placement/owners/owner_selector.hpp"
 
 namespace processhub::protocol {

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 
 namespace processhub::protocol {

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/protocol/placement/batches.hpp"
+#include "core/protocol/links/batches.hpp"
 
 namespace processhub::protocol {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 
@@ -97,7 +97,7 @@ void Placement::enqueue(Child& child) {
 
 void Placement::recheck() {
   queue_.end_wait(queue_.waiting());
-  judge_due(HubCore::kSlice);
+  judge_due(kSlice);
 }
 
 void Placement::judge_due(std::size_t budget) {
@@ -142,9 +142,9 @@ void Placement::tick() {
   queue_.rest();
   moves_.expire([&](NodeId node) { return membership_.is_up(node); });
   // Only some, in turn: to judge a million ten times a second would leave no time for what they wait for.
-  queue_.end_wait(5 * HubCore::kSlice);
-  judge_due(HubCore::kSlice);
-  ask_for_next(HubCore::kSlice);
+  queue_.end_wait(5 * kSlice);
+  judge_due(kSlice);
+  ask_for_next(kSlice);
   if (moves_.size() > 0 || waiting() > 0) queue_.wake(ctx_.now);
 }
 

@@ -10,8 +10,8 @@
 #include <set>
 #include <vector>
 
+#include "core/base/containers.hpp"
 #include "core/protocol/children/supervisor.hpp"
-#include "core/protocol/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/handover/handover.hpp"
 #include "core/protocol/links/links.hpp"
@@ -23,13 +23,13 @@
 #include "core/protocol/placement/move_news.hpp"
 #include "core/protocol/placement/move_tracker.hpp"
 #include "core/protocol/placement/next_step.hpp"
-#include "core/protocol/placement/owners/owner_search.hpp"
+#include "core/protocol/placement/owner_search.hpp"
 #include "core/protocol/placement/owners/owner_selector.hpp"
-#include "core/protocol/placement/owners/rebalancer.hpp"
+#include "core/protocol/placement/rebalancer.hpp"
 #include "core/protocol/placement/reservations.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/registry_sync.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
 #include "core/protocol/report.hpp"
 #include "processhub/strategy_catalog.hpp"
 

@@ -1,5 +1,5 @@
 // What Placement knows of a child, as the facts that next_step.hpp decides by.
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/placement/placement.hpp"
 
 namespace processhub::protocol {

@@ -3,7 +3,7 @@
 #include <set>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/placement/placement.hpp"
 
 namespace processhub::protocol {

@@ -2,8 +2,8 @@
 
 #include <algorithm>
 
-#include "core/protocol/mutation.hpp"
-#include "core/protocol/placement/batches.hpp"
+#include "core/base/mutation.hpp"
+#include "core/protocol/links/batches.hpp"
 
 namespace processhub::protocol {
 

@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
@@ -65,8 +65,8 @@ class Reservations {
   std::vector<std::pair<Uid, std::uint64_t>> now_{};  ///< of this turn
   HashSet<Uid, UidHash> open_{};
   std::map<std::uint64_t, ReservedBatch> batches_{};
-  Fifo<std::uint64_t> confirmed_{};       ///< batches that are to be used
-  std::size_t budget_ = HubCore::kSlice;  ///< so many may still be used in this turn
+  Fifo<std::uint64_t> confirmed_{};  ///< batches that are to be used
+  std::size_t budget_ = kSlice;      ///< so many may still be used in this turn
   std::uint64_t last_batch_ = 0;
 };
 

@@ -4,7 +4,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

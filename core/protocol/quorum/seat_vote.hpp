@@ -17,8 +17,8 @@
 #include <set>
 #include <vector>
 
-#include "core/protocol/quorum/roll.hpp"
 #include "core/protocol/wire/quorum_messages.hpp"
+#include "core/protocol/wire/roll.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::protocol {

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

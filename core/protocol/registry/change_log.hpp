@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "processhub/ids.hpp"
 
 namespace processhub::protocol {

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 
 namespace processhub::protocol {
 

@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <tuple>
 
-#include "core/hash.hpp"
-#include "core/protocol/mutation.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 
@@ -383,7 +383,7 @@ void Registry::touch_rows(NodeId node) {
 
 /// Hundreds of thousands at once would hold up the loop.
 bool Registry::retell() {
-  for (auto budget = 2 * HubCore::kSlice; budget > 0 && !retold_.empty();) {
+  for (auto budget = 2 * kSlice; budget > 0 && !retold_.empty();) {
     auto& [node, from] = *retold_.begin();
     const auto rows = rows_of(node, from, budget);
     if (rows.size() < budget) retold_.erase(retold_.begin());

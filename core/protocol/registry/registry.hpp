@@ -14,10 +14,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/hub_core.hpp"
-#include "core/protocol/indexes.hpp"
-#include "core/protocol/membership/node_map.hpp"
+#include "core/base/containers.hpp"
+#include "core/base/indexes.hpp"
+#include "core/protocol/node_map.hpp"
+#include "core/protocol/published.hpp"
 #include "core/protocol/registry/change_log.hpp"
 #include "core/protocol/registry/number_ranges.hpp"
 #include "core/protocol/registry/seen_set.hpp"

@@ -5,8 +5,8 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/base/containers.hpp"
+#include "core/protocol/published.hpp"
 #include "processhub/hooks.hpp"
 
 namespace processhub::protocol {

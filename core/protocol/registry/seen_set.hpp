@@ -7,7 +7,7 @@
 #include <map>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/ids.hpp"
 

@@ -4,7 +4,7 @@
 
 #include <utility>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/registry/standing.hpp"
 #include "core/protocol/wire/messages.hpp"
 

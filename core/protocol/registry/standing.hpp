@@ -6,8 +6,8 @@
 #include <memory>
 #include <utility>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/indexes.hpp"
+#include "core/base/containers.hpp"
+#include "core/base/indexes.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
 

@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "core/protocol/messaging/call_number.hpp"
-#include "core/protocol/messaging/target.hpp"
+#include "core/protocol/wire/call_number.hpp"
 #include "core/protocol/wire/codec.hpp"
+#include "core/protocol/wire/target.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"

@@ -15,7 +15,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "core/protocol/counted.hpp"
+#include "core/base/counted.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 

@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {

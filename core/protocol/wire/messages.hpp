@@ -11,11 +11,8 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/membership/type_offers.hpp"
-#include "core/protocol/messaging/target.hpp"
-#include "core/protocol/one_of.hpp"
-#include "core/protocol/registry/spec_record.hpp"
+#include "core/base/containers.hpp"
+#include "core/base/one_of.hpp"
 #include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
@@ -24,8 +21,11 @@
 #include "core/protocol/wire/load_messages.hpp"
 #include "core/protocol/wire/quorum_messages.hpp"
 #include "core/protocol/wire/spec_codec.hpp"
+#include "core/protocol/wire/spec_record.hpp"
 #include "core/protocol/wire/spec_value.hpp"
+#include "core/protocol/wire/target.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
+#include "core/protocol/wire/type_offers.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"

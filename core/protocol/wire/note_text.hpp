@@ -4,7 +4,7 @@
 #include <optional>
 #include <string>
 
-#include "core/hex.hpp"
+#include "core/base/hex.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

@@ -7,8 +7,8 @@
 #include <variant>
 #include <vector>
 
-#include "core/protocol/quorum/roll.hpp"
 #include "core/protocol/wire/codec.hpp"
+#include "core/protocol/wire/roll.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "core/protocol/registry/shared_spec.hpp"
 #include "core/protocol/wire/codec.hpp"
+#include "core/protocol/wire/shared_spec.hpp"
 #include "processhub/child.hpp"
 
 namespace processhub::protocol::detail {

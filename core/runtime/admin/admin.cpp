@@ -8,14 +8,14 @@
 #include <mutex>
 #include <utility>
 
+#include "core/base/clock.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_many.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/admin_store.hpp"
 #include "core/runtime/admin/admin_tools.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
-#include "core/runtime/loop/clock.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::runtime {
 

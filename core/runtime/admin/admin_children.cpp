@@ -2,7 +2,7 @@
 
 #include <optional>
 
-#include "core/call_status.hpp"
+#include "core/api/call_status.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 

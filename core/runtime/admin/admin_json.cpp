@@ -5,8 +5,8 @@
 #include <limits>
 #include <utility>
 
+#include "core/base/text/shortened.hpp"
 #include "core/runtime/admin/admin_children.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::runtime {
 

@@ -3,7 +3,7 @@
 #include <map>
 #include <utility>
 
-#include "core/call_status.hpp"
+#include "core/api/call_status.hpp"
 #include "core/runtime/admin/admin_children.hpp"
 #include "core/runtime/admin/tree_page.hpp"
 

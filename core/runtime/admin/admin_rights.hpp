@@ -8,7 +8,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 
 namespace processhub::runtime {

@@ -8,12 +8,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/hex.hpp"
+#include "core/base/clock.hpp"
+#include "core/base/hex.hpp"
 #include "core/protocol/children/stored_spec.hpp"
 #include "core/runtime/admin/msgpack_json.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/durable/record.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {

@@ -8,8 +8,8 @@
 #include <string_view>
 #include <utility>
 
-#include "core/hex.hpp"
-#include "core/text/utf8.hpp"
+#include "core/base/hex.hpp"
+#include "core/base/text/utf8.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {

@@ -4,13 +4,13 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "processhub/child.hpp"
 
 namespace processhub::runtime {
 
 inline Result<void> check_specs(const std::vector<ChildSpec>& specs) {
-  protocol::HashSet<std::string_view, protocol::TextHash> ids;
+  HashSet<std::string_view, TextHash> ids;
   ids.reserve(specs.size());
   for (const auto& spec : specs) {
     if (auto valid = validate(spec); !valid) return valid;

@@ -3,7 +3,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/text/shortened.hpp"
+#include "core/base/text/shortened.hpp"
 
 namespace processhub::runtime {
 

@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/loop/thread_roster.hpp"
+#include "core/base/thread_roster.hpp"
 #include "core/runtime/operate/home_process.hpp"
 
 namespace processhub::runtime {

@@ -12,7 +12,7 @@
 #include <cstdlib>
 #include <mutex>
 
-#include "core/dying.hpp"
+#include "core/base/dying.hpp"
 #include "core/runtime/crash/crash_note.hpp"
 #include "core/runtime/crash/crash_report.hpp"
 #include "core/runtime/crash/crash_site.hpp"

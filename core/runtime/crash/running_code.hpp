@@ -5,7 +5,7 @@
 #include <string>
 #include <utility>
 
-#include "core/protocol/registry/spec_record.hpp"
+#include "core/protocol/wire/spec_record.hpp"
 
 namespace processhub::runtime {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/protocol/mutation.hpp"
+#include "core/base/mutation.hpp"
 
 namespace processhub::runtime {
 
@@ -15,8 +15,6 @@ void CallMemory::drop_first(Caller& caller) {
 
 /// A first attempt can arrive after its retry, so it is checked like one.
 CallMemory::Seen CallMemory::meet(const protocol::CallNumber& call, Time deadline) {
-  using protocol::mutated;
-  using protocol::Mutation;
   const bool deduplicates = !mutated(Mutation::handles_repeated_calls);
   const bool too_old =
       deduplicates && call.number <= forgotten_ && (call.again || !mutated(Mutation::trusts_first_attempts));

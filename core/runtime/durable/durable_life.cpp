@@ -3,17 +3,14 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/protocol/mutation.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 
 namespace processhub::runtime {
 
 namespace {
-
-using protocol::mutated;
-using protocol::Mutation;
 
 std::uint64_t new_name() {
   static std::atomic<std::uint64_t> last{0};

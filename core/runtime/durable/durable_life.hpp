@@ -24,8 +24,8 @@
 
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/calls/open_reply.hpp"
 #include "core/runtime/durable/call_memory.hpp"
+#include "core/runtime/durable/open_reply.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "core/runtime/durable/reminder_book.hpp"
 #include "core/runtime/durable/turn_tasks.hpp"

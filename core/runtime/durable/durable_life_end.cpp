@@ -1,8 +1,8 @@
 // How a DurableLife ends without a last save: what is undone, and what the store must still remember.
 #include <algorithm>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/protocol/mutation.hpp"
 #include "core/runtime/durable/durable_life.hpp"
 
 namespace processhub::runtime {
@@ -16,7 +16,7 @@ bool DurableLife::keep_failed(protocol::PostedMessage& message, std::shared_ptr<
                               Error error) {
   note_thrown();
   const bool numbered = std::exchange(calls_.present, nullptr) != nullptr;
-  if (!numbered || protocol::mutated(protocol::Mutation::forgets_thrown_calls)) return false;
+  if (!numbered || mutated(Mutation::forgets_thrown_calls)) return false;
   crash_->calls.push_back({{due(), std::move(message), std::move(reply)}, std::move(error)});
   return true;
 }

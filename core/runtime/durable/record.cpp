@@ -1,6 +1,6 @@
 #include "core/runtime/durable/record.hpp"
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/runtime/durable/call_memory.hpp"
 
 namespace processhub::runtime {

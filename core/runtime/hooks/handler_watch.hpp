@@ -6,7 +6,7 @@
 #include <optional>
 #include <string>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 
 namespace processhub::runtime {
 

@@ -4,7 +4,7 @@
 #include <exception>
 #include <utility>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 
 namespace processhub::runtime {
 

@@ -3,7 +3,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 
 namespace processhub::runtime {
 

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/rights.hpp"
 #include "core/protocol/event.hpp"
-#include "core/rights.hpp"
 #include "core/runtime/loop/loop_lag.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "processhub/transport.hpp"

@@ -9,7 +9,7 @@
 #include <mutex>
 #include <utility>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 #include "core/runtime/loop/command_batch.hpp"
 #include "processhub/time.hpp"
 

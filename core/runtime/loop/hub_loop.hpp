@@ -9,8 +9,8 @@
 #include <memory>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/base/containers.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/registry/running_news.hpp"
 #include "core/runtime/calls/durable_calls.hpp"
 #include "core/runtime/calls/open_calls.hpp"

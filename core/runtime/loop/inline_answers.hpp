@@ -7,7 +7,7 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
-#include "core/runtime/loop/loop_tenure.hpp"
+#include "core/runtime/workers/loop_tenure.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::runtime {

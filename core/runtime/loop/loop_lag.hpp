@@ -4,8 +4,8 @@
 
 #include <algorithm>
 
+#include "core/base/clock.hpp"
 #include "core/protocol/meters.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "processhub/status.hpp"
 #include "processhub/time.hpp"

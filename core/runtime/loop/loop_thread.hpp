@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/loop/loop_tenure.hpp"
+#include "core/runtime/workers/loop_tenure.hpp"
 
 namespace processhub::runtime {
 

@@ -4,8 +4,8 @@
 #include <cstddef>
 #include <utility>
 
+#include "core/base/prefetch.hpp"
 #include "core/runtime/loop/command.hpp"
-#include "core/runtime/loop/prefetch.hpp"
 
 namespace processhub::runtime {
 
@@ -21,10 +21,12 @@ class TakenCommands {
     void prefetch() {
       constexpr std::size_t kAhead = 4;
       if (next + 2 * kAhead >= items.size()) return;
-      runtime::prefetch(&items[next + 2 * kAhead]);
+      processhub::prefetch(&items[next + 2 * kAhead]);
       const auto& event = items[next + kAhead].event;
-      if (const auto* cast = get_if<protocol::event::CastChild>(&event)) runtime::prefetch(cast->body.data());
-      if (const auto* call = get_if<protocol::event::CallChild>(&event)) runtime::prefetch(call->body.data());
+      if (const auto* cast = get_if<protocol::event::CastChild>(&event))
+        processhub::prefetch(cast->body.data());
+      if (const auto* call = get_if<protocol::event::CallChild>(&event))
+        processhub::prefetch(call->body.data());
     }
     void clear() {
       items.clear();

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/protocol/hub_core.hpp"
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
@@ -19,7 +19,7 @@ class TurnSlice {
   void end_turn() {
     const auto took = boot_now() - began_;
     if (took > kLongTurn) size_ = std::max(size_ / 2, kSmallest);
-    if (took < kShortTurn) size_ = std::min(size_ * 2, protocol::HubCore::kSlice);
+    if (took < kShortTurn) size_ = std::min(size_ * 2, protocol::kSlice);
   }
 
  private:
@@ -27,7 +27,7 @@ class TurnSlice {
   static constexpr Duration kLongTurn = std::chrono::milliseconds(4);
   static constexpr std::size_t kSmallest = 125;
 
-  std::size_t size_ = protocol::HubCore::kSlice;
+  std::size_t size_ = protocol::kSlice;
   Time began_{};
 };
 

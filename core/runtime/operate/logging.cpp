@@ -17,11 +17,11 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/text/shortened.hpp"
+#include "core/base/text/shown_text.hpp"
 #include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/log_file.hpp"
 #include "core/runtime/operate/signals.hpp"
-#include "core/text/shortened.hpp"
-#include "core/text/shown_text.hpp"
 
 namespace processhub::runtime {
 

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text/log_levels.hpp"
 #include "core/runtime/views/journal.hpp"
-#include "core/text/log_levels.hpp"
 #include "processhub/export.hpp"
 #include "processhub/time.hpp"
 

@@ -1,6 +1,6 @@
 #include "core/runtime/operate/options_check.hpp"
 
-#include "core/protocol/membership/cluster_options.hpp"
+#include "core/protocol/cluster_options.hpp"
 
 namespace processhub::runtime {
 

@@ -8,7 +8,7 @@
 #include <mutex>
 #include <string>
 
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
 
 namespace processhub::runtime {

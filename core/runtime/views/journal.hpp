@@ -11,8 +11,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/hash.hpp"
-#include "core/text/log_levels.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/text/log_levels.hpp"
 
 namespace processhub::runtime {
 

@@ -8,8 +8,8 @@
 #include <span>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/pooled_memory.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/pooled_memory.hpp"
 
 namespace processhub::runtime {
 
@@ -29,7 +29,7 @@ struct RegistryView::Row {
 /// first, and then the bytes of the id.
 struct RegistryView::Entry {
   protocol::SpecPtr spec{};
-  protocol::CountedPtr<protocol::ChildChanges> changes{};
+  CountedPtr<protocol::ChildChanges> changes{};
   std::uint32_t id_size = 0;
   std::uint32_t row_count : 31 = 0;
   std::uint32_t durable : 1 = 0;

@@ -17,9 +17,9 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/hub_core.hpp"
-#include "core/protocol/indexes.hpp"
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
+#include "core/base/indexes.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/runtime/views/read_section.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
@@ -104,7 +104,7 @@ class RegistryView {
   struct Table;
 
   static constexpr std::size_t kParts = 256;
-  static std::size_t part_of(std::uint64_t hash) { return protocol::UnevenParts<kParts>::of(hash); }
+  static std::size_t part_of(std::uint64_t hash) { return UnevenParts<kParts>::of(hash); }
 
   const Entry* find(std::string_view id, std::uint64_t hash) const;  // inside a ReadSection
   void apply_some(std::span<protocol::RegistryChange> changes);

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "processhub/status.hpp"
 
 namespace processhub::runtime {

@@ -11,11 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/spin_lock.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/calls/caller_reply.hpp"
+#include "core/runtime/workers/caller_reply.hpp"
 #include "core/runtime/workers/mailbox.hpp"
-#include "core/runtime/workers/spin_lock.hpp"
 
 namespace processhub::runtime {
 

@@ -1,7 +1,7 @@
 // CellPtr: owns a WorkerCell together with others, in one word. Any thread.
 #pragma once
 
-#include "core/protocol/counted.hpp"
+#include "core/base/counted.hpp"
 
 namespace processhub::runtime {
 
@@ -9,6 +9,6 @@ class WorkerCell;
 void intrusive_ptr_add_ref(const WorkerCell* cell);
 void intrusive_ptr_release(const WorkerCell* cell);
 
-using CellPtr = protocol::IntrusivePtr<WorkerCell>;
+using CellPtr = IntrusivePtr<WorkerCell>;
 
 }  // namespace processhub::runtime

@@ -9,7 +9,7 @@
 #include <memory>
 #include <mutex>
 
-#include "core/protocol/counted.hpp"
+#include "core/base/counted.hpp"
 #include "processhub/child.hpp"
 #include "processhub/worker.hpp"
 
@@ -42,7 +42,7 @@ struct Passivation {
   bool asleep = false;  ///< its object is gone, its state kept
 };
 
-struct CellSetup : protocol::CountsOwners<CellSetup> {
+struct CellSetup : CountsOwners<CellSetup> {
   CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind);
 
   const bool has_inline_handlers;
@@ -55,6 +55,6 @@ struct CellSetup : protocol::CountsOwners<CellSetup> {
   Passivation passivation{};                           ///< shard lock
 };
 
-using SetupPtr = protocol::IntrusivePtr<CellSetup>;
+using SetupPtr = IntrusivePtr<CellSetup>;
 
 }  // namespace processhub::runtime

@@ -6,7 +6,7 @@
 #include <span>
 
 #include "core/protocol/effect.hpp"
-#include "core/runtime/loop/loop_tenure.hpp"
+#include "core/runtime/workers/loop_tenure.hpp"
 
 namespace processhub::runtime {
 

@@ -8,8 +8,8 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/prefetch.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/loop/prefetch.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {

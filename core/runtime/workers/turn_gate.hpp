@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 #include "core/runtime/workers/cell_ptr.hpp"
 #include "processhub/time.hpp"
 

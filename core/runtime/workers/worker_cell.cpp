@@ -4,8 +4,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/runtime/admin/admin.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/workers/worker_engine.hpp"
 #include "core/runtime/workers/worker_hub.hpp"
 

@@ -15,11 +15,11 @@
 #include <string_view>
 #include <vector>
 
-#include "core/pooled.hpp"
+#include "core/base/pooled.hpp"
+#include "core/base/thread_roster.hpp"
 #include "core/protocol/effect.hpp"
-#include "core/runtime/calls/caller_reply.hpp"
-#include "core/runtime/loop/thread_roster.hpp"
 #include "core/runtime/workers/activity.hpp"
+#include "core/runtime/workers/caller_reply.hpp"
 #include "core/runtime/workers/cell_ptr.hpp"
 #include "core/runtime/workers/cell_setup.hpp"
 #include "core/runtime/workers/mailbox.hpp"

@@ -6,7 +6,7 @@
 #include <atomic>
 #include <cstdint>
 
-#include "core/runtime/loop/event_port.hpp"
+#include "core/runtime/workers/event_port.hpp"
 #include "core/runtime/workers/worker_host.hpp"
 
 namespace processhub::runtime {

@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <system_error>
 
-#include "core/make_worker.hpp"
+#include "core/api/make_worker.hpp"
+#include "core/base/spin.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/workers/mailbox_full.hpp"
-#include "core/runtime/workers/spin.hpp"
 #include "core/runtime/workers/worker_turn.hpp"
 
 namespace processhub::runtime {

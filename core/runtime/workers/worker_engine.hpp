@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/loop/event_port.hpp"
-#include "core/runtime/loop/thread_roster.hpp"
+#include "core/base/thread_roster.hpp"
 #include "core/runtime/workers/backlog.hpp"
+#include "core/runtime/workers/event_port.hpp"
 #include "core/runtime/workers/stuck_watch.hpp"
 #include "core/runtime/workers/turn_gate.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
@@ -183,7 +183,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   WorkerCounters counters_{};
   TurnGate gate_{};
   WorkerTable table_{};
-  protocol::HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the newest shared one
+  HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the newest shared one
   WorkerPool pool_;
   WorkerTimers timers_{};
   ThreadRoster roster_{};

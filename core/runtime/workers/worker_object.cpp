@@ -3,9 +3,9 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "core/make_worker.hpp"
+#include "core/api/make_worker.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/runtime/durable/held_hub.hpp"
-#include "core/text/shortened.hpp"
 
 namespace processhub::runtime {
 

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "core/runtime/workers/spin.hpp"
+#include "core/base/spin.hpp"
 
 namespace processhub::runtime {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
-#include "core/runtime/workers/spin_lock.hpp"
+#include "core/base/containers.hpp"
+#include "core/base/spin_lock.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
 
 namespace processhub::runtime {
@@ -20,7 +20,7 @@ class WorkerTable {
   struct alignas(64) Shard {
     SpinLock mutex{};
     /// Ordered: serials count up, so a start writes where the last one did, and nothing is ever rehashed.
-    protocol::CompactMap<std::uint64_t, CellPtr> cells{};
+    CompactMap<std::uint64_t, CellPtr> cells{};
     std::condition_variable_any room{};  ///< somebody waits for room in a mailbox of this shard
     std::uint32_t waiting_for_room = 0;
     MailStock stock{};

@@ -3,9 +3,9 @@
 #include <optional>
 #include <utility>
 
-#include "core/dying.hpp"
+#include "core/base/dying.hpp"
+#include "core/base/text/shortened.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
-#include "core/text/shortened.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"
 

@@ -5,7 +5,7 @@
 #include <system_error>
 #include <tuple>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 #include "core/runtime/workers/replaced_threads.hpp"
 #include "core/runtime/workers/worker_engine.hpp"
 #include "core/runtime/workers/worker_turn.hpp"

@@ -13,8 +13,8 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/text/utf8.hpp"
 #include "core/store/row_text.hpp"
-#include "core/text/utf8.hpp"
 #include "processhub/payload.hpp"
 
 namespace processhub::store {

@@ -8,7 +8,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/hex.hpp"
+#include "core/base/hex.hpp"
 #include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
 #include "core/store/postgresql/notes.hpp"

@@ -11,8 +11,8 @@
 #include <filesystem>
 #include <fstream>
 
+#include "core/api/store_id.hpp"
 #include "core/store/row_text.hpp"
-#include "core/store_id.hpp"
 
 namespace processhub::store {
 

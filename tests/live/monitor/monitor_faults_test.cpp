@@ -11,7 +11,7 @@
 #include "tests/live/support/relay_lab.hpp"
 #include "transport/zmq/client_poller.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
-#include "transport/zmq/sockets/socket_options.hpp"
+#include "transport/zmq/security/socket_options.hpp"
 
 namespace monitor_faults_test {
 

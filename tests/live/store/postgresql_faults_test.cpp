@@ -8,12 +8,12 @@
 #include <string>
 #include <vector>
 
-#include "core/store/open_store.hpp"
 #include "core/store/postgresql/postgresql_store.hpp"
 #include "tests/live/store/postgresql_server.hpp"
 #include "tests/live/support/ledger_load.hpp"
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/store_histories.hpp"
+#include "transport/assembly/open_store.hpp"
 
 namespace postgresql_faults_test {
 

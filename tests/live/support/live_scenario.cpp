@@ -8,8 +8,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "transport/sim/scenario/scenario.hpp"
-#include "transport/sim/scenario/scenario_words.hpp"
+#include "tools/hub-sim/scenario/scenario.hpp"
+#include "tools/hub-sim/scenario/scenario_words.hpp"
 
 namespace live {
 

@@ -4,7 +4,7 @@
 #include <vector>
 
 #include "transport/sim/engine/sim_describe.hpp"
-#include "transport/sim/engine/sim_network.hpp"
+#include "transport/sim/machine/sim_network.hpp"
 
 namespace network_test {
 

@@ -7,8 +7,8 @@
 #include <string>
 
 #include "tests/support/sanitized.hpp"
-#include "transport/sim/swarm/plan.hpp"
-#include "transport/sim/swarm/swarm.hpp"
+#include "tools/hub-sim/swarm/plan.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace speed_test {
 

@@ -6,7 +6,7 @@
 #include <type_traits>
 #include <vector>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 
 namespace processhub::ids_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/text/log_levels.hpp"
+#include "core/base/text/log_levels.hpp"
 
 #include <doctest/doctest.h>
 

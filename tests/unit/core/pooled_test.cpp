@@ -1,4 +1,4 @@
-#include "core/pooled.hpp"
+#include "core/base/pooled.hpp"
 
 #include <doctest/doctest.h>
 #include <sys/wait.h>
@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "core/pooled_memory.hpp"
+#include "core/base/pooled_memory.hpp"
 
 namespace pooled_test {
 

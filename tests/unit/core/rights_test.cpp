@@ -1,5 +1,5 @@
 // What keys allow: their lists as people write them, and who may do what.
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,5 +1,5 @@
 // Text of others, as terminals, logs and shells get it.
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 
 #include <doctest/doctest.h>
 

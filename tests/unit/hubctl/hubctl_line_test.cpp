@@ -7,7 +7,7 @@
 
 #include "tests/support/temporary_directory.hpp"
 #include "tools/hubctl/line/command_line.hpp"
-#include "tools/hubctl/line/completion.hpp"
+#include "tools/hubctl/verbs/completion.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
 
 namespace hubctl_line_test {

@@ -5,7 +5,7 @@
 
 #include "tests/unit/monitor/look_fixture.hpp"
 #include "tools/hubctl/forms/tables.hpp"
-#include "tools/zmq-monitor/tables.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 
 namespace doctor_test {
 

@@ -1,12 +1,12 @@
 // What zmq-monitor makes of looks at a cluster; the looks are made up here.
-#include "tools/zmq-monitor/views.hpp"
+#include "tools/zmq-monitor/doctor/views.hpp"
 
 #include <doctest/doctest.h>
 
 #include <sstream>
 
 #include "tests/unit/monitor/look_fixture.hpp"
-#include "tools/zmq-monitor/tables.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 
 namespace views_test {
 

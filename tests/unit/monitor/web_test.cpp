@@ -10,8 +10,8 @@
 #include <sstream>
 
 #include "tests/support/http_client.hpp"
-#include "tools/zmq-monitor/live_view.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
+#include "tools/zmq-monitor/web/live_view.hpp"
 #include "tools/zmq-monitor/web/run_web.hpp"
 
 namespace web_test {

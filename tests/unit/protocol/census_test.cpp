@@ -2,8 +2,8 @@
 
 #include <doctest/doctest.h>
 
-#include "core/hash.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/base/hash.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/registry/registry.hpp"
 
 namespace processhub::protocol::census_test {

@@ -1,4 +1,4 @@
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 
 #include <doctest/doctest.h>
 
@@ -12,7 +12,7 @@
 #include <set>
 #include <string>
 
-#include "core/protocol/indexes.hpp"
+#include "core/base/indexes.hpp"
 
 namespace processhub::protocol::containers_test {
 namespace {

@@ -1,4 +1,4 @@
-#include "core/protocol/one_of.hpp"
+#include "core/base/one_of.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 
 namespace processhub::protocol::tally_test {
 namespace {

@@ -13,7 +13,7 @@
 
 #include "core/protocol/clients/client_core.hpp"
 #include "core/protocol/clients/client_session.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "strategies/builtin.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 

@@ -12,10 +12,10 @@
 #include <utility>
 #include <vector>
 
-#include "core/protocol/membership/type_offers.hpp"
+#include "core/api/store_id.hpp"
+#include "core/protocol/wire/type_offers.hpp"
 #include "core/store/rewinds.hpp"
 #include "core/store/sqlite/sqlite_store.hpp"
-#include "core/store_id.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 

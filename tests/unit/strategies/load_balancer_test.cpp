@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 
 namespace load_balancer_test {
 

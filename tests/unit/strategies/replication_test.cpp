@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "strategies/builtin.hpp"
 
 namespace replication_test {

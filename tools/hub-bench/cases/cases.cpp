@@ -1,8 +1,8 @@
 #include "tools/hub-bench/cases/cases.hpp"
 
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
+#include "tools/hub-bench/measure/samples.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
-#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 

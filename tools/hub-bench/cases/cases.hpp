@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/hub-bench/report.hpp"
+#include "tools/hub-bench/measure/report.hpp"
 
 namespace processhub::hub_bench {
 

@@ -5,9 +5,9 @@
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/plain_database.hpp"
 #include "tools/hub-bench/floors/saved_by_hand.hpp"
-#include "tools/hub-bench/nodes/bench_worker.hpp"
+#include "tools/hub-bench/measure/bench_worker.hpp"
+#include "tools/hub-bench/measure/samples.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
-#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 namespace {

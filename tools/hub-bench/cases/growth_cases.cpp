@@ -9,10 +9,10 @@
 #include "processhub/client.hpp"
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/pauses.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/nodes/tool.hpp"
 #include "tools/hub-bench/nodes/watcher.hpp"
-#include "tools/hub-bench/own_process.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -8,9 +8,9 @@
 
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/core_distance.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
+#include "tools/hub-bench/measure/samples.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
-#include "tools/hub-bench/own_process.hpp"
-#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "tools/hub-bench/own_process.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
 
 namespace processhub::hub_bench {
 

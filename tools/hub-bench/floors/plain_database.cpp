@@ -9,7 +9,7 @@
 #include <stdexcept>
 #include <vector>
 
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -8,7 +8,7 @@
 #include <thread>
 #include <zmq.hpp>
 
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 
 namespace processhub::hub_bench {
 namespace {

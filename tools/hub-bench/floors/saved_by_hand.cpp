@@ -7,7 +7,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/hub-bench/nodes/pipeline.hpp"
+#include "tools/hub-bench/measure/pipeline.hpp"
 
 namespace processhub::hub_bench {
 namespace {

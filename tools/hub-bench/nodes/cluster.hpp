@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
 
 namespace processhub::hub_bench {

@@ -7,7 +7,7 @@
 #include <map>
 #include <stdexcept>
 
-#include "tools/hub-bench/nodes/bench_worker.hpp"
+#include "tools/hub-bench/measure/bench_worker.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -7,7 +7,7 @@
 
 #include "processhub/processhub.hpp"
 #include "tools/hub-bench/floors/raw_zmq.hpp"
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
 #include "tools/hub-bench/nodes/watcher.hpp"
 

@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "tools/hub-bench/nodes/bench_worker.hpp"
+#include "tools/hub-bench/measure/bench_worker.hpp"
+#include "tools/hub-bench/measure/pipeline.hpp"
+#include "tools/hub-bench/measure/samples.hpp"
 #include "tools/hub-bench/nodes/node_program.hpp"
-#include "tools/hub-bench/nodes/pipeline.hpp"
-#include "tools/hub-bench/samples.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -14,7 +14,7 @@
 #include <system_error>
 #include <utility>
 
-#include "tools/hub-bench/own_process.hpp"
+#include "tools/hub-bench/measure/own_process.hpp"
 
 namespace processhub::hub_bench {
 namespace {

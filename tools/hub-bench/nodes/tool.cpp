@@ -16,7 +16,7 @@
 #include <sstream>
 #include <stdexcept>
 
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 
 namespace processhub::hub_bench {
 namespace {

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "processhub/hub.hpp"
-#include "tools/hub-bench/nodes/board.hpp"
+#include "tools/hub-bench/measure/board.hpp"
 
 namespace processhub::hub_bench {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/call_status.hpp"
+#include "core/api/call_status.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 
 namespace processhub::hubctl {

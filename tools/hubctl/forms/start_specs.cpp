@@ -10,9 +10,9 @@
 
 #include <processhub/child.hpp>
 
+#include "core/base/text/shortened.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
-#include "core/text/shortened.hpp"
 #include "tools/hubctl/forms/json_items.hpp"
 
 namespace processhub::hubctl {

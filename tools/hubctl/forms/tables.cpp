@@ -4,7 +4,7 @@
 #include <set>
 #include <utility>
 
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 
 namespace processhub::hubctl {
 namespace {

@@ -6,7 +6,7 @@
 #include <utility>
 #include <vector>
 
-#include "tools/zmq-monitor/views.hpp"
+#include "tools/zmq-monitor/doctor/views.hpp"
 
 namespace processhub::monitor {
 

@@ -9,7 +9,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 #include "tools/zmq-monitor/doctor/doctor.hpp"
 
 namespace processhub::monitor {

@@ -5,9 +5,9 @@
 #include <optional>
 #include <set>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/runtime/admin/admin_json.hpp"
-#include "tools/zmq-monitor/views.hpp"
+#include "tools/zmq-monitor/doctor/views.hpp"
 
 namespace processhub::monitor {
 

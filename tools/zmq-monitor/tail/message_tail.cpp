@@ -6,8 +6,8 @@
 #include <mutex>
 #include <utility>
 
+#include "core/base/text/shown_text.hpp"
 #include "core/runtime/identity.hpp"
-#include "core/text/shown_text.hpp"
 
 namespace processhub::monitor {
 

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/zmq-monitor/node_lines.hpp"
+#include "tools/zmq-monitor/view/node_lines.hpp"
 
 namespace processhub::monitor {
 

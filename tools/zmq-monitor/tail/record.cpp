@@ -7,8 +7,8 @@
 
 #include "core/runtime/operate/tap.hpp"
 #include "processhub/topic.hpp"
-#include "tools/zmq-monitor/tables.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 
 namespace processhub::monitor {
 

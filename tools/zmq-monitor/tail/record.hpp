@@ -13,7 +13,7 @@
 
 #include "tools/hubctl/ask/cluster_look.hpp"
 #include "tools/hubctl/line/command_line.hpp"
-#include "tools/zmq-monitor/views.hpp"
+#include "tools/zmq-monitor/doctor/views.hpp"
 
 namespace processhub::monitor {
 

@@ -6,13 +6,13 @@
 #include <optional>
 #include <utility>
 
-#include "core/text/log_levels.hpp"
-#include "core/text/shown_text.hpp"
+#include "core/base/text/log_levels.hpp"
+#include "core/base/text/shown_text.hpp"
 #include "processhub/topic.hpp"
-#include "tools/zmq-monitor/end_signals.hpp"
-#include "tools/zmq-monitor/tables.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
 #include "tools/zmq-monitor/tail/record.hpp"
+#include "tools/zmq-monitor/view/end_signals.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 
 namespace processhub::monitor {
 

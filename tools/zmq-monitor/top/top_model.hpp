@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "tools/zmq-monitor/views.hpp"
+#include "tools/zmq-monitor/doctor/views.hpp"
 
 namespace processhub::monitor {
 

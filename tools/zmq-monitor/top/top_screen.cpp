@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/text/shown_text.hpp"
+#include "core/base/text/shown_text.hpp"
 
 namespace processhub::monitor {
 

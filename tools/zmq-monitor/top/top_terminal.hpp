@@ -3,7 +3,7 @@
 
 #include <chrono>
 
-#include "tools/zmq-monitor/asking.hpp"
+#include "tools/zmq-monitor/view/asking.hpp"
 
 namespace processhub::monitor {
 

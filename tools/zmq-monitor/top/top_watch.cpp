@@ -4,7 +4,7 @@
 #include <sstream>
 
 #include "core/runtime/operate/signals.hpp"
-#include "tools/zmq-monitor/tables.hpp"
+#include "tools/zmq-monitor/view/tables.hpp"
 
 namespace processhub::monitor {
 

@@ -9,8 +9,8 @@
 #include <optional>
 #include <thread>
 
-#include "tools/zmq-monitor/asking.hpp"
 #include "tools/zmq-monitor/top/top_model.hpp"
+#include "tools/zmq-monitor/view/asking.hpp"
 
 namespace processhub::monitor {
 

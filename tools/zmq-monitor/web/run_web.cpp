@@ -8,10 +8,10 @@
 #include <fstream>
 #include <iostream>
 
-#include "core/text/shown_text.hpp"
-#include "tools/zmq-monitor/asking.hpp"
-#include "tools/zmq-monitor/cluster_watch.hpp"
-#include "tools/zmq-monitor/end_signals.hpp"
+#include "core/base/text/shown_text.hpp"
+#include "tools/zmq-monitor/view/asking.hpp"
+#include "tools/zmq-monitor/view/end_signals.hpp"
+#include "tools/zmq-monitor/web/cluster_watch.hpp"
 #include "tools/zmq-monitor/web/web_server.hpp"
 
 namespace processhub::monitor {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "strategies/builtin.hpp"
 

@@ -7,7 +7,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/placement/owners/zone_spread.hpp"
 #include "processhub/config.hpp"
 #include "processhub/strategy_catalog.hpp"

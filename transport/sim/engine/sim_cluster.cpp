@@ -3,9 +3,9 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
-#include "transport/sim/testkit/next_version.hpp"
+#include "transport/sim/node/next_version.hpp"
 #include "transport/sim/workers/sim_worker.hpp"
 
 namespace processhub::sim {

@@ -9,7 +9,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
 
 namespace processhub::sim {

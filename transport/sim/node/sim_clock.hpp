@@ -3,8 +3,8 @@
 
 #include <cstdint>
 
-#include "transport/sim/engine/sim_rng.hpp"
-#include "transport/sim/engine/sim_scheduler.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
+#include "transport/sim/machine/sim_scheduler.hpp"
 
 namespace processhub::sim {
 

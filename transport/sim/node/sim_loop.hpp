@@ -7,7 +7,7 @@
 #include <functional>
 
 #include "core/protocol/event.hpp"
-#include "transport/sim/engine/sim_faults.hpp"
+#include "transport/sim/machine/sim_faults.hpp"
 #include "transport/sim/node/sim_clock.hpp"
 #include "transport/sim/node/sim_process.hpp"
 

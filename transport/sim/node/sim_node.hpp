@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "core/protocol/messaging/direct_calls.hpp"
-#include "transport/sim/engine/sim_client.hpp"
-#include "transport/sim/engine/sim_network.hpp"
-#include "transport/sim/engine/sim_store.hpp"
+#include "transport/sim/machine/sim_network.hpp"
+#include "transport/sim/machine/sim_store.hpp"
 #include "transport/sim/node/core_port.hpp"
+#include "transport/sim/node/sim_client.hpp"
 #include "transport/sim/node/sim_clock.hpp"
 #include "transport/sim/node/sim_loop.hpp"
 #include "transport/sim/node/sim_process.hpp"

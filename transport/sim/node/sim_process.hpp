@@ -7,7 +7,7 @@
 #include <string_view>
 
 #include "core/protocol/event.hpp"
-#include "transport/sim/engine/sim_scheduler.hpp"
+#include "transport/sim/machine/sim_scheduler.hpp"
 
 namespace processhub::sim {
 

@@ -10,7 +10,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "processhub/testing.hpp"
 #include "transport/sim/testkit/testing_life.hpp"

@@ -6,7 +6,7 @@
 
 #include <fmt/format.h>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "transport/sim/testkit/testing_life.hpp"
 
 namespace processhub::testing {

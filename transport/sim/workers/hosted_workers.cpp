@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/make_worker.hpp"
+#include "core/api/make_worker.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/runtime/workers/mailbox_full.hpp"
 

@@ -13,11 +13,11 @@
 
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "processhub/config.hpp"
-#include "transport/sim/engine/sim_faults.hpp"
-#include "transport/sim/engine/sim_rng.hpp"
-#include "transport/sim/engine/sim_scheduler.hpp"
+#include "transport/sim/machine/sim_faults.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
+#include "transport/sim/machine/sim_scheduler.hpp"
 
 namespace processhub::sim {
 
@@ -144,26 +144,5 @@ struct WorkerSite {
 };
 
 using WorkersFactory = std::function<std::unique_ptr<NodeWorkers>(WorkerSite site)>;
-
-/// Tasks of one simulated process: they stand still while it is paused, and are gone with it.
-class ProcessTasks {
- public:
-  ProcessTasks(Scheduler& scheduler, Rng& rng) : scheduler_(scheduler), rng_(rng) {}
-  ~ProcessTasks() { *alive_ = false; }
-  ProcessTasks(const ProcessTasks&) = delete;
-  ProcessTasks& operator=(const ProcessTasks&) = delete;
-
-  void after(Duration delay, std::function<void()> task);
-  void pause() { paused_ = true; }
-  void resume();
-  void clear();
-
- private:
-  Scheduler& scheduler_;
-  Rng& rng_;
-  std::vector<std::function<void()>> held_{};
-  std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
-  bool paused_ = false;
-};
 
 }  // namespace processhub::sim

@@ -8,7 +8,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "core/text/shortened.hpp"
+#include "core/base/text/shortened.hpp"
 
 namespace processhub::zmq_detail {
 namespace {

@@ -10,7 +10,7 @@
 #include <tuple>
 #include <vector>
 
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 #include "processhub/result.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
 

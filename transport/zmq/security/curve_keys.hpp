@@ -24,7 +24,7 @@
 
 #include <string>
 
-#include "core/rights.hpp"
+#include "core/api/rights.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 

@@ -10,8 +10,8 @@
 #include <utility>
 #include <vector>
 
+#include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/sockets/signals_blocked.hpp"
-#include "transport/zmq/sockets/socket_options.hpp"
 
 namespace processhub::zmq_detail {
 namespace {

@@ -11,9 +11,9 @@
 #include <thread>
 #include <zmq.hpp>
 
-#include "core/rights.hpp"
-#include "transport/zmq/repeats.hpp"
+#include "core/api/rights.hpp"
 #include "transport/zmq/security/allow_list.hpp"
+#include "transport/zmq/sockets/repeats.hpp"
 
 namespace processhub::zmq_detail {
 

@@ -1,6 +1,6 @@
 #include "transport/zmq/sockets/socket_io.hpp"
 
-#include "core/dying.hpp"
+#include "core/base/dying.hpp"
 
 namespace processhub::zmq_detail {
 namespace {

@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/hash.hpp"
-#include "core/text/shortened.hpp"
+#include "core/base/hash.hpp"
+#include "core/base/text/shortened.hpp"
 
 namespace processhub::protocol {
 

@@ -8,14 +8,14 @@
 #include <string_view>
 #include <vector>
 
-#include "core/protocol/containers.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
-#include "core/protocol/membership/type_offers.hpp"
 #include "core/protocol/placement/owners/balancer.hpp"
 #include "core/protocol/placement/owners/zone_spread.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/report.hpp"
+#include "core/protocol/wire/type_offers.hpp"
 #include "processhub/strategy_catalog.hpp"
 
 namespace processhub::protocol {

@@ -1,7 +1,7 @@
 // What people are told of who may run a child, and why nobody does.
 #include <algorithm>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/placement/owners/owner_selector.hpp"
 
 namespace processhub::protocol {

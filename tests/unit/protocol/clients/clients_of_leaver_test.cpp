@@ -5,7 +5,7 @@
 #include <vector>
 
 #include "core/protocol/clients/client_session.hpp"
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "strategies/builtin.hpp"
 
 namespace processhub::protocol::clients_of_leaver_test {

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/protocol/hub_core.hpp"
+#include "core/protocol/hub/hub_core.hpp"
 #include "strategies/builtin.hpp"
 
 namespace processhub::protocol::slices_test {

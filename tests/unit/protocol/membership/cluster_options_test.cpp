@@ -1,4 +1,4 @@
-#include "core/protocol/membership/cluster_options.hpp"
+#include "core/protocol/cluster_options.hpp"
 
 #include <doctest/doctest.h>
 

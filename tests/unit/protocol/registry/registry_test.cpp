@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "core/protocol/registry/repair/removals.hpp"
+#include "core/protocol/registry/sync/removals.hpp"
 
 namespace processhub::protocol::registry_test {
 namespace {

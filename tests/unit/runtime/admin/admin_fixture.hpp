@@ -3,9 +3,9 @@
 
 #include <doctest/doctest.h>
 #include <nlohmann/json.hpp>
-#include "core/hash.hpp"
+#include "core/api/rights.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/report.hpp"
-#include "core/rights.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "processhub/message.hpp"
 #include "processhub/worker.hpp"

@@ -5,7 +5,7 @@
 
 #include <string_view>
 
-#include "core/hash.hpp"
+#include "core/base/hash.hpp"
 
 namespace record_test {
 

@@ -6,7 +6,7 @@
 #include <stdexcept>
 #include <thread>
 
-#include "core/runtime/loop/clock.hpp"
+#include "core/base/clock.hpp"
 
 namespace processhub::runtime::hook_runner_test {
 namespace {

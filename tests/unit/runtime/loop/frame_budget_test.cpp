@@ -7,8 +7,8 @@
 #include <memory>
 #include <vector>
 
+#include "core/base/clock.hpp"
 #include "core/runtime/hub_parts.hpp"
-#include "core/runtime/loop/clock.hpp"
 #include "core/runtime/loop/no_network.hpp"
 #include "strategies/builtin.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
@@ -61,12 +61,12 @@ class Burst final : public Transport {
   SendStatus reply(RouteId /*route*/, std::string_view /*frame*/) override { return SendStatus::ok; }
   SendStatus publish(std::string_view /*frame*/) override { return SendStatus::ok; }
   bool poll(std::chrono::microseconds timeout, TransportEvents& events, int budget) override {
-    if (++looks_ == 2) times_.next_look = runtime::boot_now();
+    if (++looks_ == 2) times_.next_look = boot_now();
     if (looks_ > 1) return quiet_.poll(timeout, events, budget);
     times_.may_look.wait(false);
-    times_.first_frame = runtime::boot_now();
+    times_.first_frame = boot_now();
     for (int i = 0; i < 200'000; ++i) events.on_link_frame(7, "");
-    times_.last_frame = runtime::boot_now();
+    times_.last_frame = boot_now();
     return false;
   }
   void wake() override { quiet_.wake(); }

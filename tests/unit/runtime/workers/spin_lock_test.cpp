@@ -1,4 +1,4 @@
-#include "core/runtime/workers/spin_lock.hpp"
+#include "core/base/spin_lock.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,0 +1,68 @@
+#include "core/api/rights.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/base/text/listed.hpp"
+#include "core/base/text/shortened.hpp"
+
+namespace processhub {
+namespace {
+
+constexpr std::array kNames{std::pair(Right::read, "read"), std::pair(Right::call, "call"),
+                            std::pair(Right::operate, "operate"), std::pair(Right::node, "node")};
+
+std::string begins(const Rights& rights) {
+  return listed(rights.ids, [](const std::string& begin) { return begin + "*"; });
+}
+
+}  // namespace
+
+std::string_view to_string(Right right) {
+  return std::find_if(kNames.begin(), kNames.end(), [&](const auto& one) { return one.first == right; })
+      ->second;
+}
+
+bool Rights::has(Right right) const {
+  return listed.empty() || right == Right::read ||
+         std::any_of(listed.begin(), listed.end(),
+                     [&](Right given) { return given == right || given == Right::node; });
+}
+
+bool Rights::reaches(std::string_view id) const {
+  return ids.empty() ||
+         std::any_of(ids.begin(), ids.end(), [&](const auto& begin) { return id.starts_with(begin); });
+}
+
+std::string Principal::str() const {
+  const auto name = key.empty() ? std::string("a client") : key;
+  return from.empty() ? name : name + " (" + from + ")";
+}
+
+std::optional<Error> node_refusal(const Principal* who, std::string_view node) {
+  if (auto no = refusal(who, Right::node, "to be a node")) return no;
+  if (who == nullptr || who->rights.listed.empty() || who->key == node) return std::nullopt;
+  return Error{ErrorCode::refused,
+               "the key '" + who->key + "' is for the node of that name, not for '" + shortened(node) + "'"};
+}
+
+std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what) {
+  if (who == nullptr || who->rights.has(needed)) return std::nullopt;
+  return Error{ErrorCode::refused, "the key '" + who->key + "' may not do this: " + std::string(what) +
+                                       " needs the right '" + std::string(to_string(needed)) + "'"};
+}
+
+std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what,
+                             std::span<const std::string_view> ids) {
+  if (auto no = refusal(who, needed, what)) return no;
+  if (who == nullptr || who->rights.ids.empty()) return std::nullopt;
+  const auto reach = "the key '" + who->key + "' reaches " + begins(who->rights) + " only";
+  if (ids.empty())
+    return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " concerns others, too"};
+  const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who->rights.reaches(id); });
+  if (other == ids.end()) return std::nullopt;
+  return Error{ErrorCode::refused, reach + ", not '" + shortened(*other) + "'"};
+}
+
+}  // namespace processhub

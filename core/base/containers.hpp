@@ -1,0 +1,148 @@
+// The one place that names the hash map and the small vector of the core (Abseil's), and the containers that
+// keep a hundred thousand children small. A HashMap is never iterated: its order differs
+// between runs. (Where order does not matter, runtime/ may.)
+#pragma once
+
+#include <absl/container/btree_map.h>
+#include <absl/container/btree_set.h>
+#include <absl/container/flat_hash_map.h>
+#include <absl/container/flat_hash_set.h>
+#include <absl/container/inlined_vector.h>
+
+#include <array>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/base/hash.hpp"
+#include "processhub/ids.hpp"
+
+namespace processhub {
+
+struct UidHash {
+  std::size_t operator()(const Uid& u) const { return static_cast<std::size_t>(u.hash()); }
+};
+
+struct NodeIdHash {
+  std::size_t operator()(NodeId n) const { return static_cast<std::size_t>(n.hash()); }
+};
+
+template <class K, class V, class H = typename absl::flat_hash_map<K, V>::hasher>
+using HashMap = absl::flat_hash_map<K, V, H>;
+
+struct TextHash {
+  std::size_t operator()(std::string_view v) const { return static_cast<std::size_t>(hash64(v)); }
+};
+
+template <class T, std::size_t N>
+using SmallVector = absl::InlinedVector<T, N>;
+
+/// Not std::less: with that Abseil walks through a node, and numbers that count up are at its end.
+struct Bisected {
+  bool operator()(const auto& a, const auto& b) const { return a < b; }
+};
+
+/// Ordered, some six bytes for a number.
+template <class T>
+using CompactSet = absl::btree_set<T, Bisected>;
+template <class K, class T>
+using CompactMap = absl::btree_map<K, T>;
+
+template <class T, class H, class Equal = std::equal_to<T>>
+using HashSet = absl::flat_hash_set<T, H, Equal>;
+
+/// First in, first out. Takes no memory while it is empty, where a deque takes half a kilobyte: most queues
+/// of a large cluster are. What was taken out is given back when the queue is empty or half of it is that.
+template <class T>
+class Fifo {
+ public:
+  bool empty() const { return first_ == items_.size(); }
+  std::size_t size() const { return items_.size() - first_; }
+  T& front() { return items_[first_]; }
+  const T& front() const { return items_[first_]; }
+  T& back() { return items_.back(); }
+  const T& back() const { return items_.back(); }
+  auto begin() { return items_.begin() + static_cast<std::ptrdiff_t>(first_); }
+  auto begin() const { return items_.begin() + static_cast<std::ptrdiff_t>(first_); }
+  auto end() { return items_.end(); }
+  auto end() const { return items_.end(); }
+  void push_back(T item) { items_.push_back(std::move(item)); }
+  void pop_front() {
+    items_[first_++] = T{};
+    if (empty())
+      clear();
+    else if (first_ >= kWorthMoving && first_ >= items_.size() / 2)
+      items_.erase(items_.begin(), std::exchange(first_, 0) + items_.begin());
+  }
+  void clear() {
+    first_ = 0;
+    if (items_.capacity() <= kKeep)
+      items_.clear();
+    else
+      items_ = std::vector<T>();  // `= {}` would keep its memory
+  }
+
+ private:
+  static constexpr std::size_t kWorthMoving = 16;
+  static constexpr std::size_t kKeep = 4;  // of an empty queue: the next one or two are soon there
+  std::vector<T> items_{};
+  std::size_t first_ = 0;
+};
+
+/// Numbered places for objects that never move; the number of a freed place is given out again. Objects lie
+/// 64 to a block, where a deque of large elements wastes a quarter.
+template <class T>
+class Slab {
+ public:
+  /// A place with a fresh object.
+  std::uint32_t take() {
+    if (free_.empty()) {
+      if (end_ % kBlock == 0) blocks_.push_back(std::make_unique<Block>());
+      return end_++;
+    }
+    const auto number = free_.back();
+    free_.pop_back();
+    return number;
+  }
+  void give_back(std::uint32_t number) {
+    auto& object = (*this)[number];
+    std::destroy_at(&object);
+    std::construct_at(&object);
+    free_.push_back(number);
+  }
+  T& operator[](std::uint32_t number) { return (*blocks_[number / kBlock])[number % kBlock]; }
+  const T& operator[](std::uint32_t number) const { return (*blocks_[number / kBlock])[number % kBlock]; }
+  /// All numbers given out so far are below this.
+  std::uint32_t end() const { return end_; }
+
+ private:
+  static constexpr std::uint32_t kBlock = 64;
+  using Block = std::array<T, kBlock>;
+  std::vector<std::unique_ptr<Block>> blocks_{};
+  std::vector<std::uint32_t> free_{};
+  std::uint32_t end_ = 0;
+};
+
+/// A value that most owners never set: one word until then, read as T{}.
+template <class T>
+class Rare {
+ public:
+  Rare& operator=(T value) {
+    value_ = std::make_unique<const T>(std::move(value));
+    return *this;
+  }
+  const T& operator*() const {
+    static const T unset{};
+    return value_ ? *value_ : unset;
+  }
+  const T* operator->() const { return &**this; }
+
+ private:
+  std::unique_ptr<const T> value_{};
+};
+
+}  // namespace processhub

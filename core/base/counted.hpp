@@ -1,0 +1,32 @@
+// Counted: a value that is shared between threads and never changes, with the count of its owners beside it.
+// A pointer to it is one word, where a shared_ptr takes two: each child has several.
+#pragma once
+
+#include <boost/smart_ptr/intrusive_ptr.hpp>
+#include <boost/smart_ptr/intrusive_ref_counter.hpp>
+#include <utility>
+
+#include "core/base/pooled.hpp"
+
+namespace processhub {
+
+/// To any object that counts its owners: by this base, or by intrusive_ptr_add_ref() and _release().
+template <class T>
+using IntrusivePtr = boost::intrusive_ptr<T>;
+template <class T>
+using CountsOwners = boost::intrusive_ref_counter<T>;
+
+template <class T>
+struct Counted final : T, CountsOwners<Counted<T>>, Pooled<Counted<T>> {
+  explicit Counted(T&& value) : T(std::move(value)) {}
+};
+
+template <class T>
+using CountedPtr = IntrusivePtr<const Counted<T>>;
+
+template <class T>
+CountedPtr<T> counted(T value) {
+  return new Counted<T>(std::move(value));
+}
+
+}  // namespace processhub

@@ -1,0 +1,192 @@
+// The encodings that carry the names of fields. Belongs to message.hpp.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <map>
+#include <msgpack.hpp>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <tuple>
+#include <type_traits>
+#include <utility>
+#include <variant>
+#include <vector>
+
+#include "processhub/detail/contents.hpp"
+#include "processhub/forms.hpp"
+#include "processhub/payload.hpp"
+
+namespace processhub {
+
+namespace detail {
+/// msgpack writes a few bytes at a time. They are gathered, so that a small message is allocated once.
+class Gathering {
+ public:
+  /// Inlined, most sizes are constants, and the copy is one instruction.
+  [[gnu::always_inline]] void write(const char* data, std::size_t size) {
+    if (size > small_.size() - used_) return spill(data, size);
+    std::copy_n(data, size, small_.data() + used_);
+    used_ += size;
+  }
+  Bytes take() {
+    if (large_.empty()) return {small_.data(), used_};
+    return take_large();
+  }
+
+ private:
+  [[gnu::noinline]] Bytes take_large() { return std::move(large_.append(small_.data(), used_)); }
+  [[gnu::noinline]] void spill(const char* data, std::size_t size) {
+    large_.reserve(large_.size() + used_ + size + small_.size());
+    large_.append(small_.data(), std::exchange(used_, 0)).append(data, size);
+  }
+  std::array<char, 256> small_;  // filled as far as used_
+  std::size_t used_ = 0;
+  Bytes large_{};  ///< comes before
+};
+
+template <class F>
+inline constexpr bool kIsRemoved = false;
+template <class F>
+inline constexpr bool kIsRemoved<Removed<F>> = true;
+
+/// Unless its user has told msgpack to read it in another way.
+template <class T>
+concept ReadByFields = HasFields<T> && requires {
+  typename msgpack::adaptor::convert<T>::ByFields;
+};
+
+using NamedPacker = msgpack::packer<Gathering>;
+
+enum class Naming : std::uint8_t { everywhere, of_answers, labelled };
+
+template <Naming kHow, class T>
+void pack_named(NamedPacker& out, const T& value);
+
+template <class T>
+inline constexpr bool kNamedInAnswers = false;
+template <class T>
+inline constexpr bool kNamedInAnswers<std::vector<T>> = true;
+template <class T>
+inline constexpr bool kNamedInAnswers<std::optional<T>> = true;
+template <class T>
+inline constexpr bool kNamedInAnswers<std::map<std::string, T>> = true;
+template <class... T>
+inline constexpr bool kNamedInAnswers<std::variant<T...>> = true;
+
+inline void pack_text(NamedPacker& out, std::string_view text) {
+  out.pack_str(static_cast<std::uint32_t>(text.size()));
+  out.pack_str_body(text.data(), static_cast<std::uint32_t>(text.size()));
+}
+
+/// Calls `use` with each name that a field is written under: its own, and those it had.
+template <class T, class F>
+void each_name(std::size_t index, const F&, const auto& use) {
+  if constexpr (!kIsRemoved<F>) {
+    const auto name = field_name(T::ph_field_names(), index);
+    use(name);
+    if constexpr (requires { T::ph_renamed; }) {
+      for (const Renamed& field : T::ph_renamed)
+        if (field.is == name) use(field.was);
+    }
+  }
+}
+
+template <Naming kHow, class T, class... F>
+void pack_fields_as_map(NamedPacker& out, const F&... field) {
+  std::uint32_t names = 0;
+  [[maybe_unused]] std::size_t i = 0;
+  (each_name<T>(i++, field, [&](std::string_view) { ++names; }), ...);
+  out.pack_map(names);
+  i = 0;
+  [[maybe_unused]] const auto put = [&](const auto& f) {
+    each_name<T>(i++, f, [&](std::string_view name) {
+      pack_text(out, name);
+      if constexpr (travels<std::remove_cvref_t<decltype(f)>>()) pack_named<kHow>(out, f);
+    });
+  };
+  (put(field), ...);
+}
+
+template <class T, class... F>
+void pack_fields_labelled(NamedPacker& out, const F&... field) {
+  constexpr auto kCount = static_cast<std::uint32_t>(sizeof...(F));
+  out.pack_array(kCount == 0 ? 0 : kCount + 1);
+  if constexpr (kCount != 0 && all_travel<F...>()) {
+    (pack_named<Naming::labelled>(out, field), ...);
+    pack_text(out.pack_map(1), kFieldsLabel);
+    out.pack_array(kCount);
+    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, field_name(T::ph_field_names(), i));
+  }
+}
+
+/// A type of the standard library, in the form that msgpack gives it. The keys of a map get no names.
+template <Naming kHow, class T>
+void pack_container(NamedPacker& out, const T& value) {
+  const auto put = [&](const auto&... element) { (pack_named<kHow>(out, element), ...); };
+  if constexpr (requires { typename T::mapped_type; }) {
+    out.pack_map(static_cast<std::uint32_t>(value.size()));
+    for (const auto& [key, element] : value) pack_named<kHow>(out.pack(key), element);
+  } else if constexpr (requires { std::begin(value); }) {
+    out.pack_array(static_cast<std::uint32_t>(std::distance(std::begin(value), std::end(value))));
+    for (const auto& element : value) put(element);
+  } else if constexpr (requires { value.valueless_by_exception(); }) {
+    out.pack_array(2).pack(value.index());
+    std::visit(put, value);
+  } else if constexpr (requires { std::tuple_size<T>::value; }) {
+    out.pack_array(std::tuple_size_v<T>);
+    std::apply(put, value);
+  } else if constexpr (requires { *value; }) {
+    value ? put(*value) : static_cast<void>(out.pack_nil());
+  } else {
+    out.pack(value);
+  }
+}
+
+/// Like packer.pack, with the names of fields.
+template <Naming kHow, class T>
+void pack_named(NamedPacker& out, const T& value) {
+  constexpr bool kOfAnswers = kHow == Naming::of_answers;
+  if constexpr (!HasFields<T>) {
+    if constexpr (contains_fields<T>() && (!kOfAnswers || kNamedInAnswers<T>))
+      pack_container<kHow>(out, value);
+    else
+      out.pack(value);
+  } else if constexpr (!kOfAnswers && !ReadByFields<T>) {
+    out.pack(value);
+  } else if constexpr (kHow == Naming::labelled) {
+    value.ph_fields()([&](const auto&... field) { pack_fields_labelled<T>(out, field...); });
+  } else {
+    value.ph_fields()([&](const auto&... field) { pack_fields_as_map<kHow, T>(out, field...); });
+  }
+}
+
+template <Naming kHow, class T>
+Bytes packed_named(const T& value) {
+  Gathering sink;
+  NamedPacker out(sink);
+  if constexpr (travels<T>()) pack_named<kHow>(out, value);
+  return sink.take();
+}
+
+template <class T>
+Bytes encode_labelled(const T& value) {
+  return packed_named<Naming::labelled>(value);
+}
+
+template <class T>
+Bytes encode_named_answer(const T& value) {
+  return packed_named<Naming::of_answers>(value);
+}
+}  // namespace detail
+
+template <class T>
+Bytes encode_named(const T& value) {
+  return detail::packed_named<detail::Naming::everywhere>(value);
+}
+
+}  // namespace processhub

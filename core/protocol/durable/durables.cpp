@@ -1,0 +1,341 @@
+#include "core/protocol/durable/durables.hpp"
+
+#include <utility>
+
+#include "core/api/store_id.hpp"
+#include "core/protocol/children/stored_spec.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+
+Concern concern_of(NodeId stranger, bool member) {
+  if (member)
+    return {"store_copied", true,
+            stranger.str() +
+                " does not write to this node's store, but to a copy of it: durable children "
+                "lose changes when they move",
+            "compare `store` of the two, and stop the node that has the wrong one"};
+  return {
+      "store_shared", true,
+      stranger.str() + " uses this store, and is no member here: each durable child runs on one side only",
+      "if the network is cut, mend that; else these are two clusters: hubctl join makes them one, "
+      "or give each a store of its own"};
+}
+
+}  // namespace
+
+void Durables::list(std::vector<Concern>& out) const {
+  if (is_silent())
+    out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
+                   "the log of this node says what the store says; if nothing, look at its disk, its server, "
+                   "its locks and its synchronous standbys"});
+  else if (slowest_ >= kSlow)
+    out.push_back({"store_slow", false,
+                   "the store took " + seconds_text(slowest_) +
+                       " to answer, and so does every call that changes a durable child",
+                   "look at the load of its disk or server"});
+  if (!refused_.empty()) out.push_back(refusal());
+  if (risk_ != nullptr)
+    out.push_back({"store_unsafe", false,
+                   std::string("the store can lose what durable children have answered: ") + risk_,
+                   "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
+  const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
+  if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
+  if (!unreadable_.empty())
+    out.push_back(
+        {"store_damaged", true,
+         "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
+             unreadable_.begin()->second + "'",
+         "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
+}
+
+Concern Durables::refusal() const {
+  const auto& first = refused_.front();
+  const auto* child = registry_.find(first.uid);
+  const auto id = child != nullptr && child->spec ? std::string(child->spec->spec.id) : first.id;
+  const auto others = refused_.size() == 1 ? "" : " and " + std::to_string(refused_.size() - 1) + " more";
+  return {"store_refuses", true,
+          "the store refuses a request for " + (id.empty() ? "this node" : "child '" + id + "'") + others +
+              ": " + first.why,
+          "the request is retried, and other children go on; end the session that has the lock, or fix what "
+          "the error names"};
+}
+
+void Durables::note_refused(const std::vector<store::Refused>& refused) {
+  const bool changed =
+      refused.empty() != refused_.empty() || (!refused.empty() && refused[0].uid != refused_[0].uid);
+  refused_ = refused;
+  if (!changed) return;
+  if (refused_.empty())
+    return ctx_.log(LogPart::children, LogLevel::info, "the store takes all requests again");
+  ctx_.log(LogPart::children, LogLevel::error, refusal().text);
+}
+
+/// A member that cannot be reached may have taken over the children of a node that cannot poll the store.
+/// Reads wait behind a save, so each child saves: it answers again when the store has confirmed that it may.
+void Durables::fence_reads() {
+  if (!is_silent()) return fenced_upto_.reset();
+  if (!fenced_upto_ && !membership_.misses_a_member()) return;
+  if (const auto from = fenced_upto_.value_or(0); from != kNoNumber)
+    fenced_upto_ = supervisor_.save_again(from);
+}
+
+std::string Durables::silence() const {
+  return is_silent() ? "the store has not answered for " + seconds_text(ctx_.now - asked_at_) : std::string();
+}
+
+bool Durables::look_for(const std::string& id) {
+  if (!knows_all()) return true;
+  if (!vacancies_.seek(id)) return false;
+  if (asked_at_ == kNever) next_look_ = ctx_.now;
+  return true;
+}
+
+void Durables::tick() {
+  if (!on()) return;
+  if (ctx_.now >= next_look_) look();
+  judge_reach();
+  fence_reads();
+  stopped_.expire(ctx_.now);
+}
+
+/// While this node alone does not reach the store, others have to run its durable children. Both must have
+/// been so for a while: when a store comes back, nodes notice one after the other.
+void Durables::judge_reach() {
+  const Duration wait = ctx_.config.store_wait;
+  const auto silent = asked_at_ == kNever ? Duration::zero() : Duration(ctx_.now - asked_at_);
+  if (silent >= kPatience) steady_from_ = kNever;
+  const bool steady = steady_from_ != kNever && ctx_.now - steady_from_ >= wait;
+  const auto reach = silent >= wait ? StoreReach::lost : steady ? StoreReach::steady : StoreReach::unsure;
+  if (reach == std::exchange(reach_, reach)) return;
+  if (reach == StoreReach::lost)
+    ctx_.log(LogPart::children, LogLevel::warn,
+             silence() + ": nodes that reach it take over this node's durable children");
+  events_.on_store_reach(reach);
+}
+
+Time Durables::next_deadline() const {
+  if (!on()) return kNever;
+  if (fenced_upto_.value_or(kNoNumber) != kNoNumber) return ctx_.now;
+  auto next = next_look_;
+  if (asked_at_ != kNever && reach_ != StoreReach::lost)
+    next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
+  return next;
+}
+
+/// Who runs nothing does not say that it lives: what it had is free.
+void Durables::look() {
+  next_look_ = kNever;  // until it is answered
+  asked_at_ = ctx_.now;
+  vacancies_.on_look();
+  ctx_.emit(effect::AskStore{store::Look{since_, events_.runs_children() ? ctx_.self() : NodeId()}});
+}
+
+void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec) {
+  ctx_.emit(effect::AskStore{store::Erase{uid, id, std::move(spec)}});
+}
+
+void Durables::on_removing(const Child& child) {
+  if (!on() || !child.durable()) return;
+  erasing_.insert(child.uid);
+  erase(child.uid, child.spec->spec.id, stored_spec(*child.spec));
+}
+
+void Durables::on_going(const Child& child) {
+  if (!on() || !child.durable()) return;
+  vacancies_.add(child.spec->spec.id);
+  if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
+}
+
+void Durables::on_edited(const Child& child) {
+  if (!on() || !child.durable() || !child.value->noted.metadata) return;
+  SpecRecord record = *child.spec;
+  auto spec = record.spec.whole();
+  spec.metadata = *child.value->noted.metadata;
+  record.spec = SharedSpec(std::move(spec));
+  editing_.insert(child.uid);
+  ctx_.emit(effect::AskStore{store::Edit{child.uid, stored_spec(record)}});
+}
+
+void Durables::renew(const Child& child, const SpecRecord& heir) {
+  ctx_.emit(effect::AskStore{store::Renew{child.uid, heir.uid, stored_spec(heir)}});
+}
+
+/// A claim below all others: it takes the child from nobody.
+void Durables::judge_rivals(const Child& a, const Child& b) {
+  if (!on()) return;
+  for (const auto* child : {&a, &b})
+    if (judged_.insert(child->uid).second)
+      ctx_.emit(effect::AskStore{
+          store::Claim{child->uid, child->spec->spec.id, stored_spec(*child->spec), Generation()}});
+}
+
+void Durables::on(event::StoreAnswered& answered) {
+  if (const auto* renew = std::get_if<store::Renew>(&answered.request))
+    return on_renewed(*renew, answered.answer.outcome);
+  if (const auto* claim = std::get_if<store::Claim>(&answered.request)) {
+    const auto* child = registry_.find(claim->uid);
+    const bool lives = child != nullptr && child->spec;
+    if (lives && answered.answer.outcome == store::Outcome::taken) registry_sync_.remove_spec(claim->uid);
+    return;
+  }
+  if (const auto* erased = std::get_if<store::Erase>(&answered.request)) {
+    if (erasing_.erase(erased->uid) != 0) events_.on_erased(erased->uid);
+    return;
+  }
+  if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
+    editing_.extract(edit->uid);
+    return events_.on_edit_stored();
+  }
+  if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
+}
+
+/// Both are told together, so that few nodes see the id without a child.
+void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
+  registry_sync_.remove_spec(renew.uid);
+  if (outcome == store::Outcome::done && !registry_.seen().contains(renew.heir))
+    registry_sync_.add_spec(read_spec(*renew.spec));
+}
+
+void Durables::on_looked(const store::Answer& news) {
+  constexpr Duration kSlowIsShown = std::chrono::seconds(5);
+  const Duration took = std::max(ctx_.now - asked_at_, news.slowest);
+  if (took >= kSlow || ctx_.now - slowest_at_ > kSlowIsShown) {
+    slowest_ = took;
+    slowest_at_ = ctx_.now;
+  }
+  note_refused(news.refused);
+  if (steady_from_ == kNever) steady_from_ = ctx_.now;
+  asked_at_ = kNever;
+  risk_ = news.risk;
+  if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
+    ctx_.log(LogPart::children, LogLevel::warn,
+             "the store has restarted, failed over or been restored: durable children save again");
+    since_ = 0;  // it may count from further back, and have children that were removed
+    to_save_again_ = 0;
+    return look();
+  }
+  take(news);
+  for (const auto& record : awaited_.take_overdue(ctx_.now)) {
+    vacancies_.add(record->spec.id);
+    erase(record->uid, record->spec.id, stored_spec(*record));
+  }
+  since_ = std::max(since_, news.upto);
+  if (!news.more && !read_) note_read();
+  // Some after each look, which waits behind their saves: the store sets the pace.
+  to_save_again_ = supervisor_.save_again(to_save_again_);
+  next_look_ = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
+  if (!news.more) events_.on_looked_for(vacancies_.close());
+  if (news.more || to_save_again_ != kNoNumber) look();
+}
+
+/// A store that was lost, or whose name has a slip, looks like a first start in all else.
+void Durables::note_read() {
+  read_ = true;
+  ctx_.log(LogPart::children, LogLevel::info,
+           (since_ == 0 ? "the store is new, it has never had a child: " : "the store is read: ") +
+               store::shown_store(ctx_.config.store));
+  events_.on_store_read();
+}
+
+/// Who removed a child may have ended before the store knew of it: whoever meets it there sees to it.
+void Durables::take(const store::Answer& news) {
+  alive_ = news.alive;
+  see_strangers();
+  std::vector<SpecPtr> fresh;
+  for (const auto& row : news.rows) {
+    auto* child = registry_.find(row.uid);
+    const bool lives = child != nullptr && child->spec;
+    unreadable_.erase(row.uid);
+    if (row.erased) {
+      if (lives) registry_.remove_spec(row.uid);
+      awaited_.on_erased(row.uid);
+      if (const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row))
+        events_.on_stopped_before(record->spec.whole(), row.uid.origin);
+    } else if (lives) {
+      see_claim(*child, row.generation);
+    } else if (registry_.seen().contains(row.uid)) {
+      vacancies_.add(row.id);
+      erase(row.uid, row.id, row.spec);
+    } else if (auto record = read_spec(row)) {
+      fresh.push_back(std::move(record));
+    } else {
+      unreadable_.emplace(row.uid, row.id);
+      ctx_.log(LogPart::children, LogLevel::error,
+               "the store has a child that this version cannot read: '" + row.id + "'");
+    }
+  }
+  if (!fresh.empty()) registry_sync_.learn(fresh);
+}
+
+void Durables::see_strangers() {
+  auto before = std::exchange(strangers_, {});
+  const auto see = [&](NodeId node, bool member) {
+    const auto known = before.find(node);
+    const bool stays = known != before.end() && known->second.member == member;
+    auto& stranger = strangers_[node] = stays ? known->second : Stranger{ctx_.now, member};
+    if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.told, true))
+      ctx_.log(LogPart::children, LogLevel::warn, concern_of(node, member).text);
+  };
+  for (const auto node : alive_)
+    if (node && node != ctx_.self() && !membership_.is_up(node)) see(node, false);
+  if (!events_.runs_children()) return;  // without a quorum no member registers in the store
+  for (const auto& [node, member] : membership_.members())
+    if (member.liveness == Liveness::up && member.record.store == StoreReach::steady &&
+        !std::binary_search(alive_.begin(), alive_.end(), node))
+      see(node, true);
+}
+
+void Durables::note_displaced(const Uid& uid, const Generation& latest) {
+  displaced_by_[uid] = latest;
+  if (latest.node) ++ctx_.meters.displaced;
+  const auto* child = registry_.find(uid);
+  if (child == nullptr || !child->spec) return;
+  const auto& id = child->spec->spec.id;
+  const auto why = latest.node ? latest.node.str() + " has claimed it" : std::string("its record was reset");
+  ctx_.note(LogPart::children, LogLevel::warn, "stopped, " + why, id);
+  if (latest.node) ctx_.hook(hook::ChildConflict{id, uid, uid});
+}
+
+/// An instance here that only reads would never be told by the store.
+void Durables::see_claim(Child& child, const Generation& latest) {
+  registry_.note_epoch(child, latest.epoch);
+  if (const auto before = displaced_by_.find(child.uid); before != displaced_by_.end())
+    before->second = latest;
+  const auto* local = supervisor_.find(child.uid);
+  if (local == nullptr || local->follows() || !(local->generation(ctx_.self()) < latest)) return;
+  note_displaced(child.uid, latest);
+  supervisor_.stop(child.uid, StopReason::conflict);
+}
+
+void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& down) {
+  const auto uid = child.uid;
+  const auto& id = child.spec->spec.id;
+  switch (down.outcome) {
+    case store::Outcome::erased:
+      return registry_.remove_spec(uid);
+    case store::Outcome::taken:
+      ctx_.note(LogPart::children, LogLevel::warn, "is not started, another durable child of its id lives",
+                id);
+      next_look_ = ctx_.now;  // and may not be known here
+      return registry_sync_.remove_spec(uid);
+    case store::Outcome::outdated:
+      if (auto* known = registry_.find(uid)) registry_.note_epoch(*known, down.latest.epoch);
+      return note_displaced(uid, down.latest);
+    case store::Outcome::done:
+    case store::Outcome::unknown:
+      return;
+  }
+}
+
+bool Durables::is_elsewhere(const Child& child) const {
+  const auto found = displaced_by_.empty() ? displaced_by_.end() : displaced_by_.find(child.uid);
+  if (found == displaced_by_.end()) return false;
+  const auto [epoch, restarts, node] = found->second;
+  if (epoch < child.highest_epoch()) return false;  // it has gone on since, where it can be seen
+  return node && node != ctx_.self() && !membership_.is_up(node) &&
+         std::binary_search(alive_.begin(), alive_.end(), node);
+}
+
+}  // namespace processhub::protocol

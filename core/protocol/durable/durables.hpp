@@ -1,0 +1,154 @@
+// Durables: this node's side of the store. It learns there which durable children live, also when no node is
+// left that knew them; it erases those that are removed; and it knows when a child of its own goes on
+// elsewhere though that node cannot be seen. What workers save goes to the store directly
+// (core/runtime/durable).
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/protocol/children/supervisor.hpp"
+#include "core/protocol/context.hpp"
+#include "core/protocol/durable/awaited_erasures.hpp"
+#include "core/protocol/durable/recent_stops.hpp"
+#include "core/protocol/durable/vacancies.hpp"
+#include "core/protocol/membership/membership.hpp"
+#include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/report.hpp"
+#include "core/store/store.hpp"
+
+namespace processhub::protocol {
+
+class DurableEvents {
+ public:
+  virtual ~DurableEvents() = default;
+  /// The store will let no instance of this child go on any more.
+  virtual void on_erased(const Uid& uid) = 0;
+  /// The store has a change of metadata.
+  virtual void on_edit_stored() = 0;
+  /// A static child of this file was stopped by hand.
+  virtual void on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
+  /// All that the store had before this node came is known.
+  virtual void on_store_read() = 0;
+  /// Somebody waits to hear whether these live.
+  virtual void on_looked_for(const std::vector<std::string>& ids) = 0;
+  /// Whether this node may run any child now, as far as the others allow it.
+  virtual bool runs_children() const = 0;
+  virtual void on_store_reach(StoreReach reach) = 0;
+};
+
+class Durables {
+ public:
+  Durables(Context& context, Registry& registry, RegistrySync& registry_sync, const Membership& membership,
+           Supervisor& supervisor, DurableEvents& events)
+      : ctx_(context),
+        registry_(registry),
+        registry_sync_(registry_sync),
+        membership_(membership),
+        supervisor_(supervisor),
+        events_(events) {}
+
+  bool on() const { return !ctx_.identity.store.empty(); }
+  /// All that the store had before this node came is known.
+  bool knows_all() const { return read_ || !on(); }
+  /// Of an id that the registry does not have. True: it may live all the same, and the store is asked.
+  bool look_for(const std::string& id);
+  /// Of such an id, too. True: its child was removed, and the store may still have it.
+  bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
+  RecentStops& stopped() { return stopped_; }
+  void list(std::vector<Concern>& out) const;
+  /// What the store has kept waiting for long; empty: it answers.
+  std::string silence() const;
+
+  /// This node removes it, for good.
+  void on_removing(const Child& child);
+  /// It is removed, by whichever node.
+  void on_going(const Child& child);
+  /// It goes on from its state as this one, which has another spec.
+  void renew(const Child& child, const SpecRecord& heir);
+  /// Somebody has changed its metadata.
+  void on_edited(const Child& child);
+  /// And the store does not have that yet.
+  bool is_editing(const Uid& uid) const { return editing_.contains(uid); }
+  /// Removed, but not yet in the store: it might come back.
+  bool is_erasing(const Uid& uid) const { return !erasing_.empty() && erasing_.contains(uid); }
+  /// The store let its worker here not go on.
+  void on_displaced(const LocalChild& child, const event::WorkerDown& down);
+  /// They have one id, and the store keeps one of them. Who starts the other one is told; but perhaps nobody
+  /// can start it any more.
+  void judge_rivals(const Child& a, const Child& b);
+  /// Another node runs it, lives, and is no member here: to claim the child would only displace that one, and
+  /// so on.
+  bool is_elsewhere(const Child& child) const;
+
+  void on(event::StoreAnswered& answered);
+  void tick();
+  Time next_deadline() const;
+
+ private:
+  static constexpr Duration kLookEvery = std::chrono::seconds(1);
+  static constexpr Duration kPatience = std::chrono::seconds(3);
+  /// A node that has ended counts as alive in the store for five seconds.
+  static constexpr Duration kStranger = std::chrono::seconds(8);
+  static constexpr Duration kSlow = std::chrono::seconds(1);
+
+  bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
+  void judge_reach();
+  void fence_reads();
+  void note_refused(const std::vector<store::Refused>& refused);
+  Concern refusal() const;
+  void look();
+  void on_looked(const store::Answer& news);
+  void on_renewed(const store::Renew& renew, store::Outcome outcome);
+  void take(const store::Answer& news);
+  void see_strangers();
+  void note_read();
+  void see_claim(Child& child, const Generation& latest);
+  void note_displaced(const Uid& uid, const Generation& latest);
+  void erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec);
+
+  Context& ctx_;
+  Registry& registry_;
+  RegistrySync& registry_sync_;
+  const Membership& membership_;
+  Supervisor& supervisor_;
+  DurableEvents& events_;
+  std::uint64_t since_ = 0;  ///< the last change that was read
+  bool read_ = false;        ///< all that was there before this node came
+  std::optional<std::uint64_t> server_{};
+  std::uint32_t to_save_again_ = kNoNumber;  ///< where the supervisor goes on with that
+  const char* risk_ = nullptr;
+  Time next_look_{};
+  Time asked_at_ = kNever;                      ///< what is not answered yet
+  Time steady_from_ = kNever;                   ///< the store has answered ever since
+  Duration slowest_{};                          ///< of its answers since …
+  Time slowest_at_{};                           ///< … then
+  std::optional<std::uint32_t> fenced_upto_{};  ///< as to_save_again_, during a silence
+  std::vector<store::Refused> refused_{};
+  RecentStops stopped_{on()};
+  StoreReach reach_ = StoreReach::unsure;
+  std::vector<NodeId> alive_{};
+  /// One that lives by the store's word and is not up here, or a member of which the store knows nothing.
+  struct Stranger {
+    Time since{};
+    bool member = false;
+    bool told = false;
+  };
+  std::map<NodeId, Stranger> strangers_{};
+  std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
+  std::set<Uid> erasing_{};
+  std::multiset<Uid> editing_{};
+  AwaitedErasures awaited_{};
+  Vacancies vacancies_{};
+  std::set<Uid> judged_{};  ///< of judge_rivals()
+  std::map<Uid, Generation> displaced_by_{};
+};
+
+}  // namespace processhub::protocol

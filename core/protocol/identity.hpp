@@ -1,0 +1,35 @@
+// What a driver passes to a new core: the node's addresses, its worker types and what it had stored.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/protocol/wire/type_offers.hpp"
+#include "core/store/store.hpp"
+#include "processhub/config.hpp"
+#include "processhub/strategy_catalog.hpp"
+
+namespace processhub::protocol {
+
+struct SharedPools;
+
+/// What the driver knows before the core exists.
+struct Identity {
+  NodeId self{};
+  std::string router_endpoint{};  ///< as told to peers; empty: no network
+  std::string pub_endpoint{};
+  std::uint64_t random_seed = 0;         ///< all randomness of the core comes from it
+  OfferedTypes types{};                  ///< of workers, that this node can make
+  std::string store{};                   ///< for durable children, by its id; empty: none
+  std::shared_ptr<SharedPools> pools{};  ///< shared with other hubs of this thread; none: not shared
+  /// For options that change while the node runs; none: it takes no others.
+  std::function<Result<StrategySet>(const HubConfig&)> make_strategies{};
+  /// The crash marks and this node's votes, as they were stored when it started. None: it has no place for
+  /// notes.
+  std::optional<store::Notes> notes{};
+};
+
+}  // namespace processhub::protocol

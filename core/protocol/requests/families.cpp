@@ -1,0 +1,105 @@
+#include "core/protocol/requests/families.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+#include "core/protocol/children/stored_spec.hpp"
+
+namespace processhub::protocol {
+
+/// With all that belongs to it, the deepest first.
+void Families::end(const Child& child, bool durable_too) {
+  std::vector<Uid> all{child.uid};
+  HashSet<Uid, UidHash> met{child.uid};  // two sides of a cut may have made each other's parent
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    for (const auto slot : registry_.children_of(registry_.find(all[i])->spec->spec.id))
+      if (const auto* one = registry_.at(slot);
+          (durable_too || !one->durable()) && met.insert(one->uid).second)
+        all.push_back(one->uid);
+  }
+  for (; !all.empty(); all.pop_back()) {
+    const auto* one = registry_.find(all.back());
+    ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", one->spec->spec.id);
+    if (durable_too) durables_.stopped().add(one->spec->spec.id, ctx_.now);
+    registry_sync_.remove_spec(all.back());
+  }
+}
+
+void Families::on_crashed(const std::string& parent, bool was_up) {
+  if (mutated(Mutation::parent_crashes_alone)) return;
+  for (const auto slot : registry_.children_of(parent)) {
+    const auto* child = registry_.at(slot);
+    if (child == nullptr || !child->spec || !child->spec->spec.kind->crashes_with_parent) continue;
+    if (was_up || !child->durable()) end(*child);
+  }
+}
+
+void Families::note_lost(const std::string& parent, Time due) {
+  lost_[parent] = due;
+  look_due_ = std::min(look_due_, due);
+}
+
+/// News of the two may come in any order, and be repaired late.
+void Families::on_inserted(const std::vector<std::string>& ids) {
+  for (const auto& id : ids) durables_.stopped().remove(id);
+  if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
+  const auto patience = 2 * Duration(ctx_.config.sync_interval) + std::chrono::seconds(1);
+  for (const auto& id : ids) {
+    const auto* child = registry_.winner(id);
+    if (child == nullptr) continue;
+    const auto& parent = child->spec->spec.kind->parent;
+    if (!parent.empty() && registry_.winner(parent) == nullptr && !lost_.contains(parent))
+      note_lost(parent, ctx_.now + patience);
+  }
+}
+
+void Families::on_removed(const std::vector<std::string>& ids) {
+  if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
+  for (const auto& id : ids)
+    if (registry_.parents().contains(id) && registry_.winner(id) == nullptr) note_lost(id, ctx_.now);
+}
+
+/// One node says it for all: the first owner; whoever knows, if there is none.
+bool Families::is_ours(const Child& child) const {
+  return child.owners().empty() || child.owners()[0] == ctx_.self();
+}
+
+/// False: all that are left live on.
+bool Families::end_orphans(const std::string& parent) {
+  const bool was_stopped = durables_.stopped().contains(parent);  // only this node knows that
+  bool some = false;
+  bool spared = false;
+  for (const auto slot : registry_.children_of(parent)) {
+    const auto* child = registry_.at(slot);
+    if (child == nullptr || !child->spec) continue;
+    // An import is no start that has crossed the stop, and brings data that exists nowhere else here.
+    if (child->durable() && (!was_stopped || child->uid.origin.name() == kImportOrigin)) {
+      spared = true;
+      continue;
+    }
+    some = true;
+    if (was_stopped || is_ours(*child)) end(*child, was_stopped);
+  }
+  if (!some && spared)
+    ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
+  return some;
+}
+
+void Families::tick(bool knows_all) {
+  if (ctx_.now < look_due_) return;
+  constexpr Duration kAgain = std::chrono::seconds(1);
+  look_due_ = kNever;
+  for (auto it = lost_.begin(); it != lost_.end();) {
+    auto& [parent, due] = *it;
+    bool over = registry_.winner(parent) != nullptr || !registry_.parents().contains(parent);
+    if (!over && ctx_.now >= due) {
+      if (knows_all && !durables_.look_for(parent)) over = !end_orphans(parent);
+      due = ctx_.now + kAgain;  // for those whose owner it was, who may be gone by now
+    }
+    if (!over) look_due_ = std::min(look_due_, due);
+    it = over ? lost_.erase(it) : std::next(it);
+  }
+}
+
+}  // namespace processhub::protocol

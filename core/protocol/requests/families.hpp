@@ -1,0 +1,48 @@
+// Families: children that belong to others, where nobody asks for a stop. (What a stop takes along is the
+// business of Requests.) A crash ends those that crash with their parent, and what has lost its parent ends:
+// it was started on one side while the parent was stopped on the other. A durable child ends only if this
+// node has stopped its parent: the parent may also have gone with all nodes, or by a start that failed.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "core/protocol/context.hpp"
+#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+
+namespace processhub::protocol {
+
+class Families {
+ public:
+  Families(Context& context, Registry& registry, RegistrySync& registry_sync, Durables& durables)
+      : ctx_(context), registry_(registry), registry_sync_(registry_sync), durables_(durables) {}
+
+  /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs. If
+  /// it was not up, it is a start that fails.
+  void on_crashed(const std::string& parent, bool was_up);
+  /// These have become live.
+  void on_inserted(const std::vector<std::string>& ids);
+  /// These have ceased to be.
+  void on_removed(const std::vector<std::string>& ids);
+  /// `knows_all`: nobody's news are missing here.
+  void tick(bool knows_all);
+  Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
+
+ private:
+  void end(const Child& child, bool durable_too = false);
+  void note_lost(const std::string& parent, Time due);
+  bool end_orphans(const std::string& parent);
+  bool is_ours(const Child& child) const;
+
+  Context& ctx_;
+  Registry& registry_;
+  RegistrySync& registry_sync_;
+  Durables& durables_;
+  std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
+  Time look_due_{kNever};
+};
+
+}  // namespace processhub::protocol

@@ -1,0 +1,494 @@
+#include "core/protocol/requests/requests.hpp"
+
+#include <algorithm>
+#include <span>
+
+#include "core/api/metadata.hpp"
+#include "core/base/text/shortened.hpp"
+
+namespace processhub::protocol {
+
+Requests::Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
+                   OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine)
+    : ctx_(context),
+      registry_(registry),
+      membership_(membership),
+      registry_sync_(registry_sync),
+      owners_(owners),
+      placement_(placement),
+      durables_(durables),
+      quarantine_(quarantine) {}
+
+std::uint32_t Requests::open_op(Kind kind, Token token, std::chrono::milliseconds timeout) {
+  auto id = ++last_op_;
+  auto& op = ops_[id];
+  op.kind = kind;
+  op.token = token;
+  op.deadline = ctx_.now + timeout;
+  return id;
+}
+
+// -- start
+// ---------------------------------------------------------------------------------------------------------------
+
+void Requests::on(event::StartChildren start) {
+  auto id = open_op(Kind::start, start.token, start.options.timeout);
+  auto& op = ops_[id];
+  op.start.specs = std::move(start.specs);
+  op.start.valid = start.valid;
+  if (start.brought) op.start.brought = std::move(*start.brought);
+  op.items.reserve(op.start.specs.size());
+  op.start.result.children = std::move(start.answers);
+  op.start.result.children.resize(op.start.specs.size());
+  op.start.options = std::move(start.options);
+  if (op.start.specs.empty()) ctx_.log(LogPart::children, LogLevel::warn, "a start names no children");
+  touched_.push_back(id);
+}
+
+/// Validates a slice. False: a spec is wrong, the request has ended and nothing was started.
+bool Requests::check_specs(std::uint32_t id, Op& op, std::size_t& budget) {
+  for (; budget > 0 && op.pass.checked < op.start.specs.size(); --budget, ++op.pass.checked) {
+    auto& spec = op.start.specs[op.pass.checked];
+    Result<void> good;
+    if (!op.start.valid) {
+      apply(op.start.options, spec);
+      good = validate(spec);
+    }
+    const auto longest = std::min(ctx_.config.max_message_size, ctx_.config.link_ring_bytes) / 2;
+    if (const auto size = spec.args.bytes().size(); good && size > longest) {
+      good = Error{ErrorCode::invalid, "args of '" + spec.id + "' have " + std::to_string(size) +
+                                           " bytes, more than half of max_message_size or link_ring_bytes"};
+    }
+    if (good && owners_.has_eligible()) good = owners_.check(spec);
+    if (good && !op.start.valid && !op.seen.insert(spec.id)) {
+      good = Error{ErrorCode::invalid, "id '" + spec.id + "' is given twice"};
+    }
+    if (!good) {
+      ctx_.emit(effect::CompleteStart{op.token, good.error()});
+      let_go(op);
+      ops_.erase(id);
+      return false;
+    }
+  }
+  return true;
+}
+
+Child* Requests::create(ChildSpec&& spec, std::uint32_t op, bool here) {
+  const auto self = ctx_.self();
+  const auto owners = here ? std::span(&self, 1) : owners_.find_new(spec);
+  if (owners.empty()) return nullptr;
+  const auto uid = new_uid();
+  registry_sync_.add_spec(
+      counted(SpecRecord{uid, SharedSpec(std::move(spec)), {owners.begin(), owners.end()}}));
+  auto* child = registry_.find(uid);
+  if (child != nullptr) child->op = op;
+  return child;
+}
+
+std::string Requests::why_nobody(const ChildSpec& spec) const {
+  const auto good = owners_.check(spec);
+  return good ? owners_.nobody_has(spec) : good.error().message;
+}
+
+Requests::Item& Requests::add_item(Op& op, std::string id) {
+  auto& told = op.kind == Kind::start ? op.start.result.children[op.items.size()].id
+                                      : op.stop.result.children.emplace_back().id;
+  told = std::move(id);
+  ++op.open;
+  return op.items.emplace_back();
+}
+
+bool Requests::is_stopping(const Child& child) const {
+  const auto op = ops_.find(child.op);
+  return op != ops_.end() && op->second.kind == Kind::stop;
+}
+
+/// Nothing: it has none, or one that lives.
+std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
+  if (spec.parent.empty()) return {};
+  const auto what = "child '" + spec.id + "': its parent '" + spec.parent + "' ";
+  const auto* parent = registry_.winner(spec.parent);
+  if (parent == nullptr)
+    return Error{ErrorCode::no_such_child,
+                 what + "does not exist; in one call it stands before its children"};
+  if (is_stopping(*parent)) return Error{ErrorCode::stopped, what + "is being stopped"};
+  return {};
+}
+
+void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
+  add_item(op, spec.id).announced = op.items.size() < op.pass.announced;
+  const auto at = op.items.size() - 1;
+  auto* living =
+      op.start.options.check_existing || op.start.options.ensure ? registry_.winner(spec.id) : nullptr;
+  if (living != nullptr && !op.start.options.ensure)
+    return item_done(
+        op, at,
+        Error{ErrorCode::already_started, "child '" + spec.id + "' lives already" +
+                                              (living->value->quarantined() ? ", in quarantine" : "")});
+  if (living == nullptr) return create_item(id, op, at, std::move(spec));
+  op.start.kept.emplace(at, std::move(spec));
+  follow(id, op, at, *living);
+}
+
+void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec&& spec) {
+  const auto brought = op.start.brought.extract(spec.id);
+  // What is brought has lived, perhaps without its parent.
+  if (auto problem = parent_problem(spec); problem && brought.empty())
+    return item_done(op, at, std::move(problem));
+  if (!std::exchange(op.items[at].announced, true)) ctx_.hook(hook::PreChildrenStart{{spec.id}});
+  auto* child = create(std::move(spec), id, !brought.empty());
+  if (child != nullptr && !brought.empty()) placement_.bring(child->uid, brought.mapped());
+  if (child == nullptr && owners_.has_eligible()) {
+    // NOLINTNEXTLINE(bugprone-use-after-move): a spec that nobody can run stays
+    return item_done(op, at, Error{ErrorCode::start_failed, owners_.nobody_has(spec)});
+  }
+  if (child == nullptr) {
+    return item_done(
+        op, at,
+        Error{ErrorCode::stopped, "no node may own '" + id_of(op, at) + "': all are joining or leaving"});
+  }
+  op.items[at].uid = child->uid;
+  op.items[at].followed = false;
+  op.index.set(child->uid, static_cast<std::uint32_t>(at));
+}
+
+/// The item is done when this child runs, whoever started it. A failed child is tried again, unless that
+/// would cost another node.
+void Requests::follow(std::uint32_t id, Op& op, std::size_t at, Child& child) {
+  op.items[at].uid = child.uid;
+  op.items[at].followed = true;
+  op.index.set(child.uid, static_cast<std::uint32_t>(at));
+  followers_[child.uid].push_back(id);
+  if (child.value->failed && !child.value->quarantined())
+    registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
+  look_at(id, child);
+}
+
+void Requests::unfollow(std::uint32_t id, const Uid& uid) {
+  const auto found = followers_.find(uid);
+  if (found == followers_.end()) return;
+  auto& ids = found->second;
+  ids.erase(std::remove(ids.begin(), ids.end(), id), ids.end());
+  if (ids.empty()) followers_.erase(found);
+}
+
+/// Children that ended before they ran: another one of the id counts, or they are started anew.
+void Requests::ensure_again(std::uint32_t id, Op& op) {
+  op.publication = 0;
+  op.start.published.clear();
+  for (const auto at : std::exchange(op.start.again, {})) {
+    if (op.items[at].done) continue;
+    const auto before = op.items[at].uid;
+    op.index.erase(before);
+    detach(id, op.items[at]);
+    auto kept = op.start.kept.extract(at);
+    if (auto* living = registry_.winner(id_of(op, at))) {
+      if (kept) op.start.kept.insert(std::move(kept));
+      follow(id, op, at, *living);
+    } else if (kept) {
+      create_item(id, op, at, std::move(kept.mapped()));
+    } else {
+      item_done(op, at, Error{ErrorCode::stopped, "'" + id_of(op, at) + "' was stopped before it ran"});
+    }
+  }
+}
+
+/// With a leader that says how busy the nodes are. A silent one is not waited for: the last it said will do.
+bool Requests::awaits_places(std::uint32_t id, Op& op) {
+  constexpr Duration kPatience = std::chrono::milliseconds(200);
+  if (!std::exchange(op.start.asked, true) && owners_.ask_for_places(id, op.start.specs.size()))
+    op.start.answer_until = ctx_.now + kPatience;
+  return op.start.answer_until != kNoAnswer;
+}
+
+void Requests::on_load_told(std::uint32_t id) {
+  const auto op = ops_.find(id);
+  if (op == ops_.end() || op->second.start.answer_until == kNoAnswer) return;
+  op->second.start.answer_until = kNoAnswer;
+  touched_.push_back(id);
+}
+
+/// Names as many as begin in this slice. Of those that are ensured nobody knows yet whether they start.
+void Requests::announce_starts(Op& op, std::size_t& budget) {
+  if (op.start.options.ensure) return;
+  const auto until = op.pass.next + std::min(budget, op.start.specs.size() - op.pass.next);
+  hook::PreChildrenStart pre;
+  pre.ids.reserve(until - op.pass.next);
+  for (; op.pass.announced < until; ++op.pass.announced)
+    pre.ids.push_back(op.start.specs[op.pass.announced].id);
+  if (!pre.ids.empty()) ctx_.hook(std::move(pre));
+}
+
+void Requests::begin_starts(std::uint32_t id, Op& op, std::size_t& budget) {
+  op.seen = {};  // it refers to ids that are moved from now on
+  announce_starts(op, budget);
+  for (; budget > 0 && op.pass.next < op.start.specs.size(); --budget)
+    begin_start(id, op, std::move(op.start.specs[op.pass.next++]));
+  op.start.published.emplace_back(op.items.size(), registry_sync_.flush_specs());
+  op.begun = op.pass.next == op.start.specs.size();
+}
+
+void Requests::on_start_failed(const Uid& uid, const std::string& why) {
+  auto* child = registry_.find(uid);
+  if (child == nullptr || child->op == 0) return;
+  auto it = ops_.find(child->op);
+  if (it == ops_.end() || it->second.kind != Kind::start) return;
+  const auto item = it->second.index.find(uid);
+  if (item == kNoNumber) return;
+  auto id = it->first;
+  // Its rows came first, and say that it runs by now: a copy was tried again.
+  if (it->second.items[item].done) return;
+  detach(id, it->second.items[item]);
+  registry_sync_.remove_spec(uid);
+  item_done(it->second, item, Error{ErrorCode::start_failed, why});
+  touched_.push_back(id);
+}
+
+// -- stop
+// ----------------------------------------------------------------------------------------------------------------
+
+void Requests::on(event::StopChildren stop) {
+  auto id = open_op(Kind::stop, stop.token, stop.options.timeout);
+  auto& op = ops_[id];
+  op.stop.select = stop.select;
+  op.stop.ids = std::move(stop.values);
+  if (op.stop.select != event::Select::ids) op.stop.ids.resize(1);  // the prefix or the tag
+  op.items.reserve(op.stop.ids.size());
+  op.stop.result.children.reserve(op.stop.ids.size());
+  touched_.push_back(id);
+}
+
+bool Requests::stopped_everywhere(const Child& child) const {
+  return std::none_of(child.entries().begin(), child.entries().end(),
+                      [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
+}
+
+/// The item of a child that is to end.
+std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
+  const auto uid = child.uid;
+  if (const auto known = op.index.find(uid); known != kNoNumber) return known;
+  // Nobody has said how many a prefix or a parent has, and to move a million would hold up the loop. Memory
+  // that is not written to costs nothing.
+  if (op.items.size() >= kSlice && op.items.size() == op.items.capacity()) {
+    op.items.reserve(op.items.size() + registry_.live_count());
+    op.stop.result.children.reserve(op.items.capacity());
+  }
+  if (op.token != 0) quarantine_.release(child.spec->spec.id);
+  if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
+  add_item(op, std::string(child.spec->spec.id)).uid = uid;
+  const auto at = op.items.size() - 1;
+  for (const auto& e : child.entries())
+    if (e.listed() && membership_.is_up(e.node))
+      op.stop.result.children.back().nodes.emplace_back(e.node.name());
+  op.index.set(uid, static_cast<std::uint32_t>(at));
+  if (const auto other = ops_.find(child.op); child.op != 0 && other != ops_.end()) {
+    if (other->second.kind == Kind::stop) {  // that one waits for what belongs to it, and so does this one
+      op.items[at].followed = true;
+      followers_[uid].push_back(id);
+      return at;
+    }
+    // A start of it is still open: this stop ends it.
+    const auto item = other->second.index.find(uid);
+    if (item != kNoNumber && !other->second.items[item].done) {
+      item_done(other->second, item, Error{ErrorCode::stopped, "stopped before it ran"});
+      touched_.push_back(other->first);
+    }
+  }
+  child.op = id;
+  return at;
+}
+
+void Requests::begin_stop(std::uint32_t id, Op& op, const std::string& child_id) {
+  const auto slots = registry_.all_of(child_id);
+  if (slots.empty()) {
+    add_item(op, child_id);
+    return stop_missing(op, op.items.size() - 1);
+  }
+  for (const auto slot : slots) {
+    auto* child = registry_.at(slot);
+    if (child == nullptr) continue;
+    const bool met = op.index.contains(child->uid);
+    const auto at = add_stop(id, op, *child);
+    if (met || op.items[at].followed) continue;
+    if (registry_.parents().empty()) {
+      placement_.remove(*child);
+    } else {
+      op.stop.family.below[at] = 1;
+      op.stop.family.todo.emplace_back(at, 0);
+    }
+  }
+}
+
+/// `item` is `of`, or has it below itself.
+bool Requests::is_above(const Op& op, std::size_t item, std::size_t of) {
+  while (item != of) {
+    const auto up = op.stop.family.above.find(of);
+    if (up == op.stop.family.above.end()) return false;
+    of = up->second;
+  }
+  return true;
+}
+
+/// Nothing more comes below the item, or one that was there has ended.
+void Requests::release(Op& op, std::size_t item) {
+  if (--op.stop.family.below[item] == 0) op.stop.family.ready.push_back(item);
+}
+
+/// Looks for what belongs to the children that are stopped; it goes first, the deepest before the others.
+void Requests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) {
+  auto& family = op.stop.family;
+  while (budget > 0 && !family.todo.empty()) {
+    const auto [at, from] = family.todo.back();
+    family.todo.pop_back();
+    const auto slots = registry_.children_of(id_of(op, at), from, budget);
+    if (slots.empty()) {
+      release(op, at);
+      --budget;
+      continue;
+    }
+    family.todo.emplace_back(at, slots.back() + 1);
+    for (const auto slot : slots) {
+      --budget;
+      auto* child = registry_.at(slot);
+      if (op.stop.spares_durable && child->durable()) continue;
+      const bool met = op.index.contains(child->uid);
+      const auto below = add_stop(id, op, *child);
+      if (op.items[below].done || family.above.contains(below) || (met && is_above(op, below, at))) continue;
+      family.above[below] = at;
+      ++family.below[at];
+      if (met || op.items[below].followed) continue;
+      family.below[below] = 1;
+      family.todo.emplace_back(below, 0);
+    }
+  }
+}
+
+void Requests::stop_ready(Op& op) {
+  op.publication = 0;
+  for (const auto at : std::exchange(op.stop.family.ready, {})) {
+    auto* child = registry_.find(op.items[at].uid);
+    if (child != nullptr && child->spec) placement_.remove(*child);
+  }
+}
+
+void Requests::end_family(const std::string& id) { on(event::StopChildren{0, event::Select::ids, {id}, {}}); }
+
+std::uint32_t Requests::end_all(std::vector<std::string> ids) {
+  StopOptions options;
+  options.timeout += std::chrono::milliseconds(ids.size());
+  on(event::StopChildren{0, event::Select::ids, std::move(ids), options});
+  ops_.at(last_op_).stop.spares_durable = true;
+  return last_op_;
+}
+
+/// By parent, prefix or tag: `next` goes through the registry.
+void Requests::begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget) {
+  const auto key = op.stop.ids.front();
+  if (op.stop.select == event::Select::parent) {
+    if (op.items.empty() && registry_.all_of(key).empty() && registry_.children_of(key, 0, 1).empty()) {
+      add_item(op, key);
+      op.begun = true;
+      return item_done(op, 0, Error{ErrorCode::no_such_child, "no child '" + shortened(key) + "'"});
+    }
+    const auto slots = registry_.children_of(key, static_cast<Slot>(op.pass.next), budget);
+    for (const auto slot : slots) {
+      --budget;
+      begin_stop(id, op, std::string(registry_.at(slot)->spec->spec.id));
+      op.pass.next = slot + 1;
+    }
+    op.begun = slots.empty() && budget > 0 && op.stop.family.todo.empty();
+    return;
+  }
+  for (; budget > 0 && op.pass.next < registry_.slot_end(); --budget, ++op.pass.next) {
+    const auto* child = registry_.at(static_cast<Slot>(op.pass.next));
+    if (child == nullptr || !child->spec) continue;
+    const auto& spec = child->spec->spec;
+    bool chosen = op.stop.select == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key;
+    if (chosen) begin_stop(id, op, std::string(spec.id));
+  }
+  op.begun = op.pass.next >= registry_.slot_end() && op.stop.family.todo.empty();
+}
+
+void Requests::begin_stops(std::uint32_t id, Op& op, std::size_t& budget) {
+  gather_family(id, op, budget);
+  if (!op.stop.family.todo.empty()) return;
+  if (op.stop.select != event::Select::ids) return begin_stops_of(id, op, budget);
+  for (; budget > 0 && op.pass.next < op.stop.ids.size(); --budget, ++op.pass.next) {
+    if (const auto soon = op.pass.next + kPrefetchAhead; soon < op.stop.ids.size()) {
+      op.seen.prefetch(op.stop.ids[soon]);
+      registry_.expect(op.stop.ids[soon]);
+    }
+    if (op.seen.insert(op.stop.ids[op.pass.next])) begin_stop(id, op, op.stop.ids[op.pass.next]);
+  }
+  op.begun = op.pass.next == op.stop.ids.size() && op.stop.family.todo.empty();
+}
+
+// -- values
+// --------------------------------------------------------------------------------------------------------------
+
+void Requests::change_value(Token token, const std::string& child_id,
+                            const std::function<SpecValue(const SpecValue&)>& edit) {
+  auto* child = registry_.winner(child_id);
+  if (child == nullptr) {
+    return ctx_.emit(effect::CompleteVoid{
+        token, Error{ErrorCode::no_such_child, "no child '" + shortened(child_id) + "'"}});
+  }
+  registry_sync_.set_value(child->uid, edit(*child->value));
+  durables_.on_edited(*child);
+  auto id = open_op(Kind::change, token, std::chrono::seconds(10));
+  ops_[id].begun = true;
+  ops_[id].changed = child->uid;
+  touched_.push_back(id);
+}
+
+void Requests::on(event::UpdateMetadata update) {
+  if (auto good = check_metadata(update.metadata); !good)
+    return ctx_.emit(effect::CompleteVoid{update.token, good});
+  change_value(update.token, update.id,
+               [&](const SpecValue& v) { return v.noted_as(std::move(update.metadata), ctx_.self()); });
+}
+
+/// Where it shall go, or why it cannot.
+Result<NodeId> Requests::move_target(const event::MigrateChild& migrate, const Child* child) const {
+  if (child == nullptr) return {ErrorCode::no_such_child, "no child '" + shortened(migrate.id) + "'"};
+  if (child->value->failed) return {ErrorCode::invalid, "'" + migrate.id + "' is failed: restart it first"};
+  if (child->op != 0) return {ErrorCode::invalid, "'" + migrate.id + "' is being started, stopped or moved"};
+  return owners_.target(migrate.node, *child);
+}
+
+/// A wish that travels with the spec: the reconciler does the rest, on whichever node that is.
+void Requests::on(event::MigrateChild migrate) {
+  auto* child = registry_.winner(migrate.id);
+  const auto target = move_target(migrate, child);
+  if (!target) return ctx_.emit(effect::CompleteVoid{migrate.token, target.error()});
+  auto id = open_op(Kind::move, migrate.token, migrate.timeout);
+  auto& op = ops_[id];
+  op.target = *target;
+  op.begun = true;
+  op.pass.rechecked = 0;
+  add_item(op, std::move(migrate.id)).uid = child->uid;
+  op.index.set(child->uid, 0);
+  child->op = id;
+  auto value = child->value->next(ctx_.self());
+  value.placement = *target;
+  registry_sync_.set_value(child->uid, value);
+  touched_.push_back(id);
+}
+
+/// Of one that does not run here.
+void Requests::on(event::RestartChild restart) {
+  const auto* child = registry_.winner(restart.id);
+  if (child != nullptr && !child->value->failed) {
+    const auto at = std::find_if(child->entries().begin(), child->entries().end(),
+                                 [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
+    const auto where = at == child->entries().end() ? " does not run now, and is not failed"
+                       : at->node == ctx_.self()    ? " starts or ends here just now"
+                                                    : " runs on " + std::string(at->node.name());
+    return ctx_.emit(
+        effect::CompleteVoid{restart.token, Error{ErrorCode::moved, "'" + restart.id + "'" + where}});
+  }
+  quarantine_.release(restart.id);
+  change_value(restart.token, restart.id, [&](const SpecValue& v) { return v.without_failure(ctx_.self()); });
+}
+
+}  // namespace processhub::protocol

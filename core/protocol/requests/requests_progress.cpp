@@ -1,0 +1,368 @@
+// How open requests end: children that run or are gone, confirmations, deadlines, roll-back.
+#include <algorithm>
+#include <utility>
+
+#include "core/api/call_status.hpp"
+#include "core/base/mutation.hpp"
+#include "core/base/text/shortened.hpp"
+#include "core/protocol/requests/requests.hpp"
+
+namespace processhub::protocol {
+
+std::optional<Error>& Requests::error_of(Op& op, std::size_t item) {
+  return op.kind == Kind::start ? op.start.result.children[item].error : op.stop.result.children[item].error;
+}
+
+const std::string& Requests::id_of(const Op& op, std::size_t item) const {
+  return op.kind == Kind::start ? op.start.result.children[item].id : op.stop.result.children[item].id;
+}
+
+void Requests::item_done(Op& op, std::size_t item, std::optional<Error> error) {
+  if (op.items[item].done) return;
+  op.items[item].done = true;
+  --op.open;
+  if (!error) return;
+  error_of(op, item) = std::move(error);
+  ++op.failed;
+}
+
+void Requests::detach(std::uint32_t id, const Item& item) {
+  if (item.followed) return unfollow(id, item.uid);
+  auto* child = item.uid ? registry_.find(item.uid) : nullptr;
+  if (child == nullptr || child->op != id) return;
+  child->op = 0;
+  registry_.release_if_empty(*child);
+}
+
+void Requests::on_child_changed(Child& child) {
+  if (child.op != 0) look_at(child.op, child);
+  if (followers_.empty()) return;
+  const auto found = followers_.find(child.uid);
+  if (found == followers_.end()) return;
+  for (const auto id : SmallVector<std::uint32_t, 1>(found->second)) look_at(id, child);
+}
+
+void Requests::look_at(std::uint32_t id, Child& child) {
+  auto it = ops_.find(id);
+  if (it == ops_.end()) return;
+  auto& op = it->second;
+  const auto item = op.index.find(child.uid);
+  if (item == kNoNumber || op.items[item].done) return;
+  if (op.kind == Kind::move) on_moving_changed(op, item, child);
+  if (op.kind == Kind::stop) on_stopping_changed(op, item, child);
+  if (op.kind == Kind::start) on_starting_changed(op, item, child);
+  if (op.open == 0 || !op.start.again.empty() || !op.stop.family.ready.empty()) touched_.push_back(id);
+}
+
+void Requests::on_stopping_changed(Op& op, std::size_t item, const Child& child) {
+  const bool erasing = durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
+  if (child.spec || !stopped_everywhere(child) || erasing) return;
+  item_done(op, item, std::nullopt);
+  if (const auto up = op.stop.family.above.find(item); up != op.stop.family.above.end())
+    release(op, up->second);
+}
+
+/// "No such child" is taken for "it is gone". A durable one is not, until the store has erased it.
+void Requests::stop_missing(Op& op, std::size_t item) {
+  const auto& id = id_of(op, item);
+  if (registry_.winner(id) != nullptr)
+    return item_done(op, item,
+                     Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
+  if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
+  // Only its crash mark is left.
+  if (op.token != 0 && quarantine_.release(id)) return item_done(op, item, std::nullopt);
+  item_done(op, item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
+}
+
+void Requests::on_looked_for() {
+  for (auto& [id, op] : ops_) {
+    if (op.stop.unsure.empty()) continue;
+    for (const auto item : std::exchange(op.stop.unsure, {})) stop_missing(op, item);
+    touched_.push_back(id);
+  }
+}
+
+void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child) {
+  const bool followed = op.items[item].followed;
+  const auto runs = [this](const Entry& e) {
+    return e.state == InstanceState::running && membership_.is_up(e.node);
+  };
+  if (!child.spec) {
+    if (op.start.options.ensure) return op.start.again.push_back(item);
+    return item_done(op, item,
+                     Error{ErrorCode::already_started, "another start of '" + id_of(op, item) + "' won"});
+  }
+  if (followed ? child.value->failed : child.value->quarantined())
+    return item_done(op, item, Error{ErrorCode::start_failed, child.value->why});
+  const auto running =
+      static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
+  const auto wanted = followed ? 1 : std::min(child.owners().size(), child.spec->first.size());
+  // Only the active instance of a durable one makes its row in the store.
+  const bool stored = !child.durable() || child.latest([&](const Entry& e) {
+    return runs(e) && e.role != Role::passive;
+  }) != nullptr;
+  if (running > 0 && running >= wanted && stored) item_done(op, item, std::nullopt);
+}
+
+void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
+  const auto* entry = child.entry_of(op.target);
+  if (!child.spec) {
+    item_done(op, item, Error{ErrorCode::stopped, "'" + id_of(op, item) + "' was stopped before it moved"});
+  } else if (!membership_.is_up(op.target)) {
+    item_done(
+        op, item,
+        Error{ErrorCode::node_down, op.target.str() + " went before '" + id_of(op, item) + "' was there"});
+  } else if (entry != nullptr && entry->state == InstanceState::running && entry->role != Role::passive) {
+    item_done(op, item, std::nullopt);  // a replica that is there already has yet to be the active one
+  }
+}
+
+void Requests::on_view_changed() {
+  for (auto& [id, op] : ops_) {
+    touched_.push_back(id);
+    op.pass.rechecked = 0;
+  }
+}
+
+void Requests::recheck(Op& op, std::size_t& budget) {
+  for (; budget > 0 && op.pass.rechecked < op.items.size(); --budget, ++op.pass.rechecked) {
+    if (op.items[op.pass.rechecked].done) continue;
+    if (auto* child = registry_.find(op.items[op.pass.rechecked].uid)) on_child_changed(*child);
+  }
+}
+
+/// The newest publication that enough other nodes have.
+std::uint64_t Requests::confirmed() const {
+  constexpr auto kAll = ~std::uint64_t{0};
+  if (mutated(Mutation::answers_too_early)) return kAll;
+  std::vector<std::uint64_t> have;
+  for (const auto peer : membership_.up_peers()) have.push_back(registry_sync_.acknowledged(peer));
+  const auto needed = std::min<std::size_t>(have.size(), ctx_.config.spec_copies);
+  if (needed == 0) return kAll;
+  std::sort(have.rbegin(), have.rend());
+  return have[needed - 1];
+}
+
+/// Of a change of a durable child the store has one, too.
+bool Requests::copies_confirmed(const Op& op) const {
+  return confirmed() >= op.publication && !durables_.is_editing(op.changed);
+}
+
+/// Which one tells others of this item.
+std::uint64_t Requests::publication_of(const Op& op, std::size_t item) {
+  const auto in = std::partition_point(op.start.published.begin(), op.start.published.end(),
+                                       [&](const auto& part) { return part.first <= item; });
+  return in != op.start.published.end() ? in->second : op.publication;
+}
+
+/// The deadline passed: each child that did not get done is undone, so that a late start message finds
+/// nothing to start. The others stay, and so does a durable one: it may have answered somebody.
+bool Requests::time_out(Op& op, std::size_t& budget) {
+  const auto upto = confirmed();
+  const auto silence = durables_.silence();
+  const auto is_durable = [&](std::size_t item) {
+    const auto* child = registry_.find(op.items[item].uid);
+    return child != nullptr && child->durable();
+  };
+  const auto why = [&](std::size_t item) {
+    const auto& uid = op.items[item].uid;
+    const bool erased = op.kind == Kind::stop && (!uid || durables_.is_erasing(uid));
+    return !silence.empty() && (erased || is_durable(item)) ? ", " + silence : std::string();
+  };
+  const auto error = [&](std::size_t item, bool done) {
+    const auto* verb = op.kind == Kind::start ? "start" : op.kind == Kind::stop ? "stop" : "move";
+    return Error{
+        ErrorCode::timeout,
+        done ? "too few nodes confirmed the " + std::string(verb) + " of '" + id_of(op, item) + "' in time"
+             : "'" + id_of(op, item) + "' did not " + verb + " in time" + why(item)};
+  };
+  for (; budget > 0 && !op.begun && op.pass.next < op.start.specs.size(); --budget)
+    add_item(op, op.start.specs[op.pass.next++].id);
+  if (op.stop.select == event::Select::ids)
+    for (; budget > 0 && !op.begun && op.pass.next < op.stop.ids.size(); --budget)
+      add_item(op, op.stop.ids[op.pass.next++]);
+  if (budget == 0) return false;
+  // Those that were not found yet have no item that would fail.
+  if (op.stop.select != event::Select::ids && !op.begun) add_item(op, op.stop.ids.front());
+  op.begun = true;
+  for (; budget > 0 && op.pass.timed_out < op.items.size(); --budget, ++op.pass.timed_out) {
+    auto& item = op.items[op.pass.timed_out];
+    const bool done = item.done;
+    if (done &&
+        (!item.uid || error_of(op, op.pass.timed_out) || publication_of(op, op.pass.timed_out) <= upto))
+      continue;
+    if (done) ++op.open;
+    item.done = false;
+    item_done(op, op.pass.timed_out,
+              error(op.pass.timed_out, done));  // first: the removal would be taken for a lost conflict
+    if (op.kind == Kind::start && item.uid && !item.followed && !is_durable(op.pass.timed_out))
+      registry_sync_.remove_spec(item.uid);
+  }
+  return op.pass.timed_out == op.items.size();
+}
+
+/// True when nothing (more) is to be undone.
+bool Requests::roll_back(Op& op, std::size_t& budget) {
+  if (op.kind != Kind::start || op.start.options.on_failure != OnFailure::rollback || op.failed == 0)
+    return true;
+  op.start.result.rolled_back = true;
+  for (; budget > 0 && op.pass.rolled_back < op.items.size(); --budget, ++op.pass.rolled_back) {
+    const auto& item = op.items[op.pass.rolled_back];
+    if (!item.uid || item.followed || registry_.find(item.uid) == nullptr) continue;
+    registry_sync_.remove_spec(item.uid);
+    auto& error = error_of(op, op.pass.rolled_back);
+    if (error) continue;
+    error = Error{ErrorCode::rolled_back, "undone: another child of the call failed"};
+    ++op.failed;
+  }
+  return op.pass.rolled_back == op.items.size();
+}
+
+void Requests::tell_start(Op& op, std::size_t item, hook::ChildrenStarted& started,
+                          hook::PostChildrenStart& ended) {
+  const auto* child = registry_.find(op.items[item].uid);
+  auto& told = op.start.result.children[item];
+  const bool announced = op.items[item].announced;
+  if (announced) ended.ids.push_back(told.id);
+  if (announced && told.error) ended.failed.push_back(told.id);
+  if (child == nullptr || told.error) return;
+  for (const auto& e : child->entries()) {
+    if (e.listed() && membership_.is_up(e.node))
+      told.instances.push_back({child->worker(e), e.role, e.state, e.generation()});
+  }
+  if (!op.items[item].followed) started.ids.push_back(told.id);
+}
+
+/// A million small pieces that are freed at once, on whichever thread, stall the heap of this one.
+void Requests::forget_stop(Op& op, std::size_t item) {
+  op.stop.family.above.erase(item);
+  op.stop.family.below.erase(item);
+  if (op.token == 0) std::exchange(op.stop.result.children[item], {});  // nobody reads it
+}
+
+/// Completes the answer, and lets go of the children.
+bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
+  hook::ChildrenStarted started;
+  hook::PostChildrenStart ended;
+  if (op.kind == Kind::start)
+    for (auto* ids : {&started.ids, &ended.ids})
+      ids->reserve(std::min(budget, op.items.size() - op.pass.told));
+  for (; budget > 0 && op.pass.told < op.items.size(); --budget, ++op.pass.told) {
+    if (op.kind == Kind::start) tell_start(op, op.pass.told, started, ended);
+    if (op.kind == Kind::stop) forget_stop(op, op.pass.told);
+    detach(id, op.items[op.pass.told]);
+  }
+  if (!started.ids.empty()) ctx_.hook(std::move(started));
+  if (!ended.ids.empty()) ctx_.hook(std::move(ended));
+  return op.pass.told == op.items.size();
+}
+
+void Requests::finish(std::uint32_t id, Op& op) {
+  op.start.result.status = op.stop.result.status = status_by(op.failed, op.items.size());
+  if (op.kind == Kind::start) ctx_.emit(effect::CompleteStart{op.token, std::move(op.start.result)});
+  if (op.kind == Kind::stop && op.token != 0)
+    ctx_.emit(effect::CompleteStop{op.token, std::move(op.stop.result)});
+  if (op.token == 0 && op.stop.result.children.size() > kSlice)
+    ctx_.emit(effect::Discard{{}, {}, std::move(op.stop.result.children)});
+  // It has ended by itself, whatever became of what belonged to it.
+  auto* ended = op.kind == Kind::stop && op.token == 0 ? registry_.find(op.items.front().uid) : nullptr;
+  if (ended != nullptr && ended->spec) placement_.remove(*ended);
+  if (op.kind == Kind::move) {
+    auto& error = op.stop.result.children.front().error;
+    ctx_.emit(effect::CompleteVoid{op.token, error ? Result<void>(std::move(*error)) : Result<void>{}});
+  }
+  if (op.kind == Kind::change) {
+    const bool good = copies_confirmed(op);
+    const std::string who = durables_.is_editing(op.changed) ? "the store has not" : "too few nodes";
+    const Error late{ErrorCode::timeout, who + " confirmed the change in time"};
+    ctx_.emit(effect::CompleteVoid{op.token, good ? Result<void>{} : Result<void>{late}});
+  }
+  ops_.erase(id);
+}
+
+/// What was asked for is not needed any more. To free a million specs would hold up the loop.
+void Requests::let_go(Op& op) {
+  op.seen = {};  // it refers to them
+  effect::Discard asked{std::exchange(op.start.specs, {}), std::exchange(op.stop.ids, {})};
+  if (asked.specs.size() + asked.ids.size() > kSlice) ctx_.emit(std::move(asked));
+}
+
+/// A slice of one request; false if more is to do at once.
+bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
+  if (!op.start.again.empty()) ensure_again(id, op);
+  if (!op.stop.family.ready.empty()) stop_ready(op);
+  if (op.late) {
+    if (op.publication == 0) op.publication = registry_sync_.flush_specs();
+    if (!time_out(op, budget)) return false;
+  } else if (!op.begun) {
+    if (op.kind == Kind::start && !check_specs(id, op, budget)) return true;
+    if (op.kind == Kind::start && op.pass.checked == op.start.specs.size()) {
+      if (awaits_places(id, op)) return true;
+      begin_starts(id, op, budget);
+    }
+    if (op.kind == Kind::stop) begin_stops(id, op, budget);
+    if (!op.stop.family.ready.empty()) stop_ready(op);
+    if (!op.begun) return false;
+  }
+  let_go(op);
+  recheck(op, budget);
+  if (op.publication == 0) op.publication = registry_sync_.flush_specs();
+  if (!op.late && (op.open > 0 || !copies_confirmed(op))) return op.pass.rechecked >= op.items.size();
+  if (!roll_back(op, budget) || !tell(id, op, budget)) return false;
+  finish(id, op);
+  return true;
+}
+
+bool Requests::work(std::size_t budget) {
+  if (recheck_acks_) {
+    recheck_acks_ = false;
+    for (const auto& [id, op] : ops_)
+      if (op.begun && op.open == 0) touched_.push_back(id);
+  }
+  auto ids = std::exchange(touched_, {});
+  std::sort(ids.begin(), ids.end());
+  ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
+  for (auto id : ids) {
+    auto it = ops_.find(id);
+    if (it != ops_.end() && !advance(id, it->second, budget)) touched_.push_back(id);
+  }
+  return !touched_.empty();
+}
+
+void Requests::tick() {
+  for (auto& [id, op] : ops_) {
+    if (op.start.answer_until != kNoAnswer && ctx_.now >= op.start.answer_until) on_load_told(id);
+    if (op.late || ctx_.now < op.deadline) continue;
+    op.late = true;
+    touched_.push_back(id);
+  }
+}
+
+Time Requests::next_deadline() const {
+  if (!touched_.empty()) return Time::zero();
+  Time due = kNever;
+  for (const auto& [id, op] : ops_) {
+    due = std::min(due, op.deadline);
+    if (op.start.answer_until != kNoAnswer) due = std::min(due, op.start.answer_until);
+  }
+  return due;
+}
+
+void Requests::give_up(Op& op, const Error& error) {
+  if (op.kind == Kind::stop && op.token != 0) ctx_.emit(effect::CompleteStop{op.token, error});
+  if (op.kind == Kind::change || op.kind == Kind::move) ctx_.emit(effect::CompleteVoid{op.token, error});
+  if (op.kind != Kind::start) return;
+  hook::PostChildrenStart ended;
+  for (; op.pass.told < op.items.size(); ++op.pass.told)
+    if (op.items[op.pass.told].announced) ended.ids.push_back(op.start.result.children[op.pass.told].id);
+  ended.failed = ended.ids;
+  if (!ended.ids.empty()) ctx_.hook(std::move(ended));
+  ctx_.emit(effect::CompleteStart{op.token, error});
+}
+
+void Requests::fail_all(const Error& error) {
+  for (auto& [id, op] : ops_) give_up(op, error);
+  ops_.clear();
+}
+
+}  // namespace processhub::protocol

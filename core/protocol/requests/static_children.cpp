@@ -1,0 +1,314 @@
+#include "core/protocol/requests/static_children.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hash.hpp"
+#include "core/protocol/published.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+
+std::uint64_t spec_hash(const ChildSpec& spec) {
+  Bytes bytes;
+  Writer w(bytes);
+  put(w, SharedSpec(spec));
+  return hash64(bytes);
+}
+
+std::uint64_t value_hash(const StaticValue& v) {
+  return (hash64(v.id) ^ v.spec_hash) * 0x9E3779B97F4A7C15ULL + (v.version << 1 | (v.stopped ? 1 : 0)) +
+         v.writer.hash();
+}
+
+}  // namespace
+
+StaticChildren::StaticChildren(Context& context, Registry& registry, Membership& membership,
+                               RegistrySync& registry_sync, Requests& requests, Durables& durables)
+    : ctx_(context),
+      registry_(registry),
+      membership_(membership),
+      registry_sync_(registry_sync),
+      requests_(requests),
+      durables_(durables) {
+  for (const auto& spec : ctx_.config.static_children) {
+    declared_.push_back(hash64(spec.id));
+    spec_hashes_.push_back(spec_hash(spec));
+  }
+  std::sort(declared_.begin(), declared_.end());
+}
+
+void StaticChildren::merge(const StaticValue& value) {
+  auto& mine = values_[value.id];
+  if (std::pair(value.version, value.writer) <= std::pair(mine.version, mine.writer)) return;
+  if (mine.version > 0) digest_ -= value_hash(mine);
+  mine = value;
+  digest_ += value_hash(mine);
+  changed_ = true;
+}
+
+std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std::size_t most) const {
+  std::vector<StaticValue> out;
+  for (auto it = values_.upper_bound(id); it != values_.end() && out.size() < most; ++it)
+    out.push_back(it->second);
+  return out;
+}
+
+void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped) {
+  StaticValue v{id, hash, stopped, 1, ctx_.self()};
+  if (auto it = values_.find(id); it != values_.end()) v.version = it->second.version + 1;
+  merge(v);
+  registry_sync_.set_static(v);
+}
+
+bool StaticChildren::declares(std::string_view id) const {
+  return std::binary_search(declared_.begin(), declared_.end(), hash64(id));
+}
+
+void StaticChildren::on_removed(std::string_view id) {
+  auto it = values_.find(id);
+  if (it != values_.end()) {
+    if (!it->second.stopped) set(it->first, it->second.spec_hash, true);
+    return;
+  }
+  // A durable one that has outlived all nodes can be stopped before the files have been looked at.
+  if (!declares(id)) return;
+  const auto& all = ctx_.config.static_children;
+  const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
+  if (spec != all.end() && spec->durable) set(spec->id, spec_hash(*spec), true);
+}
+
+bool StaticChildren::is_wanted(std::string_view id) const {
+  const auto it = values_.find(id);
+  return it != values_.end() && !it->second.stopped;
+}
+
+/// Nobody has to hear of it from here: all read the same in the store.
+void StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
+  if (declares(spec.id)) stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
+}
+
+bool StaticChildren::ours_to_start(const std::string& id) const {
+  auto hash = hash64(id);
+  for (const auto& [node, member] : membership_.members()) {
+    if (membership_.is_up(node) && node.name() < ctx_.self().name() && member.may_declare(hash)) return false;
+  }
+  return true;
+}
+
+/// Tells once of a parent that is nowhere, which may be a slip of the pen.
+bool StaticChildren::awaits_parent(const ChildSpec& spec) {
+  if (spec.parent.empty() || registry_.winner(spec.parent) != nullptr) return false;
+  if (!declares(spec.parent) && unable_.insert(spec.id).second)
+    ctx_.log(LogPart::children, LogLevel::warn,
+             "the static child '" + spec.id + "' waits for its parent '" + spec.parent +
+                 "', which does not exist");
+  return true;
+}
+
+bool StaticChildren::somebody_declares(const std::string& id) const {
+  const auto hash = hash64(id);
+  const auto& members = membership_.members();
+  return declares(id) || std::any_of(members.begin(), members.end(), [&](const auto& m) {
+           return membership_.is_up(m.first) && m.second.may_declare(hash);
+         });
+}
+
+/// One node tells, and mends, what concerns no file.
+bool StaticChildren::is_first_node() const {
+  const auto peers = membership_.up_peers();
+  return std::all_of(peers.begin(), peers.end(),
+                     [&](NodeId peer) { return ctx_.self().name() < peer.name(); });
+}
+
+/// The child of this id, which lives, is durable and could not go on from its state with this spec.
+bool StaticChildren::is_of_another_kind(const ChildSpec& spec) const {
+  const auto* child = registry_.winner(spec.id);
+  return child->durable() && (!spec.durable || child->spec->spec.kind->type != spec.type);
+}
+
+bool StaticChildren::runs_otherwise(std::size_t index) const {
+  const auto& spec = ctx_.config.static_children[index];
+  if (registry_.winner(spec.id) == nullptr) return false;
+  const auto known = values_.find(spec.id);
+  const bool same =
+      known == values_.end() || known->second.stopped || known->second.spec_hash == spec_hashes_[index];
+  // One that has outlived all nodes has no value that would tell.
+  return (!same || is_of_another_kind(spec)) && ours_to_start(spec.id);
+}
+
+/// Only once the node whose file had it is back without it: one that is away may still have it.
+bool StaticChildren::runs_without_file(const StaticValue& value) const {
+  if (value.stopped || registry_.winner(value.id) == nullptr || somebody_declares(value.id)) return false;
+  const auto name = value.writer.name();
+  const auto& members = membership_.members();
+  return name == ctx_.self().name() || std::any_of(members.begin(), members.end(), [&](const auto& m) {
+           return m.first.name() == name && membership_.is_up(m.first);
+         });
+}
+
+template <class InFile, class WithoutFile>
+bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
+  for (; count > 0 && pass.next < spec_hashes_.size(); --count) in_file(pass.next++);
+  if (pass.next < spec_hashes_.size()) return false;
+  if (!is_first_node()) return true;
+  auto it = values_.upper_bound(pass.last_value);
+  for (; count > 0 && it != values_.end(); --count, ++it) {
+    if (runs_without_file(it->second)) without_file(it->first);
+    pass.last_value = it->first;
+  }
+  return it == values_.end();
+}
+
+void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
+  if (found.count() == 0) return;
+  const auto named = [](const SomeIds& ids) {
+    return children_text(ids.count) + " ('" + ids.first.front() + "'" + (ids.count > 1 ? ", ...)" : ")");
+  };
+  std::string text;
+  if (found.changed.count > 0) text = named(found.changed) + " of its file run otherwise than it says now";
+  if (found.removed.count > 0)
+    text += (text.empty() ? "" : ", ") + named(found.removed) + " run that no node's file has any more";
+  out.push_back(
+      {"files_changed", false, std::move(text), "hubctl apply brings the cluster to what the files say"});
+}
+
+void StaticChildren::tell_changes(FileChanges found) {
+  const auto before = std::exchange(told_, std::move(found)).count();
+  if (told_.count() == 0) return;
+  if (ctx_.config.follow_files) return apply(false);
+  if (told_.count() == before) return;
+  std::vector<Concern> concerns;
+  list(told_, concerns);
+  for (const auto& one : concerns) ctx_.log(LogPart::children, LogLevel::warn, one.text + ": " + one.advice);
+}
+
+/// A durable child goes on from its state, with the spec that the file has now. False: it is none, or of
+/// another type, which could not read that.
+bool StaticChildren::renew(std::size_t index) {
+  const auto& spec = ctx_.config.static_children[index];
+  const auto* child = registry_.winner(spec.id);
+  if (child == nullptr || !child->durable() || !durables_.on() || is_of_another_kind(spec)) return false;
+  auto now = child->spec->spec.whole();
+  auto wanted = spec;
+  if (wanted.metadata.empty()) wanted.metadata = now.metadata;  // what was set since is kept
+  now.metadata = wanted.metadata;
+  if (spec_hash(now) != spec_hash(wanted)) {
+    ctx_.note(LogPart::children, LogLevel::info, "goes on with what its file says now", spec.id);
+    durables_.renew(*child, SpecRecord{requests_.new_uid(), SharedSpec(std::move(wanted)), {}, 1});
+  }
+  set(spec.id, spec_hashes_[index], false);
+  return true;
+}
+
+void StaticChildren::apply(bool by_hand) {
+  if (applying_) return;
+  applying_ = Applying{};
+  applying_->by_hand = by_hand;
+  applying_->chosen.reserve(spec_hashes_.size() + values_.size());  // to move a million would stall
+  go_on_applying(kSlice);
+}
+
+void StaticChildren::Applying::end(std::string id) {
+  if (!met.insert(ending.emplace_back(std::move(id)))) ending.pop_back();
+}
+
+bool StaticChildren::go_on_applying(std::size_t count) {
+  if (!applying_) return false;
+  auto& applying = *applying_;
+  if (applying.stop != 0) {  // it goes by id, and would end one that has started anew
+    if (requests_.has_begun(applying.stop)) applying_.reset();
+    return !applying_;
+  }
+  const auto choose = [&](const std::string& id) {
+    if (!requests_.is_stopping(*registry_.winner(id))) applying.end(applying.chosen.emplace_back(id));
+  };
+  const auto choose_if_changed = [&](std::size_t index) {
+    if (!runs_otherwise(index) || renew(index)) return;
+    const auto& spec = ctx_.config.static_children[index];
+    if (applying.by_hand || !is_of_another_kind(spec)) return choose(spec.id);
+    ctx_.note(LogPart::children, LogLevel::warn,
+              "would lose its state by what its file says now, hubctl apply does that", spec.id);
+  };
+  if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose)) return true;
+  applying.pass.reset();
+  if (!forget_values(applying, count)) return true;
+  if (applying.chosen.empty()) {
+    applying_.reset();
+    return false;
+  }
+  ctx_.log(LogPart::children, LogLevel::info,
+           children_text(applying.chosen.size()) + " start anew as the files say, or stop");
+  applying.stop = requests_.end_all(std::move(applying.chosen));
+  return true;
+}
+
+/// With a child ends what belongs to it, and comes back with it: as if the files had never been read. True:
+/// it is so for all.
+bool StaticChildren::forget_values(Applying& applying, std::size_t count) {
+  while (count > 0 && applying.next < applying.ending.size()) {
+    const auto& id = applying.ending[applying.next];
+    const auto slots = registry_.children_of(id, applying.next_child, count);
+    for (const auto slot : slots)
+      if (const auto* child = registry_.at(slot); !child->durable()) applying.end(child->spec->spec.id);
+    count -= std::max<std::size_t>(slots.size(), 1);
+    applying.next_child = slots.empty() ? 0 : slots.back() + 1;
+    if (!slots.empty()) continue;
+    // Without a value, on_removed() would take the end of a declared child for a stop by hand.
+    if (values_.contains(id) ? is_wanted(id) : declares(id)) set(id, 0, false);
+    ++applying.next;
+  }
+  return applying.next == applying.ending.size();
+}
+
+void StaticChildren::look_again(const std::vector<std::string>& ids) {
+  // One that could not start may have waited for any of them, its parent.
+  changed_ = changed_ || !unable_.empty() || std::any_of(ids.begin(), ids.end(), [&](const std::string& id) {
+               return declares(id) || values_.contains(id);
+             });
+}
+
+void StaticChildren::begin() {
+  for (const auto& [id, value] : std::exchange(stopped_before_, {}))
+    if (registry_.winner(id) == nullptr && !values_.contains(id)) merge(value);
+  changed_ = false;
+  look_ = Look{};
+}
+
+bool StaticChildren::work(std::size_t count) {
+  if (applying_ || (!look_ && !changed_)) return false;
+  if (!look_) begin();
+  auto& found = look_->found;
+  const auto see_to = [&](std::size_t index) {
+    start_if_missing(index);
+    if (runs_otherwise(index)) found.changed.add(ctx_.config.static_children[index].id);
+  };
+  if (!go_through(look_->pass, count, see_to, [&](const std::string& id) { found.removed.add(id); }))
+    return true;
+  tell_changes(std::move(std::exchange(look_, std::nullopt)->found));
+  return changed_ || applying_;
+}
+
+void StaticChildren::start_if_missing(std::size_t index) {
+  const auto& spec = ctx_.config.static_children[index];
+  if (!ours_to_start(spec.id)) return;
+  if (registry_.winner(spec.id) != nullptr) {
+    if (!values_.contains(spec.id)) renew(index);  // it has outlived all nodes
+    return;
+  }
+  if (awaits_parent(spec)) return;
+  const auto hash = spec_hashes_[index];
+  const auto known = values_.find(spec.id);
+  const bool same = known != values_.end() && known->second.spec_hash == hash;
+  if ((same && known->second.stopped) || (spec.durable && durables_.look_for(spec.id))) return;
+  if (requests_.create(ChildSpec(spec), 0) == nullptr) {
+    if (unable_.insert(spec.id).second)
+      ctx_.log(LogPart::children, LogLevel::error,
+               "no node can run the static child '" + spec.id + "': " + requests_.why_nobody(spec));
+  } else if (!same) {
+    set(spec.id, hash, false);
+  }
+}
+
+}  // namespace processhub::protocol

@@ -1,0 +1,120 @@
+// StaticChildren: children declared in config files. In an agreed view the lowest-named node that declares an
+// id starts it, unless a value of that id says it was stopped or ended by itself since the file was last
+// edited.
+#pragma once
+
+#include <cstdint>
+#include <deque>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/indexes.hpp"
+#include "core/protocol/context.hpp"
+#include "core/protocol/membership/membership.hpp"
+#include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/report.hpp"
+#include "core/protocol/requests/requests.hpp"
+
+namespace processhub::protocol {
+
+class StaticChildren {
+ public:
+  StaticChildren(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
+                 Requests& requests, Durables& durables);
+
+  /// Hashes of the declared ids, sorted.
+  const std::vector<std::uint64_t>& declared() const { return declared_; }
+  void merge(const StaticValue& value);
+  std::vector<StaticValue> values_after(const std::string& id, std::size_t most) const;
+  std::uint64_t digest() const { return digest_; }
+  /// A stop by hand or a normal end of `id`.
+  void on_removed(std::string_view id);
+  /// The same, of a durable one, before any node of this cluster was there: `by` had started it.
+  void on_stopped_before(const ChildSpec& spec, NodeId by);
+  /// A file has declared it, and nobody has stopped it.
+  bool is_wanted(std::string_view id) const;
+  /// Something happened that one may have waited for.
+  void look_again() { changed_ = true; }
+  /// The same if these, which came or went, concern a file.
+  void look_again(const std::vector<std::string>& ids);
+  /// Looks at the next ones and starts those that are missing, while the cluster is agreed and tables are
+  /// current. True: there are more to look at.
+  bool work(std::size_t count);
+  /// It has looked at all since the last change.
+  bool is_through() const { return !changed_ && !look_ && !applying_; }
+  /// What ran otherwise than the files say when it was through last.
+  const FileChanges& changes() const { return told_; }
+  static void list(const FileChanges& found, std::vector<Concern>& out);
+  /// Ends what does so now; what a file declares then starts as it is written there.
+  /// `by_hand`: also a durable child that would lose its state by that.
+  void apply(bool by_hand);
+  /// The next slice of that. True: there is more.
+  bool go_on_applying(std::size_t count);
+
+ private:
+  /// Where a way through all of them is: first those of the file, then the values.
+  struct Pass {
+    std::size_t next = 0;      ///< of the file
+    std::string last_value{};  ///< the id of the one looked at last
+  };
+  struct Look {
+    Pass pass{};
+    FileChanges found{};
+  };
+  struct Applying {
+    std::optional<Pass> pass = Pass{};  ///< none: all are chosen
+    bool by_hand = false;
+    std::vector<std::string> chosen{};
+    std::deque<std::string> ending{};  ///< the chosen, and what belongs to them
+    TextSet met{};                     ///< those
+    std::size_t next = 0;              ///< of them
+    Slot next_child = 0;               ///< of that one
+    std::uint32_t stop = 0;            ///< the request that ends them; 0: it is not made yet
+
+    void end(std::string id);
+  };
+
+  /// Calls in_file(index) and without_file(id) for the next ones. True: it is through.
+  template <class InFile, class WithoutFile>
+  bool go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file);
+  bool forget_values(Applying& applying, std::size_t count);
+  void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
+  bool declares(std::string_view id) const;
+  bool ours_to_start(const std::string& id) const;
+  bool awaits_parent(const ChildSpec& spec);
+  bool somebody_declares(const std::string& id) const;
+  bool is_first_node() const;
+  void begin();
+  void start_if_missing(std::size_t index);
+  bool is_of_another_kind(const ChildSpec& spec) const;
+  bool runs_otherwise(std::size_t index) const;
+  bool runs_without_file(const StaticValue& value) const;
+  void tell_changes(FileChanges found);
+  bool renew(std::size_t index);
+
+  Context& ctx_;
+  Registry& registry_;
+  Membership& membership_;
+  RegistrySync& registry_sync_;
+  Requests& requests_;
+  Durables& durables_;
+  std::vector<std::uint64_t> declared_{};
+  std::vector<std::uint64_t> spec_hashes_{};  ///< of the children in the file, in its order
+  // All are looked at anew after each change, a slice at a time.
+  bool changed_ = true;  ///< since that was begun
+  std::optional<Look> look_{};
+  FileChanges told_{};
+  std::optional<Applying> applying_{};
+  std::map<std::string, StaticValue, std::less<>> values_{};
+  std::map<std::string, StaticValue>
+      stopped_before_{};                         ///< unless it lives again, which is known a little later
+  std::set<std::string, std::less<>> unable_{};  ///< reported: no node can run them, or no parent is there
+  std::uint64_t digest_ = 0;
+};
+
+}  // namespace processhub::protocol

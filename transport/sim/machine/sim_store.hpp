@@ -1,0 +1,66 @@
+// The store that the nodes of a simulated cluster share, and each node's way to it: with delays, lost answers
+// to what was done, late repetitions, and times when a node, or nobody, reaches it.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/store/referee.hpp"
+#include "core/store/store.hpp"
+#include "transport/sim/machine/sim_faults.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
+#include "transport/sim/machine/sim_scheduler.hpp"
+
+namespace processhub::sim {
+
+struct SharedStore {
+  explicit SharedStore(std::uint64_t seed) : rng(seed) {}
+  bool reached_by(std::string_view node) const { return !away && !cut_off.contains(node); }
+
+  store::Referee referee{};
+  Rng rng;                   ///< its luck is its own: nodes have the same with and without a store
+  std::uint64_t server = 0;  ///< counts failovers
+  bool away = false;
+  std::set<std::string, std::less<>> cut_off{};  ///< nodes that do not reach it
+};
+
+/// Of one life of a node. What waits goes there together.
+class SimStore final : public store::Store {
+ public:
+  SimStore(std::shared_ptr<SharedStore> shared, Scheduler& scheduler, const Faults& faults, NodeId self)
+      : shared_(std::move(shared)), scheduler_(scheduler), faults_(faults), self_(self) {}
+
+  void ask(store::Request request, Then then) override;
+  std::string id() const override { return "simulated"; }
+  bool keeps_notes() const override { return true; }
+  void close() override { tasks_.clear(); }
+  void pause() { tasks_.pause(); }
+  void wake() { tasks_.resume(); }
+
+ private:
+  struct Asked {
+    store::Request request{};
+    Then then{};
+  };
+  using Batch = std::shared_ptr<std::vector<Asked>>;
+  void send();
+  void send(const Batch& batch);
+  void arrive(const Batch& batch);
+  store::Answer judge(store::Request request);
+  std::vector<store::Answer> judge(const std::vector<Asked>& batch);
+  Duration delay() { return shared_->rng.between(Duration(10), faults_.store.delay_max); }
+
+  std::shared_ptr<SharedStore> shared_;
+  Scheduler& scheduler_;
+  const Faults& faults_;
+  const NodeId self_;
+  Rng rng_{shared_->rng.fork()};
+  ProcessTasks tasks_{scheduler_, rng_};
+  std::vector<Asked> waiting_{};
+  bool under_way_ = false;
+};
+
+}  // namespace processhub::sim
