@@ -21,7 +21,7 @@ if(PROJECT_IS_TOP_LEVEL)
     add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
   endif()
 endif()
-# Only libraries have assertions; they are on under the sanitizers and in Debug. Those of Abseil slow down each insertion.
+# PH_CHECK is on in every build. NDEBUG turns off only the assertions of dependencies: Abseil's slow down each insertion.
 # -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 if(PROCESSHUB_SANITIZE)
@@ -66,7 +66,7 @@ endif()
 # Linked privately by every target of this tree.
 add_library(ph_build_options INTERFACE)
 if(PROJECT_IS_TOP_LEVEL)
-  target_compile_options(ph_build_options INTERFACE -Wall -Wextra)
+  target_compile_options(ph_build_options INTERFACE -Wall -Wextra $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)
 elseif(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   # No build type: quick to build. -Og takes a third less than -O1.
   target_compile_options(ph_build_options INTERFACE -Og)

@@ -1,19 +1,5 @@
 #include "strategies/builtin.hpp"
 
-#include "strategies/distribution/guided.hpp"
-#include "strategies/distribution/load_balancer.hpp"
-#include "strategies/distribution/rendezvous.hpp"
-#include "strategies/migration/cold_swap.hpp"
-#include "strategies/migration/hot_swap.hpp"
-#include "strategies/partition_tolerance/divergence.hpp"
-#include "strategies/partition_tolerance/dynamic_quorum.hpp"
-#include "strategies/partition_tolerance/majority_quorum.hpp"
-#include "strategies/partition_tolerance/static_quorum.hpp"
-#include "strategies/redundancy/replication.hpp"
-#include "strategies/redundancy/singularity.hpp"
-#include "strategies/synchronization/gossip.hpp"
-#include "strategies/synchronization/pubsub.hpp"
-
 namespace processhub {
 
 // One row for each strategy. docs/internals/contributing.md has the other steps for a new one.

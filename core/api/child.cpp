@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "core/api/metadata.hpp"
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub {
 

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "core/base/text/listed.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub {
 

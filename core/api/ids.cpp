@@ -1,11 +1,10 @@
-#include "processhub/ids.hpp"
-
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "core/base/hash.hpp"
+#include "core/base/mutex.hpp"
+#include "processhub/ids.hpp"
 
 namespace processhub {
 
@@ -21,13 +20,14 @@ std::uint64_t hash_of_life(std::string_view name, std::uint64_t incarnation) {
 
 NodeId NodeId::of(std::string_view name, std::uint64_t incarnation) {
   struct Lives {
-    std::mutex mutex{};
-    std::map<std::string, std::map<std::uint64_t, std::unique_ptr<const Info>>, std::less<>> by_name{};
+    Mutex mutex{};
+    std::map<std::string, std::map<std::uint64_t, std::unique_ptr<const Info>>, std::less<>> by_name
+        PH_GUARDED_BY(mutex){};
   };
   // Never destroyed: handles are read by other static objects and by threads that outlive main.
   static Lives& lives = *std::make_unique<Lives>().release();
 
-  std::lock_guard lock(lives.mutex);
+  const LockGuard lock(lives.mutex);
   auto known = lives.by_name.find(name);
   if (known == lives.by_name.end()) known = lives.by_name.try_emplace(std::string(name)).first;
   auto& info = known->second[incarnation];

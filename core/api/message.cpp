@@ -10,7 +10,7 @@
 #include <typeinfo>
 #include <utility>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::detail {
 

@@ -4,8 +4,7 @@
 #include <array>
 #include <utility>
 
-#include "core/base/text/listed.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub {
 namespace {

@@ -1,12 +1,12 @@
-#include "processhub/strategy_catalog.hpp"
-
 #include <algorithm>
+#include <string>
 #include <string_view>
 #include <utility>
 
 #include "core/api/strategy_names.hpp"
-#include "core/base/text/listed.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
+#include "processhub/strategy/distribution.hpp"
+#include "processhub/strategy_catalog.hpp"
 
 namespace processhub {
 namespace {
@@ -106,6 +106,23 @@ Result<void> reject_unknown_options(const StrategyOptions& options, const std::v
     }
   }
   return {};
+}
+
+std::string names_of(const HubView& view) {
+  return listed(
+      view.members, [](const MemberView& member) { return member.id.name(); }, "");
+}
+
+bool Distribution::note(const ChildKey&, ChildEvent) { return false; }
+
+bool Distribution::best_of(const ChildKey&, std::size_t, std::vector<NodeId>&) const { return false; }
+
+void Distribution::scores(const ChildKey&, std::span<const NodeLoad>, std::vector<NodeScore>&) const {}
+
+Result<void> Distribution::check(const ChildSpec& spec, std::size_t, const HubView&) const {
+  if (spec.nodes.empty()) return {};
+  return {ErrorCode::invalid, "child '" + spec.id + "': nodes is for the distribution 'guided', not for '" +
+                                  std::string(name()) + "'"};
 }
 
 }  // namespace processhub

@@ -1,6 +1,6 @@
 #include "processhub/topic.hpp"
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub {
 

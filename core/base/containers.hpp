@@ -18,6 +18,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "processhub/ids.hpp"
 
@@ -72,6 +73,7 @@ class Fifo {
   auto end() const { return items_.end(); }
   void push_back(T item) { items_.push_back(std::move(item)); }
   void pop_front() {
+    PH_CHECK(!empty());
     items_[first_++] = T{};
     if (empty())
       clear();
@@ -109,6 +111,7 @@ class Slab {
     return number;
   }
   void give_back(std::uint32_t number) {
+    PH_CHECK(number < end_ && free_.size() < end_);
     auto& object = (*this)[number];
     std::destroy_at(&object);
     std::construct_at(&object);

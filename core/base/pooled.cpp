@@ -3,14 +3,14 @@
 #include <pthread.h>
 
 #include <memory>
-#include <mutex>
 
+#include "core/base/mutex.hpp"
 #include "core/base/pooled_memory.hpp"
 
 namespace processhub {
 namespace {
 
-constinit std::mutex pooled_mutex;
+constinit Mutex pooled_mutex;
 // A forked process may start a hub of its own.
 [[maybe_unused]] const int kHeldAtFork = ::pthread_atfork(
     [] { pooled_mutex.lock(); }, [] { pooled_mutex.unlock(); }, [] { pooled_mutex.unlock(); });
@@ -23,12 +23,12 @@ PooledMemory& memory_of_process() {
 }  // namespace
 
 void* allocate_pooled(std::size_t size, std::size_t alignment) {
-  const std::lock_guard lock(pooled_mutex);
+  const LockGuard lock(pooled_mutex);
   return memory_of_process().allocate(size, alignment);
 }
 
 void free_pooled(void* memory, std::size_t size, std::size_t alignment) {
-  const std::lock_guard lock(pooled_mutex);
+  const LockGuard lock(pooled_mutex);
   memory_of_process().deallocate(memory, size, alignment);
 }
 

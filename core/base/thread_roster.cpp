@@ -5,7 +5,7 @@
 namespace processhub {
 
 ThreadRoster::Id ThreadRoster::spawn(std::function<void(Id)> body) {
-  std::lock_guard lock(mutex_);  // the new thread cannot report its end before it is listed
+  const LockGuard lock(mutex_);  // the new thread cannot report its end before it is listed
   const Id id = ++last_id_;
   threads_.emplace(id, std::thread([this, id, run = std::move(body)] {
                      run(id);
@@ -15,7 +15,7 @@ ThreadRoster::Id ThreadRoster::spawn(std::function<void(Id)> body) {
 }
 
 void ThreadRoster::abandon(Id id) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto it = threads_.find(id);
   if (it == threads_.end()) return;
   it->second.detach();
@@ -24,7 +24,7 @@ void ThreadRoster::abandon(Id id) {
 }
 
 void ThreadRoster::ended(Id id) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto it = threads_.find(id);
   if (it == threads_.end()) return;
   ended_.push_back(std::move(it->second));
@@ -35,7 +35,7 @@ void ThreadRoster::ended(Id id) {
 void ThreadRoster::reap() {
   std::vector<std::thread> ended;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     ended.swap(ended_);
   }
   for (auto& thread : ended) thread.join();
@@ -44,8 +44,9 @@ void ThreadRoster::reap() {
 bool ThreadRoster::join_until(std::chrono::steady_clock::time_point deadline) {
   bool none_left = false;
   {
-    std::unique_lock lock(mutex_);
-    none_left = changed_.wait_until(lock, deadline, [this] { return threads_.empty(); });
+    UniqueLock lock(mutex_);
+    none_left =
+        changed_.wait_until(lock, deadline, [this]() PH_REQUIRES(mutex_) { return threads_.empty(); });
   }
   reap();
   return none_left;

@@ -7,9 +7,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <thread>
 #include <vector>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub {
 
@@ -35,11 +36,11 @@ class ThreadRoster {
  private:
   void ended(Id id);
 
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable changed_{};
-  std::map<Id, std::thread> threads_{};
-  std::vector<std::thread> ended_{};
-  Id last_id_ = 0;
+  std::map<Id, std::thread> threads_ PH_GUARDED_BY(mutex_){};
+  std::vector<std::thread> ended_ PH_GUARDED_BY(mutex_){};
+  Id last_id_ PH_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace processhub

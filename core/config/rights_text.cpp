@@ -3,8 +3,7 @@
 #include <array>
 #include <utility>
 
-#include "core/base/text/listed.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/written_value.hpp"
 

@@ -4,7 +4,7 @@
 #include <map>
 #include <set>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/hook_options.hpp"

@@ -6,6 +6,7 @@
 #include <string>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/identity.hpp"
 #include "core/protocol/meters.hpp"

@@ -158,6 +158,13 @@ struct CompleteLock {
   Result<std::uint64_t> result{std::uint64_t{0}};
 };
 
+/// The effect that answers a request whose Answer is T.
+template <class T>
+using Complete =
+    std::conditional_t<std::is_same_v<T, StartResult>, CompleteStart,
+                       std::conditional_t<std::is_same_v<T, StopResult>, CompleteStop,
+                                          std::conditional_t<std::is_void_v<T>, CompleteVoid, CompleteLock>>>;
+
 // -- the program around
 struct RunHook {
   HookEvent event{};

@@ -8,11 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "core/api/requests.hpp"
 #include "core/api/rights.hpp"
 #include "core/base/one_of.hpp"
-#include "core/protocol/wire/call_number.hpp"
+#include "core/protocol/wire/call_address.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
-#include "core/protocol/wire/target.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
@@ -109,70 +109,50 @@ struct Brought {
   std::uint32_t restarts = 0;            ///< of its last generation there
   std::shared_ptr<const Bytes> state{};  ///< null: none
 };
-struct StartChildren {
-  Token token = 0;
-  std::vector<ChildSpec> specs{};
-  StartOptions options{};
+using Select = StopBy;
+using request::OperatorAction;
+
+/// What the driver or the core adds to a request of this type.
+template <class R>
+struct Extras {};
+template <>
+struct Extras<request::Start> {
   /// By id; these begin here, wherever they belong. Null: none.
   std::shared_ptr<std::map<std::string, Brought>> brought{};
   std::vector<ChildStarted> answers{};  ///< empty ones to be filled; none: the core makes them
-  bool valid = false;       ///< the specs have taken the options, each is valid, and no id is given twice
+  bool valid = false;                   ///< it has passed request::validate()
+};
+template <>
+struct Extras<request::Dispatch> {
+  NodeId from{};  ///< another node that dispatched it; none: this one
+};
+
+/// A request on its way into the core.
+template <class R>
+struct Submitted : R, Extras<R> {
+  Token token = 0;
   Time not_after = kNever;  ///< of a client's request: it is not begun when the client has stopped waiting
 };
-using Select = StopBy;
-struct StopChildren {
-  Token token = 0;
-  Select select = Select::ids;
-  std::vector<std::string> values{};
-  StopOptions options{};
-  Time not_after = kNever;
-};
-struct UpdateMetadata {
-  Token token = 0;
-  std::string id{};
-  Metadata metadata{};
-  Time not_after = kNever;
-};
-struct RestartChild {
-  Token token = 0;
-  std::string id{};
-  Time not_after = kNever;
-};
-/// The child shall run on the node of this name.
-struct MigrateChild {
-  Token token = 0;
-  std::string id{};
-  std::string node{};
-  std::chrono::milliseconds timeout{};
-  Time not_after = kNever;
-};
-/// This node's cluster and the one behind the address become one.
-struct JoinCluster {
-  Token token = 0;
-  std::string endpoint{};
-  std::chrono::milliseconds timeout{};
-};
-/// The nodes that are up here are counted for a quorum from now on.
-struct ResetClusterSize {
-  Token token = 0;
-};
-/// A node that is down is gone for good, and nobody misses it.
-struct ForgetNode {
-  Token token = 0;
-  std::string node{};
-};
-/// What operators ask of a node (freeze: of all).
-enum class OperatorAction : std::uint8_t {
-  freeze,  ///< no child moves or is taken over, anywhere; explicit migrations, drains and leaves go on
-  unfreeze,
-  drain,  ///< this node gives its children away, takes none, and stays a member
-  undrain,
-  apply_files,  ///< static children run as the files say
-};
-struct Operate {
-  Token token = 0;
-  OperatorAction what = OperatorAction::freeze;
-};
+
+template <request::IsRequest R>
+Submitted<R> submitted(Token token, R request, Time not_after = kNever) {
+  return {std::move(request), {}, token, not_after};
+}
+
+using StartChildren = Submitted<request::Start>;
+using StopChildren = Submitted<request::Stop>;
+using UpdateMetadata = Submitted<request::UpdateMetadata>;
+using RestartChild = Submitted<request::Restart>;
+using MigrateChild = Submitted<request::Migrate>;
+using JoinCluster = Submitted<request::Join>;
+using ResetClusterSize = Submitted<request::ResetClusterSize>;
+using ForgetNode = Submitted<request::Forget>;
+using Operate = Submitted<request::Operate>;
+using LockQueue = Submitted<request::Lock>;
+using UnlockQueue = Submitted<request::Unlock>;
+using DispatchEvent = Submitted<request::Dispatch>;
+using LeaveCluster = Submitted<request::Leave>;
+
 struct CallChild {
   Token token = 0;
   std::string id{};
@@ -203,23 +183,6 @@ struct Broadcast {
   Bytes body{};
   bool everyone = false;  ///< every instance of each child
 };
-struct LockQueue {
-  Token token = 0;
-  std::string reason{};
-  int level = 10;
-  bool discard = false;  ///< what is below the level is refused instead of kept waiting
-};
-struct UnlockQueue {
-  Token token = 0;
-  std::uint64_t lock = 0;
-};
-struct DispatchEvent {
-  std::string name{};
-  Bytes body{};
-  Scope scope = Scope::local;
-  int priority = 0;
-  NodeId from{};  ///< another node that dispatched it; none: this one
-};
 struct PublishTopic {
   std::string topic{};
   std::string message{};
@@ -235,9 +198,6 @@ struct UnsubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
   std::uint64_t key = 0;
   std::string pattern{};  ///< empty: all of them
-};
-struct LeaveCluster {
-  Token token = 0;
 };
 
 // -- workers; `serial` is the one of StartWorker
@@ -317,15 +277,19 @@ struct ClientChange {
 
 }  // namespace event
 
-using Event =
+template <class... Requests>
+using EventWith =
     OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-          event::SendRefused, event::TimerDue, event::StartChildren, event::StopChildren,
-          event::UpdateMetadata, event::RestartChild, event::MigrateChild, event::JoinCluster,
-          event::ResetClusterSize, event::ForgetNode, event::Operate, event::CallChild, event::AdoptCall,
-          event::CastChild, event::Broadcast, event::LockQueue, event::UnlockQueue, event::DispatchEvent,
-          event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic, event::LeaveCluster,
+          event::SendRefused, event::TimerDue, event::CallChild, event::AdoptCall, event::CastChild,
+          event::Broadcast, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
           event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
-          event::AdminAnswered, event::ClientChange, event::CrashReported>;
+          event::AdminAnswered, event::ClientChange, event::CrashReported, event::Submitted<Requests>...>;
+using Event = request::All<EventWith>;
+
+inline Event event_of(Token token, request::Any request, Time not_after = kNever) {
+  return visit([&](auto& one) -> Event { return event::submitted(token, std::move(one), not_after); },
+               request);
+}
 
 }  // namespace processhub::protocol

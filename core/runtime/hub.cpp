@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "core/api/ensure.hpp"
+#include "core/api/outcomes.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/hub_impl.hpp"
 #include "core/runtime/hub_parts.hpp"
@@ -13,7 +13,6 @@ namespace processhub {
 const char the_library_is_not_built::PROCESSHUB_DETAIL_CONTAINERS = 0;
 const char the_library_is_not_built::PROCESSHUB_DETAIL_STRINGS = 0;
 
-using protocol::Token;
 namespace event = protocol::event;
 
 Result<Hub> runtime::start_hub(HubConfig config, HubParts parts) {
@@ -43,8 +42,7 @@ bool Hub::wait_joined(std::chrono::milliseconds timeout) const {
 }
 
 Future<StartResult> Hub::start_children(std::vector<ChildSpec> specs, StartOptions options) {
-  options.timeout = in_range(options.timeout);
-  return impl_->start_children(std::move(specs), std::move(options));
+  return impl_->ask(request::Start{std::move(specs), std::move(options)});
 }
 Future<StartResult> Hub::start_child(ChildSpec spec, StartOptions options) {
   std::vector<ChildSpec> specs;
@@ -52,19 +50,19 @@ Future<StartResult> Hub::start_child(ChildSpec spec, StartOptions options) {
   return start_children(std::move(specs), std::move(options));
 }
 Future<StopResult> Hub::stop_children(std::vector<std::string> ids, StopOptions options) {
-  return impl_->stop_children(event::Select::ids, std::move(ids), options);
+  return impl_->ask(request::Stop{StopBy::ids, std::move(ids), options});
 }
 Future<StopResult> Hub::stop_child(std::string id, StopOptions options) {
-  return impl_->stop_children(event::Select::ids, {std::move(id)}, options);
+  return impl_->ask(request::Stop{StopBy::ids, {std::move(id)}, options});
 }
 Future<StopResult> Hub::stop_by_prefix(std::string prefix, StopOptions options) {
-  return impl_->stop_children(event::Select::prefix, {std::move(prefix)}, options);
+  return impl_->ask(request::Stop{StopBy::prefix, {std::move(prefix)}, options});
 }
 Future<StopResult> Hub::stop_by_tag(std::string tag, StopOptions options) {
-  return impl_->stop_children(event::Select::tag, {std::move(tag)}, options);
+  return impl_->ask(request::Stop{StopBy::tag, {std::move(tag)}, options});
 }
 Future<StopResult> Hub::stop_children_of(std::string parent, StopOptions options) {
-  return impl_->stop_children(event::Select::parent, {std::move(parent)}, options);
+  return impl_->ask(request::Stop{StopBy::parent, {std::move(parent)}, options});
 }
 Future<StartResult> Hub::ensure_children(std::vector<ChildSpec> specs, StartOptions options) {
   return ensure_all(std::move(specs), std::move(options),
@@ -76,17 +74,17 @@ Future<StartResult> Hub::ensure_child(ChildSpec spec, StartOptions options) {
   return ensure_children(std::move(specs), std::move(options));
 }
 Future<void> Hub::join(std::string endpoint, std::chrono::milliseconds timeout) {
-  return impl_->join(std::move(endpoint), in_range(timeout));
+  return impl_->ask(request::Join{std::move(endpoint), timeout});
 }
 Future<void> Hub::migrate(std::string id, std::string node, std::chrono::milliseconds timeout) {
-  return impl_->migrate(std::move(id), std::move(node), in_range(timeout));
+  return impl_->ask(request::Migrate{std::move(id), std::move(node), timeout});
 }
 Future<void> Hub::update_metadata(std::string id, Metadata metadata) {
-  return impl_->update_metadata(std::move(id), std::move(metadata));
+  return impl_->ask(request::UpdateMetadata{std::move(id), std::move(metadata)});
 }
-Future<void> Hub::reset_cluster_size() { return impl_->reset_cluster_size(); }
-Future<void> Hub::forget(std::string node) { return impl_->forget(std::move(node)); }
-Future<void> Hub::restart_child(std::string id) { return impl_->restart_child(std::move(id)); }
+Future<void> Hub::reset_cluster_size() { return impl_->ask(request::ResetClusterSize{}); }
+Future<void> Hub::forget(std::string node) { return impl_->ask(request::Forget{std::move(node)}); }
+Future<void> Hub::restart_child(std::string id) { return impl_->ask(request::Restart{std::move(id)}); }
 
 std::optional<ChildInfo> Hub::lookup(std::string_view id) const {
   return impl_->node().registry().lookup(id);
@@ -169,13 +167,13 @@ void Hub::on_event(std::string name, EventHandler handler) {
   if (!impl_->home().left()) impl_->hooks().on_event(std::move(name), std::move(handler));
 }
 Result<void> Hub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
-  return impl_->dispatch(std::move(name), std::move(body), scope, priority);
+  return impl_->submit(request::Dispatch{std::move(name), std::move(body), scope, priority}, {});
 }
 
 Future<std::uint64_t> Hub::lock(std::string reason, int level, WhileLocked below) {
-  return impl_->lock(std::move(reason), level, below);
+  return impl_->ask(request::Lock{std::move(reason), level, below == WhileLocked::discard});
 }
-Future<void> Hub::unlock(std::uint64_t token) { return impl_->unlock(token); }
+Future<void> Hub::unlock(std::uint64_t token) { return impl_->ask(request::Unlock{token}); }
 
 Result<void> Hub::promote(std::string name, std::string endpoint) {
   return impl_->promote(std::move(name), std::move(endpoint));

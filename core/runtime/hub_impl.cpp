@@ -4,11 +4,11 @@
 
 #include <utility>
 
+#include "core/api/requests.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
-#include "core/runtime/calls/checked_specs.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
 #include "core/runtime/views/snapshot.hpp"
@@ -17,14 +17,11 @@ namespace processhub {
 
 namespace {
 
-using protocol::Token;
 using runtime::HubNode;
 using runtime::RequestDeadline;
 using runtime::StopWorkers;
 namespace event = protocol::event;
 
-constexpr std::size_t kLongestName = 255;
-constexpr std::size_t kLongestReason = 1024;
 constexpr std::size_t kCallbackThreads = 2;  // one slow callback does not hold up the others
 
 /// Containers may share a host name, and each counts its processes from 1.
@@ -156,44 +153,64 @@ Result<void> Hub::Impl::alter_static_children(HubConfig& config) {
   return config.validate();
 }
 
-Future<StartResult> Hub::Impl::start_children(std::vector<ChildSpec> specs, StartOptions options) {
-  for (auto& spec : specs) apply(options, spec);
-  Promise<StartResult> promise;
-  if (!hooks_.alters() || home_.left()) {
-    start_checked(std::move(specs), std::move(options), promise);
-    return promise.future();
-  }
-  hooks_.alter(std::move(specs),
-               [this, options = std::move(options), promise,
+Result<void> Hub::Impl::submit(request::Any request, runtime::Answer answer) {
+  auto* start = get_if<request::Start>(&request);
+  if (start == nullptr || !hooks_.alters() || home_.left())
+    return submit_unaltered(std::move(request), std::move(answer));
+  alter_and_submit(std::move(*start), std::move(answer));
+  return {};
+}
+
+/// The child_data hooks see the specs first, on a thread of their own.
+void Hub::Impl::alter_and_submit(request::Start start, runtime::Answer answer) {
+  for (auto& spec : start.specs) apply(start.options, spec);
+  hooks_.alter(std::move(start.specs),
+               [this, options = std::move(start.options), answer = std::move(answer),
                 deadline = RequestDeadline::current()](Result<std::vector<ChildSpec>> altered) {
+                 if (!altered) return runtime::OpenAnswers::end(callbacks_, answer, altered.error());
                  const RequestDeadline of_client(deadline);
-                 if (!altered) return runtime::OpenAnswers::end(callbacks_, promise, altered.error());
-                 for (auto& spec : *altered) apply(options, spec);
-                 start_checked(std::move(*altered), options, promise);
+                 [[maybe_unused]] const auto accepted =
+                     submit_unaltered(request::Start{std::move(*altered), options}, answer);
                });
-  return promise.future();
 }
 
-/// Nothing starts if one of the specs is wrong.
-void Hub::Impl::start_checked(std::vector<ChildSpec> specs, StartOptions options,
-                              const Promise<StartResult>& promise) {
-  if (auto good = runtime::check_specs(specs); !good)
-    return runtime::OpenAnswers::end(callbacks_, promise, good.error());
-  // From the heap of this thread. When the caller frees a million pieces of the loop's heap, glibc merges
-  // them all in the loop's next allocation.
-  std::vector<ChildStarted> answers(specs.size());
-  for (auto& answer : answers) answer.instances.reserve(1);
-  request(promise, [&](Token token) {
-    return event::StartChildren{token, std::move(specs),          std::move(options), {}, std::move(answers),
-                                true,  RequestDeadline::current()};
+Result<void> Hub::Impl::submit_unaltered(request::Any request, runtime::Answer answer) {
+  if (auto valid = request::validate(request, node().config()); !valid) {
+    runtime::OpenAnswers::end(callbacks_, std::move(answer), valid.error());
+    return valid;
+  }
+  auto* join = get_if<request::Join>(&request);
+  if (join == nullptr || home_.left()) return pass_to_core(std::move(request), std::move(answer));
+  check_and_join(std::move(*join), std::move(answer));
+  return {};
+}
+
+/// The check asks the other cluster, so it runs on the callback pool.
+void Hub::Impl::check_and_join(request::Join join, runtime::Answer answer) {
+  callbacks_.post([this, join = std::move(join), answer = std::move(answer)]() mutable {
+    const auto begin = boot_now();
+    if (auto may = may_join(join.endpoint, join.timeout); !may)
+      return runtime::OpenAnswers::end(callbacks_, answer, may.error());
+    join.timeout -= std::chrono::ceil<std::chrono::milliseconds>(boot_now() - begin);
+    [[maybe_unused]] const auto accepted = pass_to_core(std::move(join), answer);
   });
 }
 
-Future<StopResult> Hub::Impl::stop_children(event::Select select, std::vector<std::string> values,
-                                            StopOptions options) {
-  return request<StopResult>([&](Token token) {
-    return event::StopChildren{token, select, std::move(values), options, RequestDeadline::current()};
-  });
+Result<void> Hub::Impl::pass_to_core(request::Any request, runtime::Answer answer) {
+  auto& to = node();
+  if (std::holds_alternative<std::monostate>(answer))
+    return to.tell(protocol::event_of(0, std::move(request)));
+  const auto token = to.new_token();
+  auto event = protocol::event_of(token, std::move(request), RequestDeadline::current());
+  if (auto* start = get_if<event::StartChildren>(&event)) {
+    start->valid = true;
+    // From the heap of this thread. When the caller frees a million pieces of the loop's heap, glibc merges
+    // them all in the loop's next allocation.
+    start->answers.resize(start->specs.size());
+    for (auto& child : start->answers) child.instances.reserve(1);
+  }
+  to.ask(token, std::move(event), std::move(answer));
+  return {};
 }
 
 Future<Bytes> Hub::Impl::call_raw(std::string_view id, std::string_view message, Bytes body,
@@ -205,32 +222,6 @@ Future<Bytes> Hub::Impl::call_raw(std::string_view id, std::string_view message,
 
 Result<void> Hub::Impl::cast_raw(std::string_view id, std::string_view message, Bytes body) {
   return listener().cast(id, message, std::move(body));
-}
-
-Future<void> Hub::Impl::migrate(std::string id, std::string to, std::chrono::milliseconds timeout) {
-  return request<void>([&](Token token) {
-    return event::MigrateChild{token, std::move(id), std::move(to), timeout, RequestDeadline::current()};
-  });
-}
-
-Future<void> Hub::Impl::update_metadata(std::string id, Metadata metadata) {
-  return request<void>([&](Token token) {
-    return event::UpdateMetadata{token, std::move(id), std::move(metadata), RequestDeadline::current()};
-  });
-}
-
-Future<void> Hub::Impl::restart_child(std::string id) {
-  return request<void>([&](Token token) {
-    return event::RestartChild{token, std::move(id), RequestDeadline::current()};
-  });
-}
-
-Future<void> Hub::Impl::reset_cluster_size() {
-  return request<void>([](Token token) { return event::ResetClusterSize{token}; });
-}
-
-Future<void> Hub::Impl::forget(std::string node) {
-  return request<void>([&](Token token) { return event::ForgetNode{token, std::move(node)}; });
 }
 
 /// A node whose name the other cluster has, too, would have to end: that is found out first.
@@ -246,48 +237,6 @@ Result<void> Hub::Impl::may_join(const std::string& endpoint, std::chrono::milli
     }
   }
   return {};
-}
-
-Future<void> Hub::Impl::join(std::string endpoint, std::chrono::milliseconds timeout) {
-  if (home_.left()) return Future<void>(runtime::HomeProcess::error());
-  const Promise<void> promise;
-  callbacks_.post([this, promise, endpoint = std::move(endpoint), timeout] {
-    const auto begin = boot_now();
-    if (auto may = may_join(endpoint, timeout); !may)
-      return runtime::OpenAnswers::end(callbacks_, promise, may.error());
-    const auto left =
-        std::chrono::duration_cast<std::chrono::milliseconds>(Duration(timeout) - (boot_now() - begin));
-    request(promise, [&](Token token) { return event::JoinCluster{token, endpoint, left}; });
-  });
-  return promise.future();
-}
-
-Result<void> Hub::Impl::dispatch(std::string name, Bytes body, Scope scope, int priority) {
-  if (priority < 0 || priority > kMaxPriority)
-    return {ErrorCode::invalid, "dispatch: a priority is a number from 0 to " + std::to_string(kMaxPriority)};
-  if (name.size() > kLongestName)
-    return {ErrorCode::invalid, "dispatch: the name '" + shortened(name) + "' is longer than 255 bytes"};
-  if (const auto most = node().config().max_message_size; scope == Scope::global && body.size() > most)
-    return {ErrorCode::invalid, "dispatch: the event '" + shortened(name) + "' has " +
-                                    std::to_string(body.size()) + " bytes, and max_message_size is " +
-                                    std::to_string(most)};
-  return node().tell(event::DispatchEvent{std::move(name), std::move(body), scope, priority, {}});
-}
-
-Future<void> Hub::Impl::operate(event::OperatorAction what) {
-  return request<void>([&](Token token) { return event::Operate{token, what}; });
-}
-
-Future<std::uint64_t> Hub::Impl::lock(std::string reason, int level, WhileLocked below) {
-  if (reason.size() > kLongestReason)
-    return Future<std::uint64_t>(Error{ErrorCode::invalid, "lock: the reason is longer than 1 KiB"});
-  return request<std::uint64_t>([&](Token token) {
-    return event::LockQueue{token, std::move(reason), level, below == WhileLocked::discard};
-  });
-}
-
-Future<void> Hub::Impl::unlock(std::uint64_t token) {
-  return request<void>([&](Token request) { return event::UnlockQueue{request, token}; });
 }
 
 std::vector<ChildInfo> Hub::Impl::list_some(runtime::ListFilter filter, Scope scope) const {
@@ -324,7 +273,7 @@ std::string Hub::Impl::termination_reason() const { return node().cluster().why_
 
 /// Says LEAVE and waits until the children are elsewhere, at most drain_timeout.
 Result<void> Hub::Impl::leave(HubNode& node) {
-  const auto left = request<void>([](Token token) { return event::LeaveCluster{token}; });
+  const auto left = ask(request::Leave{});
   const auto margin = std::chrono::milliseconds(2'500);  // the last children end, and links come to rest
   const auto answer = left.wait_for(node.config().drain_timeout + margin);
   if (!answer) return {ErrorCode::timeout, "the cluster did not take over everything within drain_timeout"};
@@ -333,7 +282,7 @@ Result<void> Hub::Impl::leave(HubNode& node) {
 
 Result<void> Hub::Impl::stop() {
   if (auto may = check_may_wait("stop()"); !may) return may;
-  std::lock_guard lock(life_);
+  const LockGuard lock(life_);
   auto& last = node();
   if (std::exchange(stop_done_, true)) return {};
   if (const auto why = termination_reason(); !why.empty()) {

@@ -4,10 +4,10 @@
 
 #include <atomic>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
@@ -40,19 +40,6 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::HookRunner& hooks() const { return hooks_; }
   const std::string& hub_id() const { return hub_id_; }
 
-  /// Sends an event that carries `token`, answered by a Complete… effect.
-  template <class T, class MakeEvent>
-  Future<T> request(MakeEvent make_event) {
-    const Promise<T> promise;
-    request(promise, make_event);
-    return promise.future();
-  }
-  template <class T, class MakeEvent>
-  void request(const Promise<T>& promise, MakeEvent make_event) {
-    auto& to = node();
-    const auto token = to.new_token();
-    to.ask(token, make_event(token), promise);
-  }
   Result<void> promote(std::string name, std::string endpoint);
   Result<SubscriptionId> subscribe(std::string_view pattern, Hub::TopicHandler handler);
   void unsubscribe(SubscriptionId id);
@@ -61,19 +48,10 @@ class Hub::Impl final : public runtime::AdminHub {
   std::string termination_reason() const;
 
   // AdminHub
-  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options) override;
-  Future<StopResult> stop_children(protocol::event::Select select, std::vector<std::string> values,
-                                   StopOptions options) override;
+  Result<void> submit(request::Any request, runtime::Answer answer) override;
   Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
                          std::chrono::milliseconds timeout, bool named) override;
   Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body) override;
-  Result<void> dispatch(std::string name, Bytes body, Scope scope, int priority) override;
-  Future<void> migrate(std::string id, std::string node, std::chrono::milliseconds timeout) override;
-  Future<void> update_metadata(std::string id, Metadata metadata) override;
-  Future<void> restart_child(std::string id) override;
-  Future<void> reset_cluster_size() override;
-  Future<void> forget(std::string node) override;
-  Future<void> join(std::string endpoint, std::chrono::milliseconds timeout) override;
   std::optional<ChildInfo> lookup(std::string_view id) const override { return node().registry().lookup(id); }
   std::vector<ChildInfo> list(Scope scope) const override { return list_some({}, scope); }
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override;
@@ -87,9 +65,6 @@ class Hub::Impl final : public runtime::AdminHub {
   Metrics metrics() const override;
   const runtime::Journal& journal() const override { return log_.journal(); }
   runtime::Tap& tap() override { return node().tap(); }
-  Future<void> operate(protocol::event::OperatorAction what) override;
-  Future<std::uint64_t> lock(std::string reason, int level, WhileLocked below) override;
-  Future<void> unlock(std::uint64_t token) override;
   store::Store* store() const override { return node().store(); }
   std::vector<runtime::WorkerHost::Stuck> stuck_workers() const override { return node().stuck_workers(); }
   const WorkerClass* worker_class(std::string_view type) const override { return types_->find(type).get(); }
@@ -99,7 +74,10 @@ class Hub::Impl final : public runtime::AdminHub {
 
  private:
   Result<void> alter_static_children(HubConfig& config);
-  void start_checked(std::vector<ChildSpec> specs, StartOptions options, const Promise<StartResult>& promise);
+  void alter_and_submit(request::Start start, runtime::Answer answer);
+  Result<void> submit_unaltered(request::Any request, runtime::Answer answer);
+  void check_and_join(request::Join join, runtime::Answer answer);
+  Result<void> pass_to_core(request::Any request, runtime::Answer answer);
   Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config);
   void use(std::unique_ptr<runtime::HubNode> node);
   Result<void> leave(runtime::HubNode& node);
@@ -117,8 +95,8 @@ class Hub::Impl final : public runtime::AdminHub {
   runtime::Bell stopped_;
   runtime::CallbackPool callbacks_;
   runtime::HookRunner hooks_;
-  std::mutex life_{};  // stop and promote, one at a time
-  bool stop_done_ = false;
+  Mutex life_{};  // stop and promote, one at a time
+  bool stop_done_ PH_GUARDED_BY(life_) = false;
   // All lives of this hub; a call that began on an earlier one may still be under way in it.
   std::vector<std::unique_ptr<runtime::HubNode>> nodes_{};
   std::atomic<runtime::HubNode*> current_{nullptr};

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/hub_impl.hpp"
 
 namespace processhub {
@@ -57,7 +58,7 @@ event::StartChildren brought_by(const runtime::HubNode& before, const runtime::L
 
 Result<void> Hub::Impl::promote(std::string name, std::string endpoint) {
   if (auto may = check_may_wait("promote()"); !may) return may;
-  std::lock_guard lock(life_);
+  const LockGuard lock(life_);
   auto& before = node();
   if (!before.config().listen.empty()) return {ErrorCode::invalid, "promote: this hub has a network already"};
   if (stop_done_ || before.cluster().ended()) return {ErrorCode::stopped, "the hub stopped"};
@@ -76,10 +77,10 @@ Result<void> Hub::Impl::promote(std::string name, std::string endpoint) {
   use(std::move(*next));
   Result<StartResult> started = StartResult{};
   if (!start.specs.empty()) {
-    started = request<StartResult>([&](protocol::Token token) {
-                start.token = token;
-                return std::move(start);
-              }).get();
+    const Promise<StartResult> promise;
+    const auto token = start.token = node().new_token();
+    node().ask(token, std::move(start), promise);
+    started = promise.future().get();
   }
   for (auto& cast : legacy.casts) [[maybe_unused]] const auto told = node().tell(std::move(cast));
   listener_.store(&node());

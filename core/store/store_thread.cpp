@@ -43,7 +43,7 @@ StoreThread::~StoreThread() { close(); }
 
 void StoreThread::ask(Request request, Then then) {
   {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (closing_) return;
     if (waiting_.empty() && under_way_ == 0) since_ = steady_clock::now();
     waiting_.push_back({std::move(request), std::move(then)});
@@ -54,7 +54,7 @@ void StoreThread::ask(Request request, Then then) {
 
 void StoreThread::close() {
   {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     closing_ = true;
   }
   changed_.notify_one();
@@ -63,12 +63,12 @@ void StoreThread::close() {
 }
 
 std::string StoreThread::trouble() const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   return trouble_;
 }
 
 StoreLoad StoreThread::load() const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   StoreLoad out{waiting_.size() + under_way_, done_, {}};
   if (out.waiting > 0)
     out.oldest = std::chrono::duration_cast<std::chrono::microseconds>(steady_clock::now() - since_);
@@ -77,8 +77,10 @@ StoreLoad StoreThread::load() const {
 
 /// False: the end.
 bool StoreThread::wait_for_work(const Batch& batch) {
-  std::unique_lock lock(mutex_);
-  const auto has_work = [&] { return closing_ || !waiting_.empty() || !batch.requests.empty(); };
+  UniqueLock lock(mutex_);
+  const auto has_work = [&]() PH_REQUIRES(mutex_) {
+    return closing_ || !waiting_.empty() || !batch.requests.empty();
+  };
   if (parked_.empty())
     changed_.wait(lock, has_work);
   else
@@ -87,7 +89,7 @@ bool StoreThread::wait_for_work(const Batch& batch) {
 }
 
 void StoreThread::take(Batch& batch) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::size_t bytes = 0;
   for (const auto& request : batch.requests) bytes += bytes_of(request);
   for (; !waiting_.empty() && batch.requests.size() < most_; waiting_.pop_front()) {
@@ -102,7 +104,7 @@ void StoreThread::take(Batch& batch) {
 }
 
 void StoreThread::put_back(std::deque<Asked> first) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   waiting_.insert(waiting_.begin(), std::make_move_iterator(first.begin()),
                   std::make_move_iterator(first.end()));
   under_way_ = 0;
@@ -110,7 +112,7 @@ void StoreThread::put_back(std::deque<Asked> first) {
 
 void StoreThread::note(const std::string& trouble) {
   {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (trouble_ == trouble) return;
     trouble_ = trouble;
   }
@@ -119,8 +121,8 @@ void StoreThread::note(const std::string& trouble) {
 
 /// False: the end.
 bool StoreThread::wait_for(milliseconds pause) {
-  std::unique_lock lock(mutex_);
-  return !changed_.wait_for(lock, pause, [this] { return closing_; });
+  UniqueLock lock(mutex_);
+  return !changed_.wait_for(lock, pause, [this]() PH_REQUIRES(mutex_) { return closing_; });
 }
 
 /// Until it is done or refused. Nothing: the end. A node that cannot poll has no store, whatever the reason.
@@ -147,7 +149,7 @@ void StoreThread::on_done(Batch& batch, std::vector<Answer>& answers, Clock::tim
     answers[i].slowest = std::chrono::duration_cast<std::chrono::microseconds>(std::exchange(slowest_, {}));
     answers[i].refused = parked_.lasting(now);
   }
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   under_way_ = 0;
   done_ += answers.size();
   since_ = began;  // what waits came while this was under way

@@ -9,12 +9,12 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/store/parked_requests.hpp"
 #include "core/store/store.hpp"
 #include "processhub/result.hpp"
@@ -76,15 +76,15 @@ class StoreThread final : public Store {
   const std::unique_ptr<Backend> backend_;
   const std::string id_ = backend_->id();
   const Report report_;
-  mutable std::mutex mutex_{};
+  mutable Mutex mutex_{};
   std::condition_variable changed_{};
-  std::deque<Asked> waiting_{};
-  std::string trouble_{};
-  std::size_t under_way_ = 0;  ///< requests that were taken, and have no answer
-  std::uint64_t done_ = 0;
+  std::deque<Asked> waiting_ PH_GUARDED_BY(mutex_){};
+  std::string trouble_ PH_GUARDED_BY(mutex_){};
+  std::size_t under_way_ PH_GUARDED_BY(mutex_) = 0;  ///< requests that were taken, and have no answer
+  std::uint64_t done_ PH_GUARDED_BY(mutex_) = 0;
   /// About when the first of those without an answer came.
-  std::chrono::steady_clock::time_point since_{};
-  bool closing_ = false;
+  std::chrono::steady_clock::time_point since_ PH_GUARDED_BY(mutex_){};
+  bool closing_ PH_GUARDED_BY(mutex_) = false;
   // Of the thread alone.
   ParkedRequests parked_{};
   std::size_t most_ = kBatch;  ///< requests in the next batch

@@ -1,4 +1,4 @@
-#include "strategies/distribution/guided.hpp"
+#include "strategies/builtin.hpp"
 
 #include <algorithm>
 #include <map>

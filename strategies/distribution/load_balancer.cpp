@@ -1,4 +1,4 @@
-#include "strategies/distribution/load_balancer.hpp"
+#include "strategies/builtin.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -8,8 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "strategies/distribution/rendezvous.hpp"
-#include "strategies/options/number_text.hpp"
 #include "strategies/options/option_reader.hpp"
 
 namespace processhub {

@@ -1,4 +1,4 @@
-#include "strategies/distribution/rendezvous.hpp"
+#include "strategies/builtin.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "strategies/distribution/fixed_log.hpp"
-#include "strategies/options/number_text.hpp"
+#include "strategies/options/option_reader.hpp"
 
 namespace processhub {
 namespace {

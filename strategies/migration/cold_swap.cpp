@@ -1,4 +1,4 @@
-#include "strategies/migration/cold_swap.hpp"
+#include "strategies/builtin.hpp"
 
 #include <string_view>
 

@@ -1,4 +1,4 @@
-#include "strategies/migration/hot_swap.hpp"
+#include "strategies/builtin.hpp"
 
 #include <chrono>
 #include <string>

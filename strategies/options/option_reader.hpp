@@ -1,6 +1,7 @@
 // Reads the options of a strategy, one line each; what is wrong first, or unknown, is the error.
 #pragma once
 
+#include <array>
 #include <charconv>
 #include <chrono>
 #include <optional>
@@ -13,6 +14,16 @@
 #include "processhub/time.hpp"
 
 namespace processhub {
+
+// Numbers for people: "0.25", "3.142".
+
+inline std::string number_text(double value) {
+  constexpr int kDigits = 4;
+  std::array<char, 32> text{};
+  const auto end =
+      std::to_chars(text.data(), text.data() + text.size(), value, std::chars_format::general, kDigits).ptr;
+  return {text.data(), end};
+}
 
 class OptionReader {
  public:

@@ -1,4 +1,4 @@
-#include "strategies/partition_tolerance/dynamic_quorum.hpp"
+#include "strategies/builtin.hpp"
 
 #include <algorithm>
 #include <chrono>

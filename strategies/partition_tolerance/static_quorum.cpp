@@ -1,4 +1,4 @@
-#include "strategies/partition_tolerance/static_quorum.hpp"
+#include "strategies/builtin.hpp"
 
 #include <string_view>
 

@@ -1,4 +1,4 @@
-#include "strategies/redundancy/replication.hpp"
+#include "strategies/builtin.hpp"
 
 #include <algorithm>
 #include <charconv>

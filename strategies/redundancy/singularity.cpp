@@ -1,4 +1,4 @@
-#include "strategies/redundancy/singularity.hpp"
+#include "strategies/builtin.hpp"
 
 #include <string_view>
 #include <vector>

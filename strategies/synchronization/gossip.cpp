@@ -1,4 +1,4 @@
-#include "strategies/synchronization/gossip.hpp"
+#include "strategies/builtin.hpp"
 
 #include "strategies/options/option_reader.hpp"
 

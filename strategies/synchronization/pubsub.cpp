@@ -1,4 +1,4 @@
-#include "strategies/synchronization/pubsub.hpp"
+#include "strategies/builtin.hpp"
 
 #include <string_view>
 

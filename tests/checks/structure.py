@@ -98,6 +98,7 @@ BANS = [
 ]
 LIBRARY = ['core/', 'transport/']
 LIBRARY_BANS = [
+    (r'(?<![\w.])assert\s*\(', 'is off in release builds; use PH_CHECK'),
     (r'\bthis_thread::yield\b|\bsched_yield\b',
      'costs a time slice on a busy machine; spin briefly, then sleep'),
 ]

@@ -10,7 +10,7 @@
 
 #include "core/base/hash.hpp"
 #include "processhub/hooks.hpp"
-#include "strategies/distribution/rendezvous.hpp"
+#include "strategies/builtin.hpp"
 #include "tests/live/support/fault_checks.hpp"
 #include "tests/live/support/relay_lab.hpp"
 #include "tests/live/support/states.hpp"

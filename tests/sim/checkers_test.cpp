@@ -4,7 +4,7 @@
 #include <string>
 
 #include "tests/sim/engine/tiny_core.hpp"
-#include "transport/sim/checks/message_checks.hpp"
+#include "transport/sim/checks/final_checks.hpp"
 #include "transport/sim/checks/quiet_checks.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"

@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "transport/sim/checks/crash_checks.hpp"
+#include "transport/sim/checks/final_checks.hpp"
 #include "transport/sim/checks/quiet_checks.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/workers/mixed_workers.hpp"

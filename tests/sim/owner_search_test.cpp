@@ -11,7 +11,7 @@
 
 #include "core/base/hash.hpp"
 #include "processhub/testing.hpp"
-#include "strategies/distribution/rendezvous.hpp"
+#include "strategies/builtin.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 
 namespace owner_search_test {

@@ -7,7 +7,7 @@
 #include <array>
 #include <memory>
 
-#include "core/base/text/lower.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::http {
 

@@ -12,7 +12,6 @@
 
 #include "tools/http/connection.hpp"
 #include "tools/http/listener.hpp"
-#include "tools/http/waiting_room.hpp"
 
 namespace processhub::http {
 

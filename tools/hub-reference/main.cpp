@@ -15,7 +15,7 @@
 #include <variant>
 #include <vector>
 
-#include "core/protocol/messaging/call_retry.hpp"
+#include "core/protocol/messaging/call_limits.hpp"
 #include "processhub/metrics.hpp"
 #include "processhub/processhub.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
@@ -57,9 +57,8 @@ Json metrics(const std::filesystem::path& folder) {
 /// What hubctl prints for the value, and whether it can send that text back.
 template <class T>
 Json field(const char* type, const T& value) {
-  const auto shown =
-      ph::hubctl::to_line(ph::hubctl::from_msgpack(ph::detail::encode_named_answer(value)).value());
-  const auto sent = ph::decode<T>(ph::hubctl::to_msgpack(Json::parse(shown)));
+  const auto shown = ph::hubctl::to_line(ph::json_to_show(ph::detail::encode_named_answer(value)).value());
+  const auto sent = ph::decode<T>(ph::bytes_of(Json::parse(shown)));
   return {{"type", type}, {"json", shown}, {"from_json", sent && ph::encode(*sent) == ph::encode(value)}};
 }
 

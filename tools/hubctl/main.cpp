@@ -7,14 +7,13 @@
 #include <iostream>
 #include <sstream>
 
-#include "core/base/text/shortened.hpp"
 #include "core/base/text/shown_text.hpp"
+#include "core/base/text/strings.hpp"
 #include "tools/hubctl/ask/child_pages.hpp"
 #include "tools/hubctl/ask/in_parts.hpp"
-#include "tools/hubctl/forms/change_printer.hpp"
-#include "tools/hubctl/forms/list_printer.hpp"
+#include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/forms/tables.hpp"
-#include "tools/hubctl/line/confirm.hpp"
+#include "tools/hubctl/line/command_line.hpp"
 #include "tools/hubctl/line/contexts.hpp"
 #include "tools/hubctl/verbs/completion.hpp"
 #include "tools/hubctl/verbs/interruptible.hpp"
@@ -90,7 +89,7 @@ Future<Bytes> begin_call(Client& client, const Question& call, const Command& co
   CallOptions options{command.timeout};
   options.to = to;
   return client.call_raw(args.at("id").get<std::string>(), args.at("message").get<std::string>(),
-                         to_msgpack(args.at("body")), options, true);
+                         bytes_of(args.at("body")), options, true);
 }
 
 /// {"node","answer"} or {"node","code","error","delivered"} of each instance.
@@ -110,7 +109,7 @@ int show_calls(Client& client, const Question& call, const Command& command, con
     if (!answer) {
       said_no = true;
       all.back().update(call_failure(answer.error()));
-    } else if (const auto value = from_msgpack(*answer)) {
+    } else if (const auto value = json_to_show(*answer)) {
       all.back()["answer"] = *value;
     }
   }
@@ -125,7 +124,7 @@ int show_call(Client& client, const Question& call, const Command& command, cons
   const auto to = command.has("any") ? To::any : command.has("node") ? To::node(node) : To();
   const auto answer = begin_call(client, call, command, to).get();
   if (!answer) return show(call_failure(answer.error()), true, command, verb);
-  const auto value = from_msgpack(*answer);
+  const auto value = json_to_show(*answer);
   return value ? show(*value, false, command, verb) : fail(value.error(), kSaidNo, command.json);
 }
 

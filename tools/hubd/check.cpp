@@ -6,8 +6,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/msgpack_json.hpp"
 #include "core/api/store_id.hpp"
-#include "core/base/text/listed.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/runtime/admin/spec_check.hpp"
@@ -104,17 +105,15 @@ Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string
 Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }
 
 Future<AdminAnswer> begin_to_ask(Client& client, std::string_view verb, const Json& arguments) {
-  const auto bytes = Json::to_msgpack(arguments);
-  return client.ask(verb, Bytes(bytes.begin(), bytes.end()));
+  return client.ask(verb, bytes_of(arguments));
 }
 
 Result<Json> ask(Client& client, std::string_view verb, const Json& arguments = Json::object()) {
   const auto answer = begin_to_ask(client, verb, arguments).get();
   if (!answer) return answer.error();
-  auto value = Json::from_msgpack(answer->body, true, false);
-  if (answer->code != ErrorCode{} || !value.is_object())
-    return {ErrorCode::refused, "no answer to '" + std::string(verb) + "'"};
-  return value;
+  auto value = answer->code == ErrorCode{} ? json_to_show(answer->body) : Json();
+  if (value && value->is_object()) return value;
+  return {ErrorCode::refused, "no answer to '" + std::string(verb) + "'"};
 }
 
 /// A line that names the first of them; none for none.

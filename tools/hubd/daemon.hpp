@@ -13,12 +13,41 @@
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/result.hpp"
-#include "tools/hubd/listen_addresses.hpp"
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/service_manager.hpp"
 #include "tools/hubd/signals.hpp"
 
 namespace processhub::hubd {
+
+// What hubd says to whoever started it.
+
+inline constexpr int kOk = 0;
+inline constexpr int kRuntimeError = 1;
+inline constexpr int kUsageError = 2;
+
+/// The addresses that a node's hubs listen on, and whether the machine still has them. A node tells its peers
+/// one address per incarnation, so it cannot follow a change.
+class ListenAddresses {
+ public:
+  /// Resolves host names, as the start of the hubs did.
+  explicit ListenAddresses(const std::vector<HubConfig>& hubs);
+
+  struct Lost {
+    std::string text{};
+    /// Waiting does harm or is futile: the hub has a store, or listens on a name. Any other hub keeps its
+    /// children's state until the address returns.
+    bool ends_node = false;
+  };
+  /// Any thread.
+  std::optional<Lost> lost() const;
+
+ private:
+  struct Address {
+    std::string host{};
+    Lost if_lost{};
+  };
+  std::vector<Address> all_{};
+};
 
 /// Who speaks in the log where it is no hub.
 inline constexpr const char* kLogName = "hubd";

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/text/listed.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/workers/replaced_threads.hpp"
 #include "processhub/metrics.hpp"
 

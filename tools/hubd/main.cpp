@@ -12,13 +12,12 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/describe.hpp"
 #include "processhub/config.hpp"
 #include "tools/hubd/arguments.hpp"
 #include "tools/hubd/check.hpp"
 #include "tools/hubd/daemon.hpp"
-#include "tools/hubd/exit_code.hpp"
 #include "tools/hubd/reload.hpp"
 #include "tools/hubd/service_manager.hpp"
 #include "tools/hubd/signals.hpp"

@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "core/base/text/shown_text.hpp"
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::hubd {
 

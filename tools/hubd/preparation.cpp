@@ -2,7 +2,7 @@
 
 #include <filesystem>
 
-#include "core/base/text/listed.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/operate/plugin_loader.hpp"
 #include "processhub/plugin.hpp"
 

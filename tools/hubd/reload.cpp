@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/text/listed.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/describe.hpp"
 #include "tools/hubd/daemon.hpp"
 

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/api/ensure.hpp"
+#include "core/api/outcomes.hpp"
 #include "core/base/clock.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "core/runtime/calls/let_go.hpp"
@@ -20,7 +20,6 @@ namespace processhub {
 using assembly::AdminCall;
 using assembly::ClientEngine;
 using assembly::ClientRequest;
-using assembly::Json;
 
 namespace {
 
@@ -87,8 +86,16 @@ class Client::Impl {
   template <class T>
   Future<T> ask(std::string_view verb, const Json& arguments, std::chrono::milliseconds timeout,
                 Result<T> (*read)(std::string_view)) {
-    return ask(verb, runtime::bytes_of(arguments), timeout, read);
+    return ask(verb, bytes_of(arguments), timeout, read);
   }
+  /// A request that is answered with nil. Its own timeout, if it has one, applies at the node.
+  template <request::IsRequest R>
+  Future<void> ask(R asked, std::chrono::milliseconds patience = {}) {
+    if (auto* timeout = request::timeout_of(asked))
+      patience = (*timeout = bounded(*timeout)) + kAnswerOnItsWay;
+    return ask(R::kTraits.verb, runtime::packed(asked), patience, assembly::read_nothing);
+  }
+
   /// `grace`: how much longer than the node it waits.
   assembly::AskPart parts_of(const char* verb, std::chrono::milliseconds grace) {
     return [this, verb, grace](Bytes arguments, std::chrono::milliseconds timeout,
@@ -219,10 +226,9 @@ void Client::unsubscribe(SubscriptionId subscription) {
 
 Future<StartResult> Client::start_children(std::vector<ChildSpec> specs, StartOptions options) {
   for (auto& spec : specs) apply(options, spec);
-  Json arguments{{"timeout_ms", bounded(options.timeout).count()},
-                 {"check_existing", options.check_existing},
-                 {"rollback", options.on_failure == OnFailure::rollback}};
-  if (options.ensure) arguments["ensure"] = true;  // which older nodes do not know
+  options.timeout = bounded(options.timeout);
+  auto arguments = json_of(runtime::packed(request::Start{{}, std::move(options)}));
+  arguments.erase("specs");  // each part has its own
   return assembly::start_in_parts(impl_->parts_of("start", kAnswerOnItsWay), std::move(arguments),
                                   std::move(specs));
 }
@@ -256,19 +262,13 @@ Future<StopResult> Client::stop_by_tag(std::string tag, StopOptions options) {
   return impl_->stop("tag", std::move(tag), options);
 }
 Future<void> Client::migrate(std::string id, std::string node, ms timeout) {
-  return impl_->ask<void>(
-      "migrate",
-      Json{{"id", std::move(id)}, {"node", std::move(node)}, {"timeout_ms", bounded(timeout).count()}},
-      bounded(timeout) + kAnswerOnItsWay, assembly::read_nothing);
+  return impl_->ask(request::Migrate{std::move(id), std::move(node), timeout});
 }
 Future<void> Client::join(std::string endpoint, ms timeout) {
-  return impl_->ask<void>("join",
-                          Json{{"endpoint", std::move(endpoint)}, {"timeout_ms", bounded(timeout).count()}},
-                          bounded(timeout) + kAnswerOnItsWay, assembly::read_nothing);
+  return impl_->ask(request::Join{std::move(endpoint), timeout});
 }
 Future<void> Client::update_metadata(std::string id, const Metadata& metadata, ms timeout) {
-  return impl_->ask<void>("metadata", Json{{"id", std::move(id)}, {"set", metadata}}, timeout,
-                          assembly::read_nothing);
+  return impl_->ask(request::UpdateMetadata{std::move(id), metadata}, timeout);
 }
 
 Future<ChildInfo> Client::lookup(std::string_view id, ms timeout) {

@@ -31,7 +31,7 @@ ClientEngine::~ClientEngine() { close(); }
 void ClientEngine::close() {
   if (home_.left()) return;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     closing_ = true;
   }
   connected_.notify_all();
@@ -44,7 +44,7 @@ Result<void> ClientEngine::submit(ClientRequest request) {
   if (home_.left()) return runtime::HomeProcess::error();
   if (const auto& present = present_trace()) request.trace = std::make_shared<const Trace>(present.next());
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (closing_) return {ErrorCode::stopped, "the client is closed"};
     // Of a cast nobody would hear later.
     if (auto fits = protocol::check_size(request, last_gateway_); !fits) return fits;
@@ -58,26 +58,27 @@ Result<void> ClientEngine::submit(ClientRequest request) {
 }
 
 Result<void> ClientEngine::wait_connected(std::chrono::milliseconds timeout) {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   const auto until = std::chrono::steady_clock::now() + in_range(timeout);
-  connected_.wait_until(lock, until,
-                        [&] { return closing_ || shown_gateway_ || failure_.code == ErrorCode::refused; });
+  connected_.wait_until(lock, until, [&]() PH_REQUIRES(mutex_) {
+    return closing_ || shown_gateway_ || failure_.code == ErrorCode::refused;
+  });
   if (!shown_gateway_) return {failure_.code, "nobody answered: " + failure_.message};
   // Until it knows the others, it would be lost with its first node.
   connected_.wait_until(lock, std::min(until, std::chrono::steady_clock::now() + kForOtherNodes),
-                        [&] { return closing_ || knows_nodes_; });
+                        [&]() PH_REQUIRES(mutex_) { return closing_ || knows_nodes_; });
   return {};
 }
 
 NodeId ClientEngine::node() const {
   if (home_.left()) return {};
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   return shown_gateway_;
 }
 
 void ClientEngine::run() {
   const auto closing = [this] {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     return closing_;
   };
   while (!closing()) {
@@ -100,12 +101,12 @@ void ClientEngine::wait(Time until) {
 void ClientEngine::turn() {
   std::deque<ClientRequest> fresh;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     fresh.swap(submitted_);
     taken_ += fresh.size();
   }
   core_.turn(boot_now(), std::move(fresh));
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   taken_ = core_.open_requests();
 }
 
@@ -127,7 +128,7 @@ std::uint64_t ClientEngine::fresh_nonce() { return runtime::random_number() >> 1
 std::optional<std::map<NodeId, protocol::ClientMember>> ClientEngine::read_members(const Bytes& answer) {
   std::map<NodeId, protocol::ClientMember> members;
   try {
-    for (const auto& node : runtime::json_of(answer)) {
+    for (const auto& node : json_of(answer)) {
       const auto state = node.at("state").get<std::string>();
       members[NodeId::of(node.at("name").get<std::string>(), node.at("incarnation").get<std::uint64_t>())] = {
           node.at("endpoint").get<std::string>(), state != "leaving" && state != "left" && state != "down"};
@@ -144,7 +145,7 @@ void ClientEngine::finish(const protocol::ClientAnswer& answer, Result<Bytes> re
 
 void ClientEngine::on_gateway(protocol::Gateway gateway) {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     shown_gateway_ = gateway.node;
     knows_nodes_ = core_.knows_nodes();
     if (gateway.node) last_gateway_ = gateway;

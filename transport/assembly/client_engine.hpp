@@ -8,7 +8,6 @@
 #include <deque>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/protocol/clients/client_core.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/calls/open_answers.hpp"
@@ -80,21 +80,21 @@ class ClientEngine : private protocol::ClientPort {
   runtime::CallbackPool callbacks_;
 
   // Shared with the callers.
-  mutable std::mutex mutex_{};
+  mutable Mutex mutex_{};
   std::condition_variable connected_{};
-  std::deque<ClientRequest> submitted_{};
-  std::size_t taken_ = 0;  ///< requests without an answer that the thread holds
-  bool closing_ = false;
+  std::deque<ClientRequest> submitted_ PH_GUARDED_BY(mutex_){};
+  std::size_t taken_ PH_GUARDED_BY(mutex_) = 0;  ///< requests without an answer that the thread holds
+  bool closing_ PH_GUARDED_BY(mutex_) = false;
   std::once_flag joined_{};   ///< its thread
   std::once_flag stopped_{};  ///< that of the callbacks
-  NodeId shown_gateway_{};
-  bool knows_nodes_ = false;
-  protocol::Gateway last_gateway_{};  ///< also while there is none
-  std::map<SubscriptionId, Subscription> subscriptions_{};
-  std::map<std::string, std::uint32_t> patterns_{};  ///< of how many subscriptions
-  std::set<std::string> changed_patterns_{};         ///< since the node was told of them
-  SubscriptionId last_subscription_ = 0;
-  Error failure_{};  ///< why there is no gateway
+  NodeId shown_gateway_ PH_GUARDED_BY(mutex_){};
+  bool knows_nodes_ PH_GUARDED_BY(mutex_) = false;
+  protocol::Gateway last_gateway_ PH_GUARDED_BY(mutex_){};  ///< also while there is none
+  std::map<SubscriptionId, Subscription> subscriptions_ PH_GUARDED_BY(mutex_){};
+  std::map<std::string, std::uint32_t> patterns_ PH_GUARDED_BY(mutex_){};  ///< of how many subscriptions
+  std::set<std::string> changed_patterns_ PH_GUARDED_BY(mutex_){};  ///< since the node was told of them
+  SubscriptionId last_subscription_ PH_GUARDED_BY(mutex_) = 0;
+  Error failure_ PH_GUARDED_BY(mutex_){};  ///< why there is no gateway
 
   // The thread's own.
   protocol::ClientCore core_;

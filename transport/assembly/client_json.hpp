@@ -8,22 +8,19 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/admin/admin_json.hpp"
+#include "core/runtime/admin/admin_messages.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hub.hpp"
 
 namespace processhub::assembly {
 
-using runtime::Json;
-
 /// Error: its arguments are no msgpack.
 Result<Json> json_of_spec(const ChildSpec& spec);
 
 // Each reads an answer that carries its code as first byte.
 Result<StartResult> read_start(std::string_view answer);
-/// `after` is told where the next part begins.
-Result<StopResult> read_stop(std::string_view answer, std::string* after = nullptr);
+Result<runtime::StopPart> read_stop(std::string_view answer);
 Result<void> read_nothing(std::string_view answer);
 Result<ChildInfo> read_child(std::string_view answer);
 Result<std::vector<ChildInfo>> read_children(std::string_view answer);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutex.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
 #include "transport/assembly/client_engine.hpp"
@@ -15,7 +16,7 @@ constexpr std::size_t kMostWaitingBytes = 64 << 20;  // which the last ones may 
 
 SubscriptionId ClientEngine::add_subscription(std::string pattern, Client::TopicHandler handler) {
   if (home_.left()) return 0;
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto id = ++last_subscription_;
   if (++patterns_[pattern] == 1) changed_patterns_.insert(pattern);
   subscriptions_[id] = {std::move(pattern), std::make_shared<const Client::TopicHandler>(std::move(handler)),
@@ -25,7 +26,7 @@ SubscriptionId ClientEngine::add_subscription(std::string pattern, Client::Topic
 
 void ClientEngine::remove_subscription(SubscriptionId id) {
   if (home_.left()) return;
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto known = subscriptions_.find(id);
   if (known == subscriptions_.end()) return;
   if (const auto pattern = patterns_.find(known->second.pattern); --pattern->second == 0) {
@@ -36,7 +37,7 @@ void ClientEngine::remove_subscription(SubscriptionId id) {
 }
 
 std::shared_ptr<const Client::TopicHandler> ClientEngine::handler_of(SubscriptionId id) const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto known = subscriptions_.find(id);
   return known != subscriptions_.end() ? known->second.handler : nullptr;
 }
@@ -44,7 +45,7 @@ std::shared_ptr<const Client::TopicHandler> ClientEngine::handler_of(Subscriptio
 protocol::SubscribeArgs ClientEngine::subscriptions(bool changes) {
   protocol::SubscribeArgs args;
   args.change = changes;
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto changed = std::exchange(changed_patterns_, {});
   if (changes) {
     for (const auto& pattern : changed)
@@ -74,7 +75,7 @@ void ClientEngine::hand_out(std::shared_ptr<TopicMessage> message) {
   };
   std::vector<Wanted> wanted;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     for (auto& [id, subscription] : subscriptions_) {
       if (!topic_matches(subscription.pattern, message->topic)) continue;
       if (waiting_news_.load() + wanted.size() >= kMostWaiting ||

@@ -4,8 +4,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/api/call_status.hpp"
-#include "core/runtime/calls/checked_specs.hpp"
+#include "core/api/outcomes.hpp"
+#include "core/api/requests.hpp"
 #include "processhub/time.hpp"
 #include "transport/assembly/page_order.hpp"
 #include "transport/assembly/part_order.hpp"
@@ -61,7 +61,7 @@ class ListCall final : public LongCall<std::vector<ChildInfo>> {
 
  private:
   void ask_next() override {
-    ask(runtime::bytes_of(order_.next()),
+    ask(bytes_of(order_.next()),
         std::chrono::ceil<std::chrono::milliseconds>(deadline_ - std::chrono::steady_clock::now()));
   }
   std::optional<Result<std::vector<ChildInfo>>> take(const Result<Bytes>& answer) override {
@@ -127,15 +127,15 @@ class StopCall final : public LongCall<StopResult> {
  private:
   void ask_next() override { ask(order_.next(), order_.time_left()); }
   std::optional<Result<StopResult>> take(const Result<Bytes>& answer) override {
-    std::string after;
-    auto part = answer ? read_stop(*answer, &after) : answer.error();
+    auto part = answer ? read_stop(*answer) : answer.error();
     if (answer && !part && order_.ask_otherwise(part.error().code)) return std::nullopt;
-    if (!part && all_.children.empty()) return part;
+    if (!part && all_.children.empty()) return part.error();
     if (!part)
       return Error{ErrorCode::unknown, "the stop broke off after " + std::to_string(all_.children.size()) +
                                            " children: " + part.error().message};
-    std::move(part->children.begin(), part->children.end(), std::back_inserter(all_.children));
-    if (order_.go_on(after)) return std::nullopt;
+    auto& stopped = part->result.children;
+    std::move(stopped.begin(), stopped.end(), std::back_inserter(all_.children));
+    if (order_.go_on(part->after)) return std::nullopt;
     update_status(all_);
     return std::move(all_);
   }
@@ -145,7 +145,7 @@ class StopCall final : public LongCall<StopResult> {
 };
 
 Result<void> check_all(const std::vector<ChildSpec>& specs) {
-  if (auto good = runtime::check_specs(specs); !good) return good;
+  if (auto good = request::check_specs(specs); !good) return good;
   for (const auto& spec : specs) {
     if (spec.args.empty()) continue;
     if (const auto json = json_of_spec(spec); !json) return json.error();

@@ -15,10 +15,10 @@ namespace processhub::assembly {
 class PageOrder {
  public:
   /// `list`: the arguments of the verb `list`, `tag` or `dump`.
-  explicit PageOrder(runtime::Json list)
+  explicit PageOrder(Json list)
       : list_(std::move(list)), largest_(list_.contains("specs") ? kFirst : kMost) {}
 
-  const runtime::Json& next() {
+  const Json& next() {
     if (!whole()) list_["limit"] = size_;
     return list_;
   }
@@ -51,7 +51,7 @@ class PageOrder {
   static constexpr std::size_t kFirst = 1'000;  // comes at once
   static constexpr std::size_t kMost = 10'000;  // no answer holds up a node's loop
 
-  runtime::Json list_;
+  Json list_;
   std::size_t size_ = kFirst;
   std::size_t largest_;  ///< with its spec a child takes some KB, in the node and here
   /// What had come before all were asked for at once; none: they come in pages.

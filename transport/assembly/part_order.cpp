@@ -11,7 +11,7 @@ namespace processhub::assembly {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-PartOrder::PartOrder(runtime::Json arguments, NextSpec specs, std::size_t most)
+PartOrder::PartOrder(Json arguments, NextSpec specs, std::size_t most)
     : arguments_(std::move(arguments)),
       specs_(std::move(specs)),
       most_(most),
@@ -22,7 +22,7 @@ PartOrder::PartOrder(runtime::Json arguments, NextSpec specs, std::size_t most)
 }
 
 Bytes PartOrder::next() {
-  auto out = runtime::bytes_of(arguments_);
+  auto out = bytes_of(arguments_);
   if (!specs_) return out;
   ++out.front();  // a map of a few fields, which this byte counts
   protocol::Writer(out).text("specs");
@@ -35,7 +35,7 @@ Bytes PartOrder::next_specs() {
   Bytes specs;
   std::size_t count = 0;
   for (; ahead_ && (all || (count < most_ && specs.size() < kMostBytes)); ahead_ = specs_(), ++count)
-    specs += runtime::bytes_of(*ahead_);
+    specs += bytes_of(*ahead_);
   Bytes out;
   protocol::Writer(out).array(count);
   return out + specs;

@@ -12,13 +12,13 @@
 namespace processhub::assembly {
 
 /// Gives specs one by one, then nothing. A copy goes on by itself from the same place.
-using NextSpec = std::function<std::optional<runtime::Json>()>;
+using NextSpec = std::function<std::optional<Json>()>;
 
 class PartOrder {
  public:
   /// `arguments`: of the verb, with the time for all parts; those of a start without its `specs`. `most`:
   /// children in a part. A start that is rolled back if one fails, and a stop by ids, are one part.
-  PartOrder(runtime::Json arguments, NextSpec specs, std::size_t most);
+  PartOrder(Json arguments, NextSpec specs, std::size_t most);
 
   /// The arguments of the next part, as msgpack.
   Bytes next();
@@ -33,10 +33,10 @@ class PartOrder {
  private:
   Bytes next_specs();
 
-  runtime::Json arguments_;
+  Json arguments_;
   NextSpec specs_;
   std::size_t most_;
-  std::optional<runtime::Json> ahead_;  ///< the first spec of the next part
+  std::optional<Json> ahead_;  ///< the first spec of the next part
   std::chrono::steady_clock::time_point deadline_;
 };
 

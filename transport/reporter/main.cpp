@@ -18,7 +18,7 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "core/protocol/wire/note_text.hpp"
-#include "core/runtime/crash/crash_contacts.hpp"
+#include "core/runtime/crash/crash_site.hpp"
 #include "processhub/client.hpp"
 #include "transport/assembly/open_store.hpp"
 

@@ -14,11 +14,42 @@
 #include "transport/zmq/addresses/peer_target.hpp"
 #include "transport/zmq/addresses/reachability_probe.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
-#include "transport/zmq/outage.hpp"
 #include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
 
 namespace processhub::zmq_detail {
+
+/// What has been told of a link that does not work. A link that went down is reported once, and that
+/// its peer refuses connections once more. Loop thread only.
+class Outage {
+ public:
+  void came_up() {
+    ever_up_ = true;
+    refusal_told_ = false;
+  }
+  /// It was up; the probe has the word whether it is refused now.
+  void went_down() { untold_ = true; }
+
+  /// It went down, and nobody was told.
+  bool untold() const { return untold_; }
+  /// False: it was told since the link was up last. One that never was up is told again and again.
+  bool refusal_is_news() const { return !(ever_up_ && refusal_told_); }
+  /// A refusal was told no longer ago than that.
+  bool refused_within(std::chrono::steady_clock::duration time) const {
+    return refused_at_ && std::chrono::steady_clock::now() - *refused_at_ < time;
+  }
+  void tell(bool refused) {
+    untold_ = false;
+    refusal_told_ = refused;
+    if (refused) refused_at_ = std::chrono::steady_clock::now();
+  }
+
+ private:
+  bool ever_up_ = false;
+  bool untold_ = false;
+  bool refusal_told_ = false;  ///< since it was up last
+  std::optional<std::chrono::steady_clock::time_point> refused_at_{};
+};
 
 using SteadyTime = std::chrono::steady_clock::time_point;
 

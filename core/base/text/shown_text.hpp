@@ -10,7 +10,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub {
 

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 
 namespace processhub::config {

@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 
 namespace processhub::config {

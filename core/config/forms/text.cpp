@@ -8,7 +8,7 @@
 #include <filesystem>
 #include <fstream>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::config {
 namespace {

@@ -10,7 +10,8 @@
 #include <optional>
 #include <utility>
 
-#include "core/base/text/shortened.hpp"
+#include "core/api/msgpack_json.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/json_text.hpp"
 #include "core/config/forms/text.hpp"
 
@@ -124,8 +125,7 @@ Result<std::string> json_to_msgpack(std::string_view text) {
   try {
     const json value = json::parse(text, limit_depth);
     if (too_deep) return {ErrorCode::invalid, "expected JSON of at most 64 levels"};
-    const auto bytes = json::to_msgpack(value);
-    return std::string(bytes.begin(), bytes.end());
+    return bytes_of(value);
   } catch (const json::parse_error& e) {
     return {ErrorCode::invalid,
             "expected JSON; what is written breaks off or goes wrong at byte " + std::to_string(e.byte)};
@@ -197,9 +197,7 @@ Result<std::string> parse_json_to_msgpack(std::string_view text) {
 }
 
 std::string msgpack_to_json(std::string_view bytes) {
-  using nlohmann::json;
-  if (bytes.empty()) return {};
-  return json::from_msgpack(bytes).dump(-1, ' ', false, json::error_handler_t::replace);
+  return bytes.empty() ? std::string() : json_line(json_of(bytes, JsonUse::display));
 }
 
 bool Endpoint::is_wildcard() const { return host == "*" || host == "0.0.0.0" || host == "[::]"; }

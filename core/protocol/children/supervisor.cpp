@@ -93,6 +93,8 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
 }
 
 LocalChild& Supervisor::add(const Child& child, std::uint64_t epoch, Role role) {
+  PH_CHECK(child.spec);
+  PH_CHECK_COSTLY(!by_uid_.contains(child.uid));
   const auto number = children_.take();
   auto& local = children_[number];
   local.number = number;
@@ -152,6 +154,7 @@ bool Supervisor::restart(const Uid& uid) {
 void Supervisor::stop_to_renew(LocalChild& child, StopReason reason) {
   child.state = LocalState::stopping;
   child.stop_reason = reason;
+  PH_CHECK(!child.renewed);
   child.renewed = true;
   write_row(child, InstanceState::restarting);
   ctx_.emit(effect::StopWorker{child.serial, reason});
@@ -205,6 +208,7 @@ void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers)
   children_.give_back(ended.number);
   const bool live = lives(ended.uid);
   if (ended.only_prepared) {
+    PH_CHECK(prepared_ > 0);
     --prepared_;
     return events_.on_stopped(ended, std::move(leftovers));
   }
@@ -244,6 +248,7 @@ void Supervisor::promote(LocalChild& child, std::uint64_t epoch) {
 }
 
 void Supervisor::promote_anew(LocalChild& child, std::uint64_t epoch, StartReason reason) {
+  PH_CHECK(child.durable());
   child.epoch = epoch;
   child.role = Role::active;
   child.reason = run_reason(reason);
@@ -319,6 +324,7 @@ void Supervisor::restart_in_place(LocalChild& child) {
   auto shift = std::min<std::size_t>(ends - 2, 20);
   auto wait =
       std::min<Duration>(ctx_.config.restart_backoff * (1LL << shift), ctx_.config.restart_backoff_max);
+  PH_CHECK(child.crashes && child.crashes->restart_at == kNever);
   child.state = LocalState::backoff;
   child.crashes->restart_at = ctx_.now + wait;
   backoff_[{child.crashes->restart_at, child.uid}] = &child;
@@ -407,6 +413,8 @@ void Supervisor::on(event::WorkerDown& down) {
 void Supervisor::tick() {
   while (!backoff_.empty() && backoff_.begin()->first.first <= ctx_.now) {
     auto* child = backoff_.begin()->second;
+    PH_CHECK(child->state == LocalState::backoff &&
+             child->crashes->restart_at == backoff_.begin()->first.first);
     backoff_.erase(backoff_.begin());
     launch(*child, StartReason::restart);
   }

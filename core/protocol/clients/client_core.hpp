@@ -18,8 +18,6 @@
 #include "core/protocol/clients/client_request.hpp"
 #include "core/protocol/clients/client_session.hpp"
 #include "core/protocol/clients/heard_topics.hpp"
-#include "core/protocol/clients/node_silence.hpp"
-#include "core/protocol/clients/told_patterns.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 
 namespace processhub::protocol {

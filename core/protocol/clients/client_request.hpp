@@ -7,10 +7,8 @@
 #include <string>
 #include <utility>
 
-#include "core/protocol/messaging/call_deaths.hpp"
-#include "core/protocol/messaging/call_retry.hpp"
-#include "core/protocol/wire/call_number.hpp"
-#include "core/protocol/wire/target.hpp"
+#include "core/protocol/messaging/call_limits.hpp"
+#include "core/protocol/wire/call_address.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/time.hpp"
 #include "processhub/trace.hpp"

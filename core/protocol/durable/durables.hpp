@@ -15,9 +15,7 @@
 
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
-#include "core/protocol/durable/awaited_erasures.hpp"
-#include "core/protocol/durable/recent_stops.hpp"
-#include "core/protocol/durable/vacancies.hpp"
+#include "core/protocol/durable/durable_tables.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"

@@ -3,27 +3,28 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/mutation.hpp"
+
 namespace processhub::protocol {
 
 namespace {
 
-/// User commands wait in the event queue; everything else passes.
-std::optional<int> queue_priority(const Event& event) {
-  if (const auto* dispatch = get_if<event::DispatchEvent>(&event)) return dispatch->priority;
-  bool command =
-      holds_alternative<event::StartChildren>(event) || holds_alternative<event::StopChildren>(event) ||
-      holds_alternative<event::UpdateMetadata>(event) || holds_alternative<event::RestartChild>(event) ||
-      holds_alternative<event::MigrateChild>(event);
-  if (command) return 0;
-  return std::nullopt;
+request::Queueing queueing_of(const Event& event) {
+  return visit(
+      []<class E>(const E&) {
+        if constexpr (request::IsRequest<E>) return E::kTraits.queueing;
+        return request::Queueing::bypasses;
+      },
+      event);
 }
 
-/// How long a command is worth carrying out; it may wait behind the lock.
 std::chrono::milliseconds* timeout_of(Event& event) {
-  if (auto* e = get_if<event::StartChildren>(&event)) return &e->options.timeout;
-  if (auto* e = get_if<event::StopChildren>(&event)) return &e->options.timeout;
-  if (auto* e = get_if<event::MigrateChild>(&event)) return &e->timeout;
-  return nullptr;
+  return visit(
+      []<class E>(E& e) -> std::chrono::milliseconds* {
+        if constexpr (request::IsRequest<E>) return request::timeout_of(e);
+        return nullptr;
+      },
+      event);
 }
 
 Time not_after(Event& event) {
@@ -41,13 +42,12 @@ const Error kNoQuorum{ErrorCode::partitioned, "no quorum on this side"};
 
 /// There may never be one again: only what has a time limit of its own waits for it, and no start does.
 bool fails_without_quorum(const Event& event) {
-  return holds_alternative<event::StartChildren>(event) || holds_alternative<event::RestartChild>(event) ||
-         holds_alternative<event::UpdateMetadata>(event);
+  return queueing_of(event) == request::Queueing::needs_quorum;
 }
 
 }  // namespace
 
-bool Commands::is_command(const Event& event) { return queue_priority(event).has_value(); }
+bool Commands::is_command(const Event& event) { return queueing_of(event) != request::Queueing::bypasses; }
 
 void Commands::start() {
   lock(Holder::joining, "joining");
@@ -62,7 +62,9 @@ void Commands::end_joining() {
 }
 
 void Commands::take(Event&& event) {
-  const int priority = queue_priority(event).value_or(0);
+  PH_CHECK(is_command(event));
+  const auto* dispatch = get_if<event::DispatchEvent>(&event);
+  const int priority = dispatch != nullptr ? dispatch->priority : 0;
   if (quorum_.lost() && fails_without_quorum(event)) return refuse(event, kNoQuorum);
   if (queue_.discards(priority))
     return refuse(event, {ErrorCode::discarded, "the queue is locked and takes nothing in"});
@@ -73,15 +75,17 @@ void Commands::take(Event&& event) {
 }
 
 void Commands::refuse(Event& event, const Error& error) {
-  if (auto* e = get_if<event::StartChildren>(&event)) ctx_.emit(effect::CompleteStart{e->token, error});
-  if (auto* e = get_if<event::StopChildren>(&event)) ctx_.emit(effect::CompleteStop{e->token, error});
-  if (auto* e = get_if<event::UpdateMetadata>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = get_if<event::RestartChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = get_if<event::MigrateChild>(&event)) ctx_.emit(effect::CompleteVoid{e->token, error});
-  if (auto* e = get_if<event::DispatchEvent>(&event)) {
-    ctx_.count_dead_letter(error.code);
-    ctx_.hook(hook::DeadLetter{{}, std::move(e->name), error.message});
-  }
+  PH_CHECK(is_command(event));
+  visit(
+      [&]<class E>(E& e) {
+        if constexpr (std::is_same_v<E, event::DispatchEvent>) {
+          ctx_.count_dead_letter(error.code);
+          ctx_.hook(hook::DeadLetter{{}, std::move(e.name), error.message});
+        } else if constexpr (request::IsRequest<E>) {
+          ctx_.emit(effect::Complete<typename E::Answer>{e.token, error});
+        }
+      },
+      event);
 }
 
 void Commands::refuse_without_quorum() {
@@ -159,6 +163,21 @@ void Commands::measure() {
   ctx_.meters.now.queue_waiting = queue_.size();
   ctx_.meters.now.queue_level = queue_.level();
   queue_.measure(ctx_.now, ctx_.meters.now);
+}
+
+void Redistribution::begin() {
+  const auto before = commands_.level();
+  commands_.lock(Commands::Holder::redistribution, "redistribution");
+  commands_.note_level(before);
+  open_ = {cause_.value_or(ctx_.self()), !cause_ || cause_joined_};
+  ctx_.hook(hook::PreRedistribution{open_.cause, open_.joined});
+}
+
+void Redistribution::end() {
+  const auto before = commands_.level();
+  if (!mutated(Mutation::never_unlocks)) commands_.unlock(Commands::Holder::redistribution);
+  commands_.note_level(before);
+  ctx_.hook(open_);
 }
 
 }  // namespace processhub::protocol

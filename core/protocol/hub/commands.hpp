@@ -57,4 +57,26 @@ class Commands {
   std::array<std::uint64_t, 3> locks_{};  ///< tokens of the node's own, by holder; 0: none
 };
 
+/// From the moment the owners are to be found again until they are known, commands wait, and
+/// hooks tell which node was the cause.
+class Redistribution {
+ public:
+  Redistribution(Context& context, Commands& commands) : ctx_(context), commands_(commands) {}
+
+  /// The latest is the cause of what follows. `joined`: it came, or takes children again.
+  void note_cause(NodeId node, bool joined) {
+    cause_ = node;
+    cause_joined_ = joined;
+  }
+  void begin();
+  void end();
+
+ private:
+  Context& ctx_;
+  Commands& commands_;
+  std::optional<NodeId> cause_{};
+  bool cause_joined_ = false;
+  hook::PostRedistribution open_{};  ///< closes what the pre-hook said, whatever came since
+};
+
 }  // namespace processhub::protocol

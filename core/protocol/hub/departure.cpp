@@ -31,13 +31,13 @@ Departure::Departure(Context& context, Links& links, Membership& membership, Reg
 void Departure::on(const event::LeaveCluster& e) {
   if (leaving()) return ctx_.emit(effect::CompleteVoid{e.token, {}});
   token_ = e.token;
-  placement_.keep_without_heir(false);
+  placement_.facts().keep_without_heir(false);
   until_ = ctx_.now + ctx_.config.drain_timeout;
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
            "leaving: handing over " + std::to_string(supervisor_.count()) + " children");
   membership_.set_status(MemberStatus::leaving);
-  links_.send_clients_away();
+  links_.clients().announce_leave();
 }
 
 void Departure::terminate(const std::string& why) {
@@ -74,7 +74,7 @@ bool Departure::nobody_stays() const {
 bool Departure::is_ready() {
   const bool passed_on = calls_.held() == 0 || membership_.up_peers().empty();  // or there is nobody for it
   const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() && passed_on &&
-                        links_.clients_gone()) ||
+                        links_.clients().all_gone()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
   return rest_ends_ ? supervisor_.count() == 0 || ctx_.now >= until_ : drained && said_farewell();
@@ -127,7 +127,7 @@ void Departure::say_leave() {
   registry_sync_.flush_specs();
   registry_sync_.flush_rows();
   quorum_.leave();
-  links_.refuse_clients();
+  links_.clients().close();
   membership_.say_leave(registry_sync_.own_version());
   for (auto& line : ctx_.tally.take_all(ctx_.now))
     ctx_.emit(std::move(line));  // nobody would tell them later

@@ -24,7 +24,8 @@ bool EventQueue::has_ready() const {
 
 std::size_t EventQueue::size() const {
   std::size_t n = 0;
-  for (const auto& [priority, items] : waiting_) n += items.size();
+  for (const auto& [priority, items] : waiting_)
+    if (!items.empty()) n += items.size();
   return n;
 }
 

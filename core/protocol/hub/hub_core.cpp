@@ -1,57 +1,164 @@
 #include "core/protocol/hub/hub_core.hpp"
 
-#include "core/protocol/hub/parts.hpp"
+#include <algorithm>
+#include <utility>
+
+#include "core/protocol/hub/cluster_wiring.hpp"
+#include "core/protocol/hub/reports.hpp"
 
 namespace processhub::protocol {
 
+namespace {
+
+void tick(Parts& hub) {
+  hub.own.commands.tick();
+  for (auto& line : hub.ctx.tally.take_due(hub.ctx.now)) hub.ctx.emit(std::move(line));
+  hub.links.tick();
+  hub.membership.tick();
+  hub.hearing.tick();
+  hub.option_change.tick();
+  hub.quorum.tick();
+  hub.registry_sync.tick();
+  hub.durables.tick();
+  hub.supervisor.tick();
+  hub.requests.tick();
+  hub.restarts.expire(hub.durables.silence());
+  hub.calls.tick();
+  hub.topics.tick();
+  hub.handover.tick();
+  hub.placement.tick();
+  hub.balancer.tick();
+  hub.families.tick(hub.placement.settled());
+  hub.own.last_words.tick();
+  hub.own.purge.tick();
+}
+
+/// True: there are static children left to check.
+bool check_settled(Parts& hub, std::size_t slice) {
+  if (!hub.own.settlement.is_certain()) hub.quorum.look_again();
+  if (hub.membership.joined() && hub.quorum.decided()) hub.own.commands.end_joining();
+  if (hub.own.settlement.check()) hub.statics.look_again();
+  const bool may_start = hub.own.settlement.settled() && !hub.own.departure.leaving() &&
+                         !hub.own.stall_guard.stalled() && !hub.quorum.lost();
+  return may_start && hub.statics.work(slice);
+}
+
+}  // namespace
+
+/// The wiring only keeps its reference to the parts, which are constructed last.
+struct HubCore::Wired {
+  Wired(Identity identity, HubConfig config, StrategySet strategies)
+      : parts(std::move(identity), std::move(config), std::move(strategies), cluster, children) {}
+
+  ChildWiring children{parts};
+  Dispatcher dispatcher{parts, children};
+  ClusterWiring cluster{parts, dispatcher};
+  Parts parts;
+};
+
 HubCore::HubCore(Identity identity, HubConfig config, StrategySet strategies)
-    : parts_(std::make_unique<Parts>(std::move(identity), std::move(config), std::move(strategies))) {}
+    : wired_(std::make_unique<Wired>(std::move(identity), std::move(config), std::move(strategies))),
+      hub_(wired_->parts) {}
 
 HubCore::~HubCore() = default;
 
-void HubCore::start(Time now, Effects& fx) {
-  parts_->begin(now, fx);
-  parts_->start();
+inline void HubCore::begin(Time now, Effects& fx) {
+  hub_.ctx.fx = &fx;
+  hub_.ctx.now = now;
+  hub_.own.stall_guard.on_time();
 }
 
 void HubCore::step(Time now, Event&& event, Effects& fx) {
-  parts_->begin(now, fx);
-  parts_->handle(std::move(event));
+  begin(now, fx);
+  wired_->dispatcher.handle(std::move(event));
+}
+
+void HubCore::start(Time now, Effects& fx) {
+  begin(now, fx);
+  hub_.ctx.began = hub_.ctx.now;
+  hub_.own.commands.start();
+  hub_.own.purge.start();
+  hub_.quarantine.start();
+  hub_.quorum.start();
+  hub_.membership.start();
+  check_settled(hub_, kSlice);
 }
 
 bool HubCore::run(Time now, Effects& fx, std::size_t slice) {
-  parts_->begin(now, fx);
-  return parts_->run(slice);
+  begin(now, fx);
+  hub_.quarantine.apply();
+  if (hub_.ctx.now >= next_deadline()) tick(hub_);
+  hub_.placement.look();
+  while (auto next = hub_.own.commands.next()) wired_->dispatcher.handle_now(*next);
+  bool more = hub_.registry.retell();
+  more = hub_.requests.work(slice) || more;
+  more = hub_.statics.go_on_applying(slice) || more;
+  more = hub_.declarations.work() || more;
+  hub_.quarantine.apply();
+  more = hub_.placement.work(slice) || more;
+  more = hub_.registry_sync.work(slice) || more;
+  more = hub_.calls.work() || more;
+  if (auto ids = hub_.registry.take_inserted(); !ids.empty()) {
+    hub_.families.on_inserted(ids);
+    hub_.statics.look_again(ids);
+    hub_.ctx.hook(hook::RegistryInserted{std::move(ids)});
+  }
+  if (auto ids = hub_.registry.take_removed(); !ids.empty()) {
+    hub_.families.on_removed(ids);
+    hub_.statics.look_again(ids);
+    hub_.ctx.hook(hook::RegistryRemoved{std::move(ids)});
+  }
+  hub_.own.stall_guard.check();
+  more = check_settled(hub_, slice) || more;
+  more = take_census(hub_) || more;
+  hub_.own.departure.check();
+  return more || hub_.own.commands.has_ready();
+}
+
+Time HubCore::next_deadline() const {
+  return std::min({hub_.links.next_deadline(),          hub_.membership.next_deadline(),
+                   hub_.hearing.next_deadline(),        hub_.quorum.next_deadline(),
+                   hub_.registry_sync.next_deadline(),  hub_.supervisor.next_deadline(),
+                   hub_.requests.next_deadline(),       hub_.calls.next_deadline(),
+                   hub_.topics.next_deadline(),         hub_.handover.next_deadline(),
+                   hub_.placement.next_deadline(),      hub_.balancer.next_deadline(),
+                   hub_.families.next_deadline(),       hub_.durables.next_deadline(),
+                   hub_.own.last_words.next_deadline(), hub_.own.announcer.next_deadline(),
+                   hub_.own.purge.next_deadline(),      hub_.own.departure.next_deadline(),
+                   hub_.ctx.tally.next_deadline(),      hub_.own.commands.next_deadline(),
+                   hub_.restarts.next_deadline()});
 }
 
 void HubCore::flush(Time now, Effects& fx) {
-  parts_->begin(now, fx);
-  parts_->flush();
+  begin(now, fx);
+  hub_.placement.flush();
+  hub_.handover.flush();
+  hub_.followers.flush();
+  hub_.registry_sync.flush_specs();
+  hub_.own.announcer.flush();
+  hub_.publications.flush();
+  hub_.registry_sync.flush_acks();
+  hub_.links.flush();
 }
 
-Time HubCore::next_deadline() const { return parts_->next_deadline(); }
-
 std::vector<RegistryChange> HubCore::take_registry_changes() {
-  auto& p = *parts_;
-  return p.registry.take_changes([&](NodeId node) { return p.membership.is_up(node); });
+  return hub_.registry.take_changes([&](NodeId node) { return hub_.membership.is_up(node); });
 }
 
 std::optional<ClusterSnapshot> HubCore::take_cluster_change() {
-  if (!parts_->own.settlement.take_cluster_change(parts_->spec_digest())) return std::nullopt;
-  return parts_->snapshot();
+  if (!hub_.own.settlement.take_cluster_change(hub_.own.announcer.spec_digest())) return std::nullopt;
+  return make_snapshot(hub_);
 }
 
-HubStats HubCore::stats() const { return parts_->ctx.stats; }
+HubStats HubCore::stats() const { return hub_.ctx.stats; }
 
 const Meters& HubCore::meters() {
-  parts_->measure();
-  return parts_->ctx.meters;
+  measure(hub_);
+  return hub_.ctx.meters;
 }
 
-Time HubCore::turns_until() const { return parts_->quorum.turns_until(); }
-
-NodeId HubCore::self() const { return parts_->ctx.self(); }
-
-void HubCore::set_tap(TapSink* tap) { parts_->ctx.tap = tap; }
+Time HubCore::turns_until() const { return hub_.quorum.turns_until(); }
+NodeId HubCore::self() const { return hub_.ctx.self(); }
+void HubCore::set_tap(TapSink* tap) { hub_.ctx.tap = tap; }
 
 }  // namespace processhub::protocol

@@ -32,6 +32,7 @@ namespace processhub::protocol {
 
 class TapSink;
 struct Meters;
+struct Parts;
 
 class HubCore {
  public:
@@ -56,11 +57,14 @@ class HubCore {
   void set_tap(TapSink* tap);
 
   /// For tests and tools: read-only looks into the parts.
-  class Parts;
-  const Parts& parts() const { return *parts_; }
+  const Parts& parts() const { return hub_; }
 
  private:
-  std::unique_ptr<Parts> parts_;
+  struct Wired;
+  void begin(Time now, Effects& fx);
+
+  const std::unique_ptr<Wired> wired_;
+  Parts& hub_;
 };
 
 }  // namespace processhub::protocol

@@ -43,7 +43,7 @@ Result<void> Maintenance::drain() {
   ctx_.log(
       LogPart::hub, LogLevel::info,
       "drained by hand: gives its " + std::to_string(supervisor_.count()) + " children away and takes none");
-  placement_.keep_without_heir(true);
+  placement_.facts().keep_without_heir(true);
   membership_.set_status(MemberStatus::leaving);
   return {};
 }

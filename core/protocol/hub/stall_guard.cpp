@@ -17,12 +17,6 @@ StallGuard::StallGuard(Context& context, Registry& registry, Membership& members
       placement_(placement),
       departure_(departure) {}
 
-void StallGuard::on_time() {
-  const auto away = last_now_ == kNever ? Duration(0) : ctx_.now - last_now_;
-  last_now_ = ctx_.now;
-  if (away > ctx_.config.stall_limit) on_away(away);
-}
-
 void StallGuard::on_away(Duration away) {
   const auto peers = membership_.up_peers();
   if (peers.empty() || departure_.terminated()) return;

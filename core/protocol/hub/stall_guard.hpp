@@ -23,7 +23,11 @@ class StallGuard {
              const Departure& departure);
 
   /// Time went on: by more than stall_limit, if this process was away.
-  void on_time();
+  void on_time() {
+    const auto away = last_now_ == kNever ? Duration(0) : ctx_.now - last_now_;
+    last_now_ = ctx_.now;
+    if (away > ctx_.config.stall_limit) on_away(away);
+  }
   void on_held_down(NodeId by);
   void on_member_gone() { lost_one_ = lost_one_ || stalled_; }
   /// Lets the children go on once all have answered.

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "core/base/check.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -71,6 +73,7 @@ Bytes LaneQueue::cut(Frame& frame) {
   out.resize(kSessionHeaderSize, '\0');
   out[kSessionFlagsAt] = static_cast<char>(kFlagFragment | (last ? kFlagLastFragment : 0));
   out.append(start).append(piece);
+  PH_CHECK(last || !piece.empty());
   frame.uncut->at += piece.size();
   if (last) frame.uncut.reset();
   return out;
@@ -93,6 +96,7 @@ LaneQueue::Flow LaneQueue::next() {
 
 Bytes LaneQueue::take_from(Flow flow) {
   auto& queue = frames(flow);
+  PH_CHECK(!queue.empty());
   auto& first = queue.front();
   auto frame = first.uncut ? cut(first) : std::move(first.bytes);
   if (!first.uncut) queue.pop_front();
@@ -110,6 +114,7 @@ Bytes LaneQueue::take() {
   auto frame = take_from(flow);
   if (flow != kLast) turn_ = static_cast<Flow>((flow + 1) % kFlows);
   if (is_fragment(frame)) {
+    PH_CHECK(long_ == kNone || long_ == flow);  // fragments of two messages must not interleave
     long_ = (frame[kSessionFlagsAt] & kFlagLastFragment) != 0 ? kNone : flow;
   } else if (flow != kLast) {
     fill_up(frame);

@@ -1,6 +1,6 @@
 #include "core/protocol/links/link_session.hpp"
 
-#include "core/protocol/wire/little_endian.hpp"
+#include "core/protocol/wire/frame.hpp"
 
 #include <algorithm>
 #include <utility>

@@ -3,9 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/base/hash.hpp"
-#include "core/base/text/utf8.hpp"
-
 namespace processhub::protocol {
 
 namespace {
@@ -16,32 +13,25 @@ constexpr std::size_t kMaxHello = 1U << 20;                    // a member recor
 constexpr std::size_t kMaxSessionFrame = kFrameTarget + 1024;  // sessions cut what is longer
 constexpr std::size_t kMaxStrangers = 128;                     // hellos of unknown nodes that lead nowhere
 constexpr Duration kStrangerPatience = std::chrono::seconds(10);
-constexpr std::uint64_t kEnvelope = 64 * 1024;  // around the longest body: ids, names
-constexpr int kSilentTries = 5;                 // of these without an answer
-constexpr int kSeedTries = 40;  // hellos on one seed connection before the next discover round takes over
-
-template <class M>
-Bytes frame_of(FrameType type, const M& message) {
-  Bytes frame;
-  put_preamble(frame, type);
-  Writer w(frame);
-  put(w, message);
-  return frame;
-}
+constexpr int kSilentTries = 5;  // of these without an answer
+constexpr int kSeedTries = 40;   // hellos on one seed connection before the next discover round takes over
 
 }  // namespace
 
 Links::Links(Context& context, LinkEvents& events, std::string options)
-    : ctx_(context), events_(events), options_digest_(hash64(options)), options_(std::move(options)) {
-  // Nonces of one incarnation only grow, so that a late copy of an old hello is recognised.
-  last_nonce_ = ctx_.rng.next() >> 16;
-}
+    : ctx_(context), events_(events), handshake_(context, events, std::move(options)) {}
 
-SessionLimits Links::limits() const {
-  SessionLimits l;
-  l.ring_bytes = ctx_.config.link_ring_bytes;
-  l.max_message = ctx_.config.max_message_size + kEnvelope;
-  return l;
+void Links::set_options(std::string options) {
+  handshake_.set_options(std::move(options));
+  for (auto& [endpoint, seed] : seeds_) {
+    seed.tries = 0;
+    seed.hello_due = ctx_.now;
+  }
+  for (auto& [id, peer] : peers_) {
+    if (peer.session) continue;
+    peer.hello_due = ctx_.now;
+    touched_.insert(id);
+  }
 }
 
 LinkSession* Links::session_of(NodeId peer) {
@@ -64,7 +54,7 @@ void Links::try_endpoint(const std::string& endpoint) {
   auto& seed = it->second;
   if (fresh) {
     seed.link = ++last_link_;
-    seed.token = fresh_nonce();
+    seed.token = handshake_.fresh_nonce();
     ctx_.emit(effect::Connect{seed.link, endpoint});
   }
   // A name that led to somebody who says nothing may lead to another one.
@@ -98,7 +88,7 @@ void Links::open(NodeId id, const std::string& endpoint) {
     ctx_.emit(effect::Connect{peer.link, endpoint});
   }
   touched_.insert(id);
-  if (peer.nonce == 0) peer.nonce = fresh_nonce();
+  if (peer.nonce == 0) peer.nonce = handshake_.fresh_nonce();
   if (!peer.wanted || peer.hello_wait == Duration::zero()) {
     peer.hello_wait = kHelloFirst;
     peer.hello_due = ctx_.now;
@@ -112,9 +102,10 @@ void Links::end_session(NodeId id) {
   if (it == peers_.end()) return;
   auto& peer = it->second;
   peer.wanted = false;
-  peer.nonce = fresh_nonce();
+  peer.nonce = handshake_.fresh_nonce();
   expect(id, peer);
   if (!peer.session) return;
+  PH_CHECK(sessions_.contains(peer.session->id()));
   sessions_.erase(peer.session->id());
   ctx_.stats.resends += peer.session->resends();
   peer.session->drain(Lane::data, [&](const Part& part) { count_if_cast(id, part); });
@@ -133,6 +124,7 @@ void Links::close(NodeId id) {
     ctx_.emit(effect::Disconnect{it->second.link});
     links_.erase(it->second.link);
   }
+  PH_CHECK(!it->second.session);
   due_.erase({it->second.due, id});
   expected_.erase(it->second.expected);
   peers_.erase(it);
@@ -155,19 +147,8 @@ void Links::count_if_cast(NodeId to, const Part& part) {
       "the link to " + to.str() + " ended before the cast was acknowledged; it may have been delivered"});
 }
 
-Hello Links::own_hello() {
-  Hello h;
-  h.hub_id = ctx_.config.hub_id;
-  h.self = events_.self_record();
-  h.options_digest = options_digest_;
-  h.options = options_;
-  h.longest_message = limits().max_message;
-  h.options_rank = events_.options_rank();
-  return h;
-}
-
 void Links::say_hello(NodeId id, Peer& peer) {
-  auto h = own_hello();
+  auto h = handshake_.own_hello();
   h.target_name = std::string(id.name());
   h.target_incarnation = id.incarnation();
   h.nonce = peer.nonce;
@@ -182,61 +163,16 @@ void Links::say_hello(NodeId id, Peer& peer) {
 }
 
 void Links::say_hello_to_seed(Seed& seed) {
-  auto h = own_hello();
+  auto h = handshake_.own_hello();
   h.link_token = seed.token;
   ctx_.emit(effect::SendLink{seed.link, frame_of(FrameType::hello, h)});
   seed.hello_due = ++seed.tries < kSeedTries ? ctx_.now + kHelloFirst * std::min(seed.tries, 10) : kNever;
 }
 
-void Links::bad_frame(std::string_view why) {
-  // One line for the first and then for each power of two: a flood of garbage must not become a flood of log
-  // lines.
-  auto n = ++ctx_.stats.bad_frames;
-  if ((n & (n - 1)) == 0)
-    ctx_.log(LogPart::links, LogLevel::warn,
-             "ignored a frame: " + std::string(why) + " (" + std::to_string(n) + " so far)");
-}
-
-void Links::refuse(std::optional<RouteId> route, const Refusal& refusal) {
-  if (route) ctx_.emit(effect::SendRoute{*route, frame_of(FrameType::refusal, refusal)});
-}
-
-bool Links::acceptable(const Hello& h, std::optional<RouteId> route) {
-  bool client = h.role == PeerRole::client;
-  if (h.hub_id != ctx_.config.hub_id && !(client && h.hub_id.empty())) {
-    bad_frame("hello from another hub: the hub.id of " + h.self.id.str() + " is '" + h.hub_id.substr(0, 64) +
-              "', here it is '" + ctx_.config.hub_id + "'");
-    refuse(route, {h.hub_id, h.self.id, ctx_.self(),
-                   "this is hub '" + ctx_.config.hub_id + "', not '" + h.hub_id + "'", 0, false});
-    return false;
-  }
-  if (h.version_min > kProtocolVersion || h.version_max < kProtocolVersion) {
-    refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(),
-                   "protocol version " + std::to_string(kProtocolVersion) + " is spoken here, not " +
-                       std::to_string(h.version_min) + ".." + std::to_string(h.version_max),
-                   0});
-    bad_frame("hello with a protocol version that is not spoken here");
-    return false;
-  }
-  if (!is_utf8(h.self.id.name())) {
-    refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), "a name must be text in UTF-8", 0});
-    bad_frame("hello with a name that is not UTF-8");
-    return false;
-  }
-  bool for_us = h.target_name.empty() ||
-                (h.target_name == ctx_.self().name() && h.target_incarnation == ctx_.self().incarnation());
-  // It was meant for whoever was at this address before: nothing is wrong with it.
-  return for_us && h.self.id;
-}
-
-std::optional<Hello> Links::parse_hello(std::string_view body) { return decode_front<Hello>(body); }
-
-Bytes Links::hello_frame(const Hello& hello) { return frame_of(FrameType::hello, hello); }
-
 void Links::on_hello(RouteId route, const PrincipalPtr& who, std::string_view body) {
-  if (body.size() > kMaxHello) return bad_frame("hello that is too long");
-  auto h = parse_hello(body);
-  if (!h) return bad_frame("hello that does not parse");
+  if (body.size() > kMaxHello) return handshake_.bad_frame("hello that is too long");
+  auto h = decode_front<Hello>(body);
+  if (!h) return handshake_.bad_frame("hello that does not parse");
   if (h->self.id == ctx_.self()) {
     const auto own = std::find_if(seeds_.begin(), seeds_.end(),
                                   [&](const auto& seed) { return seed.second.token == h->link_token; });
@@ -245,11 +181,11 @@ void Links::on_hello(RouteId route, const PrincipalPtr& who, std::string_view bo
     forget_endpoint(endpoint);
     return events_.on_own_endpoint(endpoint);
   }
-  if (!acceptable(*h, route)) return;
-  if (h->role == PeerRole::client) return on_client_hello(route, who, *h);
+  if (!handshake_.acceptable(*h, route)) return;
+  if (h->role == PeerRole::client) return clients_.on_hello(route, who, *h);
   if (const auto no = node_refusal(who.get(), h->self.id.name())) {
-    refuse(route, {ctx_.config.hub_id, h->self.id, ctx_.self(), no->message, 0});
-    return bad_frame("hello of " + h->self.id.str() + ": " + no->message);
+    handshake_.refuse(route, {ctx_.config.hub_id, h->self.id, ctx_.self(), no->message, 0});
+    return handshake_.bad_frame("hello of " + h->self.id.str() + ": " + no->message);
   }
   on_node_hello(route, *h);
 }
@@ -272,20 +208,20 @@ void Links::adopt_seed(NodeId id, Peer& peer, std::uint64_t token) {
 }
 
 void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
-  if (h.options_digest != options_digest_ && !events_.on_other_options(h.self.id, h.options, h.options_rank))
-    return offer_options(route, h);
+  if (!handshake_.has_same_options(h) && !events_.on_other_options(h.self.id, h.options, h.options_rank))
+    return handshake_.offer_options(route, h);
   auto admission = events_.on_hello(h);
-  if (admission.refusal) refuse(route, *admission.refusal);
+  if (admission.refusal) handshake_.refuse(route, *admission.refusal);
   if (!admission.accept) return;
   if (!peers_.contains(h.self.id) && strangers_.size() >= kMaxStrangers)
-    return bad_frame("hello of one stranger too many");
+    return handshake_.bad_frame("hello of one stranger too many");
   auto [at, stranger] = peers_.try_emplace(h.self.id);
   auto& peer = at->second;
   if (stranger) strangers_[h.self.id] = ctx_.now;
   adopt_seed(h.self.id, peer, h.echo_token);
   if (peer.link == 0) open(h.self.id, h.self.router);
   if (h.link_token != 0) peer.echo_token = h.link_token;
-  if (peer.nonce == 0) peer.nonce = fresh_nonce();
+  if (peer.nonce == 0) peer.nonce = handshake_.fresh_nonce();
   // Only who has seen our latest hello can end a session: a late copy of a hello has not, nor has a stranger.
   const bool proven = h.nonce != 0 && h.echo_nonce == peer.nonce;
   if (peer.session && h.nonce != 0 && h.nonce != peer.their_nonce) {
@@ -316,8 +252,9 @@ void Links::forget_strangers() {
 }
 
 void Links::establish(NodeId id, Peer& peer) {
+  PH_CHECK(!peer.session && peer.nonce != 0 && peer.their_nonce != 0);
   auto sid = session_id(peer.nonce, peer.their_nonce, ctx_.self().hash(), id.hash());
-  peer.session = std::make_shared<LinkSession>(sid, limits());
+  peer.session = std::make_shared<LinkSession>(sid, handshake_.limits());
   peer.refused = false;
   peer.without_session = kNever;
   strangers_.erase(id);
@@ -348,10 +285,8 @@ void Links::expect(NodeId id, Peer& peer) {
 
 void Links::on_session_frame(std::optional<RouteId> route, std::string_view rest) {
   auto header = rest.size() <= kMaxSessionFrame ? take_session_header(rest) : std::nullopt;
-  if (!header) return bad_frame("session frame that does not parse");
-  if (auto it = clients_.find(header->session); it != clients_.end()) {
-    return on_client_frame(it->second, it->first, *header, rest);
-  }
+  if (!header) return handshake_.bad_frame("session frame that does not parse");
+  if (clients_.on_frame(*header, rest)) return;
   if (auto id = peer_for_session(header->session)) {
     on_heard_directly(id, *header);
     return on_peer_frame(id, *header, rest);
@@ -370,7 +305,7 @@ void Links::on_peer_frame(NodeId id, const SessionHeader& header, std::string_vi
   const auto session = found->second.session;  // what a part says may end it
   touched_.insert(id);
   if (session->on_frame(ctx_.now, header, rest, [this, id](const Part& part) { on_part(id, part); })) return;
-  bad_frame("session frame with broken contents");
+  handshake_.bad_frame("session frame with broken contents");
   end_session(id);
   open(id, peers_[id].endpoint);
 }
@@ -391,45 +326,45 @@ void Links::on_part(NodeId id, const Part& part) {
     if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, id, *message));
     return events_.on_peer_message(id, std::move(*message));
   }
-  if (part.kind < kMessageKinds) return bad_frame("message that does not parse");
+  if (part.kind < kMessageKinds) return handshake_.bad_frame("message that does not parse");
   ++ctx_.stats.bad_frames;  // a kind of a later version: tolerated
 }
 
 void Links::on(const event::RouteFrame& f) {
   std::string_view in = f.frame;
   auto type = take_preamble(in);
-  if (!type) return bad_frame("not a frame of this protocol version");
+  if (!type) return handshake_.bad_frame("not a frame of this protocol version");
   switch (*type) {
     case FrameType::hello:
       return on_hello(f.route, f.who, in);
     case FrameType::session:
       return on_session_frame(f.route, in);
     case FrameType::reset:
-      if (auto session = take_u64(in)) clients_.erase(*session);  // its goodbye
+      if (auto session = take_u64(in)) clients_.on_goodbye(*session);  // its goodbye
       return;
     default:
-      return bad_frame("frame type that has no place here");
+      return handshake_.bad_frame("frame type that has no place here");
   }
 }
 
 void Links::on(const event::LinkFrame& f) {
   std::string_view in = f.frame;
   auto type = take_preamble(in);
-  if (!type) return bad_frame("not a frame of this protocol version");
+  if (!type) return handshake_.bad_frame("not a frame of this protocol version");
   switch (*type) {
     case FrameType::refusal:
       return on_refusal(f.link, in);
     case FrameType::reset:
       return on_reset(f.link, in);
     default:
-      return bad_frame("frame type that has no place here");
+      return handshake_.bad_frame("frame type that has no place here");
   }
 }
 
 void Links::on_refusal(LinkId link, std::string_view body) {
   auto refusal = decode_front<Refusal>(body);
   if (!refusal || refusal->hub_id != ctx_.config.hub_id || refusal->to != ctx_.self())
-    return bad_frame("refusal for another");
+    return handshake_.bad_frame("refusal for another");
   if (!refusal->options.empty() &&
       events_.on_other_options(refusal->from, refusal->options, refusal->options_rank))
     return;

@@ -1,7 +1,7 @@
-// Links: connections, handshakes and sessions with other nodes and with clients. It knows who is reachable
-// through a session, not who is a member. Every node sends on a connection of its own to the peer's ROUTER;
-// the session id is made of a fresh nonce from each side, so a frame of a session proves that its sender has
-// seen our latest hello.
+// Links: the connections and sessions of this node with its peers. It knows who is reachable through a
+// session, not who is a member. Every node sends on a connection of its own to the peer's ROUTER. The session
+// id is made of a fresh nonce from each side, so a frame of a session proves that its sender has seen our
+// latest hello. Loop thread.
 #pragma once
 
 #include <cstdint>
@@ -13,53 +13,45 @@
 #include <vector>
 
 #include "core/protocol/context.hpp"
+#include "core/protocol/links/client_links.hpp"
+#include "core/protocol/links/handshake.hpp"
 #include "core/protocol/links/link_session.hpp"
-#include "core/protocol/links/relays.hpp"
 #include "core/protocol/links/seeds.hpp"
 #include "core/protocol/node_map.hpp"
 #include "core/protocol/report.hpp"
 #include "core/protocol/wire/messages.hpp"
+#include "processhub/ids.hpp"
+#include "processhub/time.hpp"
 
 namespace processhub::protocol {
 
-/// What Links tells the hub about peers.
-class LinkEvents {
+/// Which peers are reached only through a third node, and through which one. A relay serves while it
+/// is vouched for: it lapses by itself, so that two nodes that can reach each other again find out.
+class Relays {
  public:
-  virtual ~LinkEvents() = default;
-  struct Admission {
-    bool accept = false;
-    std::optional<Refusal> refusal{};  ///< told to the peer when not accepted; none: say nothing (yet)
+  void use(NodeId peer, NodeId via, Time until) { ways_[peer] = {via, until}; }
+  void drop(NodeId peer) { ways_.erase(peer); }
+  bool any() const { return !ways_.empty(); }
+  /// No node: the peer is reached directly, as far as is known.
+  NodeId via(NodeId peer, Time now) const {
+    auto it = ways_.find(peer);
+    return it == ways_.end() || now >= it->second.until ? NodeId{} : it->second.node;
+  }
+
+ private:
+  struct Way {
+    NodeId node{};
+    Time until{};
   };
-  virtual Admission on_hello(const Hello& hello) = 0;
-  virtual void on_own_endpoint(const std::string& endpoint) = 0;  ///< a seed turned out to be this node
-  /// Nobody listens at a seed; or somebody does, and does not accept this node's key.
-  virtual void on_seed_down(const std::string& seed, bool barred) = 0;
-  virtual void on_session_up(NodeId peer) = 0;
-  virtual void on_session_end(NodeId peer) = 0;
-  virtual void on_peer_message(NodeId peer, Message message) = 0;
-  // What travels most, without the way through the variant of all messages.
-  virtual void on_peer_call(NodeId peer, CallRequest&& request) = 0;
-  virtual void on_peer_reply(NodeId peer, CallReply&& reply) = 0;
-  virtual void on_heard(NodeId peer) = 0;          ///< directly
-  virtual void on_heard_through(NodeId peer) = 0;  ///< by way of another node
-  virtual void on_link_lost(NodeId peer, bool refused) = 0;
-  virtual void on_stranger_gone(NodeId peer) = 0;  ///< said hello, and never completed the handshake
-  /// `seed`: the configured address that refused; empty: a known peer did.
-  virtual void on_refused(const Refusal& refusal, const std::string& seed) = 0;
-  virtual void on_seed_answered(const std::string& seed, NodeId node) = 0;
-  virtual void on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) = 0;
-  virtual void on_client_call(std::uint64_t client, CallRequest&& request) = 0;
-  virtual MemberRecord self_record() = 0;
-  virtual std::uint64_t options_rank() = 0;
-  /// A node has other cluster-wide options. True: they are alike now.
-  virtual bool on_other_options(NodeId node, const std::string& options, std::uint64_t rank) = 0;
+  std::map<NodeId, Way> ways_{};
 };
 
 class Links {
  public:
   /// `options`: what all members have alike, as cluster_wide_options() says it.
   Links(Context& context, LinkEvents& events, std::string options);
-  const std::string& options() const { return options_; }
+  const std::string& options() const { return handshake_.options(); }
+  ClientLinks& clients() { return clients_; }
   /// From now on; says hello once more to whoever has refused others.
   void set_options(std::string options);
 
@@ -102,11 +94,6 @@ class Links {
     auto* session = sending_to(peer, message);
     return session != nullptr && session->send(lane, message, how);
   }
-  template <class M>
-  bool send_client(std::uint64_t client, const M& message, Lane lane = Lane::control, Sending how = {}) {
-    auto* session = sending_to(client, message);
-    return session != nullptr && session->send(lane, message, how);
-  }
 
   /// Calls and replies, on the data lane: a long body is moved out of the message if it is sent.
   template <class M>
@@ -114,18 +101,6 @@ class Links {
     auto* session = sending_to(peer, message);
     return session != nullptr && session->give(Lane::data, message, how);
   }
-  bool give_client(std::uint64_t client, AdminReply reply) {
-    auto* session = sending_to(client, reply);
-    return session != nullptr && session->give(Lane::control, reply);
-  }
-  bool give_client(std::uint64_t client, CallReply& reply, Sending how) {
-    auto* session = sending_to(client, reply);
-    return session != nullptr && session->give(Lane::data, reply, how);
-  }
-
-  bool has_client(std::uint64_t client) const { return clients_.contains(client); }
-  /// When its hello was answered; now, if it has gone.
-  Time client_greeted(std::uint64_t client) const;
 
   void on(const event::LinkFrame& frame);
   void on(const event::RouteFrame& frame);
@@ -141,13 +116,6 @@ class Links {
   void list(std::vector<LinkInfo>& out) const;
   /// All messages to children have been confirmed.
   bool data_idle() const;
-  /// This node leaves: clients are to go to another one. Those that come later hear it at once.
-  void send_clients_away();
-  /// This node has left: what a client said here now would lead nowhere.
-  void refuse_clients() { clients_refused_ = true; }
-  /// All clients know that this node leaves, and none that sent messages is still here. One that says nothing
-  /// at all is not waited for.
-  bool clients_gone() const;
   /// Peers that have something to confirm or to wait for, the most urgent first. As of the last flush().
   const CompactSet<std::pair<Time, NodeId>>& waiting() const { return due_; }
 
@@ -177,15 +145,6 @@ class Links {
     int tries = 0;
     bool up = false;  ///< its connection was, at least once
   };
-  struct Client {
-    RouteId route = 0;
-    LinkSession session;
-    Time greeted{};
-    Time last_heard{};
-    bool calls = false;  ///< it sent messages for children or subscribers
-    PrincipalPtr who{};
-    std::uint64_t refused = 0;  ///< messages
-  };
 
   LinkSession* session_of(NodeId peer);
   template <class M>
@@ -196,34 +155,15 @@ class Links {
     if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, peer, message));
     return session;
   }
-  template <class M>
-  LinkSession* sending_to(std::uint64_t client, const M& message) {
-    const auto it = clients_.find(client);
-    if (it == clients_.end()) return nullptr;
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
-    return &it->second.session;
-  }
-  SessionLimits limits() const;
   void say_hello(NodeId id, Peer& peer);
   void say_hello_to_seed(Seed& seed);
   bool try_seed(const std::string& endpoint, Seed& seed);
   void count_if_cast(NodeId to, const Part& part);
-  Hello own_hello();
   void send_frame(NodeId id, Peer& peer, Bytes frame);
   void on_heard_directly(NodeId id, const SessionHeader& header);
   void on_relayed(NodeId from, std::string_view frame);
-  static std::optional<Hello> parse_hello(std::string_view body);
-  static Bytes hello_frame(const Hello& hello);
   void on_hello(RouteId route, const PrincipalPtr& who, std::string_view body);
-  bool acceptable(const Hello& hello, std::optional<RouteId> route);
   void on_node_hello(std::optional<RouteId> route, const Hello& hello);
-  void offer_options(std::optional<RouteId> route, const Hello& hello);
-  void on_client_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
-  bool make_room(const Hello& newcomer);
-  void refuse_one_too_many(RouteId route, const Hello& hello);
-  bool may_send(Client& client, const CallRequest& call);
-  bool may_send(Client& client, const AdminRequest& request);
-  void note_refused(Client& client, const Error& why);
   void forget_strangers();
   void adopt_seed(NodeId id, Peer& peer, std::uint64_t token);
   void establish(NodeId id, Peer& peer);
@@ -231,14 +171,10 @@ class Links {
   void on_peer_frame(NodeId id, const SessionHeader& header, std::string_view rest);
   void flush_peer(NodeId id, Peer& peer);
   void on_part(NodeId id, const Part& part);
-  void on_client_frame(Client& client, std::uint64_t key, const SessionHeader& header, std::string_view rest);
   NodeId peer_for_session(std::uint64_t session);
   void expect(NodeId id, Peer& peer);
   void on_refusal(LinkId link, std::string_view body);
   void on_reset(LinkId link, std::string_view body);
-  void refuse(std::optional<RouteId> route, const Refusal& refusal);
-  void bad_frame(std::string_view why);
-  std::uint64_t fresh_nonce() { return ++last_nonce_; }
   NodeId peer_at(LinkId link) const;
   Time deadline_of(const Peer& peer) const;
   void reschedule(NodeId id);
@@ -247,8 +183,8 @@ class Links {
 
   Context& ctx_;
   LinkEvents& events_;
-  std::uint64_t options_digest_;
-  std::string options_;
+  Handshake handshake_;
+  ClientLinks clients_{ctx_, events_, handshake_};
   NodeMap<Peer> peers_{};
   std::map<NodeId, Time> strangers_{};  ///< known only by a hello of their own, since then
   // A turn costs what these need, whatever the size of the cluster.
@@ -256,15 +192,10 @@ class Links {
   CompactSet<std::pair<Time, NodeId>> due_{};  ///< the deadlines of all others
   Relays relays_{};
   std::map<std::string, Seed> seeds_{};
-  std::map<std::uint64_t, Client> clients_{};  ///< by session id
-  std::uint64_t clients_too_many_ = 0;
   HashMap<std::uint64_t, NodeId> sessions_{};  ///< node sessions by id
   HashMap<std::uint64_t, NodeId> expected_{};  ///< of handshakes that the peer may complete first
   std::map<LinkId, NodeId> links_{};
   LinkId last_link_ = 0;
-  std::uint64_t last_nonce_ = 0;
-  bool leaving_ = false;
-  bool clients_refused_ = false;
 };
 
 }  // namespace processhub::protocol

@@ -82,14 +82,15 @@ void Links::on_relayed(NodeId from, std::string_view frame) {
   auto in = frame;
   const auto type = take_preamble(in);
   if (type == FrameType::hello) {
-    auto hello = parse_hello(in);
+    auto hello = decode_front<Hello>(in);
     if (!hello || hello->self.id != from || hello->role != PeerRole::node)
-      return bad_frame("relayed hello of another");
-    if (acceptable(*hello, std::nullopt)) on_node_hello(std::nullopt, *hello);
+      return handshake_.bad_frame("relayed hello of another");
+    if (handshake_.acceptable(*hello, std::nullopt)) on_node_hello(std::nullopt, *hello);
     return;
   }
   const auto header = type == FrameType::session ? take_session_header(in) : std::nullopt;
-  if (!header || peer_for_session(header->session) != from) return bad_frame("relayed frame of another");
+  if (!header || peer_for_session(header->session) != from)
+    return handshake_.bad_frame("relayed frame of another");
   events_.on_heard_through(from);
   on_peer_frame(from, *header, in);
 }

@@ -6,10 +6,6 @@
 
 namespace processhub::protocol {
 
-namespace {
-constexpr Duration kClientIdle = std::chrono::minutes(2);
-}  // namespace
-
 void Links::tick() {
   forget_strangers();
   touch_due();
@@ -22,7 +18,7 @@ void Links::tick() {
   for (auto it = seeds_.begin(); it != seeds_.end();)
     it =
         ctx_.now < it->second.hello_due || try_seed(it->first, it->second) ? std::next(it) : seeds_.erase(it);
-  std::erase_if(clients_, [&](const auto& c) { return ctx_.now - c.second.last_heard > kClientIdle; });
+  clients_.tick();
 }
 
 /// False: whoever listens there is met already.
@@ -53,11 +49,7 @@ void Links::flush() {
   flush_touched(false);
   for (auto id : touched_) reschedule(id);
   touched_.clear();
-  for (auto& client : clients_) {
-    client.second.session.flush(ctx_.now, [&](Bytes frame) {
-      ctx_.emit(effect::SendRoute{client.second.route, std::move(frame)});
-    });
-  }
+  clients_.flush();
 }
 
 Time Links::deadline_of(const Peer& peer) const {
@@ -74,14 +66,14 @@ void Links::reschedule(NodeId id) {
   due_.erase({peer.due, id});
   if (due != kNever) due_.insert({due, id});
   peer.due = due;
+  PH_CHECK(due_.size() <= peers_.size());
 }
 
 Time Links::next_deadline() const {
   Time due = due_.empty() ? kNever : due_.begin()->first;
   for (const auto& [endpoint, seed] : seeds_)
     if (seed.link != 0) due = std::min(due, seed.hello_due);
-  for (const auto& [key, client] : clients_) due = std::min(due, client.session.next_deadline());
-  return due;
+  return std::min(due, clients_.next_deadline());
 }
 
 bool Links::data_idle() const {

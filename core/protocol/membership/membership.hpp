@@ -18,7 +18,6 @@
 #include "core/protocol/membership/join_requests.hpp"
 #include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
-#include "core/protocol/membership/membership_events.hpp"
 #include "core/protocol/membership/seed_search.hpp"
 #include "core/protocol/membership/suspicions.hpp"
 #include "core/protocol/node_map.hpp"

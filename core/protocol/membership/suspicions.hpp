@@ -11,8 +11,8 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
+#include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
-#include "core/protocol/membership/membership_events.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/containers.hpp"
-#include "core/protocol/wire/call_number.hpp"
+#include "core/protocol/wire/call_address.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"

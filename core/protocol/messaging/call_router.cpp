@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/hash.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
 namespace processhub::protocol {

@@ -45,7 +45,7 @@ bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {
   const bool everyone = request.verb == "broadcast-all";
   if (!everyone && request.verb != "broadcast") return false;
   auto args = decode<BroadcastArgs>(request.args);
-  links_.send_client(client, reply_to(request, args ? Result<void>() : args.error()));
+  links_.clients().send(client, reply_to(request, args ? Result<void>() : args.error()));
   if (args)
     on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone});
   return true;

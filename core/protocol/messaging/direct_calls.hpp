@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
-#include "core/protocol/messaging/call_deadlines.hpp"
+#include "core/protocol/messaging/call_limits.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/meters.hpp"

@@ -14,7 +14,7 @@
 #include <algorithm>
 #include <cstring>
 
-#include "core/protocol/wire/little_endian.hpp"
+#include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol::detail {

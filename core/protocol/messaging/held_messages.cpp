@@ -46,7 +46,7 @@ bool HeldMessages::is_coming(const std::string& id) const {
 bool HeldMessages::ends_nowhere(const CallRequest& request) {
   if (request.token == 0 || request.flush) return false;
   const auto* child = registry_.winner(request.id);
-  const auto why = child == nullptr ? std::string() : placement_.why_nowhere(*child);
+  const auto why = child == nullptr ? std::string() : placement_.facts().why_nowhere(*child);
   if (why.empty()) return false;
   ends_.fail(request, ErrorCode::stopped, "child '" + request.id + "' runs nowhere: " + why);
   return true;
@@ -55,7 +55,7 @@ bool HeldMessages::ends_nowhere(const CallRequest& request) {
 void HeldMessages::look_again() {
   for (auto& [id, waiting] : held_) {
     const auto* child = registry_.winner(id);
-    if (child == nullptr || placement_.why_nowhere(*child).empty()) continue;
+    if (child == nullptr || placement_.facts().why_nowhere(*child).empty()) continue;
     for (auto* line : {&waiting.passed, &waiting.fresh}) {
       std::erase_if(*line, [&](const Held& held) {
         const bool ends = ends_nowhere(held.request);

@@ -8,6 +8,7 @@
 namespace processhub::protocol {
 
 void PendingCalls::open(Token token, Time since, Time deadline, const std::string& id) {
+  PH_CHECK_COSTLY(pending_.find(token) == nullptr);
   pending_.add(token, {deadlines_.add(token, deadline), {}, id, 0, 0, since, {}});
 }
 
@@ -78,9 +79,9 @@ void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   if (answered) reply.at = call.at ? call.at : ctx_.self();
   if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
     reply.at = call.at;
-  if (links_.give_client(call.client, reply, Sending::as_answer(reply))) return;
+  if (links_.clients().give(call.client, reply, Sending::as_answer(reply))) return;
   give_up_answer(reply, ctx_.config.max_message_size, "the answer does not fit: the client reads too slowly");
-  links_.give_client(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
+  links_.clients().give(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
 }
 
 /// By deadline: the order of the table differs between runs.

@@ -12,11 +12,8 @@
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
-#include "core/protocol/messaging/call_deadlines.hpp"
-#include "core/protocol/messaging/call_deaths.hpp"
+#include "core/protocol/messaging/call_limits.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/protocol/messaging/call_retry.hpp"
-#include "core/protocol/messaging/repeated_timeouts.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/wire/messages.hpp"

@@ -1,5 +1,5 @@
 #include "core/protocol/messaging/recipients.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 

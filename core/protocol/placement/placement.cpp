@@ -22,7 +22,6 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       membership_(membership),
       registry_sync_(registry_sync),
       supervisor_(supervisor),
-      quorum_(quorum),
       handover_(handover),
       owners_(owners),
       events_(events),
@@ -30,13 +29,14 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       moves_(context, links),
       reservations_(context, registry, links, membership, *this),
       rebalancer_(context, registry, membership, registry_sync, balancer, owners),
-      search_(context, registry, owners, rebalancer_) {
+      search_(context, registry, owners, rebalancer_),
+      facts_(context, registry, links, membership, registry_sync, supervisor, quorum, handover, owners,
+             roles_, reservations_, search_, events) {
   supervisor_.tell_roles(roles_.strategy().signals());
   supervisor_.tell_saves(!roles_.strategy().singleton());
 }
 
 // -- the view and the queue
-// --------------------------------------------------------------------------------------------
 
 void Placement::on_view_changed() {
   if (search_.restart()) events_.on_redistribution_begin();
@@ -76,7 +76,7 @@ void Placement::recompute(Child& child) {
 }
 
 void Placement::on_owners_found() {
-  asked_after_.clear();
+  facts_.on_new_view();
   owners_.on_all_found();
   events_.on_redistribution_end();
   recheck();
@@ -107,17 +107,17 @@ void Placement::judge_due(std::size_t budget) {
 
 void Placement::set_active(bool active) {
   // What was to start here first may have been taken over meanwhile.
-  if (active && !active_) {
+  if (active && !facts_.active()) {
     for (Slot s = 0; s < registry_.slot_end(); ++s)
       if (auto* child = registry_.at(s)) child->heard_late = true;
   }
-  active_ = active;
+  facts_.set_active(active);
   handover_.set_active(active);
   if (active) recheck();
 }
 
 void Placement::hold_moves(bool held) {
-  moves_held_ = held;
+  facts_.hold_moves(held);
   if (!held) recheck();
 }
 
@@ -132,7 +132,7 @@ bool Placement::work(std::size_t budget) {
   if (search_.has_work() && search_.visit(budget * 4, [&](Child& child) { recompute(child); }))
     on_owners_found();
   judge_due(budget);
-  while (active_ && budget-- > 0 && !queue_.empty())
+  while (facts_.active() && budget-- > 0 && !queue_.empty())
     if (auto* child = queue_.pop(registry_)) evaluate(*child);
   return has_work();
 }
@@ -153,14 +153,8 @@ Time Placement::next_deadline() const {
   return std::min(search_.next_deadline(), queue_.retry_due());
 }
 
-bool Placement::settled() const {
-  if (!membership_.joined() || !knows_owners() || quorum_.must_wait()) return false;
-  if (mutated(Mutation::starts_before_tables)) return true;
-  return registry_sync_.tables_current();
-}
-
 void Placement::rebalance() {
-  if (!moves_held_ && active_ && settled()) rebalancer_.rebalance();
+  if (!facts_.moves_held() && facts_.active() && settled()) rebalancer_.rebalance();
 }
 
 void Placement::flush() {

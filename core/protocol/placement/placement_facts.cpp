@@ -1,10 +1,12 @@
-// What Placement knows of a child, as the facts that next_step.hpp decides by.
+#include "core/protocol/placement/placement_facts.hpp"
+
+#include <algorithm>
+
 #include "core/base/mutation.hpp"
-#include "core/protocol/placement/placement.hpp"
 
 namespace processhub::protocol {
 
-RunningFacts Placement::running_facts(const Child& child, const LocalChild& local) const {
+RunningFacts PlacementFacts::running(const Child& child, const LocalChild& local) const {
   const auto rows = instances(child);
   const auto* winner = roles_.beaten_by(child);
   const bool one_with_quorum = !roles_.replicated(child) && quorum_.asked_for();
@@ -26,11 +28,11 @@ RunningFacts Placement::running_facts(const Child& child, const LocalChild& loca
   }
   f.leaving = membership_.status() == MemberStatus::leaving && !keeps_without_heir_;
   f.newcomer_expected = f.leaving && !f.has_owners && membership_.newcomer_expected();
-  if (roles_.replicated(child) && f.has_owners) f.replica = replica_facts(child, local);
+  if (roles_.replicated(child) && f.has_owners) f.replica = replica(child, local);
   return f;
 }
 
-ReplicaFacts Placement::replica_facts(const Child& child, const LocalChild& local) const {
+ReplicaFacts PlacementFacts::replica(const Child& child, const LocalChild& local) const {
   const auto rows = instances(child);
   const auto* active = rows.active_elsewhere();
   ReplicaFacts f;
@@ -51,7 +53,7 @@ ReplicaFacts Placement::replica_facts(const Child& child, const LocalChild& loca
   return f;
 }
 
-FrozenFacts Placement::frozen_facts(const Child& child, const LocalChild& local) {
+FrozenFacts PlacementFacts::frozen(const Child& child, const LocalChild& local) const {
   const auto* winner = roles_.beaten_by(child);
   const auto to = handover_.goes_to(child.uid);
   FrozenFacts f;
@@ -65,7 +67,7 @@ FrozenFacts Placement::frozen_facts(const Child& child, const LocalChild& local)
   return f;
 }
 
-PreparedFacts Placement::prepared_facts(const Child& child, const LocalChild& local) const {
+PreparedFacts PlacementFacts::prepared(const Child& child, const LocalChild& local) const {
   const bool beside = roles_.one_active(child) && local.role == Role::active &&
                       instances(child).active_elsewhere() != nullptr;
   PreparedFacts f;
@@ -76,7 +78,7 @@ PreparedFacts Placement::prepared_facts(const Child& child, const LocalChild& lo
   return f;
 }
 
-MissingFacts Placement::missing_facts(const Child& child) const {
+MissingFacts PlacementFacts::missing(const Child& child) const {
   const auto rows = instances(child);
   const auto* own = rows.own();
   const auto* other = rows.other_lister();
@@ -105,14 +107,14 @@ MissingFacts Placement::missing_facts(const Child& child) const {
   return f;
 }
 
-bool Placement::is_held(const Child& child, const Entry* other) const {
+bool PlacementFacts::is_held(const Child& child, const Entry* other) const {
   if (!moves_held_ || child.value->placement == ctx_.self()) return false;
   if (other == nullptr) return true;
   const auto source = membership_.members().find(other->node);
   return source == membership_.members().end() || source->second.record.status != MemberStatus::leaving;
 }
 
-ForeignFacts Placement::foreign_facts(const Child& child) const {
+ForeignFacts PlacementFacts::foreign(const Child& child) const {
   const auto rows = instances(child);
   const auto* own = rows.own();
   const auto* other = rows.other_lister();
@@ -132,7 +134,7 @@ ForeignFacts Placement::foreign_facts(const Child& child) const {
   return f;
 }
 
-ReservedFacts Placement::reserved_facts(const Child& child, std::uint64_t epoch) {
+ReservedFacts PlacementFacts::reserved(const Child& child, std::uint64_t epoch) const {
   const auto* local = supervisor_.find(child.uid);
   const auto* active = instances(child).active_elsewhere();
   ReservedFacts f;
@@ -154,6 +156,102 @@ ReservedFacts Placement::reserved_facts(const Child& child, std::uint64_t epoch)
   f.returned = f.here == ReservedFacts::frozen &&
                handover_.fate(child, roles_.beaten_by(child) != nullptr, false) == Handover::Fate::back;
   return f;
+}
+
+bool PlacementFacts::settled() const {
+  if (!membership_.joined() || !knows_owners() || quorum_.must_wait()) return false;
+  if (mutated(Mutation::starts_before_tables)) return true;
+  return registry_sync_.tables_current();
+}
+
+/// Its node may have let it go before it was lost, and told that only to some: once a view all are asked.
+void PlacementFacts::ask_for_last_words(const Child& child) {
+  for (const auto node : lost_runners(child))
+    if (asked_after_.insert(node).second)
+      for (const auto peer : membership_.up_peers()) registry_sync_.pull(peer, false);
+}
+
+bool PlacementFacts::heard_last_words(const Child& child) const {
+  const auto lost = lost_runners(child);
+  return !registry_sync_.is_pulling() &&
+         std::all_of(lost.begin(), lost.end(), [&](NodeId node) { return asked_after_.contains(node); });
+}
+
+/// A newcomer may have missed the rows of a first node that left just then.
+std::vector<NodeId> PlacementFacts::lost_runners(const Child& child) const {
+  std::vector<NodeId> out;
+  for (const auto& e : child.entries())
+    if (!membership_.is_up(e.node)) out.push_back(e.node);
+  for (const auto node : child.spec->first)
+    if (!membership_.is_up(node) && child.entry_of(node) == nullptr) out.push_back(node);
+  return out;
+}
+
+bool PlacementFacts::may_stay(const Uid& uid) const {
+  const auto* child = registry_.find(uid);
+  return child == nullptr || !roles_.is_surplus(*child);
+}
+
+/// Without an agreed view nobody can know more than this node does.
+bool PlacementFacts::may_go_on(const Uid& uid) const {
+  if (!membership_.agreed()) return true;
+  const auto* child = registry_.find(uid);
+  return child == nullptr || (registry_sync_.tables_current() && roles_.beaten_by(*child) == nullptr);
+}
+
+/// Of several instances the one here goes first to whoever is to be active, and to others once its role has
+/// gone.
+bool PlacementFacts::is_wanted_by(const Child& child, NodeId node) const {
+  if (!child.spec || !child.has_owner(node)) return false;
+  const auto* local = supervisor_.find(child.uid);
+  const bool needed = local != nullptr && roles_.is_needed(child, *local);
+  if (needed) return roles_.wanted(child, node) == Role::active;
+  return !child.has_owner(ctx_.self());
+}
+
+/// Of a child that `to` wants to make active.
+bool PlacementFacts::still_here(const Child& child, NodeId to) const {
+  // Not only its row: a first start has none before it runs.
+  const auto* local = supervisor_.find(child.uid);
+  const bool given =
+      local != nullptr && local->state == LocalState::frozen && handover_.goes_to(child.uid) == to;
+  return local != nullptr && !given && (!roles_.replicated(child) || local->role == Role::active);
+}
+
+std::string PlacementFacts::why_waiting(const Child& child) const {
+  const bool belongs_here = child.has_owner(ctx_.self());
+  if (const auto* local = supervisor_.find(child.uid)) return handover_.why_stuck(*local, belongs_here);
+  if (!belongs_here) return {};
+  if (child.value->quarantined()) return "it is quarantined until it is restarted or stopped";
+  if (child.value->failed) return "it failed, and is not started until somebody says so";
+  if (!active_) return "this node may run nothing now: no quorum, or it was away";
+  if (!membership_.joined()) return "this node has not joined yet";
+  if (!membership_.agreed()) return "the nodes do not agree yet on who is there";
+  if (!settled()) return "what other nodes run is not known yet";
+  const auto* other = instances(child).other_lister();
+  if (is_held(child, other)) return "redistribution is frozen";
+  if (events_.runs_out_of_sight(child)) return "a node that is no member here has claimed it in the store";
+  if (reservations_.contains(child.uid)) return "a generation is being reserved";
+  if (other != nullptr) return "it is asked for from " + std::string(other->node.name());
+  if (instances(child).first_unresolved())
+    return "a node that was to start it has not said what became of it";
+  return "its turn comes";
+}
+
+std::string PlacementFacts::why_nowhere(const Child& child) const {
+  if (!active_ || moves_held_ || !settled() || supervisor_.find(child.uid) != nullptr) return {};
+  const auto runs = [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); };
+  if (std::any_of(child.entries().begin(), child.entries().end(), runs)) return {};
+  if (!owners_.has_eligible()) return {};  // all join, or leave
+  if (child.owners().empty()) return owners_.nobody_has(*child.spec->spec.kind);
+  // A node that is only out of reach may come back, with the child.
+  const auto ended = [&](NodeId node) { return membership_.has_left(node) || links_.refused(node); };
+  const auto over = [&](const Entry& e) { return !e.listed() || ended(e.node); };
+  const auto& first = child.spec->first;
+  const bool lost = child.entries().empty()
+                        ? std::all_of(first.begin(), first.end(), ended)
+                        : std::all_of(child.entries().begin(), child.entries().end(), over);
+  return lost && instances(child).temporary_lost() ? "its node is gone, and it is temporary" : std::string();
 }
 
 }  // namespace processhub::protocol

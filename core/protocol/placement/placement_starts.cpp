@@ -47,15 +47,6 @@ NodeId Placement::must_ask(const Child& child) const {
   return roles_.replicated(child) ? NodeId() : instances(child).last_runner();
 }
 
-/// Of a child that `to` wants to make active.
-bool Placement::still_here(const Child& child, NodeId to) const {
-  // Not only its row: a first start has none before it runs.
-  const auto* local = supervisor_.find(child.uid);
-  const bool given =
-      local != nullptr && local->state == LocalState::frozen && handover_.goes_to(child.uid) == to;
-  return local != nullptr && !given && (!roles_.replicated(child) || local->role == Role::active);
-}
-
 void Placement::on(NodeId from, const Reserve& r) {
   ReserveReply reply;
   reply.batch = r.batch;
@@ -73,7 +64,7 @@ void Placement::on(NodeId from, const Reserve& r) {
     const bool told_all = placed.contains(item.uid) || !roles_.replicated(*child);
     const bool went_on = !roles_.replicated(*child) && !mutated(Mutation::starts_without_release) &&
                          instances(*child).went_on_without(from);
-    const bool held = (told_all && still_here(*child, from)) || went_on;
+    const bool held = (told_all && facts_.still_here(*child, from)) || went_on;
     if (held || (taken && !mutated(Mutation::reuses_generation))) {
       reply.higher.push_back({item.uid, std::max(known, item.epoch)});
     } else {
@@ -84,7 +75,7 @@ void Placement::on(NodeId from, const Reserve& r) {
 }
 
 void Placement::on_reserved(ReservedBatch& batch) {
-  const bool good = active_ && settled();
+  const bool good = facts_.active() && settled();
   for (const auto& [uid, epoch] : batch.items) {
     auto* child = registry_.find(uid);
     if (child != nullptr && child->placed_anew) recompute(*child);
@@ -108,7 +99,7 @@ void Placement::announce_takeovers(const ReservedBatch& batch) {
   for (const auto& [uid, epoch] : batch.items) {
     const auto* child = registry_.find(uid);
     if (child == nullptr || !child->spec || moves_.contains(uid)) continue;
-    const auto use = use_of(reserved_facts(*child, epoch));
+    const auto use = use_of(facts_.reserved(*child, epoch));
     if (use == Use::start || (use == Use::promote && child->durable()))
       from[instances(*child).last_runner()].push_back(child->spec->spec.id);
   }
@@ -116,7 +107,7 @@ void Placement::announce_takeovers(const ReservedBatch& batch) {
 }
 
 void Placement::use(Child& child, std::uint64_t epoch, bool good) {
-  auto facts = reserved_facts(child, epoch);
+  auto facts = facts_.reserved(child, epoch);
   facts.settled = good;
   switch (use_of(facts)) {
     case Use::promote:
@@ -147,6 +138,7 @@ void Placement::promote(const Child& child, std::uint64_t epoch) {
 }
 
 void Placement::start_reserved(Child& child, std::uint64_t epoch) {
+  PH_CHECK(facts_.active() && supervisor_.find(child.uid) == nullptr);
   // Who is active may have changed when it is told to run: then it is promoted like any other.
   const auto role = roles_.takes_role(child)   ? Role::active
                     : roles_.one_active(child) ? Role::passive

@@ -8,6 +8,15 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+bool needs_worker(Act act) {
+  return act == Act::activate || act == Act::merge || act == Act::step_back || act == Act::demote ||
+         act == Act::tell_failure;
+}
+
+}  // namespace
+
 // -- one child
 
 void Placement::evaluate(Child& child) {
@@ -23,20 +32,20 @@ void Placement::evaluate(Child& child) {
   if (resolve_conflict(child)) return;
   if (rebalancer_.on() && !rebalancer_.write_down(child, settled())) wait(child);
   if (local != nullptr) return carry_out(judge(child, *local), child);
-  if (child.has_owner(ctx_.self())) return carry_out(next_step(missing_facts(child)), child);
+  if (child.has_owner(ctx_.self())) return carry_out(next_step(facts_.missing(child)), child);
   handover_.decline(child.uid);
   end_move(child.uid);  // it was to come here under an earlier view
-  carry_out(next_step(foreign_facts(child)), child);
+  carry_out(next_step(facts_.foreign(child)), child);
 }
 
 Step Placement::judge(const Child& child, LocalChild& local) {
-  if (local.state == LocalState::prepared) return next_step(prepared_facts(child, local));
+  if (local.state == LocalState::prepared) return next_step(facts_.prepared(child, local));
   if (local.ended) return {};
   const bool arrives = local.state == LocalState::starting || roles_.predecessor(child) != nullptr;
   if (!arrives) end_move(child.uid);
   if (local.state == LocalState::stopping) return {};
-  if (local.state == LocalState::frozen) return next_step(frozen_facts(child, local));
-  return next_step(running_facts(child, local));
+  if (local.state == LocalState::frozen) return next_step(facts_.frozen(child, local));
+  return next_step(facts_.running(child, local));
 }
 
 /// True if the child lost against another live uid of its id and is removed here. Every node that knows both
@@ -44,6 +53,7 @@ Step Placement::judge(const Child& child, LocalChild& local) {
 bool Placement::resolve_conflict(Child& child) {
   if (!child.loses || mutated(Mutation::loser_stays)) return false;
   const auto* winner = registry_.winner(child.spec->spec.id);
+  PH_CHECK(winner != nullptr && winner != &child);
   if (child.durable() && winner->durable()) {
     events_.on_durable_rivals(*winner, child);
     return false;
@@ -62,12 +72,14 @@ bool Placement::resolve_conflict(Child& child) {
 void Placement::carry_out(const Step& step, Child& child) {
   auto* local = supervisor_.find(child.uid);
   const auto& id = child.spec->spec.id;
+  PH_CHECK(local != nullptr || !needs_worker(step.act));
   switch (step.act) {
     case Act::none:
       return;
     case Act::wait:
       return wait(child);
     case Act::start:  // Who may have gone on without this node has to see at once that it starts here.
+      PH_CHECK(local == nullptr && facts_.active());
       return supervisor_.start(child, 1, roles_.at_start(child, child.spec->first), StartReason::first,
                                !child.heard_late);
     case Act::reserve:
@@ -108,7 +120,7 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::remove:
       return events_.remove_child(child);
     case Act::ask_last_words:
-      ask_for_last_words(child);
+      facts_.ask_for_last_words(child);
       return wait(child);
   }
 }
@@ -131,50 +143,12 @@ void Placement::show(const Child& child, InstanceState state, std::uint64_t epoc
   registry_sync_.set_row({child.uid, epoch, restarts, Role::none, state, 0});
 }
 
-/// Its node may have let it go before it was lost, and told that only to some: once a view all are asked.
-void Placement::ask_for_last_words(const Child& child) {
-  for (const auto node : lost_runners(child))
-    if (asked_after_.insert(node).second)
-      for (const auto peer : membership_.up_peers()) registry_sync_.pull(peer, false);
-}
-
-bool Placement::heard_last_words(const Child& child) const {
-  const auto lost = lost_runners(child);
-  return !registry_sync_.is_pulling() &&
-         std::all_of(lost.begin(), lost.end(), [&](NodeId node) { return asked_after_.contains(node); });
-}
-
-/// A newcomer may have missed the rows of a first node that left just then.
-std::vector<NodeId> Placement::lost_runners(const Child& child) const {
-  std::vector<NodeId> out;
-  for (const auto& e : child.entries())
-    if (!membership_.is_up(e.node)) out.push_back(e.node);
-  for (const auto node : child.spec->first)
-    if (!membership_.is_up(node) && child.entry_of(node) == nullptr) out.push_back(node);
-  return out;
-}
-
-bool Placement::may_stay(const Uid& uid) const {
-  const auto* child = registry_.find(uid);
-  return child == nullptr || !roles_.is_surplus(*child);
-}
-
-/// Without an agreed view nobody can know more than this node does.
-bool Placement::may_go_on(const Uid& uid) const {
-  if (!membership_.agreed()) return true;
-  const auto* child = registry_.find(uid);
-  return child == nullptr || (registry_sync_.tables_current() && roles_.beaten_by(*child) == nullptr);
-}
-
 // -- moves: the new owner asks the present one
-
-/// The state of a durable child is in the store, for whoever runs it.
-bool Placement::hands_over(const Child& child) const { return handover_.hot() && !child.durable(); }
 
 void Placement::ask_for(Child& child, NodeId from) {
   if (roles_.replicated(child)) handover_.decline_others(child.uid, from);
   const auto* source = child.entry_of(from);
-  const bool begun = source != nullptr && source->state == InstanceState::moving && !hands_over(child);
+  const bool begun = source != nullptr && source->state == InstanceState::moving && !facts_.hands_over(child);
   if (moves_.ask(child, from, begun)) wait(child);
 }
 
@@ -218,19 +192,9 @@ void Placement::answer_early(std::size_t budget) {
   }
 }
 
-/// Of several instances the one here goes first to whoever is to be active, and to others once its role has
-/// gone.
-bool Placement::is_wanted_by(const Child& child, NodeId node) const {
-  if (!child.spec || !child.has_owner(node)) return false;
-  const auto* local = supervisor_.find(child.uid);
-  const bool needed = local != nullptr && roles_.is_needed(child, *local);
-  if (needed) return roles_.wanted(child, node) == Role::active;
-  return !child.has_owner(ctx_.self());
-}
-
 void Placement::on(NodeId from, const MoveRequest& request) {
-  if (!active_) return;  // asked again while it is still wanted
-  if (!knows_owners()) {
+  if (!facts_.active()) return;  // asked again while it is still wanted
+  if (!facts_.knows_owners()) {
     for (const auto& item : request.items)
       if (registry_.find(item.uid) != nullptr) early_.keep(from, item);
     return;
@@ -239,7 +203,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
   std::vector<Uid> going;
   for (const auto& item : request.items) {
     auto* child = registry_.find(item.uid);
-    if (child == nullptr || !is_wanted_by(*child, from)) continue;
+    if (child == nullptr || !facts_.is_wanted_by(*child, from)) continue;
     auto* local = supervisor_.find(item.uid);
     if (local == nullptr) {
       enqueue(*child);  // a row without a worker
@@ -247,9 +211,9 @@ void Placement::on(NodeId from, const MoveRequest& request) {
     }
     if (local->state == LocalState::stopping || local->ended || local->resting) continue;
     // One that starts may have come with a state a moment ago: it is asked for again when it runs.
-    const bool hot =
-        hands_over(*child) && (local->state == LocalState::running || local->state == LocalState::frozen ||
-                               local->state == LocalState::starting);
+    const bool hot = facts_.hands_over(*child) &&
+                     (local->state == LocalState::running || local->state == LocalState::frozen ||
+                      local->state == LocalState::starting);
     if (hot && handover_.give(*local, from) != Handover::Giving::begun) continue;
     if (hot && roles_.goes_on_as_passive(*child, *local, from)) continue;  // only its role moves
     if (hot) news_.leaving(item.uid, from);

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <tuple>
 
+#include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 
@@ -19,6 +20,7 @@ std::uint64_t row_hash(const Child& child, const Entry& e) {
 }
 
 void uncount(Table& table, const Child& child, const Entry& e) {
+  PH_CHECK(!e.listed() || table.listed > 0);
   table.digest -= row_hash(child, e);
   table.listed -= e.listed() ? 1 : 0;
 }
@@ -134,11 +136,13 @@ void Registry::note_epoch(Child& child, std::uint64_t epoch) {
 void Registry::release_if_empty(Child& child) {
   if (child.spec || !child.entries().empty() || child.op != 0) return;
   by_uid_.erase(child.uid);
+  PH_CHECK(!child.loses && child.loser == kNoSlot);
   slots_.give_back(child.slot);
 }
 
 /// The live children of one id form a list, the winner first; only the winner is in the index.
 void Registry::index_id(Child& child) {
+  PH_CHECK(!child.loses && child.loser == kNoSlot);
   auto next = by_id_.find(child.spec->spec.id);
   Slot before = kNoSlot;
   while (next != kNoSlot && !wins_over(child, slots_[next])) before = std::exchange(next, slots_[next].loser);
@@ -204,6 +208,7 @@ bool Registry::add_spec(SpecPtr spec) {
   }
   auto& child = slot_for(spec->uid);
   note_epoch(child, spec->epoch_floor);
+  PH_CHECK(!child.spec);
   child.spec = std::move(spec);
   live_dots_[child.uid.origin].insert(child.uid.counter);
   ++live_;
@@ -237,6 +242,7 @@ void Registry::remove_spec(const Uid& uid) {
     if (child->value->is_set()) with_value_.erase(child->slot);
     child->spec.reset();
     const auto dots = live_dots_.find(uid.origin);
+    PH_CHECK(dots != live_dots_.end() && live_ > 0);
     dots->second.erase(uid.counter);
     if (dots->second.empty()) live_dots_.erase(dots);
     --live_;
@@ -318,6 +324,7 @@ void Registry::put_row(NodeId node, const TableRow& row, std::uint64_t version) 
     const auto& now = *child->entry_of(node);
     table.digest += row_hash(*child, now);
     table.listed += now.listed() ? 1 : 0;
+    PH_CHECK(table.listed <= table.rows.size());
   }
   touch(*child);
   release_if_empty(*child);
@@ -346,6 +353,7 @@ bool Registry::end_copy(NodeId node, std::uint64_t version, std::size_t most) {
 
 void Registry::drop_row(Child& child, NodeId node) {
   auto& table = this->table(node);
+  PH_CHECK_COSTLY(table.rows.contains(child.slot) && child.entry_of(node) != nullptr);
   uncount(table, child, *child.entry_of(node));
   table.rows.erase(child.slot);
   table.unconfirmed.erase(child.slot);

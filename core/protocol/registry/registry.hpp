@@ -19,7 +19,6 @@
 #include "core/protocol/node_map.hpp"
 #include "core/protocol/published.hpp"
 #include "core/protocol/registry/change_log.hpp"
-#include "core/protocol/registry/number_ranges.hpp"
 #include "core/protocol/registry/seen_set.hpp"
 #include "core/protocol/registry/standing.hpp"
 #include "core/protocol/wire/messages.hpp"

@@ -4,7 +4,7 @@
 #include <span>
 
 #include "core/api/metadata.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 
@@ -17,23 +17,14 @@ Requests::Requests(Context& context, Registry& registry, Membership& membership,
       owners_(owners),
       placement_(placement),
       durables_(durables),
-      quarantine_(quarantine) {}
-
-std::uint32_t Requests::open_op(Kind kind, Token token, std::chrono::milliseconds timeout) {
-  auto id = ++last_op_;
-  auto& op = ops_[id];
-  op.kind = kind;
-  op.token = token;
-  op.deadline = ctx_.now + timeout;
-  return id;
-}
+      quarantine_(quarantine),
+      stops_(context, registry, membership, placement, durables, quarantine, open_) {}
 
 // -- start
-// ---------------------------------------------------------------------------------------------------------------
 
 void Requests::on(event::StartChildren start) {
-  auto id = open_op(Kind::start, start.token, start.options.timeout);
-  auto& op = ops_[id];
+  auto id = open_.add(Kind::start, start.token, ctx_.now + start.options.timeout);
+  auto& op = open_.all[id];
   op.start.specs = std::move(start.specs);
   op.start.valid = start.valid;
   if (start.brought) op.start.brought = std::move(*start.brought);
@@ -42,7 +33,7 @@ void Requests::on(event::StartChildren start) {
   op.start.result.children.resize(op.start.specs.size());
   op.start.options = std::move(start.options);
   if (op.start.specs.empty()) ctx_.log(LogPart::children, LogLevel::warn, "a start names no children");
-  touched_.push_back(id);
+  open_.touched.push_back(id);
 }
 
 /// Validates a slice. False: a spec is wrong, the request has ended and nothing was started.
@@ -66,7 +57,7 @@ bool Requests::check_specs(std::uint32_t id, Op& op, std::size_t& budget) {
     if (!good) {
       ctx_.emit(effect::CompleteStart{op.token, good.error()});
       let_go(op);
-      ops_.erase(id);
+      open_.all.erase(id);
       return false;
     }
   }
@@ -90,17 +81,9 @@ std::string Requests::why_nobody(const ChildSpec& spec) const {
   return good ? owners_.nobody_has(spec) : good.error().message;
 }
 
-Requests::Item& Requests::add_item(Op& op, std::string id) {
-  auto& told = op.kind == Kind::start ? op.start.result.children[op.items.size()].id
-                                      : op.stop.result.children.emplace_back().id;
-  told = std::move(id);
-  ++op.open;
-  return op.items.emplace_back();
-}
-
 bool Requests::is_stopping(const Child& child) const {
-  const auto op = ops_.find(child.op);
-  return op != ops_.end() && op->second.kind == Kind::stop;
+  const auto op = open_.all.find(child.op);
+  return op != open_.all.end() && op->second.kind == Kind::stop;
 }
 
 /// Nothing: it has none, or one that lives.
@@ -116,15 +99,14 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
 }
 
 void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
-  add_item(op, spec.id).announced = op.items.size() < op.pass.announced;
+  op.add_item(spec.id).announced = op.items.size() < op.pass.announced;
   const auto at = op.items.size() - 1;
   auto* living =
       op.start.options.check_existing || op.start.options.ensure ? registry_.winner(spec.id) : nullptr;
   if (living != nullptr && !op.start.options.ensure)
-    return item_done(
-        op, at,
-        Error{ErrorCode::already_started, "child '" + spec.id + "' lives already" +
-                                              (living->value->quarantined() ? ", in quarantine" : "")});
+    return op.item_done(
+        at, Error{ErrorCode::already_started, "child '" + spec.id + "' lives already" +
+                                                  (living->value->quarantined() ? ", in quarantine" : "")});
   if (living == nullptr) return create_item(id, op, at, std::move(spec));
   op.start.kept.emplace(at, std::move(spec));
   follow(id, op, at, *living);
@@ -134,18 +116,17 @@ void Requests::create_item(std::uint32_t id, Op& op, std::size_t at, ChildSpec&&
   const auto brought = op.start.brought.extract(spec.id);
   // What is brought has lived, perhaps without its parent.
   if (auto problem = parent_problem(spec); problem && brought.empty())
-    return item_done(op, at, std::move(problem));
+    return op.item_done(at, std::move(problem));
   if (!std::exchange(op.items[at].announced, true)) ctx_.hook(hook::PreChildrenStart{{spec.id}});
   auto* child = create(std::move(spec), id, !brought.empty());
   if (child != nullptr && !brought.empty()) placement_.bring(child->uid, brought.mapped());
   if (child == nullptr && owners_.has_eligible()) {
     // NOLINTNEXTLINE(bugprone-use-after-move): a spec that nobody can run stays
-    return item_done(op, at, Error{ErrorCode::start_failed, owners_.nobody_has(spec)});
+    return op.item_done(at, Error{ErrorCode::start_failed, owners_.nobody_has(spec)});
   }
   if (child == nullptr) {
-    return item_done(
-        op, at,
-        Error{ErrorCode::stopped, "no node may own '" + id_of(op, at) + "': all are joining or leaving"});
+    return op.item_done(
+        at, Error{ErrorCode::stopped, "no node may own '" + op.id_of(at) + "': all are joining or leaving"});
   }
   op.items[at].uid = child->uid;
   op.items[at].followed = false;
@@ -158,18 +139,10 @@ void Requests::follow(std::uint32_t id, Op& op, std::size_t at, Child& child) {
   op.items[at].uid = child.uid;
   op.items[at].followed = true;
   op.index.set(child.uid, static_cast<std::uint32_t>(at));
-  followers_[child.uid].push_back(id);
+  open_.followers[child.uid].push_back(id);
   if (child.value->failed && !child.value->quarantined())
     registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));
   look_at(id, child);
-}
-
-void Requests::unfollow(std::uint32_t id, const Uid& uid) {
-  const auto found = followers_.find(uid);
-  if (found == followers_.end()) return;
-  auto& ids = found->second;
-  ids.erase(std::remove(ids.begin(), ids.end(), id), ids.end());
-  if (ids.empty()) followers_.erase(found);
 }
 
 /// Children that ended before they ran: another one of the id counts, or they are started anew.
@@ -182,13 +155,13 @@ void Requests::ensure_again(std::uint32_t id, Op& op) {
     op.index.erase(before);
     detach(id, op.items[at]);
     auto kept = op.start.kept.extract(at);
-    if (auto* living = registry_.winner(id_of(op, at))) {
+    if (auto* living = registry_.winner(op.id_of(at))) {
       if (kept) op.start.kept.insert(std::move(kept));
       follow(id, op, at, *living);
     } else if (kept) {
       create_item(id, op, at, std::move(kept.mapped()));
     } else {
-      item_done(op, at, Error{ErrorCode::stopped, "'" + id_of(op, at) + "' was stopped before it ran"});
+      op.item_done(at, Error{ErrorCode::stopped, "'" + op.id_of(at) + "' was stopped before it ran"});
     }
   }
 }
@@ -198,14 +171,14 @@ bool Requests::awaits_places(std::uint32_t id, Op& op) {
   constexpr Duration kPatience = std::chrono::milliseconds(200);
   if (!std::exchange(op.start.asked, true) && owners_.ask_for_places(id, op.start.specs.size()))
     op.start.answer_until = ctx_.now + kPatience;
-  return op.start.answer_until != kNoAnswer;
+  return op.start.answer_until != Op::kNoAnswer;
 }
 
 void Requests::on_load_told(std::uint32_t id) {
-  const auto op = ops_.find(id);
-  if (op == ops_.end() || op->second.start.answer_until == kNoAnswer) return;
-  op->second.start.answer_until = kNoAnswer;
-  touched_.push_back(id);
+  const auto op = open_.all.find(id);
+  if (op == open_.all.end() || op->second.start.answer_until == Op::kNoAnswer) return;
+  op->second.start.answer_until = Op::kNoAnswer;
+  open_.touched.push_back(id);
 }
 
 /// Names as many as begin in this slice. Of those that are ensured nobody knows yet whether they start.
@@ -224,6 +197,7 @@ void Requests::begin_starts(std::uint32_t id, Op& op, std::size_t& budget) {
   announce_starts(op, budget);
   for (; budget > 0 && op.pass.next < op.start.specs.size(); --budget)
     begin_start(id, op, std::move(op.start.specs[op.pass.next++]));
+  PH_CHECK(op.items.size() == op.pass.next);
   op.start.published.emplace_back(op.items.size(), registry_sync_.flush_specs());
   op.begun = op.pass.next == op.start.specs.size();
 }
@@ -231,8 +205,8 @@ void Requests::begin_starts(std::uint32_t id, Op& op, std::size_t& budget) {
 void Requests::on_start_failed(const Uid& uid, const std::string& why) {
   auto* child = registry_.find(uid);
   if (child == nullptr || child->op == 0) return;
-  auto it = ops_.find(child->op);
-  if (it == ops_.end() || it->second.kind != Kind::start) return;
+  auto it = open_.all.find(child->op);
+  if (it == open_.all.end() || it->second.kind != Kind::start) return;
   const auto item = it->second.index.find(uid);
   if (item == kNoNumber) return;
   auto id = it->first;
@@ -240,191 +214,36 @@ void Requests::on_start_failed(const Uid& uid, const std::string& why) {
   if (it->second.items[item].done) return;
   detach(id, it->second.items[item]);
   registry_sync_.remove_spec(uid);
-  item_done(it->second, item, Error{ErrorCode::start_failed, why});
-  touched_.push_back(id);
+  it->second.item_done(item, Error{ErrorCode::start_failed, why});
+  open_.touched.push_back(id);
 }
 
 // -- stop
-// ----------------------------------------------------------------------------------------------------------------
 
 void Requests::on(event::StopChildren stop) {
-  auto id = open_op(Kind::stop, stop.token, stop.options.timeout);
-  auto& op = ops_[id];
+  auto id = open_.add(Kind::stop, stop.token, ctx_.now + stop.options.timeout);
+  auto& op = open_.all[id];
   op.stop.select = stop.select;
   op.stop.ids = std::move(stop.values);
   if (op.stop.select != event::Select::ids) op.stop.ids.resize(1);  // the prefix or the tag
   op.items.reserve(op.stop.ids.size());
   op.stop.result.children.reserve(op.stop.ids.size());
-  touched_.push_back(id);
+  open_.touched.push_back(id);
 }
 
-bool Requests::stopped_everywhere(const Child& child) const {
-  return std::none_of(child.entries().begin(), child.entries().end(),
-                      [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
+void Requests::end_family(const std::string& id) {
+  on(event::submitted(0, request::Stop{event::Select::ids, {id}, {}}));
 }
-
-/// The item of a child that is to end.
-std::size_t Requests::add_stop(std::uint32_t id, Op& op, Child& child) {
-  const auto uid = child.uid;
-  if (const auto known = op.index.find(uid); known != kNoNumber) return known;
-  // Nobody has said how many a prefix or a parent has, and to move a million would hold up the loop. Memory
-  // that is not written to costs nothing.
-  if (op.items.size() >= kSlice && op.items.size() == op.items.capacity()) {
-    op.items.reserve(op.items.size() + registry_.live_count());
-    op.stop.result.children.reserve(op.items.capacity());
-  }
-  if (op.token != 0) quarantine_.release(child.spec->spec.id);
-  if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
-  add_item(op, std::string(child.spec->spec.id)).uid = uid;
-  const auto at = op.items.size() - 1;
-  for (const auto& e : child.entries())
-    if (e.listed() && membership_.is_up(e.node))
-      op.stop.result.children.back().nodes.emplace_back(e.node.name());
-  op.index.set(uid, static_cast<std::uint32_t>(at));
-  if (const auto other = ops_.find(child.op); child.op != 0 && other != ops_.end()) {
-    if (other->second.kind == Kind::stop) {  // that one waits for what belongs to it, and so does this one
-      op.items[at].followed = true;
-      followers_[uid].push_back(id);
-      return at;
-    }
-    // A start of it is still open: this stop ends it.
-    const auto item = other->second.index.find(uid);
-    if (item != kNoNumber && !other->second.items[item].done) {
-      item_done(other->second, item, Error{ErrorCode::stopped, "stopped before it ran"});
-      touched_.push_back(other->first);
-    }
-  }
-  child.op = id;
-  return at;
-}
-
-void Requests::begin_stop(std::uint32_t id, Op& op, const std::string& child_id) {
-  const auto slots = registry_.all_of(child_id);
-  if (slots.empty()) {
-    add_item(op, child_id);
-    return stop_missing(op, op.items.size() - 1);
-  }
-  for (const auto slot : slots) {
-    auto* child = registry_.at(slot);
-    if (child == nullptr) continue;
-    const bool met = op.index.contains(child->uid);
-    const auto at = add_stop(id, op, *child);
-    if (met || op.items[at].followed) continue;
-    if (registry_.parents().empty()) {
-      placement_.remove(*child);
-    } else {
-      op.stop.family.below[at] = 1;
-      op.stop.family.todo.emplace_back(at, 0);
-    }
-  }
-}
-
-/// `item` is `of`, or has it below itself.
-bool Requests::is_above(const Op& op, std::size_t item, std::size_t of) {
-  while (item != of) {
-    const auto up = op.stop.family.above.find(of);
-    if (up == op.stop.family.above.end()) return false;
-    of = up->second;
-  }
-  return true;
-}
-
-/// Nothing more comes below the item, or one that was there has ended.
-void Requests::release(Op& op, std::size_t item) {
-  if (--op.stop.family.below[item] == 0) op.stop.family.ready.push_back(item);
-}
-
-/// Looks for what belongs to the children that are stopped; it goes first, the deepest before the others.
-void Requests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) {
-  auto& family = op.stop.family;
-  while (budget > 0 && !family.todo.empty()) {
-    const auto [at, from] = family.todo.back();
-    family.todo.pop_back();
-    const auto slots = registry_.children_of(id_of(op, at), from, budget);
-    if (slots.empty()) {
-      release(op, at);
-      --budget;
-      continue;
-    }
-    family.todo.emplace_back(at, slots.back() + 1);
-    for (const auto slot : slots) {
-      --budget;
-      auto* child = registry_.at(slot);
-      if (op.stop.spares_durable && child->durable()) continue;
-      const bool met = op.index.contains(child->uid);
-      const auto below = add_stop(id, op, *child);
-      if (op.items[below].done || family.above.contains(below) || (met && is_above(op, below, at))) continue;
-      family.above[below] = at;
-      ++family.below[at];
-      if (met || op.items[below].followed) continue;
-      family.below[below] = 1;
-      family.todo.emplace_back(below, 0);
-    }
-  }
-}
-
-void Requests::stop_ready(Op& op) {
-  op.publication = 0;
-  for (const auto at : std::exchange(op.stop.family.ready, {})) {
-    auto* child = registry_.find(op.items[at].uid);
-    if (child != nullptr && child->spec) placement_.remove(*child);
-  }
-}
-
-void Requests::end_family(const std::string& id) { on(event::StopChildren{0, event::Select::ids, {id}, {}}); }
 
 std::uint32_t Requests::end_all(std::vector<std::string> ids) {
   StopOptions options;
   options.timeout += std::chrono::milliseconds(ids.size());
-  on(event::StopChildren{0, event::Select::ids, std::move(ids), options});
-  ops_.at(last_op_).stop.spares_durable = true;
-  return last_op_;
-}
-
-/// By parent, prefix or tag: `next` goes through the registry.
-void Requests::begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget) {
-  const auto key = op.stop.ids.front();
-  if (op.stop.select == event::Select::parent) {
-    if (op.items.empty() && registry_.all_of(key).empty() && registry_.children_of(key, 0, 1).empty()) {
-      add_item(op, key);
-      op.begun = true;
-      return item_done(op, 0, Error{ErrorCode::no_such_child, "no child '" + shortened(key) + "'"});
-    }
-    const auto slots = registry_.children_of(key, static_cast<Slot>(op.pass.next), budget);
-    for (const auto slot : slots) {
-      --budget;
-      begin_stop(id, op, std::string(registry_.at(slot)->spec->spec.id));
-      op.pass.next = slot + 1;
-    }
-    op.begun = slots.empty() && budget > 0 && op.stop.family.todo.empty();
-    return;
-  }
-  for (; budget > 0 && op.pass.next < registry_.slot_end(); --budget, ++op.pass.next) {
-    const auto* child = registry_.at(static_cast<Slot>(op.pass.next));
-    if (child == nullptr || !child->spec) continue;
-    const auto& spec = child->spec->spec;
-    bool chosen = op.stop.select == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key;
-    if (chosen) begin_stop(id, op, std::string(spec.id));
-  }
-  op.begun = op.pass.next >= registry_.slot_end() && op.stop.family.todo.empty();
-}
-
-void Requests::begin_stops(std::uint32_t id, Op& op, std::size_t& budget) {
-  gather_family(id, op, budget);
-  if (!op.stop.family.todo.empty()) return;
-  if (op.stop.select != event::Select::ids) return begin_stops_of(id, op, budget);
-  for (; budget > 0 && op.pass.next < op.stop.ids.size(); --budget, ++op.pass.next) {
-    if (const auto soon = op.pass.next + kPrefetchAhead; soon < op.stop.ids.size()) {
-      op.seen.prefetch(op.stop.ids[soon]);
-      registry_.expect(op.stop.ids[soon]);
-    }
-    if (op.seen.insert(op.stop.ids[op.pass.next])) begin_stop(id, op, op.stop.ids[op.pass.next]);
-  }
-  op.begun = op.pass.next == op.stop.ids.size() && op.stop.family.todo.empty();
+  on(event::submitted(0, request::Stop{event::Select::ids, std::move(ids), options}));
+  open_.all.at(open_.last_id).stop.spares_durable = true;
+  return open_.last_id;
 }
 
 // -- values
-// --------------------------------------------------------------------------------------------------------------
 
 void Requests::change_value(Token token, const std::string& child_id,
                             const std::function<SpecValue(const SpecValue&)>& edit) {
@@ -435,10 +254,10 @@ void Requests::change_value(Token token, const std::string& child_id,
   }
   registry_sync_.set_value(child->uid, edit(*child->value));
   durables_.on_edited(*child);
-  auto id = open_op(Kind::change, token, std::chrono::seconds(10));
-  ops_[id].begun = true;
-  ops_[id].changed = child->uid;
-  touched_.push_back(id);
+  auto id = open_.add(Kind::change, token, ctx_.now + std::chrono::seconds(10));
+  open_.all[id].begun = true;
+  open_.all[id].changed = child->uid;
+  open_.touched.push_back(id);
 }
 
 void Requests::on(event::UpdateMetadata update) {
@@ -461,18 +280,18 @@ void Requests::on(event::MigrateChild migrate) {
   auto* child = registry_.winner(migrate.id);
   const auto target = move_target(migrate, child);
   if (!target) return ctx_.emit(effect::CompleteVoid{migrate.token, target.error()});
-  auto id = open_op(Kind::move, migrate.token, migrate.timeout);
-  auto& op = ops_[id];
+  auto id = open_.add(Kind::move, migrate.token, ctx_.now + migrate.timeout);
+  auto& op = open_.all[id];
   op.target = *target;
   op.begun = true;
   op.pass.rechecked = 0;
-  add_item(op, std::move(migrate.id)).uid = child->uid;
+  op.add_item(std::move(migrate.id)).uid = child->uid;
   op.index.set(child->uid, 0);
   child->op = id;
   auto value = child->value->next(ctx_.self());
   value.placement = *target;
   registry_sync_.set_value(child->uid, value);
-  touched_.push_back(id);
+  open_.touched.push_back(id);
 }
 
 /// Of one that does not run here.

@@ -2,32 +2,15 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/api/call_status.hpp"
+#include "core/api/outcomes.hpp"
 #include "core/base/mutation.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/requests/requests.hpp"
 
 namespace processhub::protocol {
 
-std::optional<Error>& Requests::error_of(Op& op, std::size_t item) {
-  return op.kind == Kind::start ? op.start.result.children[item].error : op.stop.result.children[item].error;
-}
-
-const std::string& Requests::id_of(const Op& op, std::size_t item) const {
-  return op.kind == Kind::start ? op.start.result.children[item].id : op.stop.result.children[item].id;
-}
-
-void Requests::item_done(Op& op, std::size_t item, std::optional<Error> error) {
-  if (op.items[item].done) return;
-  op.items[item].done = true;
-  --op.open;
-  if (!error) return;
-  error_of(op, item) = std::move(error);
-  ++op.failed;
-}
-
 void Requests::detach(std::uint32_t id, const Item& item) {
-  if (item.followed) return unfollow(id, item.uid);
+  if (item.followed) return open_.unfollow(id, item.uid);
   auto* child = item.uid ? registry_.find(item.uid) : nullptr;
   if (child == nullptr || child->op != id) return;
   child->op = 0;
@@ -36,50 +19,22 @@ void Requests::detach(std::uint32_t id, const Item& item) {
 
 void Requests::on_child_changed(Child& child) {
   if (child.op != 0) look_at(child.op, child);
-  if (followers_.empty()) return;
-  const auto found = followers_.find(child.uid);
-  if (found == followers_.end()) return;
+  if (open_.followers.empty()) return;
+  const auto found = open_.followers.find(child.uid);
+  if (found == open_.followers.end()) return;
   for (const auto id : SmallVector<std::uint32_t, 1>(found->second)) look_at(id, child);
 }
 
 void Requests::look_at(std::uint32_t id, Child& child) {
-  auto it = ops_.find(id);
-  if (it == ops_.end()) return;
+  auto it = open_.all.find(id);
+  if (it == open_.all.end()) return;
   auto& op = it->second;
   const auto item = op.index.find(child.uid);
   if (item == kNoNumber || op.items[item].done) return;
   if (op.kind == Kind::move) on_moving_changed(op, item, child);
-  if (op.kind == Kind::stop) on_stopping_changed(op, item, child);
+  if (op.kind == Kind::stop) stops_.on_child_changed(op, item, child);
   if (op.kind == Kind::start) on_starting_changed(op, item, child);
-  if (op.open == 0 || !op.start.again.empty() || !op.stop.family.ready.empty()) touched_.push_back(id);
-}
-
-void Requests::on_stopping_changed(Op& op, std::size_t item, const Child& child) {
-  const bool erasing = durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
-  if (child.spec || !stopped_everywhere(child) || erasing) return;
-  item_done(op, item, std::nullopt);
-  if (const auto up = op.stop.family.above.find(item); up != op.stop.family.above.end())
-    release(op, up->second);
-}
-
-/// "No such child" is taken for "it is gone". A durable one is not, until the store has erased it.
-void Requests::stop_missing(Op& op, std::size_t item) {
-  const auto& id = id_of(op, item);
-  if (registry_.winner(id) != nullptr)
-    return item_done(op, item,
-                     Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
-  if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
-  // Only its crash mark is left.
-  if (op.token != 0 && quarantine_.release(id)) return item_done(op, item, std::nullopt);
-  item_done(op, item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
-}
-
-void Requests::on_looked_for() {
-  for (auto& [id, op] : ops_) {
-    if (op.stop.unsure.empty()) continue;
-    for (const auto item : std::exchange(op.stop.unsure, {})) stop_missing(op, item);
-    touched_.push_back(id);
-  }
+  if (op.open == 0 || !op.start.again.empty() || !op.stop.family.ready.empty()) open_.touched.push_back(id);
 }
 
 void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child) {
@@ -89,11 +44,11 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   };
   if (!child.spec) {
     if (op.start.options.ensure) return op.start.again.push_back(item);
-    return item_done(op, item,
-                     Error{ErrorCode::already_started, "another start of '" + id_of(op, item) + "' won"});
+    return op.item_done(item,
+                        Error{ErrorCode::already_started, "another start of '" + op.id_of(item) + "' won"});
   }
   if (followed ? child.value->failed : child.value->quarantined())
-    return item_done(op, item, Error{ErrorCode::start_failed, child.value->why});
+    return op.item_done(item, Error{ErrorCode::start_failed, child.value->why});
   const auto running =
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
   const auto wanted = followed ? 1 : std::min(child.owners().size(), child.spec->first.size());
@@ -101,25 +56,24 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   const bool stored = !child.durable() || child.latest([&](const Entry& e) {
     return runs(e) && e.role != Role::passive;
   }) != nullptr;
-  if (running > 0 && running >= wanted && stored) item_done(op, item, std::nullopt);
+  if (running > 0 && running >= wanted && stored) op.item_done(item, std::nullopt);
 }
 
 void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
   const auto* entry = child.entry_of(op.target);
   if (!child.spec) {
-    item_done(op, item, Error{ErrorCode::stopped, "'" + id_of(op, item) + "' was stopped before it moved"});
+    op.item_done(item, Error{ErrorCode::stopped, "'" + op.id_of(item) + "' was stopped before it moved"});
   } else if (!membership_.is_up(op.target)) {
-    item_done(
-        op, item,
-        Error{ErrorCode::node_down, op.target.str() + " went before '" + id_of(op, item) + "' was there"});
+    op.item_done(item, Error{ErrorCode::node_down,
+                             op.target.str() + " went before '" + op.id_of(item) + "' was there"});
   } else if (entry != nullptr && entry->state == InstanceState::running && entry->role != Role::passive) {
-    item_done(op, item, std::nullopt);  // a replica that is there already has yet to be the active one
+    op.item_done(item, std::nullopt);  // a replica that is there already has yet to be the active one
   }
 }
 
 void Requests::on_view_changed() {
-  for (auto& [id, op] : ops_) {
-    touched_.push_back(id);
+  for (auto& [id, op] : open_.all) {
+    open_.touched.push_back(id);
     op.pass.rechecked = 0;
   }
 }
@@ -148,13 +102,6 @@ bool Requests::copies_confirmed(const Op& op) const {
   return confirmed() >= op.publication && !durables_.is_editing(op.changed);
 }
 
-/// Which one tells others of this item.
-std::uint64_t Requests::publication_of(const Op& op, std::size_t item) {
-  const auto in = std::partition_point(op.start.published.begin(), op.start.published.end(),
-                                       [&](const auto& part) { return part.first <= item; });
-  return in != op.start.published.end() ? in->second : op.publication;
-}
-
 /// The deadline passed: each child that did not get done is undone, so that a late start message finds
 /// nothing to start. The others stay, and so does a durable one: it may have answered somebody.
 bool Requests::time_out(Op& op, std::size_t& budget) {
@@ -173,28 +120,27 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
     const auto* verb = op.kind == Kind::start ? "start" : op.kind == Kind::stop ? "stop" : "move";
     return Error{
         ErrorCode::timeout,
-        done ? "too few nodes confirmed the " + std::string(verb) + " of '" + id_of(op, item) + "' in time"
-             : "'" + id_of(op, item) + "' did not " + verb + " in time" + why(item)};
+        done ? "too few nodes confirmed the " + std::string(verb) + " of '" + op.id_of(item) + "' in time"
+             : "'" + op.id_of(item) + "' did not " + verb + " in time" + why(item)};
   };
   for (; budget > 0 && !op.begun && op.pass.next < op.start.specs.size(); --budget)
-    add_item(op, op.start.specs[op.pass.next++].id);
+    op.add_item(op.start.specs[op.pass.next++].id);
   if (op.stop.select == event::Select::ids)
     for (; budget > 0 && !op.begun && op.pass.next < op.stop.ids.size(); --budget)
-      add_item(op, op.stop.ids[op.pass.next++]);
+      op.add_item(op.stop.ids[op.pass.next++]);
   if (budget == 0) return false;
   // Those that were not found yet have no item that would fail.
-  if (op.stop.select != event::Select::ids && !op.begun) add_item(op, op.stop.ids.front());
+  if (op.stop.select != event::Select::ids && !op.begun) op.add_item(op.stop.ids.front());
   op.begun = true;
   for (; budget > 0 && op.pass.timed_out < op.items.size(); --budget, ++op.pass.timed_out) {
     auto& item = op.items[op.pass.timed_out];
     const bool done = item.done;
-    if (done &&
-        (!item.uid || error_of(op, op.pass.timed_out) || publication_of(op, op.pass.timed_out) <= upto))
+    if (done && (!item.uid || op.error_of(op.pass.timed_out) || op.publication_of(op.pass.timed_out) <= upto))
       continue;
     if (done) ++op.open;
     item.done = false;
-    item_done(op, op.pass.timed_out,
-              error(op.pass.timed_out, done));  // first: the removal would be taken for a lost conflict
+    op.item_done(op.pass.timed_out,
+                 error(op.pass.timed_out, done));  // first: the removal would be taken for a lost conflict
     if (op.kind == Kind::start && item.uid && !item.followed && !is_durable(op.pass.timed_out))
       registry_sync_.remove_spec(item.uid);
   }
@@ -210,7 +156,7 @@ bool Requests::roll_back(Op& op, std::size_t& budget) {
     const auto& item = op.items[op.pass.rolled_back];
     if (!item.uid || item.followed || registry_.find(item.uid) == nullptr) continue;
     registry_sync_.remove_spec(item.uid);
-    auto& error = error_of(op, op.pass.rolled_back);
+    auto& error = op.error_of(op.pass.rolled_back);
     if (error) continue;
     error = Error{ErrorCode::rolled_back, "undone: another child of the call failed"};
     ++op.failed;
@@ -233,13 +179,6 @@ void Requests::tell_start(Op& op, std::size_t item, hook::ChildrenStarted& start
   if (!op.items[item].followed) started.ids.push_back(told.id);
 }
 
-/// A million small pieces that are freed at once, on whichever thread, stall the heap of this one.
-void Requests::forget_stop(Op& op, std::size_t item) {
-  op.stop.family.above.erase(item);
-  op.stop.family.below.erase(item);
-  if (op.token == 0) std::exchange(op.stop.result.children[item], {});  // nobody reads it
-}
-
 /// Completes the answer, and lets go of the children.
 bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
   hook::ChildrenStarted started;
@@ -249,7 +188,7 @@ bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
       ids->reserve(std::min(budget, op.items.size() - op.pass.told));
   for (; budget > 0 && op.pass.told < op.items.size(); --budget, ++op.pass.told) {
     if (op.kind == Kind::start) tell_start(op, op.pass.told, started, ended);
-    if (op.kind == Kind::stop) forget_stop(op, op.pass.told);
+    if (op.kind == Kind::stop) op.forget_stop(op.pass.told);
     detach(id, op.items[op.pass.told]);
   }
   if (!started.ids.empty()) ctx_.hook(std::move(started));
@@ -258,6 +197,8 @@ bool Requests::tell(std::uint32_t id, Op& op, std::size_t& budget) {
 }
 
 void Requests::finish(std::uint32_t id, Op& op) {
+  PH_CHECK(op.begun && op.open == 0 && op.pass.told == op.items.size());
+  PH_CHECK_COSTLY(op.counts_are_right());
   op.start.result.status = op.stop.result.status = status_by(op.failed, op.items.size());
   if (op.kind == Kind::start) ctx_.emit(effect::CompleteStart{op.token, std::move(op.start.result)});
   if (op.kind == Kind::stop && op.token != 0)
@@ -277,7 +218,7 @@ void Requests::finish(std::uint32_t id, Op& op) {
     const Error late{ErrorCode::timeout, who + " confirmed the change in time"};
     ctx_.emit(effect::CompleteVoid{op.token, good ? Result<void>{} : Result<void>{late}});
   }
-  ops_.erase(id);
+  open_.all.erase(id);
 }
 
 /// What was asked for is not needed any more. To free a million specs would hold up the loop.
@@ -290,7 +231,7 @@ void Requests::let_go(Op& op) {
 /// A slice of one request; false if more is to do at once.
 bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
   if (!op.start.again.empty()) ensure_again(id, op);
-  if (!op.stop.family.ready.empty()) stop_ready(op);
+  if (!op.stop.family.ready.empty()) stops_.stop_ready(op);
   if (op.late) {
     if (op.publication == 0) op.publication = registry_sync_.flush_specs();
     if (!time_out(op, budget)) return false;
@@ -300,8 +241,8 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
       if (awaits_places(id, op)) return true;
       begin_starts(id, op, budget);
     }
-    if (op.kind == Kind::stop) begin_stops(id, op, budget);
-    if (!op.stop.family.ready.empty()) stop_ready(op);
+    if (op.kind == Kind::stop) stops_.begin(id, op, budget);
+    if (!op.stop.family.ready.empty()) stops_.stop_ready(op);
     if (!op.begun) return false;
   }
   let_go(op);
@@ -316,34 +257,34 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
 bool Requests::work(std::size_t budget) {
   if (recheck_acks_) {
     recheck_acks_ = false;
-    for (const auto& [id, op] : ops_)
-      if (op.begun && op.open == 0) touched_.push_back(id);
+    for (const auto& [id, op] : open_.all)
+      if (op.begun && op.open == 0) open_.touched.push_back(id);
   }
-  auto ids = std::exchange(touched_, {});
+  auto ids = std::exchange(open_.touched, {});
   std::sort(ids.begin(), ids.end());
   ids.erase(std::unique(ids.begin(), ids.end()), ids.end());
   for (auto id : ids) {
-    auto it = ops_.find(id);
-    if (it != ops_.end() && !advance(id, it->second, budget)) touched_.push_back(id);
+    auto it = open_.all.find(id);
+    if (it != open_.all.end() && !advance(id, it->second, budget)) open_.touched.push_back(id);
   }
-  return !touched_.empty();
+  return !open_.touched.empty();
 }
 
 void Requests::tick() {
-  for (auto& [id, op] : ops_) {
-    if (op.start.answer_until != kNoAnswer && ctx_.now >= op.start.answer_until) on_load_told(id);
+  for (auto& [id, op] : open_.all) {
+    if (op.start.answer_until != Op::kNoAnswer && ctx_.now >= op.start.answer_until) on_load_told(id);
     if (op.late || ctx_.now < op.deadline) continue;
     op.late = true;
-    touched_.push_back(id);
+    open_.touched.push_back(id);
   }
 }
 
 Time Requests::next_deadline() const {
-  if (!touched_.empty()) return Time::zero();
+  if (!open_.touched.empty()) return Time::zero();
   Time due = kNever;
-  for (const auto& [id, op] : ops_) {
+  for (const auto& [id, op] : open_.all) {
     due = std::min(due, op.deadline);
-    if (op.start.answer_until != kNoAnswer) due = std::min(due, op.start.answer_until);
+    if (op.start.answer_until != Op::kNoAnswer) due = std::min(due, op.start.answer_until);
   }
   return due;
 }
@@ -361,8 +302,8 @@ void Requests::give_up(Op& op, const Error& error) {
 }
 
 void Requests::fail_all(const Error& error) {
-  for (auto& [id, op] : ops_) give_up(op, error);
-  ops_.clear();
+  for (auto& [id, op] : open_.all) give_up(op, error);
+  open_.all.clear();
 }
 
 }  // namespace processhub::protocol

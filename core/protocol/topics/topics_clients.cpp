@@ -19,7 +19,7 @@ bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
   const auto done = subscribe ? on_client_subscribe(client, request) : on_client_publish(request);
   auto reply = reply_to(request, done);
   if (subscribe && done) reply.body = encode_named(Subscribed{true});
-  links_.send_client(client, reply);
+  links_.clients().send(client, reply);
   return true;
 }
 
@@ -45,7 +45,7 @@ Result<void> Topics::on_client_subscribe(std::uint64_t client, AdminRequest& req
   if (const auto behind = catch_ups_.find(client); behind != catch_ups_.end())
     behind->second.want(tree_.patterns_of(subscriber), ctx_.now);
   else if (resumes)
-    catch_ups_.try_emplace(client, *args, links_.client_greeted(client));
+    catch_ups_.try_emplace(client, *args, links_.clients().greeted(client));
   return {};
 }
 
@@ -63,15 +63,15 @@ void Topics::catch_up() {
   auto budget = kCatchUpSlice;
   first->second.read(own_, budget, send);
   first->second.read(others_, budget, send);
-  if (budget > 0 || !links_.has_client(first->first)) catch_ups_.erase(first);
+  if (budget > 0 || !links_.clients().contains(first->first)) catch_ups_.erase(first);
 }
 
 void Topics::send_to_client(std::uint64_t client, const NumberedTopic& told) {
   auto copy = told.news();
   copy.publisher = told.publisher;
   copy.missed = told.missed;
-  if (links_.send_client(client, copy, Lane::data, Sending::in_flow(0))) return;
-  if (!links_.has_client(client)) return tree_.remove_all({SubscriberKind::client, client});
+  if (links_.clients().send(client, copy, Lane::data, Sending::in_flow(0))) return;
+  if (!links_.clients().contains(client)) return tree_.remove_all({SubscriberKind::client, client});
   ++ctx_.stats.topics_missed;  // it reads too slowly, and will see the gap
 }
 

@@ -5,9 +5,8 @@
 #include <string>
 #include <string_view>
 
-#include "core/protocol/wire/call_number.hpp"
+#include "core/protocol/wire/call_address.hpp"
 #include "core/protocol/wire/codec.hpp"
-#include "core/protocol/wire/target.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"

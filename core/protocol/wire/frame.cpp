@@ -1,7 +1,5 @@
 #include "core/protocol/wire/frame.hpp"
 
-#include "core/protocol/wire/little_endian.hpp"
-
 namespace processhub::protocol {
 
 void put_preamble(Bytes& out, FrameType type) {

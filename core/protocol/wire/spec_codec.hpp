@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/protocol/wire/codec.hpp"
-#include "core/protocol/wire/shared_spec.hpp"
+#include "core/protocol/wire/spec_record.hpp"
 #include "processhub/child.hpp"
 
 namespace processhub::protocol::detail {

@@ -5,16 +5,14 @@
 #include <exception>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <utility>
 
 #include "core/base/clock.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
-#include "core/runtime/admin/admin_many.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
-#include "core/runtime/admin/admin_store.hpp"
 #include "core/runtime/admin/admin_tools.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
 
 namespace processhub::runtime {
@@ -24,9 +22,7 @@ namespace {
 void nodes(AdminAsked& r) {
   const bool all = r.args.flag_or("all", false);
   r.args.done();
-  Json out = Json::array();
-  for (const auto& node : r.hub.nodes(true, all)) out.push_back(to_json(node));
-  r.ok(out);
+  r.answer({0, packed(r.hub.nodes(true, all))});
 }
 
 Error no_such_child(const std::string& id) {
@@ -160,12 +156,12 @@ AdminMessage message_of(AdminArgs& args) {
 
 void call(AdminAsked& r) {
   auto message = message_of(r.args);
-  const auto timeout = r.timeout(std::chrono::seconds(5));
+  const auto timeout = field_of(r.args, "timeout_ms", std::chrono::milliseconds(5'000));
   r.args.done();
   r.hub.call_raw(message.id, message.name, std::move(message.body), timeout, true)
       .then([answer = r.answer](const Result<Bytes>& reply) {
         if (reply) return answer({0, *reply});
-        answer({static_cast<std::uint8_t>(reply.error().code), bytes_of(to_json(reply.error()))});
+        answer(error_reply(reply.error()));
       });
 }
 
@@ -173,7 +169,7 @@ void call(AdminAsked& r) {
 std::function<void(const Result<void>&)> answer_nil(const AdminAsked& r) {
   return [answer = r.answer](const Result<void>& done) {
     if (done) return answer({0, bytes_of(Json())});
-    answer({static_cast<std::uint8_t>(done.error().code), bytes_of(to_json(done.error()))});
+    answer(error_reply(done.error()));
   };
 }
 
@@ -187,47 +183,38 @@ void cast(AdminAsked& r) {
 
 void metadata(AdminAsked& r) {
   const auto id = r.args.text("id");
-  const auto set = r.args.string_map("set");
+  const auto set = field_of<std::optional<Metadata>>(r.args, "set");
   r.args.done();
   const auto child = r.hub.lookup(id);
   if (!child) return r.fail(no_such_child(id));
   if (!set) return r.ok(child->spec.metadata);
-  r.hub.update_metadata(id, *set).then([answer = r.answer, set = *set](const Result<void>& done) {
-    if (done) return answer({0, bytes_of(set)});
-    answer({static_cast<std::uint8_t>(done.error().code), bytes_of(to_json(done.error()))});
+  r.hub.ask(request::UpdateMetadata{id, *set})
+      .then([answer = r.answer, set = *set](const Result<void>& done) {
+        if (done) return answer({0, bytes_of(set)});
+        answer(error_reply(done.error()));
+      });
+}
+
+/// A request whose admin verb needs no code of its own.
+template <class R>
+void plain_request(AdminAsked& r) {
+  r.hub.ask(unpacked<R>(std::move(r.args))).then(answer_nil(r));
+}
+
+void lock(AdminAsked& r) {
+  request::Lock lock{.reason = "an operator"};
+  request::Lock::fields(lock, FieldReader(r.args));
+  r.args.done();
+  if (lock.level < 0 || lock.level > kMaxPriority) r.args.refuse("level", "is too high");
+  r.hub.ask(std::move(lock)).then([answer = r.answer](const Result<std::uint64_t>& token) {
+    answer(token ? AdminResult{0, bytes_of(Json{{"token", *token}})} : error_reply(token.error()));
   });
-}
-
-void migrate(AdminAsked& r) {
-  auto id = r.args.text("id");
-  auto node = r.args.text("node");
-  const auto timeout = r.timeout(std::chrono::seconds(10));
-  r.args.done();
-  r.hub.migrate(std::move(id), std::move(node), timeout).then(answer_nil(r));
-}
-
-void join(AdminAsked& r) {
-  auto endpoint = r.args.text("endpoint");
-  const auto timeout = r.timeout(std::chrono::seconds(10));
-  r.args.done();
-  r.hub.join(std::move(endpoint), timeout).then(answer_nil(r));
-}
-
-void reset_cluster_size(AdminAsked& r) {
-  r.args.done();
-  r.hub.reset_cluster_size().then(answer_nil(r));
-}
-
-void forget(AdminAsked& r) {
-  auto node = r.args.text("node");
-  r.args.done();
-  r.hub.forget(std::move(node)).then(answer_nil(r));
 }
 
 template <protocol::event::OperatorAction kWhat>
 void operate(AdminAsked& r) {
   r.args.done();
-  r.hub.operate(kWhat).then(answer_nil(r));
+  r.hub.ask(request::Operate{kWhat}).then(answer_nil(r));
 }
 
 void drain(AdminAsked& r) {
@@ -246,62 +233,19 @@ void apply_files(AdminAsked& r) {
   operate<protocol::event::OperatorAction::apply_files>(r);
 }
 
-void lock(AdminAsked& r) {
-  auto reason = r.args.text_or("reason", "an operator");
-  const auto level = r.args.count("level").value_or(10);
-  r.args.done();
-  if (level > static_cast<std::uint32_t>(kMaxPriority)) r.args.refuse("level", "is too high");
-  r.hub.lock(std::move(reason), static_cast<int>(level), WhileLocked::wait)
-      .then([answer = r.answer](const Result<std::uint64_t>& token) {
-        if (token) return answer({0, bytes_of(Json{{"token", *token}})});
-        answer({static_cast<std::uint8_t>(token.error().code), bytes_of(to_json(token.error()))});
-      });
-}
-
-void unlock(AdminAsked& r) {
-  const auto token = r.args.take("token");
-  r.args.done();
-  if (!token || !token->is_number_unsigned()) r.args.refuse("token", "must be the number that lock answered");
-  r.hub.unlock(token->get<std::uint64_t>()).then(answer_nil(r));
-}
-
-/// The children of one restart request, until all have been heard of.
-class Restarts {
- public:
-  Restarts(std::vector<std::string> ids, std::function<void(AdminResult)> answer)
-      : open_(ids.size()), results_(ids.size(), Json::object()), answer_(std::move(answer)) {
-    for (std::size_t i = 0; i < ids.size(); ++i) results_[i] = {{"id", ids[i]}, {"restarted", false}};
-  }
-  void done(std::size_t index, const Result<void>& how) {
-    std::lock_guard lock(mutex_);
-    results_[index]["restarted"] = how.ok();
-    if (!how) results_[index].update(to_json(how.error()));
-    if (!how && !first_error_) first_error_ = how.error();
-    if (--open_ > 0) return;
-    Json out{{"children", results_}};
-    if (first_error_) out.update(to_json(*first_error_));
-    answer_({static_cast<std::uint8_t>(first_error_ ? first_error_->code : ErrorCode{}), bytes_of(out)});
-  }
-
- private:
-  std::mutex mutex_{};
-  std::size_t open_;
-  std::vector<Json> results_;
-  std::optional<Error> first_error_{};
-  std::function<void(AdminResult)> answer_;
-};
-
 void restart(AdminAsked& r) {
-  const auto ids = r.args.texts("ids").value_or(std::vector<std::string>{});
+  const auto ids = field_of<std::vector<std::string>>(r.args, "ids");
   r.args.done();
   if (ids.empty()) r.args.refuse("ids", "must be a list of at least one id");
-  const auto all = std::make_shared<Restarts>(ids, r.answer);
+  const auto all = std::make_shared<ChildOutcomes>(ids.size(), r.answer);
   for (std::size_t i = 0; i < ids.size(); ++i) {
-    if (!r.hub.lookup(ids[i])) {
-      all->done(i, no_such_child(ids[i]));
-      continue;
-    }
-    r.hub.restart_child(ids[i]).then([all, i](const Result<void>& done) { all->done(i, done); });
+    const auto done = [all, i, id = ids[i]](const Result<void>& how) {
+      all->done(i, {{"id", id}, {"restarted", how.ok()}}, how ? std::nullopt : std::optional(how.error()));
+    };
+    if (r.hub.lookup(ids[i]))
+      r.hub.ask(request::Restart{ids[i]}).then(done);
+    else
+      done(no_such_child(ids[i]));
   }
 }
 
@@ -346,47 +290,60 @@ struct Verb {
   Deed deed = Deed::change;
 };
 
-constexpr Verb kVerbs[] = {{"nodes", nodes, Deed::look_around},
-                           {"list", many::list, Deed::look_around},
-                           {"tree", many::tree, Deed::look_around},
-                           {"tag", many::tag, Deed::look_around},
-                           {"lookup", lookup, Deed::look},
-                           {"dump", many::dump, Deed::look},
-                           {"status", status, Deed::look_around},
-                           {"digest", digest, Deed::look_around},
-                           {"admits", admits, Deed::look_around},
-                           {"start", many::start},
-                           {"stop", many::stop, Deed::change_chosen},
-                           {"call", call, Deed::send},
-                           {"cast", cast, Deed::send},
-                           {"metadata", metadata, Deed::look_inside},
-                           {"restart", restart},
-                           {"migrate", migrate},
-                           {"reset-cluster-size", reset_cluster_size},
-                           {"forget", forget},
-                           {"join", join},
-                           {"moves", moves, Deed::look},
-                           {"inspect", inspect, Deed::look},
-                           {"explain", explain, Deed::look},
-                           {"metrics", metrics, Deed::look},
-                           {"events", events, Deed::look},
-                           {"tap", tap, Deed::look_inside},
-                           {"lock", lock},
-                           {"unlock", unlock},
-                           {"records", records, Deed::look_inside},
-                           {"stored", stored, Deed::look},
-                           {"import", import},
-                           {"check-import", check_import, Deed::look_inside},
-                           {"reset", reset},
-                           {"freeze", operate<protocol::event::OperatorAction::freeze>},
-                           {"unfreeze", operate<protocol::event::OperatorAction::unfreeze>},
-                           {"drain", drain, Deed::change_chosen},
-                           {"undrain", operate<protocol::event::OperatorAction::undrain>},
-                           {"apply-files", apply_files, Deed::change_chosen}};
+constexpr Verb kWrittenVerbs[] = {{"nodes", nodes, Deed::look_around},
+                                  {"list", many::list, Deed::look_around},
+                                  {"tree", many::tree, Deed::look_around},
+                                  {"tag", many::tag, Deed::look_around},
+                                  {"lookup", lookup, Deed::look},
+                                  {"dump", many::dump, Deed::look},
+                                  {"status", status, Deed::look_around},
+                                  {"digest", digest, Deed::look_around},
+                                  {"admits", admits, Deed::look_around},
+                                  {"start", many::start},
+                                  {"stop", many::stop, Deed::change_chosen},
+                                  {"call", call, Deed::send},
+                                  {"cast", cast, Deed::send},
+                                  {"metadata", metadata, Deed::look_inside},
+                                  {"restart", restart},
+                                  {"moves", moves, Deed::look},
+                                  {"inspect", inspect, Deed::look},
+                                  {"explain", explain, Deed::look},
+                                  {"metrics", metrics, Deed::look},
+                                  {"events", events, Deed::look},
+                                  {"tap", tap, Deed::look_inside},
+                                  {"lock", lock},
+                                  {"records", records, Deed::look_inside},
+                                  {"stored", stored, Deed::look},
+                                  {"import", import},
+                                  {"check-import", check_import, Deed::look_inside},
+                                  {"reset", reset},
+                                  {"freeze", operate<protocol::event::OperatorAction::freeze>},
+                                  {"unfreeze", operate<protocol::event::OperatorAction::unfreeze>},
+                                  {"drain", drain, Deed::change_chosen},
+                                  {"undrain", operate<protocol::event::OperatorAction::undrain>},
+                                  {"apply-files", apply_files, Deed::change_chosen}};
+
+template <class... Requests>
+struct PlainVerbs {
+  template <class R>
+  static void add(std::vector<Verb>& verbs) {
+    if constexpr (R::kTraits.plain_admin_verb) verbs.push_back({R::kTraits.verb, plain_request<R>});
+  }
+  static void add_all(std::vector<Verb>& verbs) { (add<Requests>(verbs), ...); }
+};
+
+const std::vector<Verb>& all_verbs() {
+  static const auto& all = *[] {  // never destroyed: a hub may answer while the program exits
+    auto verbs = std::make_unique<std::vector<Verb>>(std::begin(kWrittenVerbs), std::end(kWrittenVerbs));
+    request::All<PlainVerbs>::add_all(*verbs);
+    return verbs.release();
+  }();
+  return all;
+}
 
 const Verb& verb_of(std::string_view name) {
   std::string known;
-  for (const auto& verb : kVerbs) {
+  for (const auto& verb : all_verbs()) {
     if (verb.name == name) return verb;
     known += (known.empty() ? "" : ", ") + std::string(verb.name);
   }
@@ -396,7 +353,7 @@ const Verb& verb_of(std::string_view name) {
 }  // namespace
 
 AdminResult too_long_answer(std::string_view verb) {
-  const bool acts = std::any_of(std::begin(kVerbs), std::end(kVerbs), [&](const Verb& known) {
+  const bool acts = std::any_of(all_verbs().begin(), all_verbs().end(), [&](const Verb& known) {
     return known.name == verb && (is_change(known.deed) || known.deed == Deed::send);
   });
   // `overloaded` would say that nothing was done.
@@ -404,14 +361,14 @@ AdminResult too_long_answer(std::string_view verb) {
       acts ? Error{ErrorCode::no_reply, "it was carried out, but the answer is too long for max_message_size"}
            : Error{ErrorCode::overloaded,
                    "the answer is too long for max_message_size: ask for less, or for one node's own"};
-  return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
+  return error_reply(error);
 }
 
 void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
                   std::function<void(AdminResult)> answer) {
   const auto refuse = [&](const std::string& why) {
     const Error error{ErrorCode::invalid, why};
-    answer({static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))});
+    answer(error_reply(error));
   };
   try {
     static const protocol::Report kNone{};
@@ -427,7 +384,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     }
     if (const Error late{ErrorCode::timeout, "the request has come after its deadline; nothing was done"};
         is_change(asked.deed) && boot_now() > query.deadline)
-      return answer({static_cast<std::uint8_t>(late.code), bytes_of(to_json(late))});
+      return answer(error_reply(late));
     const RequestDeadline deadline(query.deadline);
     auto change = is_change(asked.deed) ? change_of(query.who.get(), asked) : Change();
     if (asked.deed == Deed::change) hub.note_change(std::exchange(change, {}));

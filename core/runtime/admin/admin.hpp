@@ -96,6 +96,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/hub_port.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
@@ -112,36 +113,16 @@
 namespace processhub::runtime {
 
 /// What admin requests need of a hub; the hub itself in a program, a double in tests.
-class AdminHub {
+class AdminHub : public HubPort {
  public:
-  virtual ~AdminHub() = default;
-  virtual Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options) = 0;
-  virtual Future<StopResult> stop_children(protocol::event::Select select, std::vector<std::string> values,
-                                           StopOptions options) = 0;
   virtual Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
                                  std::chrono::milliseconds timeout, bool named) = 0;
   virtual Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body) = 0;
-  virtual Result<void> dispatch(std::string name, Bytes body, Scope scope, int priority) = 0;
-  virtual Future<void> migrate(std::string id, std::string node, std::chrono::milliseconds timeout) = 0;
-  virtual Future<void> update_metadata(std::string id, Metadata metadata) = 0;
-  virtual Future<void> restart_child(std::string id) = 0;
-  virtual Future<void> reset_cluster_size() = 0;
-  virtual Future<void> forget(std::string node) = 0;
-  virtual Future<void> join(std::string endpoint, std::chrono::milliseconds timeout) = 0;
-  virtual std::optional<ChildInfo> lookup(std::string_view id) const = 0;
-  virtual std::vector<ChildInfo> list(Scope scope) const = 0;
   virtual std::vector<ChildInfo> list_some(ListFilter filter, Scope scope) const = 0;
-  virtual std::vector<ChildInfo> by_tag(std::string_view tag) const = 0;
-  virtual std::vector<ChildInfo> children_of(std::string_view parent) const = 0;
   virtual std::string dump() const = 0;
-  virtual std::vector<NodeInfo> nodes(bool include_local, bool include_down) const = 0;
-  virtual HubStatus status() const = 0;
   virtual Metrics metrics() const = 0;
   virtual const Journal& journal() const = 0;
   virtual Tap& tap() = 0;
-  virtual Future<void> operate(protocol::event::OperatorAction what) = 0;
-  virtual Future<std::uint64_t> lock(std::string reason, int level, WhileLocked below) = 0;
-  virtual Future<void> unlock(std::uint64_t token) = 0;
   /// Of durable children; null: this node has none.
   virtual store::Store* store() const { return nullptr; }
   /// Null: this node does not have the type.

@@ -1,10 +1,10 @@
-#include "core/runtime/admin/admin_many.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 
 #include <map>
 #include <utility>
 
-#include "core/api/call_status.hpp"
-#include "core/runtime/admin/admin_children.hpp"
+#include "core/api/outcomes.hpp"
+#include "core/runtime/admin/admin_messages.hpp"
 #include "core/runtime/admin/tree_page.hpp"
 
 namespace processhub::runtime::many {
@@ -20,12 +20,16 @@ ListFilter page_of(AdminAsked& r) {
   return filter;
 }
 
-/// The answer of a start or stop: its map in any case, and a code if a child failed.
+/// A start or stop answers its map in any case, with the code of the first cause if a child failed.
 template <class Outcome>
-AdminResult answer_to(const Result<Outcome>& result, const auto&... more) {
-  if (!result) return {static_cast<std::uint8_t>(result.error().code), bytes_of(to_json(result.error()))};
-  const auto code = *result ? ErrorCode{} : first_cause(result->errors()).code;
-  return {static_cast<std::uint8_t>(code), packed(*result, more...)};
+std::uint8_t code_of(const Outcome& outcome) {
+  return static_cast<std::uint8_t>(outcome ? ErrorCode{} : cause_of(outcome)->code);
+}
+
+AdminResult answer_to(Result<StopResult> result, std::string after = {}) {
+  if (!result) return error_reply(result.error());
+  const auto code = code_of(*result);
+  return {code, packed(StopPart{std::move(*result), std::move(after)})};
 }
 
 /// The first of those that a prefix, tag or parent selects.
@@ -47,9 +51,9 @@ void stop_part(AdminAsked& r, std::vector<std::string> ids, const StopOptions& o
       });
       update_status(*result);
     }
-    answer(answer_to(result, last));
+    answer(answer_to(std::move(result), last));
   };
-  r.hub.stop_children(Select::ids, std::move(ids), options).then(std::move(tell));
+  r.hub.ask(request::Stop{Select::ids, std::move(ids), options}).then(std::move(tell));
 }
 
 }  // namespace
@@ -69,7 +73,7 @@ void list(AdminAsked& r) {
 }
 
 void tree(AdminAsked& r) {
-  const auto path = r.args.texts("path").value_or(std::vector<std::string>());
+  const auto path = field_of<std::vector<std::string>>(r.args, "path");
   ListFilter top{.parent = r.args.text_or("parent", {}), .limit = r.args.count("limit").value_or(0)};
   if (r.who != nullptr) top.reach.ids = r.who->rights.ids;
   r.args.done();
@@ -98,25 +102,19 @@ void dump(AdminAsked& r) {
 }
 
 void start(AdminAsked& r) {
-  auto specs = r.args.take("specs");
-  if (!specs || !specs->is_array() || specs->empty())
-    r.args.refuse("specs", "must be a list of at least one spec");
-  StartOptions options;
-  options.timeout = r.timeout(options.timeout);
-  options.check_existing = r.args.flag_or("check_existing", options.check_existing);
-  options.ensure = r.args.flag_or("ensure", false);
-  if (r.args.flag_or("rollback", false)) options.on_failure = OnFailure::rollback;
+  request::Start start;
+  request::Start::fields(start, FieldReader(r.args));
+  if (start.specs.empty()) r.args.refuse("specs", "must be a list of at least one spec");
   r.args.done();
-  std::vector<ChildSpec> children;
-  children.reserve(specs->size());
-  for (auto& spec : *specs) children.push_back(spec_of(std::move(spec), children.size()));
-  r.hub.start_children(std::move(children), options)
-      .then([answer = r.answer](const Result<StartResult>& result) { answer(answer_to(result)); });
+  r.hub.ask(std::move(start)).then([answer = r.answer](const Result<StartResult>& result) {
+    answer(result ? AdminResult{code_of(*result), packed(*result)} : error_reply(result.error()));
+  });
 }
 
 void stop(AdminAsked& r) {
   std::map<Select, std::vector<std::string>> wanted;
-  if (auto ids = r.args.texts("ids")) wanted[Select::ids] = std::move(*ids);
+  if (auto ids = field_of<std::optional<std::vector<std::string>>>(r.args, "ids"))
+    wanted[Select::ids] = std::move(*ids);
   if (auto prefix = r.args.text_or("prefix", {}); !prefix.empty())
     wanted[Select::prefix] = {std::move(prefix)};
   if (auto tag = r.args.text_or("tag", {}); !tag.empty()) wanted[Select::tag] = {std::move(tag)};
@@ -124,7 +122,7 @@ void stop(AdminAsked& r) {
     wanted[Select::parent] = {std::move(parent)};
   if (wanted.size() != 1) throw BadRequest("stop: give exactly one of 'ids', 'prefix', 'tag', 'parent'");
   StopOptions options;
-  options.timeout = r.timeout(options.timeout);
+  options.timeout = field_of(r.args, "timeout_ms", options.timeout);
   const auto page = page_of(r);
   r.args.done();
   auto& [select, values] = *wanted.begin();
@@ -132,7 +130,7 @@ void stop(AdminAsked& r) {
   r.hub.note_change(r.change);
   if (select != Select::ids && page.limit > 0 && r.change.ids.size() == page.limit)
     return stop_part(r, std::move(r.change.ids), options);
-  r.hub.stop_children(select, std::move(values), options)
+  r.hub.ask(request::Stop{select, std::move(values), options})
       .then([answer = r.answer](const Result<StopResult>& result) { answer(answer_to(result)); });
 }
 

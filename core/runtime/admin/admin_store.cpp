@@ -1,17 +1,16 @@
-#include "core/runtime/admin/admin_store.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 
 #include <algorithm>
 #include <chrono>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <utility>
 #include <vector>
 
+#include "core/api/msgpack_json.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/hex.hpp"
 #include "core/protocol/children/stored_spec.hpp"
-#include "core/runtime/admin/msgpack_json.hpp"
 #include "core/runtime/admin/request_deadline.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "processhub/message.hpp"
@@ -23,10 +22,6 @@ namespace {
 using protocol::SpecRecord;
 
 constexpr const char* kAllInHex = "all_hex";
-
-AdminResult error_reply(const Error& error) {
-  return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
-}
 
 bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
   const auto trouble = store != nullptr ? store->trouble() : std::string();
@@ -123,8 +118,9 @@ Import import_of(const Json& json, const Uid& uid, std::size_t index) {
   }
   AdminArgs args("children[" + std::to_string(index) + "]", json);
   const auto id = args.text("id");
-  auto spec = spec_of(args.take("spec").value_or(Json::object()), index);
-  spec.metadata = args.string_map("metadata").value_or(Metadata{});
+  auto spec = unpacked<ChildSpec>(
+      {"specs[" + std::to_string(index) + "]", args.take("spec").value_or(Json::object())});
+  spec.metadata = field_of<Metadata>(args, "metadata");
   if (const auto bytes = take_bytes(args, json, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
   spec.durable = true;
   if (spec.id != id) args.refuse("spec", "is that of another child");
@@ -173,30 +169,6 @@ Result<void> check_with_class(const AdminHub& hub, const Import& import, bool le
   const auto good = type->check_state(record->state, unknown);
   return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
 }
-
-/// What became of each, until all are known.
-class Imports {
- public:
-  Imports(std::size_t count, AnswerAdmin answer)
-      : open_(count), results_(count, Json::object()), answer_(std::move(answer)) {}
-  void done(std::size_t index, const std::string& id, const std::optional<Error>& error) {
-    const std::lock_guard lock(mutex_);
-    results_[index]["id"] = id;
-    if (error) results_[index].update(runtime::to_json(*error));
-    if (error && !first_) first_ = error;
-    if (--open_ > 0) return;
-    Json out{{"children", results_}};
-    if (first_) out.update(runtime::to_json(*first_));
-    answer_({static_cast<std::uint8_t>(first_ ? first_->code : ErrorCode{}), bytes_of(out)});
-  }
-
- private:
-  std::mutex mutex_{};
-  std::size_t open_;
-  std::vector<Json> results_;
-  std::optional<Error> first_{};
-  const AnswerAdmin answer_;
-};
 
 AdminResult end_of_reset(const store::Reset& reset, const store::Answer& said) {
   const bool repeated = said.generation == Generation{reset.epoch + 1, 0, {}};
@@ -267,7 +239,7 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
   std::vector<Import> imports;
   for (const auto& record : records)
     imports.push_back(import_of(record, {origin, imports.size() + 1}, imports.size()));
-  const auto all = std::make_shared<Imports>(imports.size(), answer);
+  const auto all = std::make_shared<ChildOutcomes>(imports.size(), answer);
   for (std::size_t i = 0; i < imports.size(); ++i) {
     auto& [claim, record] = imports[i];
     const auto id = claim.id;
@@ -275,9 +247,10 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
     // Both at once: a node that sees the row without its record starts the child from its args.
     const auto claimed = std::make_shared<bool>(false);
     const auto end = [all, i, id, claimed](const store::Answer& last) {
-      if (!*claimed) return all->done(i, id, Error{ErrorCode::already_started, "'" + id + "' lives already"});
-      if (last.outcome == store::Outcome::done) return all->done(i, id, std::nullopt);
-      all->done(i, id,
+      if (!*claimed)
+        return all->done(i, {{"id", id}}, Error{ErrorCode::already_started, "'" + id + "' lives already"});
+      if (last.outcome == store::Outcome::done) return all->done(i, {{"id", id}}, std::nullopt);
+      all->done(i, {{"id", id}},
                 Error{ErrorCode::start_failed,
                       "'" + id + "' started before its state was there: stop it, and import it again"});
     };

@@ -3,6 +3,7 @@
 #include <algorithm>
 
 #include "core/runtime/admin/admin_json.hpp"
+#include "core/runtime/admin/admin_messages.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 
 namespace processhub::runtime {

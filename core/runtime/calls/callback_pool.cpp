@@ -18,7 +18,7 @@ CallbackPool::~CallbackPool() { stop(); }
 
 void CallbackPool::post(std::function<void()> task) {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (stopping_) return;
     tasks_.push_back(std::move(task));
   }
@@ -27,7 +27,7 @@ void CallbackPool::post(std::function<void()> task) {
 
 void CallbackPool::stop() {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     stopping_ = true;
   }
   more_.notify_all();
@@ -41,9 +41,9 @@ bool CallbackPool::on_own_thread() const { return pool_of_this_thread == this; }
 
 void CallbackPool::work() {
   pool_of_this_thread = this;
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   for (;;) {
-    more_.wait(lock, [&] { return stopping_ || !tasks_.empty(); });
+    more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !tasks_.empty(); });
     if (tasks_.empty()) return;
     auto task = std::move(tasks_.front());
     tasks_.pop_front();

@@ -6,10 +6,11 @@
 #include <cstddef>
 #include <deque>
 #include <functional>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::runtime {
 
@@ -34,10 +35,10 @@ class CallbackPool {
   void run(const std::function<void()>& task);
 
   const std::function<void(std::string)> report_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable more_{};
-  std::deque<std::function<void()>> tasks_{};
-  bool stopping_ = false;
+  std::deque<std::function<void()>> tasks_ PH_GUARDED_BY(mutex_){};
+  bool stopping_ PH_GUARDED_BY(mutex_) = false;
   std::vector<std::thread> threads_{};
 };
 

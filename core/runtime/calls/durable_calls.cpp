@@ -11,21 +11,21 @@ DurableCalls::DurableCalls(NodeId self, CallbackPool& callbacks)
 
 protocol::PostedMessage DurableCalls::open(protocol::event::CallChild&& call, CallAnswer answer) {
   const auto now = boot_now();
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto message = calls_.open(std::move(call), std::move(answer), now);
   if (calls_.earliest() != earliest()) earliest_.store(calls_.earliest());
   return message;
 }
 
 CallAnswer DurableCalls::take_back(protocol::Token token) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   return calls_.end(token).value_or(nullptr);
 }
 
 bool DurableCalls::answer(const protocol::ReplyRef& to, Result<Bytes>& answer) {
   if ((to.token & kMark) == 0 || to.origin != self_) return false;
   const auto now = boot_now();
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   const auto caller = calls_.answered(to.token, answer, now);
   lock.unlock();
   if (caller) OpenAnswers::end_call(callbacks_, *caller, std::move(answer));
@@ -37,27 +37,27 @@ void DurableCalls::end(protocol::Token token, Result<Bytes>&& result) {
 }
 
 void DurableCalls::end_all(const Error& error) {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   const auto tokens = calls_.tokens();
   lock.unlock();
   for (const auto token : tokens) end(token, error);
 }
 
 DurableCalls::Adopted DurableCalls::needed_for(const protocol::Event& event) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   return calls_.needed_for(event);
 }
 
 DurableCalls::Adopted DurableCalls::overdue(Time now) {
   if (now < earliest()) return {};
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto late = calls_.overdue(now);
   earliest_.store(calls_.earliest());
   return late;
 }
 
 void DurableCalls::add_to(protocol::Meters& meters) const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   calls_.add_to(meters);
 }
 

@@ -2,10 +2,10 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <optional>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/protocol/messaging/direct_calls.hpp"
 #include "core/runtime/calls/open_answers.hpp"
 
@@ -36,8 +36,8 @@ class DurableCalls {
  private:
   const NodeId self_;
   CallbackPool& callbacks_;
-  mutable std::mutex mutex_{};
-  protocol::DirectCalls<CallAnswer> calls_;
+  mutable Mutex mutex_{};
+  protocol::DirectCalls<CallAnswer> calls_ PH_GUARDED_BY(mutex_);
   std::atomic<Time> earliest_{kNever};  ///< written under the lock
 };
 

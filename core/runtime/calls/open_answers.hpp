@@ -10,6 +10,7 @@
 #include <utility>
 #include <variant>
 
+#include "core/api/hub_port.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/protocol/messaging/token_table.hpp"
@@ -19,8 +20,6 @@
 #include "processhub/future.hpp"
 
 namespace processhub::runtime {
-
-using CallAnswer = std::shared_ptr<processhub::detail::CallSink>;
 
 /// An answer that goes to a function, which must not run users' callbacks.
 class CallTo final : public processhub::detail::CallSink {
@@ -44,9 +43,6 @@ class RawCall final : public processhub::detail::FutureState<Bytes>, public proc
     return true;
   }
 };
-
-using Answer = std::variant<std::monostate, Promise<StartResult>, Promise<StopResult>, Promise<void>,
-                            Promise<std::uint64_t>, CallAnswer>;
 
 class OpenAnswers {
  public:

@@ -27,7 +27,7 @@ void OpenCalls::watch(std::shared_ptr<OpenCall> call) {
   const auto deadline = call->deadline();
   auto& shard = shards_[shard_of_this_thread(next_shard_) % shards_.size()];
   {
-    std::lock_guard lock(shard.mutex);
+    const LockGuard lock(shard.mutex);
     put(shard, call);  // then what was there, which is destroyed outside the lock
   }
   lower_earliest(deadline);
@@ -54,7 +54,7 @@ template <class Pick>
 OpenCalls::Calls OpenCalls::pick(Pick pick) const {
   Calls out;
   for (const auto& shard : shards_) {
-    std::lock_guard lock(shard.mutex);
+    const LockGuard lock(shard.mutex);
     for (const auto& call : shard.calls) {
       if (!call->ended() && pick(*call)) out.push_back(call);
     }
@@ -65,7 +65,7 @@ OpenCalls::Calls OpenCalls::pick(Pick pick) const {
 void OpenCalls::drop_ended() {
   for (auto& shard : shards_) {
     Calls ended;  // destroyed outside the lock
-    std::lock_guard lock(shard.mutex);
+    const LockGuard lock(shard.mutex);
     const auto first = std::partition(shard.calls.begin(), shard.calls.end(),
                                       [](const auto& call) { return !call->ended(); });
     ended.assign(std::make_move_iterator(first), std::make_move_iterator(shard.calls.end()));

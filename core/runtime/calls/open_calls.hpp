@@ -6,12 +6,12 @@
 #include <atomic>
 #include <cstdint>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -88,12 +88,12 @@ class OpenCalls {
   /// Whoever answers a call takes no lock here: one that has ended stays, until the thread that made it
   /// reuses its place, or expire() comes by.
   struct alignas(64) Shard {
-    mutable std::mutex mutex{};
-    Calls calls{};
-    std::size_t next = 0;  ///< to be looked at
+    mutable Mutex mutex{};
+    Calls calls PH_GUARDED_BY(mutex){};
+    std::size_t next PH_GUARDED_BY(mutex) = 0;  ///< to be looked at
   };
   void watch(std::shared_ptr<OpenCall> call);
-  static void put(Shard& shard, std::shared_ptr<OpenCall>& call);
+  static void put(Shard& shard, std::shared_ptr<OpenCall>& call) PH_REQUIRES(shard.mutex);
   void lower_earliest(Time deadline);
   void drop_ended();
   template <class Pick>

@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <map>
 
-#include "core/protocol/wire/call_number.hpp"
+#include "core/protocol/wire/call_address.hpp"
 #include "core/runtime/durable/record.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"

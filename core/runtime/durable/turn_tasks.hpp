@@ -3,9 +3,10 @@
 
 #include <atomic>
 #include <functional>
-#include <mutex>
 #include <utility>
 #include <vector>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::runtime {
 
@@ -16,23 +17,29 @@ class TurnTasks {
   explicit TurnTasks(Task wake) : wake_(std::move(wake)) {}
 
   void post(Task task) {
-    std::unique_lock lock(mutex_);
-    queue(lock, std::move(task));
+    {
+      const LockGuard lock(mutex_);
+      queue(std::move(task));
+    }
+    wake_();
   }
   /// The same, but if the worker rests it runs here and now, and the next turn waits for it.
   template <class F>
   void run_or_post(F task) {
-    std::unique_lock lock(mutex_);
-    if (resting_) return task();
-    queue(lock, std::move(task));
+    {
+      const LockGuard lock(mutex_);
+      if (resting_) return task();
+      queue(std::move(task));
+    }
+    wake_();
   }
   /// The last thing in a turn. It lasts until resume(), or until something is posted. False: something was.
   bool rest() {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     return resting_ = tasks_.empty();
   }
   void resume() {
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     resting_ = false;
   }
   bool any() const { return any_.load(std::memory_order_acquire); }
@@ -40,7 +47,7 @@ class TurnTasks {
   void run() {
     if (!any()) return;
     {
-      std::lock_guard lock(mutex_);
+      const LockGuard lock(mutex_);
       present_.swap(tasks_);
       any_.store(false, std::memory_order_release);
     }
@@ -49,20 +56,18 @@ class TurnTasks {
   }
 
  private:
-  void queue(std::unique_lock<std::mutex>& lock, Task task) {
+  void queue(Task task) PH_REQUIRES(mutex_) {
     tasks_.push_back(std::move(task));
     resting_ = false;
     any_.store(true, std::memory_order_release);
-    lock.unlock();
-    wake_();
   }
 
   const Task wake_;
-  std::mutex mutex_{};
-  std::vector<Task> tasks_{};
+  Mutex mutex_{};
+  std::vector<Task> tasks_ PH_GUARDED_BY(mutex_){};
   std::vector<Task> present_{};  ///< in a turn; keeps its room
   std::atomic<bool> any_{false};
-  bool resting_ = false;
+  bool resting_ PH_GUARDED_BY(mutex_) = false;
 };
 
 }  // namespace processhub::runtime

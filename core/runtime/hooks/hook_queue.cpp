@@ -26,7 +26,7 @@ bool HookQueue::is_shutdown(const Item& item) {
 
 bool HookQueue::push(Item item) {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (stopping_) return true;
     if (items_.size() >= kMaxQueued || bytes_ >= kMaxQueuedBytes) {
       if (dropped_++ == 0)
@@ -42,9 +42,9 @@ bool HookQueue::push(Item item) {
 }
 
 void HookQueue::work(const std::function<void(const Item&)>& run) {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   for (;;) {
-    more_.wait(lock, [&] { return stopping_ || !items_.empty(); });
+    more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !items_.empty(); });
     if (items_.empty()) return;
     const auto item = std::move(items_.front());
     items_.pop_front();
@@ -58,16 +58,16 @@ void HookQueue::work(const std::function<void(const Item&)>& run) {
 
 void HookQueue::stop() {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     stopping_ = true;
   }
   more_.notify_all();
 }
 
 void HookQueue::await_shutdown(Time until) {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   const auto left = std::max(until - boot_now(), Duration(0));
-  if (!shut_down_.wait_for(lock, left, [this] { return shutdowns_ == 0; }))
+  if (!shut_down_.wait_for(lock, left, [this]() PH_REQUIRES(mutex_) { return shutdowns_ == 0; }))
     report_("the handlers of hub_shutdown were not done within drain_timeout");
 }
 

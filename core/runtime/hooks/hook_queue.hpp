@@ -9,12 +9,12 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <variant>
 
+#include "core/base/mutex.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/time.hpp"
@@ -60,12 +60,12 @@ class HookQueue {
   static bool is_shutdown(const Item& item);
 
   const std::function<void(std::string)>& report_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable more_{};
-  std::deque<Item> items_{};
-  std::size_t bytes_ = 0;  ///< of bodies
-  bool stopping_ = false;
-  std::size_t shutdowns_ = 0;  ///< hub_shutdown events whose handlers have not run
+  std::deque<Item> items_ PH_GUARDED_BY(mutex_){};
+  std::size_t bytes_ PH_GUARDED_BY(mutex_) = 0;  ///< of bodies
+  bool stopping_ PH_GUARDED_BY(mutex_) = false;
+  std::size_t shutdowns_ PH_GUARDED_BY(mutex_) = 0;  ///< hub_shutdown events whose handlers have not run
   std::condition_variable shut_down_{};
   std::atomic<std::uint64_t> dropped_{0};
 };

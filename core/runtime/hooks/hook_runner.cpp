@@ -35,7 +35,7 @@ void HookRunner::dead_letter(std::string_view id, std::string_view message, std:
   std::optional<hook::DeadLetter> told;
   std::optional<std::string> line;
   {
-    std::lock_guard lock(dead_mutex_);
+    const LockGuard lock(dead_mutex_);
     told = dead_letters_.note(now, id, message, why);
     line = dead_letters_.line(now);
   }
@@ -47,7 +47,7 @@ void HookRunner::tell_dead_letters(Time now) {
   std::optional<hook::DeadLetter> told;
   std::optional<std::string> line;
   {
-    std::lock_guard lock(dead_mutex_);
+    const LockGuard lock(dead_mutex_);
     told = dead_letters_.due(now);
     line = dead_letters_.line(now);
   }
@@ -76,7 +76,7 @@ void HookRunner::alter_start(ChildSpec spec, std::function<void(Result<ChildSpec
 }
 
 void HookRunner::on_event(std::string name, Hub::EventHandler handler) {
-  std::lock_guard lock(user_mutex_);
+  const LockGuard lock(user_mutex_);
   if (handler) {
     user_handlers_[std::move(name)] = std::move(handler);
   } else {
@@ -137,7 +137,7 @@ void HookRunner::run(const HookQueue::Typed& event) {
 void HookRunner::run(const HookQueue::UserEvent& event) {
   Hub::EventHandler handler;
   {
-    std::lock_guard lock(user_mutex_);
+    const LockGuard lock(user_mutex_);
     if (auto found = user_handlers_.find(event.name); found != user_handlers_.end()) handler = found->second;
   }
   if (handler) guarded("event " + event.name, [&] { handler(event.from, event.body); });

@@ -8,7 +8,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <optional>
 #include <string>
 #include <thread>
@@ -16,8 +15,9 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/clock.hpp"
+#include "core/base/mutex.hpp"
 #include "core/runtime/calls/dead_letters.hpp"
-#include "core/runtime/hooks/handler_watch.hpp"
 #include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/hooks/hook_table.hpp"
 #include "core/runtime/hooks/spec_alterer.hpp"
@@ -28,6 +28,36 @@
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
+
+/// Which handler runs now, and whether it has been running for too long. The thread that runs
+/// handlers says so, any thread looks.
+class HandlerWatch {
+ public:
+  static constexpr Duration kSlow = std::chrono::seconds(1);
+
+  /// An empty id: nothing runs.
+  void runs(const std::string& id) {
+    const LockGuard lock(mutex_);
+    running_ = {id, boot_now(), false};
+  }
+  /// The id of a handler that has been running for more than kSlow; each is told once.
+  std::optional<std::string> take_slow(Time now) {
+    const LockGuard lock(mutex_);
+    if (running_.id.empty() || running_.reported || now - running_.since <= kSlow) return std::nullopt;
+    running_.reported = true;
+    return running_.id;
+  }
+
+ private:
+  struct Running {
+    std::string id{};
+    Time since{};
+    bool reported = false;
+  };
+
+  Mutex mutex_{};
+  Running running_ PH_GUARDED_BY(mutex_){};
+};
 
 class HookRunner {
  public:
@@ -108,12 +138,13 @@ class HookRunner {
 
   const std::function<void(std::string)> report_;
   HookTable hooks_{};
-  std::mutex user_mutex_{};
-  std::map<std::string, Hub::EventHandler, std::less<>> user_handlers_{};  // by event name
+  Mutex user_mutex_{};
+  std::map<std::string, Hub::EventHandler, std::less<>> user_handlers_
+      PH_GUARDED_BY(user_mutex_){};  // by event name
   TopicHandlers topics_{};
   HookQueue queue_;
-  std::mutex dead_mutex_{};
-  DeadLetters dead_letters_{};
+  Mutex dead_mutex_{};
+  DeadLetters dead_letters_ PH_GUARDED_BY(dead_mutex_){};
   HandlerWatch watch_{};
   std::atomic<std::uint64_t> threw_{0};
   std::atomic<std::uint64_t> slow_{0};

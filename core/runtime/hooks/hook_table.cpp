@@ -45,7 +45,7 @@ Result<void> HookTable::add(std::vector<Hook> hooks) {
   ids.reserve(hooks.size());
   for (const auto& hook : hooks) ids.push_back(hook.id);
   cancel(ids);
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   for (auto& hook : hooks) {
     auto& table = tables_[hook.event];
     auto next = table ? std::make_shared<Table>(*table) : std::make_shared<Table>();
@@ -61,7 +61,7 @@ Result<void> HookTable::add(std::vector<Hook> hooks) {
 }
 
 std::size_t HookTable::cancel(const std::vector<std::string>& ids) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::size_t cancelled = 0;
   for (auto& [event, table] : tables_) {
     auto next = std::make_shared<Table>(*table);
@@ -75,7 +75,7 @@ std::size_t HookTable::cancel(const std::vector<std::string>& ids) {
 }
 
 std::vector<HookInfo> HookTable::list() const {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::vector<HookInfo> out;
   for (const auto& [event, table] : tables_) {
     for (const auto& registered : *table) {
@@ -89,7 +89,7 @@ void HookTable::publish_wanted() {
   auto names = hook_names();
   static_assert(kArrived < 64);
   for (auto& name : typed_hook_names()) names.push_back(std::move(name));
-  const auto any = [&](std::string_view event) {
+  const auto any = [&](std::string_view event) PH_REQUIRES(mutex_) {
     const auto table = tables_.find(event);
     return table != tables_.end() && !table->second->empty();
   };
@@ -102,7 +102,7 @@ void HookTable::publish_wanted() {
 }
 
 std::shared_ptr<const HookTable::Table> HookTable::of(std::string_view event) const {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto found = tables_.find(event);
   return found != tables_.end() ? found->second : nullptr;
 }

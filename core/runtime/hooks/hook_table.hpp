@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <variant>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/result.hpp"
 
@@ -44,11 +44,12 @@ class HookTable {
   bool alters_starts() const { return alters_starts_.load(); }
 
  private:
-  void publish_wanted();
+  void publish_wanted() PH_REQUIRES(mutex_);
 
-  mutable std::mutex mutex_{};
-  std::map<std::string, std::shared_ptr<const Table>, std::less<>> tables_{};  // by event name
-  std::uint64_t next_order_ = 0;
+  mutable Mutex mutex_{};
+  std::map<std::string, std::shared_ptr<const Table>, std::less<>> tables_
+      PH_GUARDED_BY(mutex_){};  // by event name
+  std::uint64_t next_order_ PH_GUARDED_BY(mutex_) = 0;
   std::atomic<std::uint64_t> wanted_{0};  // bit i: event i has handlers
   std::atomic<bool> alters_{false};
   std::atomic<bool> alters_starts_{false};

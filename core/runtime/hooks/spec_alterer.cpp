@@ -21,7 +21,7 @@ void SpecAlterer::alter(std::vector<Hook> handlers, Specs specs, Done done) {
   job->done = std::move(done);
   bool refused = false;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     job->deadline = rule_.queue_counts || jobs_.empty() ? boot_now() + deadline_ : kNever;
     refused = stopping_;
     if (!refused) jobs_.push_back(job);
@@ -35,7 +35,7 @@ std::size_t SpecAlterer::expire(Time now) {
   if (expired.empty()) return 0;
   std::string slow;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     slow = running_;
   }
   const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(deadline_).count();
@@ -49,7 +49,7 @@ std::size_t SpecAlterer::expire(Time now) {
 
 std::vector<std::shared_ptr<SpecAlterer::Job>> SpecAlterer::take_expired(Time now) {
   std::vector<std::shared_ptr<Job>> expired;
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   while (!jobs_.empty() && jobs_.front()->deadline < now) {
     expired.push_back(std::move(jobs_.front()));
     jobs_.pop_front();
@@ -61,7 +61,7 @@ std::vector<std::shared_ptr<SpecAlterer::Job>> SpecAlterer::take_expired(Time no
 void SpecAlterer::stop() {
   std::deque<std::shared_ptr<Job>> refused;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     stopping_ = true;
     refused.swap(jobs_);
   }
@@ -71,9 +71,9 @@ void SpecAlterer::stop() {
 }
 
 void SpecAlterer::work() {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   for (;;) {
-    more_.wait(lock, [&] { return stopping_ || !jobs_.empty(); });
+    more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !jobs_.empty(); });
     if (stopping_) return;
     const auto job = jobs_.front();  // stays there, so that expire() finds it
     if (!rule_.queue_counts) job->deadline = boot_now() + deadline_;
@@ -98,7 +98,7 @@ void SpecAlterer::run(Job& job) {
 
 bool SpecAlterer::apply(const Hook& handler, ChildSpec& spec, std::string& why) {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     running_ = handler.id;
   }
   auto changed = spec;

@@ -7,11 +7,11 @@
 #include <deque>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -67,11 +67,12 @@ class SpecAlterer {
   const AlterRule rule_;
   const Duration deadline_;
   const std::function<void(const std::string&, const std::string&)> threw_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable more_{};
-  std::deque<std::shared_ptr<Job>> jobs_{};  // in the order of their deadlines; the front one may be running
-  std::string running_{};                    // id of the handler that runs, or ran last
-  bool stopping_ = false;
+  std::deque<std::shared_ptr<Job>> jobs_
+      PH_GUARDED_BY(mutex_){};  // in the order of their deadlines; the front one may be running
+  std::string running_ PH_GUARDED_BY(mutex_){};  // id of the handler that runs, or ran last
+  bool stopping_ PH_GUARDED_BY(mutex_) = false;
   std::thread thread_;
 };
 

@@ -6,11 +6,11 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <mutex>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/hub.hpp"
 
 namespace processhub::runtime {
@@ -29,7 +29,7 @@ class TopicHandlers {
   /// `dropped`: how many found none since the last one that did.
   template <class Enqueue>
   void pass(SubscriptionId id, Enqueue enqueue) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     const auto found = subscriptions_.find(id);
     if (found == subscriptions_.end()) return;
     auto& dropped = found->second.dropped;
@@ -43,9 +43,9 @@ class TopicHandlers {
     std::uint64_t dropped = 0;  ///< since the last one that found room
   };
 
-  mutable std::mutex mutex_{};
-  std::map<SubscriptionId, Subscription> subscriptions_{};
-  SubscriptionId last_ = 0;
+  mutable Mutex mutex_{};
+  std::map<SubscriptionId, Subscription> subscriptions_ PH_GUARDED_BY(mutex_){};
+  SubscriptionId last_ PH_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace processhub::runtime

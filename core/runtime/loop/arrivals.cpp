@@ -1,11 +1,27 @@
 #include "core/runtime/loop/arrivals.hpp"
 
+#include <cstdint>
 #include <memory>
 #include <utility>
 
 #include "core/base/clock.hpp"
 
 namespace processhub::runtime {
+
+void RefusedLinks::look(Time now, const Transport& transport, const Logger& log) {
+  constexpr auto kEvery = std::chrono::seconds(5);
+  constexpr std::uint64_t kNoAccident = 5;  // one or two fail where a node starts or ends
+  if (now < due_) return;
+  due_ = now + kEvery;
+  for (const auto& one : transport.connections()) {
+    if (one.kind != ConnectionInfo::Kind::link) continue;
+    if (one.up)
+      told_.erase(one.endpoint);
+    else if (one.failed >= kNoAccident && told_.insert(one.endpoint).second)
+      log.warn(LogPart::links, one.endpoint + " does not let this node in: " + one.problem +
+                                   "; do the keys and allow_dir of both sides fit?");
+  }
+}
 
 namespace event = protocol::event;
 

@@ -3,16 +3,30 @@
 #pragma once
 
 #include <deque>
+#include <set>
 #include <string>
 #include <string_view>
 
 #include "core/api/rights.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/loop/loop_lag.hpp"
+#include "core/runtime/loop/turn_budget.hpp"
 #include "core/runtime/operate/logging.hpp"
+#include "processhub/time.hpp"
 #include "processhub/transport.hpp"
 
 namespace processhub::runtime {
+
+/// Tells the log of addresses that do not let this node in. A handshake that fails is no event
+/// for the core; whoever reads the log of a node that is alone looks for it. Loop thread only.
+class RefusedLinks {
+ public:
+  /// Every turn; looks at the connections now and then.
+  void look(Time now, const Transport& transport, const Logger& log);
+
+ private:
+  Time due_{};
+  std::set<std::string> told_{};  ///< addresses
+};
 
 class Arrivals final : public TransportEvents {
  public:

@@ -6,6 +6,7 @@
 #include <atomic>
 #include <cstdint>
 
+#include "core/base/check.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/open_answers.hpp"
 #include "core/runtime/loop/command_queue.hpp"
@@ -35,7 +36,9 @@ class LoopTraffic {
     return bucket != kNone && counter(bucket).fetch_add(1, std::memory_order_acq_rel) == 0;
   }
   void leave(Bucket bucket) {
-    if (bucket != kNone) counter(bucket).fetch_sub(1, std::memory_order_acq_rel);
+    if (bucket == kNone) return;
+    const auto before = counter(bucket).fetch_sub(1, std::memory_order_acq_rel);
+    PH_CHECK(before > 0);
   }
 
  private:

@@ -6,14 +6,69 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <mutex>
+#include <memory>
 #include <utility>
+#include <vector>
 
 #include "core/base/clock.hpp"
-#include "core/runtime/loop/command_batch.hpp"
+#include "core/base/mutex.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
+
+/// What waits in a line, in blocks. A flood takes more of them and moves nothing that is there;
+/// their memory is used again.
+template <class T>
+class CommandBatch {
+ public:
+  CommandBatch() = default;
+  CommandBatch(const CommandBatch&) = delete;
+  CommandBatch& operator=(const CommandBatch&) = delete;
+  ~CommandBatch() { clear(); }
+
+  bool empty() const { return size_ == 0; }
+  std::size_t size() const { return size_; }
+  T& operator[](std::size_t at) { return blocks_[at / kBlock].get()[at % kBlock]; }
+
+  void push_back(T&& item) {
+    if (next_ == end_) add_block();
+    std::construct_at(next_++, std::move(item));
+    ++size_;
+  }
+  void clear() {
+    for (std::size_t at = 0; at < size_; ++at) std::destroy_at(&(*this)[at]);
+    size_ = 0;
+    next_ = end_ = nullptr;
+  }
+  /// An empty one: keeps memory for at most so many.
+  void keep(std::size_t room) { blocks_.resize(std::min(blocks_.size(), room / kBlock + 1)); }
+  void swap(CommandBatch& other) {
+    blocks_.swap(other.blocks_);
+    std::swap(size_, other.size_);
+    std::swap(next_, other.next_);
+    std::swap(end_, other.end_);
+  }
+
+ private:
+  static constexpr std::size_t kBlock = 64;
+  struct Free {
+    void operator()(T* items) const { std::allocator<T>().deallocate(items, kBlock); }
+  };
+  using Block = std::unique_ptr<T, Free>;  ///< room for kBlock items, of which those up to size_ are there
+
+  void add_block() {
+    const auto at = size_ / kBlock;
+    if (at == blocks_.size()) blocks_.push_back(Block(std::allocator<T>().allocate(kBlock)));
+    next_ = blocks_[at].get();
+    end_ = next_ + kBlock;
+  }
+
+  std::vector<Block> blocks_{};
+  std::size_t size_ = 0;
+  // Where size_ leads to, kept at hand: writers hold a lock while they push.
+  T* next_ = nullptr;
+  T* end_ = nullptr;
+};
 
 enum class Pushed : unsigned char {
   ok,
@@ -49,7 +104,7 @@ class CommandQueue {
   /// Swaps everything there is into the two, which must be empty; what is in `express` goes first. False if
   /// there is nothing.
   bool take(CommandBatch<T>& line, CommandBatch<T>& express) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     sleeping_ = false;
     if (line_.items.empty() && express_.items.empty()) return false;
     taken_since_ = std::min(line_.since(), express_.since());
@@ -59,7 +114,7 @@ class CommandQueue {
   }
   /// Only what may pass what was taken before.
   void take_express(CommandBatch<T>& express) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     express_.give(express);
   }
   /// A fence that was taken is dealt with.
@@ -68,18 +123,18 @@ class CommandQueue {
   Time waiting_since() const { return taken_since_; }
   /// True if the queue is empty: then the next push answers `wake`.
   bool prepare_to_sleep() {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     sleeping_ = line_.items.empty() && express_.items.empty();
     return sleeping_;
   }
   /// Any thread.
   std::size_t size() const {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     return line_.items.size() + express_.items.size();
   }
   /// Every later push is refused; the caller takes what is left.
   void close() {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     closed_ = true;
   }
 
@@ -102,7 +157,7 @@ class CommandQueue {
   };
 
   Pushed push(T&& item, Place place, std::size_t bytes, bool bound) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     if (closed_) return Pushed::closed;
     const auto waiting = line_.items.size() + express_.items.size();
     if (bound && waiting >= limit_) return Pushed::full;
@@ -119,12 +174,12 @@ class CommandQueue {
 
   const std::size_t limit_;
   const std::size_t byte_limit_;
-  mutable std::mutex mutex_{};
-  Waiting line_{};
-  Waiting express_{};
+  mutable Mutex mutex_{};
+  Waiting line_ PH_GUARDED_BY(mutex_){};
+  Waiting express_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::uint32_t> fences_{0};  ///< pushed and not passed
-  bool sleeping_ = false;
-  bool closed_ = false;
+  bool sleeping_ PH_GUARDED_BY(mutex_) = false;
+  bool closed_ PH_GUARDED_BY(mutex_) = false;
   Time taken_since_{};  // reader's own
 };
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/runtime/views/registry_view.hpp"
 
 namespace processhub::runtime {

@@ -2,6 +2,7 @@
 // events) only after the registry they will look into has been published. Loop thread only.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <string>
@@ -9,14 +10,43 @@
 #include <vector>
 
 #include "core/protocol/effect.hpp"
+#include "core/protocol/event.hpp"
 #include "core/runtime/calls/open_answers.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/loop/command.hpp"
 #include "core/runtime/operate/logging.hpp"
+#include "core/runtime/workers/loop_tenure.hpp"
 #include "core/runtime/workers/worker_host.hpp"
+#include "processhub/result.hpp"
 #include "processhub/transport.hpp"
 
 namespace processhub::runtime {
+
+/// Answers that workers give on the loop thread, in an inline handler. The core hears of them
+/// in the same turn, without the way through the queue.
+class InlineAnswers {
+ public:
+  /// The calling thread is the loop's.
+  void begin() { tenure_.store(LoopTenure::current); }
+  /// Any thread. False (and the answer untouched) on any but the loop's.
+  bool take(protocol::ReplyRef to, Result<Bytes>& answer) {
+    auto* own = LoopTenure::current;
+    if (own == nullptr || own != tenure_.load(std::memory_order_relaxed)) return false;
+    return own->with_loop([&] { answers_.push_back({to, std::move(answer)}); });
+  }
+
+  // Loop thread.
+  bool empty() const { return answers_.empty(); }
+  template <class Step>
+  void pass_to(Step step) {
+    for (auto& answer : answers_) step(std::move(answer));
+    answers_.clear();
+  }
+
+ private:
+  std::atomic<const LoopTenure*> tenure_{};
+  std::vector<protocol::event::WorkerAnswer> answers_{};
+};
 
 /// Serials of workers that have not ended: one bit each, because they are numbered without gaps and never
 /// used again.

@@ -9,7 +9,7 @@
 namespace processhub::runtime {
 
 void LoopThread::start() {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto tenure = std::make_shared<LoopTenure>();
   thread_ = std::thread([this, tenure] { run(*tenure, nullptr); });
   tenure_ = std::move(tenure);
@@ -19,7 +19,7 @@ void LoopThread::run(LoopTenure& tenure, std::shared_ptr<LoopTenure> interrupted
   LoopTenure::current = &tenure;
   try {
     body_(std::move(interrupted));
-    const std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     tenure_ = nullptr;
     ended_.notify_all();
   } catch (const LoopTenure::Revoked&) {  // this object may be gone
@@ -28,13 +28,13 @@ void LoopThread::run(LoopTenure& tenure, std::shared_ptr<LoopTenure> interrupted
 }
 
 void LoopThread::join() {
-  std::unique_lock lock(mutex_);
-  ended_.wait(lock, [this] { return !tenure_; });
+  UniqueLock lock(mutex_);
+  ended_.wait(lock, [this]() PH_REQUIRES(mutex_) { return !tenure_; });
   if (thread_.joinable()) thread_.join();
 }
 
 bool LoopThread::replace_if_held(Clock::time_point now) try {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto call = tenure_ ? tenure_->call() : LoopTenure::kNone;
   if (std::exchange(seen_, call) != call) seen_since_ = now;
   if (call == LoopTenure::kNone || now - seen_since_ < kHeldTooLong) return false;

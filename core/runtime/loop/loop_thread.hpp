@@ -6,11 +6,11 @@
 #include <condition_variable>
 #include <functional>
 #include <memory>
-#include <mutex>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/workers/loop_tenure.hpp"
 
 namespace processhub::runtime {
@@ -35,13 +35,13 @@ class LoopThread {
   void run(LoopTenure& tenure, std::shared_ptr<LoopTenure> interrupted);
 
   const Body body_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable ended_{};
-  std::thread thread_{};
-  std::shared_ptr<LoopTenure> tenure_{};  ///< null: the loop does not run
-  std::vector<std::weak_ptr<LoopTenure>> replaced_{};
-  LoopTenure::Call seen_ = LoopTenure::kNone;
-  Clock::time_point seen_since_{};
+  std::thread thread_ PH_GUARDED_BY(mutex_){};
+  std::shared_ptr<LoopTenure> tenure_ PH_GUARDED_BY(mutex_){};  ///< null: the loop does not run
+  std::vector<std::weak_ptr<LoopTenure>> replaced_ PH_GUARDED_BY(mutex_){};
+  LoopTenure::Call seen_ PH_GUARDED_BY(mutex_) = LoopTenure::kNone;
+  Clock::time_point seen_since_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::runtime

@@ -11,14 +11,14 @@
 #include <cstdio>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <nlohmann/json.hpp>
 #include <optional>
 #include <thread>
 #include <utility>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/mutex.hpp"
 #include "core/base/text/shown_text.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/log_file.hpp"
 #include "core/runtime/operate/signals.hpp"
@@ -115,7 +115,7 @@ class Writer {
   }
   ~Writer() {
     {
-      std::lock_guard lock(mutex_);
+      const LockGuard lock(mutex_);
       stopping_ = true;
     }
     more_.notify_all();
@@ -127,20 +127,20 @@ class Writer {
   const HomeProcess& home() const { return home_; }
 
   void add(const std::shared_ptr<Logger::Voice>& voice) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     std::erase_if(voices_, [](const auto& one) { return one.expired(); });
     voices_.push_back(voice);
     if (!trouble_.empty()) note(*voice, LogLevel::error, trouble_);
   }
   void set_levels(std::string_view hub, LogLevels levels) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     for (const auto& one : voices_) {
       if (const auto voice = one.lock(); voice && voice->hub == hub) voice->levels = levels;
     }
   }
   void add(Line line) {
     {
-      std::lock_guard lock(mutex_);
+      const LockGuard lock(mutex_);
       if (lines_.size() >= kMaxWaiting) {
         ++dropped_;
         ++all_dropped_;
@@ -152,24 +152,25 @@ class Writer {
     more_.notify_one();
   }
   void write_to(Logger::Outlet outlet) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     wanted_ = std::move(outlet);
   }
   std::uint64_t dropped() const {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     return all_dropped_;
   }
   void flush() {
-    std::unique_lock lock(mutex_);
+    UniqueLock lock(mutex_);
     const auto upto = added_;
-    written_changed_.wait_for(lock, std::chrono::seconds(1), [&] { return written_ >= upto; });
+    written_changed_.wait_for(lock, std::chrono::seconds(1),
+                              [&]() PH_REQUIRES(mutex_) { return written_ >= upto; });
   }
 
  private:
   void work() {
-    std::unique_lock lock(mutex_);
+    UniqueLock lock(mutex_);
     for (;;) {
-      more_.wait(lock, [&] { return stopping_ || !lines_.empty(); });
+      more_.wait(lock, [&]() PH_REQUIRES(mutex_) { return stopping_ || !lines_.empty(); });
       if (lines_.empty()) return;
       auto lines = std::exchange(lines_, {});
       const auto dropped = std::exchange(dropped_, 0);
@@ -216,7 +217,7 @@ class Writer {
                           ? file + ": is written again"
                           : file + ": " + why + "; until it can be written, lines go to standard error";
     {
-      std::lock_guard lock(mutex_);
+      const LockGuard lock(mutex_);
       trouble_ = why.empty() ? std::string() : text;
       for (const auto& one : voices_)
         if (const auto voice = one.lock()) note(*voice, level, text);
@@ -234,20 +235,20 @@ class Writer {
   const std::shared_ptr<spdlog::sinks::stderr_color_sink_st> stderr_;
   const std::shared_ptr<FileSink> file_;
   spdlog::logger out_;
-  mutable std::mutex mutex_{};
+  mutable Mutex mutex_{};
   std::condition_variable more_{};
   std::condition_variable written_changed_{};
-  std::deque<Line> lines_{};
-  std::optional<Logger::Outlet> wanted_{};
-  std::vector<std::weak_ptr<Logger::Voice>> voices_{};
-  std::string trouble_{};  ///< what was said of the file while it cannot be written
-  std::uint64_t added_ = 0;
-  std::uint64_t written_ = 0;
-  std::uint64_t dropped_ = 0;  // since the last write
-  std::uint64_t all_dropped_ = 0;
+  std::deque<Line> lines_ PH_GUARDED_BY(mutex_){};
+  std::optional<Logger::Outlet> wanted_ PH_GUARDED_BY(mutex_){};
+  std::vector<std::weak_ptr<Logger::Voice>> voices_ PH_GUARDED_BY(mutex_){};
+  std::string trouble_ PH_GUARDED_BY(mutex_){};  ///< what was said of the file while it cannot be written
+  std::uint64_t added_ PH_GUARDED_BY(mutex_) = 0;
+  std::uint64_t written_ PH_GUARDED_BY(mutex_) = 0;
+  std::uint64_t dropped_ PH_GUARDED_BY(mutex_) = 0;  // since the last write
+  std::uint64_t all_dropped_ PH_GUARDED_BY(mutex_) = 0;
   bool json_ = false;   // the writing thread's
   std::string told_{};  // of the file; the writing thread's
-  bool stopping_ = false;
+  bool stopping_ PH_GUARDED_BY(mutex_) = false;
   std::thread thread_;  // last: it uses all of the above
 };
 
@@ -262,7 +263,7 @@ class WriterOfProcess {
   }
   Writer& get() {
     if (auto* now = now_.load(); !now->home().left()) return *now;
-    std::lock_guard lock(mutex_);  // taken in forked processes only
+    const LockGuard lock(mutex_);  // taken in forked processes only
     if (now_.load()->home().left()) now_ = make();
     return *now_;
   }
@@ -274,7 +275,7 @@ class WriterOfProcess {
   }
 
   std::atomic<Writer*> now_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
 };
 
 Writer& Writer::the() {

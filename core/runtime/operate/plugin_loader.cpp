@@ -11,7 +11,7 @@
 #include <fstream>
 #include <string_view>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::runtime {
 namespace {

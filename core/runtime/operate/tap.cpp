@@ -57,11 +57,11 @@ void Tap::note(const protocol::Tapped& what) {
     passed_by_.fetch_add(1, std::memory_order_relaxed);
     return;
   }
-  const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock) {
+  if (!mutex_.try_lock()) {
     passed_by_.fetch_add(1, std::memory_order_relaxed);
     return;
   }
+  const LockGuard lock(mutex_, std::adopt_lock);
   for (auto& watcher : watchers_) {
     if (!watcher.filter.wants(what)) continue;
     if (watcher.room == 0) {
@@ -82,7 +82,7 @@ void Tap::look_whether_full() {
 }
 
 Result<Tap::Read> Tap::read(std::uint64_t number, const TapFilter& filter, std::size_t most, Time now) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   auto at =
       std::find_if(watchers_.begin(), watchers_.end(), [&](const auto& w) { return w.number == number; });
   if (at == watchers_.end()) {
@@ -103,8 +103,8 @@ Result<Tap::Read> Tap::read(std::uint64_t number, const TapFilter& filter, std::
 }
 
 void Tap::forget_silent(Time now) {
-  const std::unique_lock lock(mutex_, std::try_to_lock);
-  if (!lock) return;  // the next turn comes soon
+  if (!mutex_.try_lock()) return;  // the next turn comes soon
+  const LockGuard lock(mutex_, std::adopt_lock);
   std::erase_if(watchers_, [&](const auto& watcher) { return now - watcher.asked > kPatience; });
   if (watchers_.empty()) open_ = false;
   look_whether_full();

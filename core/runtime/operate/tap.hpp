@@ -5,11 +5,11 @@
 
 #include <atomic>
 #include <cstdint>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/protocol/tap.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -75,13 +75,13 @@ class Tap final : public protocol::TapSink {
     Read read{};
   };
   void forget_silent(Time now);
-  void look_whether_full();
+  void look_whether_full() PH_REQUIRES(mutex_);
 
   std::atomic<bool> open_{false};
   std::atomic<bool> full_{false};            ///< nobody takes anything, and all want everything
   std::atomic<std::uint64_t> passed_by_{0};  ///< while it was full, or somebody else was in here
-  std::mutex mutex_{};
-  std::vector<Watcher> watchers_{};
+  Mutex mutex_{};
+  std::vector<Watcher> watchers_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::runtime

@@ -3,7 +3,7 @@
 namespace processhub::runtime {
 
 void ChildWatch::add(std::uint64_t serial, MonitorId monitor, std::string_view id) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const Key key{serial, monitor};
   watchers_[key].ids.insert(std::string(id));
   count_ = watchers_.size();  // from here on the loop tells of changes; what it changed before is seen now
@@ -13,7 +13,7 @@ void ChildWatch::add(std::uint64_t serial, MonitorId monitor, std::string_view i
 }
 
 void ChildWatch::add_family(std::uint64_t serial, MonitorId monitor, std::string_view parent) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const Key key{serial, monitor};
   auto& watcher = watchers_[key];
   watcher.parent = parent;
@@ -36,7 +36,7 @@ void ChildWatch::drop(const Key& key, const std::string& id) {
 }
 
 void ChildWatch::remove(std::uint64_t serial, MonitorId monitor) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   for (auto it = watchers_.lower_bound({serial, monitor});
        it != watchers_.end() && it->first.first == serial;) {
     if (monitor != 0 && it->first.second != monitor) break;
@@ -51,7 +51,7 @@ void ChildWatch::remove(std::uint64_t serial, MonitorId monitor) {
 }
 
 void ChildWatch::changed(const std::string& id) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   if (families_.empty() && !watched_.contains(id)) return;
   const auto child = registry_.lookup(id);
   const auto news = news_of(id, child);

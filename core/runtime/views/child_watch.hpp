@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <optional>
 #include <set>
 #include <string>
@@ -14,6 +13,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "processhub/worker_context.hpp"
 
 namespace processhub::runtime {
@@ -46,15 +46,15 @@ class ChildWatch {
     std::string parent{};  ///< empty: of one child
     std::set<std::string> ids{};
   };
-  void drop(const Key& key, const std::string& id);
+  void drop(const Key& key, const std::string& id) PH_REQUIRES(mutex_);
 
   const Registry registry_;
   const Deliver deliver_;
-  std::mutex mutex_{};
+  Mutex mutex_{};
   /// By id, with what was told last.
-  std::map<std::string, std::map<Key, ChildNews>, std::less<>> watched_{};
-  std::map<std::string, std::set<Key>, std::less<>> families_{};  ///< by parent
-  std::map<Key, Watcher> watchers_{};
+  std::map<std::string, std::map<Key, ChildNews>, std::less<>> watched_ PH_GUARDED_BY(mutex_){};
+  std::map<std::string, std::set<Key>, std::less<>> families_ PH_GUARDED_BY(mutex_){};  ///< by parent
+  std::map<Key, Watcher> watchers_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::size_t> count_{0};
 };
 

@@ -5,9 +5,9 @@
 #include <chrono>
 #include <condition_variable>
 #include <memory>
-#include <mutex>
 #include <string>
 
+#include "core/base/mutex.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
 
@@ -37,13 +37,14 @@ class ClusterView {
   std::string why_ended() const;
 
  private:
-  mutable std::mutex mutex_{};
+  mutable Mutex mutex_{};
   mutable std::condition_variable changed_{};
-  std::shared_ptr<const protocol::ClusterSnapshot> snapshot_ = std::make_shared<protocol::ClusterSnapshot>();
-  HubStats stats_{};
-  LoopMeters meters_{};
-  bool ended_ = false;
-  std::string why_ended_{};
+  std::shared_ptr<const protocol::ClusterSnapshot> snapshot_ PH_GUARDED_BY(mutex_) =
+      std::make_shared<protocol::ClusterSnapshot>();
+  HubStats stats_ PH_GUARDED_BY(mutex_){};
+  LoopMeters meters_ PH_GUARDED_BY(mutex_){};
+  bool ended_ PH_GUARDED_BY(mutex_) = false;
+  std::string why_ended_ PH_GUARDED_BY(mutex_){};
   std::atomic<bool> locked_{false};
   std::atomic<bool> partitioned_{false};
 };

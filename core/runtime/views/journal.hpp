@@ -5,13 +5,13 @@
 #include <algorithm>
 #include <cstdint>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <string_view>
 #include <utility>
 #include <vector>
 
 #include "core/base/hash.hpp"
+#include "core/base/mutex.hpp"
 #include "core/base/text/log_levels.hpp"
 
 namespace processhub::runtime {
@@ -38,7 +38,7 @@ class Journal {
   /// `others`: hashes of the ids that the entry is about and does not name.
   void add(Entry entry, std::vector<std::uint64_t> others = {}) {
     others.shrink_to_fit();
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     entry.number = ++last_;
     others_ += others.size();
     entries_.push_back({std::move(entry), std::move(others)});
@@ -52,7 +52,7 @@ class Journal {
   /// At most `limit` entries behind number `after`, the oldest first. Those that are about `child` name it,
   /// also where it is one of many.
   Read read(std::uint64_t after, std::size_t limit, std::string_view child = {}) const {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     Read out;
     out.last = last_;
     const auto first = entries_.empty() ? last_ + 1 : entries_.front().entry.number;
@@ -73,12 +73,12 @@ class Journal {
     Entry entry{};
     std::vector<std::uint64_t> others{};
   };
-  void forget_others(Kept& kept) { others_ -= std::exchange(kept.others, {}).size(); }
+  void forget_others(Kept& kept) PH_REQUIRES(mutex_) { others_ -= std::exchange(kept.others, {}).size(); }
 
-  mutable std::mutex mutex_{};
-  std::deque<Kept> entries_{};
-  std::uint64_t last_ = 0;
-  std::size_t others_ = 0;  ///< of all entries
+  mutable Mutex mutex_{};
+  std::deque<Kept> entries_ PH_GUARDED_BY(mutex_){};
+  std::uint64_t last_ PH_GUARDED_BY(mutex_) = 0;
+  std::size_t others_ PH_GUARDED_BY(mutex_) = 0;  ///< of all entries
 };
 
 }  // namespace processhub::runtime

@@ -38,7 +38,7 @@ void ListPages::find_more(Found& found, std::size_t most) const {
 }
 
 ListPages::Found ListPages::take(const ListFilter& filter) const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::erase_if(kept_,
                 [old = std::chrono::steady_clock::now() - kFor](const Found& f) { return f.since < old; });
   const auto known =
@@ -51,7 +51,7 @@ ListPages::Found ListPages::take(const ListFilter& filter) const {
 
 /// Another list may have come to the same place; only the newest knows of children that just started.
 void ListPages::keep(Found found) const {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::erase_if(kept_, [&](const Found& f) { return f.filter == found.filter; });
   kept_.push_back(std::move(found));
   if (kept_.size() > kLists) kept_.pop_front();

@@ -6,10 +6,10 @@
 #include <chrono>
 #include <cstddef>
 #include <deque>
-#include <mutex>
 #include <string>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/views/registry_view.hpp"
 
 namespace processhub::runtime {
@@ -40,8 +40,8 @@ class ListPages {
   void keep(Found found) const;
 
   const RegistryView& registry_;
-  mutable std::mutex mutex_{};
-  mutable std::deque<Found> kept_{};
+  mutable Mutex mutex_{};
+  mutable std::deque<Found> kept_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::runtime

@@ -3,7 +3,8 @@
 #include <algorithm>
 #include <limits>
 #include <memory>
-#include <mutex>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::runtime {
 
@@ -22,11 +23,11 @@ struct alignas(64) Slot {  // one cache line each: readers do not disturb each o
 };
 
 struct Slots {
-  std::mutex mutex{};
-  std::deque<Slot> all{};  // slots never move; those of ended threads are taken again
+  Mutex mutex{};
+  std::deque<Slot> all PH_GUARDED_BY(mutex){};  // slots never move; those of ended threads are taken again
 
   Slot& take() {
-    std::lock_guard lock(mutex);
+    const LockGuard lock(mutex);
     for (auto& slot : all) {
       if (!slot.taken) {
         slot.taken = true;
@@ -37,7 +38,7 @@ struct Slots {
     return all.back();
   }
   void give_back(Slot& slot) {
-    std::lock_guard lock(mutex);
+    const LockGuard lock(mutex);
     slot.taken = false;
   }
 };
@@ -77,7 +78,7 @@ std::uint64_t end_epoch() { return detail::current_epoch.fetch_add(1); }
 
 std::uint64_t oldest_read() {
   auto& s = slots();
-  std::lock_guard lock(s.mutex);
+  const LockGuard lock(s.mutex);
   auto oldest = std::numeric_limits<std::uint64_t>::max();
   for (const auto& slot : s.all) {
     if (const auto epoch = slot.epoch.load(); epoch != 0) oldest = std::min(oldest, epoch);

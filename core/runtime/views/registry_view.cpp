@@ -242,7 +242,7 @@ void RegistryView::erase(const std::string& id, std::uint64_t hash) {
 
 void RegistryView::note_parent(const std::string& id, const std::string& before, const std::string& now) {
   if (before == now) return;
-  std::lock_guard lock(families_mutex_);
+  const LockGuard lock(families_mutex_);
   if (const auto family = families_.find(before); family != families_.end()) {
     family->second.erase(id);
     if (family->second.empty()) families_.erase(family);
@@ -259,7 +259,7 @@ std::vector<ChildInfo> RegistryView::children_of(std::string_view parent) const 
 
 std::vector<std::string> RegistryView::family(const ListFilter& filter) const {
   std::vector<std::string> ids;
-  std::shared_lock lock(families_mutex_);
+  SharedLock lock(families_mutex_);
   const auto family = families_.find(filter.parent);
   if (family == families_.end()) return ids;
   for (auto id = family->second.upper_bound(filter.after); id != family->second.end(); ++id) {

@@ -11,7 +11,6 @@
 #include <memory_resource>
 #include <optional>
 #include <set>
-#include <shared_mutex>
 #include <span>
 #include <string>
 #include <string_view>
@@ -19,6 +18,7 @@
 
 #include "core/api/rights.hpp"
 #include "core/base/indexes.hpp"
+#include "core/base/mutex.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "core/runtime/views/read_section.hpp"
 #include "processhub/child.hpp"
@@ -124,8 +124,9 @@ class RegistryView {
   /// the loop.
   std::array<std::atomic<Table*>, kParts> tables_{};
   std::atomic<std::size_t> size_{0};
-  mutable std::shared_mutex families_mutex_{};
-  std::map<std::string, std::set<std::string>, std::less<>> families_{};  // ids by parent
+  mutable SharedMutex families_mutex_{};
+  std::map<std::string, std::set<std::string>, std::less<>> families_
+      PH_GUARDED_BY(families_mutex_){};  // ids by parent
   Retired<EntryPtr> retired_entries_;
   Retired<std::unique_ptr<Table>> retired_tables_;
 };

@@ -11,7 +11,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/spin_lock.hpp"
+#include "core/base/spin.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/workers/caller_reply.hpp"

@@ -11,9 +11,9 @@ std::uint32_t thread_stripe() {
 }
 
 void EventPort::close() {
-  std::unique_lock lock(mutex_);
+  UniqueLock lock(mutex_);
   closed_.store(true);
-  left_.wait(lock, [this] { return empty(); });
+  left_.wait(lock, [this]() PH_REQUIRES(mutex_) { return empty(); });
 }
 
 bool EventPort::empty() const {
@@ -21,7 +21,7 @@ bool EventPort::empty() const {
 }
 
 void EventPort::wake_closer() {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   left_.notify_all();
 }
 

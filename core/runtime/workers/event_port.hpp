@@ -7,8 +7,8 @@
 #include <atomic>
 #include <condition_variable>
 #include <cstdint>
-#include <mutex>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/workers/worker_host.hpp"
 
 namespace processhub::runtime {
@@ -57,7 +57,7 @@ class EventPort {
   WorkerEvents* events_;
   std::array<Stripe, kStripes> stripes_{};
   std::atomic<bool> closed_{false};
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable left_{};
 };
 

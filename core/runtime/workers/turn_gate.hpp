@@ -3,11 +3,11 @@
 #pragma once
 
 #include <atomic>
-#include <mutex>
 #include <utility>
 #include <vector>
 
 #include "core/base/clock.hpp"
+#include "core/base/mutex.hpp"
 #include "core/runtime/workers/cell_ptr.hpp"
 #include "processhub/time.hpp"
 
@@ -31,7 +31,7 @@ class TurnGate {
 
   /// Keeps the worker until the gate changes; false (nothing kept) if it may pass by now.
   bool park(const CellPtr& cell, bool stopping) {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     // Announced before the last look, so that set_alive_until either is seen by it or sees the announcement.
     parked_.fetch_add(1);
     if (lets_pass(stopping)) {
@@ -64,7 +64,7 @@ class TurnGate {
   static constexpr auto kNothingRuns = Time::min().count();
 
   Cells take() {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     parked_.fetch_sub(cells_.size());
     return std::exchange(cells_, {});
   }
@@ -72,8 +72,8 @@ class TurnGate {
   std::atomic<bool> closed_{false};
   std::atomic<std::int64_t> alive_until_{kNever.count()};
   std::atomic<std::size_t> parked_{0};
-  std::mutex mutex_{};
-  Cells cells_{};
+  Mutex mutex_{};
+  Cells cells_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::runtime

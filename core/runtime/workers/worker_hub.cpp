@@ -33,44 +33,51 @@ auto WorkerHub::look(Look look) const {
 
 void WorkerHub::start_children(std::vector<ChildSpec> specs, StartOptions options, Then<StartResult> then) {
   options.timeout = in_range(options.timeout);
-  ask<StartResult>(std::move(then),
-                   [&](AdminHub& hub) { return hub.start_children(std::move(specs), std::move(options)); });
+  ask<StartResult>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::Start{std::move(specs), std::move(options)});
+  });
 }
 void WorkerHub::stop_children(StopBy by, std::vector<std::string> values, StopOptions options,
                               Then<StopResult> then) {
-  ask<StopResult>(std::move(then),
-                  [&](AdminHub& hub) { return hub.stop_children(by, std::move(values), options); });
+  ask<StopResult>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::Stop{by, std::move(values), options});
+  });
 }
 void WorkerHub::migrate(std::string id, std::string node, ms timeout, Then<void> then) {
-  ask<void>(std::move(then),
-            [&](AdminHub& hub) { return hub.migrate(std::move(id), std::move(node), in_range(timeout)); });
+  ask<void>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::Migrate{std::move(id), std::move(node), in_range(timeout)});
+  });
 }
 void WorkerHub::update_metadata(std::string id, Metadata metadata, Then<void> then) {
-  ask<void>(std::move(then),
-            [&](AdminHub& hub) { return hub.update_metadata(std::move(id), std::move(metadata)); });
+  ask<void>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::UpdateMetadata{std::move(id), std::move(metadata)});
+  });
 }
 void WorkerHub::restart_child(std::string id, Then<void> then) {
-  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.restart_child(std::move(id)); });
+  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.ask(request::Restart{std::move(id)}); });
 }
 void WorkerHub::join(std::string endpoint, ms timeout, Then<void> then) {
-  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.join(std::move(endpoint), in_range(timeout)); });
+  ask<void>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::Join{std::move(endpoint), in_range(timeout)});
+  });
 }
 void WorkerHub::forget(std::string node, Then<void> then) {
-  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.forget(std::move(node)); });
+  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.ask(request::Forget{std::move(node)}); });
 }
 void WorkerHub::reset_cluster_size(Then<void> then) {
-  ask<void>(std::move(then), [](AdminHub& hub) { return hub.reset_cluster_size(); });
+  ask<void>(std::move(then), [](AdminHub& hub) { return hub.ask(request::ResetClusterSize{}); });
 }
 void WorkerHub::lock(std::string reason, int level, WhileLocked below, Then<std::uint64_t> then) {
-  ask<std::uint64_t>(std::move(then),
-                     [&](AdminHub& hub) { return hub.lock(std::move(reason), level, below); });
+  ask<std::uint64_t>(std::move(then), [&](AdminHub& hub) {
+    return hub.ask(request::Lock{std::move(reason), level, below == WhileLocked::discard});
+  });
 }
 void WorkerHub::unlock(std::uint64_t token, Then<void> then) {
-  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.unlock(token); });
+  ask<void>(std::move(then), [&](AdminHub& hub) { return hub.ask(request::Unlock{token}); });
 }
 void WorkerHub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
   const auto done = look([&](AdminHub& hub) -> Result<void> {
-    return hub.dispatch(std::move(name), std::move(body), scope, priority);
+    return hub.submit(request::Dispatch{std::move(name), std::move(body), scope, priority}, {});
   });
   if (!done && done.error().code == ErrorCode::invalid) throw std::invalid_argument(done.error().message);
 }

@@ -4,7 +4,7 @@
 #include <stdexcept>
 
 #include "core/api/make_worker.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/durable/held_hub.hpp"
 
 namespace processhub::runtime {

@@ -29,7 +29,7 @@ WorkerPool::WorkerPool(std::uint32_t threads) {
 }
 
 void WorkerPool::adopt(RunQueue& run_queue) {
-  std::lock_guard lock(run_queue.mutex_);
+  const LockGuard lock(run_queue.mutex_);
   this_thread_seat = {this, &run_queue, ++run_queue.owner_};
 }
 
@@ -39,7 +39,7 @@ void WorkerPool::push(CellPtr cell) {
     return;
   }
   {
-    std::lock_guard lock(shared_mutex_);
+    const LockGuard lock(shared_mutex_);
     shared_.push_back(std::move(cell));
     shared_waiting_.store(static_cast<std::uint32_t>(shared_.size()));
   }
@@ -50,7 +50,7 @@ void WorkerPool::push(CellPtr cell) {
 /// filled: then nobody need be woken, this thread runs it as soon as its turn ends.
 bool WorkerPool::push_own(CellPtr& cell) {
   RunQueue& run_queue = *this_thread_seat.run_queue;
-  std::lock_guard lock(run_queue.mutex_);
+  const LockGuard lock(run_queue.mutex_);
   if (run_queue.owner_ != this_thread_seat.ticket) return false;
   std::swap(run_queue.next_, cell);
   if (!cell) return true;
@@ -62,7 +62,7 @@ bool WorkerPool::push_own(CellPtr& cell) {
 void WorkerPool::push_last(RunQueue& run_queue, CellPtr cell) {
   bool surplus = false;
   {
-    std::lock_guard lock(run_queue.mutex_);
+    const LockGuard lock(run_queue.mutex_);
     surplus = !run_queue.queue_.empty() || run_queue.next_;
     run_queue.queue_.push_back(std::move(cell));
     run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()));
@@ -72,7 +72,7 @@ void WorkerPool::push_last(RunQueue& run_queue, CellPtr cell) {
 
 void WorkerPool::rescue(RunQueue& run_queue) {
   {
-    std::lock_guard lock(run_queue.mutex_);
+    const LockGuard lock(run_queue.mutex_);
     if (run_queue.next_) run_queue.queue_.push_back(std::exchange(run_queue.next_, nullptr));
     if (run_queue.queue_.empty()) return;
     run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()));
@@ -86,23 +86,23 @@ void WorkerPool::rescue_own() {
 
 bool WorkerPool::has_work_for(RunQueue& run_queue) {
   if (looks_busy()) return true;
-  std::lock_guard lock(run_queue.mutex_);
+  const LockGuard lock(run_queue.mutex_);
   return run_queue.next_ != nullptr;
 }
 
 void WorkerPool::close() {
-  std::lock_guard lock(sleep_mutex_);
+  const LockGuard lock(sleep_mutex_);
   closed_.store(true);
   wake_.notify_all();
 }
 
 void WorkerPool::clear() {
   {
-    std::lock_guard lock(shared_mutex_);
+    const LockGuard lock(shared_mutex_);
     shared_.clear();
   }
   for (auto& run_queue : run_queues_) {
-    std::lock_guard lock(run_queue->mutex_);
+    const LockGuard lock(run_queue->mutex_);
     run_queue->queue_.clear();
     run_queue->next_ = nullptr;
   }
@@ -138,7 +138,7 @@ CellPtr WorkerPool::find(RunQueue& run_queue) {
 }
 
 CellPtr WorkerPool::take_own(RunQueue& run_queue) {
-  std::lock_guard lock(run_queue.mutex_);
+  const LockGuard lock(run_queue.mutex_);
   const bool seat_may_go_first = run_queue.queue_.empty() || run_queue.seat_uses_ < kSeatUsesInARow;
   if (run_queue.next_ && seat_may_go_first) {
     ++run_queue.seat_uses_;
@@ -154,7 +154,7 @@ CellPtr WorkerPool::take_own(RunQueue& run_queue) {
 
 CellPtr WorkerPool::take_shared(RunQueue& run_queue) {
   if (shared_waiting_.load(std::memory_order_relaxed) == 0) return nullptr;
-  std::scoped_lock lock(shared_mutex_, run_queue.mutex_);
+  const PairLock lock(shared_mutex_, run_queue.mutex_);
   if (shared_.empty()) return nullptr;
   auto cell = std::move(shared_.front());
   shared_.pop_front();
@@ -171,7 +171,7 @@ CellPtr WorkerPool::take_shared(RunQueue& run_queue) {
 CellPtr WorkerPool::steal(RunQueue& thief) {
   for (auto& victim : run_queues_) {
     if (victim.get() == &thief || victim->waiting_.load(std::memory_order_relaxed) == 0) continue;
-    std::scoped_lock lock(victim->mutex_, thief.mutex_);
+    const PairLock lock(victim->mutex_, thief.mutex_);
     if (victim->queue_.empty()) continue;
     auto cell = std::move(victim->queue_.front());
     victim->queue_.pop_front();
@@ -201,10 +201,10 @@ CellPtr WorkerPool::search(RunQueue& run_queue) {
 // last look, which locks every queue; who pushes afterwards locked the same queue later and therefore sees
 // both.
 void WorkerPool::sleep() {
-  std::unique_lock lock(sleep_mutex_);
+  UniqueLock lock(sleep_mutex_);
   idle_.fetch_add(1);
   if (!closed_.load() && !anything_waits()) {
-    wake_.wait(lock, [this] { return wakeups_ > 0 || closed_.load(); });
+    wake_.wait(lock, [this]() PH_REQUIRES(sleep_mutex_) { return wakeups_ > 0 || closed_.load(); });
     if (wakeups_ > 0) --wakeups_;
   }
   idle_.fetch_sub(1);
@@ -218,11 +218,11 @@ bool WorkerPool::looks_busy() const {
 
 bool WorkerPool::anything_waits() {
   {
-    std::lock_guard lock(shared_mutex_);
+    const LockGuard lock(shared_mutex_);
     if (!shared_.empty()) return true;
   }
   return std::any_of(run_queues_.begin(), run_queues_.end(), [](const auto& run_queue) {
-    std::lock_guard lock(run_queue->mutex_);
+    const LockGuard lock(run_queue->mutex_);
     return !run_queue->queue_.empty();
   });
 }
@@ -234,7 +234,7 @@ bool WorkerPool::somebody_looks() const {
 
 void WorkerPool::wake_one() {
   if (idle_.load() == 0 || somebody_looks()) return;
-  std::lock_guard lock(sleep_mutex_);
+  const LockGuard lock(sleep_mutex_);
   if (idle_.load() <= wakeups_) return;
   ++wakeups_;
   wake_.notify_one();

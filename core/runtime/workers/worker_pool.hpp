@@ -12,9 +12,9 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
-#include <mutex>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/workers/cell_ptr.hpp"
 
 namespace processhub::runtime {
@@ -23,12 +23,12 @@ class WorkerPool {
  public:
   class RunQueue {
     friend class WorkerPool;
-    std::mutex mutex_{};
-    CellPtr next_{};
-    std::deque<CellPtr> queue_{};
+    Mutex mutex_{};
+    CellPtr next_ PH_GUARDED_BY(mutex_){};
+    std::deque<CellPtr> queue_ PH_GUARDED_BY(mutex_){};
     std::atomic<std::uint64_t> owner_{
         0};  // counts adoptions: a thread that was replaced is no owner any more
-    std::uint32_t seat_uses_ = 0;
+    std::uint32_t seat_uses_ PH_GUARDED_BY(mutex_) = 0;
     std::atomic<std::uint32_t> waiting_{0};
     std::atomic<bool> looking_{false};  ///< its owner looks for work: what is pushed now it will see
   };
@@ -71,14 +71,14 @@ class WorkerPool {
   void wake_one();
 
   std::vector<std::unique_ptr<RunQueue>> run_queues_{};
-  std::mutex shared_mutex_{};
-  std::deque<CellPtr> shared_{};
+  Mutex shared_mutex_{};
+  std::deque<CellPtr> shared_ PH_GUARDED_BY(shared_mutex_){};
   std::atomic<std::uint32_t> shared_waiting_{0};
 
-  std::mutex sleep_mutex_{};
+  Mutex sleep_mutex_{};
   std::condition_variable wake_{};
   std::atomic<std::uint32_t> idle_{0};
-  std::uint32_t wakeups_ = 0;
+  std::uint32_t wakeups_ PH_GUARDED_BY(sleep_mutex_) = 0;
   std::atomic<bool> closed_{false};
 };
 

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "core/base/containers.hpp"
-#include "core/base/spin_lock.hpp"
+#include "core/base/spin.hpp"
 #include "core/runtime/workers/worker_cell.hpp"
 
 namespace processhub::runtime {

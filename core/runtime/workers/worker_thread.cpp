@@ -2,16 +2,17 @@
 
 #include <pthread.h>
 
-#include <mutex>
 #include <utility>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::runtime {
 
 namespace {
 
 struct KnownThreads {
-  std::mutex mutex{};
-  std::vector<std::weak_ptr<const WorkerThread>> all{};
+  Mutex mutex{};
+  std::vector<std::weak_ptr<const WorkerThread>> all PH_GUARDED_BY(mutex){};
   WorkerThread unlisted{};  ///< for threads that run handlers from their thread-local or static destructors
 };
 
@@ -29,7 +30,7 @@ KnownThreads& known_threads() {
 std::shared_ptr<WorkerThread> WorkerThread::make() {
   auto thread = std::make_shared<WorkerThread>();
   auto& known = known_threads();
-  const std::lock_guard lock(known.mutex);
+  const LockGuard lock(known.mutex);
   known.all.push_back(thread);
   return thread;
 }
@@ -47,7 +48,7 @@ void WorkerThread::adopt(std::shared_ptr<WorkerThread> thread) {
 std::vector<std::shared_ptr<const WorkerThread>> WorkerThread::all() {
   std::vector<std::shared_ptr<const WorkerThread>> out;
   auto& known = known_threads();
-  const std::lock_guard lock(known.mutex);
+  const LockGuard lock(known.mutex);
   std::erase_if(known.all, [&](const auto& one) {
     auto thread = one.lock();
     if (thread) out.push_back(thread);

@@ -20,7 +20,7 @@ void WorkerTimers::start(std::function<void(const Entry&)> due,
 
 void WorkerTimers::stop() {
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     stopping_ = true;
     changed_.notify_all();
   }
@@ -28,18 +28,18 @@ void WorkerTimers::stop() {
 }
 
 void WorkerTimers::arm(const Entry& entry) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   entries_.insert(entry);
   if (entry.due < waking_at_) changed_.notify_all();
 }
 
 void WorkerTimers::disarm(const Entry& entry) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   entries_.erase(entry);
 }
 
 void WorkerTimers::fire_all(std::uint64_t id) {
-  const std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::vector<std::uint64_t> serials;
   std::erase_if(entries_, [&](const Entry& entry) {
     if (entry.id == id) serials.push_back(entry.serial);
@@ -57,7 +57,7 @@ void WorkerTimers::run() {
     for (const auto& entry : due) due_(entry);
     if (now >= next_tick) next_tick = now + tick_(now);
 
-    std::unique_lock lock(mutex_);
+    UniqueLock lock(mutex_);
     if (stopping_) return;
     waking_at_ = entries_.empty() ? next_tick : std::min(next_tick, entries_.begin()->due);
     if (waking_at_ > now) changed_.wait_until(lock, waking_at_);
@@ -67,7 +67,7 @@ void WorkerTimers::run() {
 }
 
 std::vector<WorkerTimers::Entry> WorkerTimers::take_due(Clock::time_point now) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   std::vector<Entry> due;
   while (!entries_.empty() && entries_.begin()->due <= now && due.size() < kAtOnce) {
     due.push_back(entries_.extract(entries_.begin()).value());

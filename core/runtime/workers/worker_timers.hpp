@@ -7,11 +7,11 @@
 #include <condition_variable>
 #include <cstdint>
 #include <functional>
-#include <mutex>
 #include <set>
 #include <thread>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "core/runtime/workers/own_timers.hpp"
 
 namespace processhub::runtime {
@@ -48,11 +48,11 @@ class WorkerTimers {
 
   std::function<void(const Entry&)> due_{};
   std::function<Clock::duration(Clock::time_point)> tick_{};
-  std::mutex mutex_{};
+  Mutex mutex_{};
   std::condition_variable changed_{};
-  std::set<Entry> entries_{};
-  Clock::time_point waking_at_{};
-  bool stopping_ = false;
+  std::set<Entry> entries_ PH_GUARDED_BY(mutex_){};
+  Clock::time_point waking_at_ PH_GUARDED_BY(mutex_){};
+  bool stopping_ PH_GUARDED_BY(mutex_) = false;
   std::thread thread_{};
 };
 

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "core/base/dying.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"

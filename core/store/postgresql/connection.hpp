@@ -13,7 +13,7 @@
 #include <string_view>
 #include <vector>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/store/row_text.hpp"
 #include "processhub/payload.hpp"
 

@@ -8,12 +8,13 @@
 #include <cerrno>
 #include <condition_variable>
 #include <fstream>
-#include <mutex>
 #include <optional>
 #include <sstream>
 #include <system_error>
 #include <thread>
 #include <utility>
+
+#include "core/base/mutex.hpp"
 
 namespace processhub::store {
 
@@ -49,7 +50,7 @@ struct FileLock::Shared {
   void wait_for_lock() {
     int error = EINTR;
     while (error == EINTR) error = ::flock(fd, LOCK_EX) == 0 ? 0 : errno;
-    const std::lock_guard guard(mutex);
+    const LockGuard guard(mutex);
     helper_waits = false;
     if (!wanted) return static_cast<void>(::flock(fd, LOCK_UN));
     result = error;
@@ -57,26 +58,27 @@ struct FileLock::Shared {
   }
 
   const int fd;
-  std::mutex mutex{};
+  Mutex mutex{};
   std::condition_variable changed{};
-  bool helper_waits = false;
-  bool wanted = false;
-  bool interrupted = false;
-  std::optional<int> result{};  ///< of the helper: errno, or 0
+  bool helper_waits PH_GUARDED_BY(mutex) = false;
+  bool wanted PH_GUARDED_BY(mutex) = false;
+  bool interrupted PH_GUARDED_BY(mutex) = false;
+  std::optional<int> result PH_GUARDED_BY(mutex){};  ///< of the helper: errno, or 0
 };
 
 FileLock::FileLock(const std::string& path) : shared_(std::make_shared<Shared>(path)) {}
 
 void FileLock::lock(std::chrono::milliseconds patience) {
   auto& shared = *shared_;
-  std::unique_lock guard(shared.mutex);
+  UniqueLock guard(shared.mutex);
   if (!shared.helper_waits) {
     if (::flock(shared.fd, LOCK_EX | LOCK_NB) == 0) return;
     std::thread([shared = shared_] { shared->wait_for_lock(); }).detach();
     shared.helper_waits = true;
   }
   shared.wanted = true;
-  shared.changed.wait_for(guard, patience, [&] { return shared.result || shared.interrupted; });
+  shared.changed.wait_for(guard, patience,
+                          [&]() PH_REQUIRES(shared.mutex) { return shared.result || shared.interrupted; });
   shared.wanted = false;
   const auto result = std::exchange(shared.result, std::nullopt);
   if (result == 0) return;
@@ -89,7 +91,7 @@ void FileLock::lock(std::chrono::milliseconds patience) {
 void FileLock::unlock() { ::flock(shared_->fd, LOCK_UN); }
 
 void FileLock::interrupt() {
-  const std::lock_guard guard(shared_->mutex);
+  const LockGuard guard(shared_->mutex);
   shared_->interrupted = true;
   shared_->changed.notify_all();
 }

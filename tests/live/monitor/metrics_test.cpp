@@ -6,7 +6,7 @@
 #include <deque>
 #include <sstream>
 
-#include "core/base/text/utf8.hpp"
+#include "core/base/text/strings.hpp"
 #include "processhub/client.hpp"
 #include "processhub/message.hpp"
 #include "tests/live/support/process_cluster.hpp"

@@ -31,7 +31,7 @@ TEST_CASE("client: everything that a spec says arrives at the node") {
   spec.nodes = {"a", "b"};
   const auto json = assembly::json_of_spec(spec);
   REQUIRE(json);
-  const auto arrived = runtime::spec_of(runtime::json_of(runtime::bytes_of(*json)), 0);
+  const auto arrived = runtime::unpacked<ChildSpec>({"spec", json_of(bytes_of(*json))});
   CHECK(arrived.id == spec.id);
   CHECK(arrived.type == spec.type);
   CHECK(arrived.args == spec.args);

@@ -1,4 +1,4 @@
-#include "tools/hubctl/forms/change_printer.hpp"
+#include "tools/hubctl/forms/printers.hpp"
 
 #include <doctest/doctest.h>
 

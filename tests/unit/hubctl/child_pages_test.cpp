@@ -7,7 +7,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/hubctl/forms/list_printer.hpp"
+#include "tools/hubctl/forms/printers.hpp"
 
 namespace child_pages_test {
 

@@ -23,7 +23,7 @@ struct Order {
 TEST_CASE("a JSON object becomes a payload that a typed message decodes") {
   auto json = parse_json(R"({"item": "tea", "amount": -3, "prices": [1.5, 2]})", "body");
   REQUIRE(json.ok());
-  auto order = decode<Order>(to_msgpack(*json));
+  auto order = decode<Order>(processhub::bytes_of(*json));
   REQUIRE_MESSAGE(order.ok(), order.error().message);
   CHECK(order->amount == -3);
   CHECK(order->item == "tea");
@@ -31,23 +31,23 @@ TEST_CASE("a JSON object becomes a payload that a typed message decodes") {
 }
 
 TEST_CASE("a named answer becomes a JSON object") {
-  auto json = from_msgpack(encode_named(Order{7, "tea", {0.5}}));
+  auto json = processhub::json_to_show(encode_named(Order{7, "tea", {0.5}}));
   REQUIRE(json.ok());
   CHECK(*json == Json::parse(R"({"amount":7,"item":"tea","prices":[0.5]})"));
 }
 
 TEST_CASE("an answer with other keys than texts becomes a JSON object, too") {
   const std::map<int, std::vector<std::string>> shelves = {{-1, {}}, {7, {"tea", "milk"}}};
-  const auto json = from_msgpack(encode(shelves));
+  const auto json = processhub::json_to_show(encode(shelves));
   REQUIRE_MESSAGE(json.ok(), json.error().message);
   CHECK(*json == Json::parse(R"({"-1":[],"7":["tea","milk"]})"));
 }
 
 TEST_CASE("an answer without a value is null and bytes that are no msgpack are an error") {
-  CHECK(from_msgpack("")->is_null());
-  CHECK(from_msgpack("\xc0")->is_null());
-  CHECK_FALSE(from_msgpack("\xc1").ok());
-  CHECK_FALSE(from_msgpack("\x92\x01").ok());
+  CHECK(processhub::json_to_show("")->is_null());
+  CHECK(processhub::json_to_show("\xc0")->is_null());
+  CHECK_FALSE(processhub::json_to_show("\xc1").ok());
+  CHECK_FALSE(processhub::json_to_show("\x92\x01").ok());
 }
 
 TEST_CASE("text that is no JSON is named in the error") {

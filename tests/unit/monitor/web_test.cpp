@@ -287,7 +287,7 @@ TEST_CASE("web: rates, latencies and links of the page come from two looks") {
 
 TEST_CASE("monitor: messages of a tap become lines, with the time since their first station") {
   const auto row = [](std::int64_t time, const char* hop, const char* peer, std::uint64_t token, Json body) {
-    const auto bytes = hubctl::to_msgpack(body);
+    const auto bytes = bytes_of(body);
     return Json::array({time, hop, "call", peer, "till", "add", "", token, "", bytes.size(),
                         Json::binary({bytes.begin(), bytes.end()})});
   };

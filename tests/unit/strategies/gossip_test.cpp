@@ -1,8 +1,7 @@
 // The options of the synchronization strategies. What they do is tested on whole clusters, in tests/sim.
 #include <doctest/doctest.h>
 
-#include "strategies/synchronization/gossip.hpp"
-#include "strategies/synchronization/pubsub.hpp"
+#include "strategies/builtin.hpp"
 
 namespace gossip_test {
 

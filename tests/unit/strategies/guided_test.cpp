@@ -1,6 +1,6 @@
 #include <doctest/doctest.h>
 
-#include "strategies/distribution/guided.hpp"
+#include "strategies/builtin.hpp"
 
 namespace processhub::guided_test {
 namespace {

@@ -4,8 +4,7 @@
 #include <map>
 #include <string>
 
-#include "strategies/migration/cold_swap.hpp"
-#include "strategies/migration/hot_swap.hpp"
+#include "strategies/builtin.hpp"
 
 namespace hot_swap_test {
 

@@ -1,4 +1,4 @@
-#include "strategies/distribution/load_balancer.hpp"
+#include "strategies/builtin.hpp"
 
 #include <doctest/doctest.h>
 

@@ -6,10 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "strategies/partition_tolerance/divergence.hpp"
-#include "strategies/partition_tolerance/dynamic_quorum.hpp"
-#include "strategies/partition_tolerance/majority_quorum.hpp"
-#include "strategies/partition_tolerance/static_quorum.hpp"
+#include "strategies/builtin.hpp"
 
 namespace quorum_test {
 

@@ -1,4 +1,4 @@
-#include "strategies/distribution/rendezvous.hpp"
+#include "strategies/builtin.hpp"
 
 #include <doctest/doctest.h>
 

@@ -8,7 +8,7 @@
 
 #include "processhub/client.hpp"
 #include "tools/hub-bench/cases/cases.hpp"
-#include "tools/hub-bench/floors/pauses.hpp"
+#include "tools/hub-bench/floors/machine.hpp"
 #include "tools/hub-bench/measure/own_process.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 #include "tools/hub-bench/nodes/tool.hpp"

@@ -7,7 +7,7 @@
 #include <stdexcept>
 
 #include "tools/hub-bench/cases/cases.hpp"
-#include "tools/hub-bench/floors/core_distance.hpp"
+#include "tools/hub-bench/floors/machine.hpp"
 #include "tools/hub-bench/measure/own_process.hpp"
 #include "tools/hub-bench/measure/samples.hpp"
 #include "tools/hub-bench/nodes/process.hpp"

@@ -16,7 +16,7 @@
 namespace processhub::hub_bench {
 namespace {
 
-constexpr std::ptrdiff_t kInFlight = 1'000;
+constexpr std::ptrdiff_t kCallsInFlight = 1'000;
 
 std::vector<std::string> busy_ids(std::size_t count) {
   std::vector<std::string> ids(count);
@@ -29,7 +29,7 @@ struct Answers {
   explicit Answers(std::uint64_t calls) : times(calls) {}
   std::vector<double> times;  ///< ns from when each was due
   std::atomic<std::uint64_t> failed{0};
-  std::counting_semaphore<> room{kInFlight};
+  std::counting_semaphore<> room{kCallsInFlight};
 };
 
 }  // namespace

@@ -148,14 +148,10 @@ class Scenario : private ClusterObserver {
 
   void boot(const std::string& node, const std::vector<std::string>& seeds, const std::string& host,
             const std::string& name, std::uint64_t life);
-  void show_children(const SimNode& node);
-  void show_child(const SimNode& node, const std::string& id);
-  void show_nodes(const SimNode& node);
   void expect_quiet(Duration limit);
   void expect_quorum(const SimNode& node, const std::string& state, Duration limit);
   void expect_state(const std::string& what, const std::string& name, const std::string& state,
                     const SimNode& node, Duration limit);
-  std::map<std::string, std::string> placement() const;
   const SimNode& any_running();
 
   ClusterOptions options_{};

@@ -108,21 +108,12 @@ const SimNode& Scenario::any_running() {
   return *running.front();
 }
 
-void Scenario::do_show(Words& words) {
-  const auto what = take_word(words);
-  const auto node = has_on(words) ? take_on(words) : any_running().name();
-  const auto& seen = cluster().node(node);
-  if (what == "children") return show_children(seen);
-  if (what == "child") return show_child(seen, take_word(words));
-  if (what == "nodes") return show_nodes(seen);
-  if (what != "hooks" && what != "warnings")
-    throw std::invalid_argument("show children, child, nodes, hooks or warnings");
-  auto& told = what == "hooks" ? hooks_ : warnings_;
-  for (const auto& line : std::exchange(told[node], {})) print(fmt::format("  {}: {}", node, line));
-}
+namespace {
+
+using Print = std::function<void(const std::string&)>;
 
 /// One line per node: what it runs, as `node` sees it.
-void Scenario::show_children(const SimNode& node) {
+void show_children(const Print& print, const SimNode& node) {
   std::map<std::string, std::vector<std::string>> by_node;
   for (const auto& [id, record] : node.registry()) {
     if (record->instances.empty()) by_node["(nowhere)"].push_back(id);
@@ -138,7 +129,7 @@ void Scenario::show_children(const SimNode& node) {
   }
 }
 
-void Scenario::show_child(const SimNode& node, const std::string& id) {
+void show_child(const Print& print, const SimNode& node, const std::string& id) {
   auto found = node.registry().find(id);
   if (found == node.registry().end()) return print(fmt::format("{} knows no {}", node.name(), id));
   const auto& record = *found->second;
@@ -154,16 +145,16 @@ void Scenario::show_child(const SimNode& node, const std::string& id) {
   for (const auto& [key, value] : metadata) print(fmt::format("  {} = {}", key, value));
 }
 
-void Scenario::show_nodes(const SimNode& node) {
+void show_nodes(const Print& print, const SimNode& node) {
   std::string line;
   for (const auto& other : node.cluster().nodes)
     line += fmt::format(" {} {}", other.id.str(), to_string(other.state));
   print(fmt::format("nodes as {} sees them:{}", node.name(), line));
 }
 
-std::map<std::string, std::string> Scenario::placement() const {
+std::map<std::string, std::string> placement(const SimCluster& cluster) {
   std::map<std::string, std::string> out;
-  for (const auto* node : cluster_->running_nodes()) {
+  for (const auto* node : cluster.running_nodes()) {
     node->workers().each([&](const Activation& a, bool up) {
       if (up) out[a.id] += std::string(node->name()) + " ";
     });
@@ -171,13 +162,29 @@ std::map<std::string, std::string> Scenario::placement() const {
   return out;
 }
 
+}  // namespace
+
+void Scenario::do_show(Words& words) {
+  const Print printer = [this](const std::string& line) { print(line); };
+  const auto what = take_word(words);
+  const auto node = has_on(words) ? take_on(words) : any_running().name();
+  const auto& seen = cluster().node(node);
+  if (what == "children") return show_children(printer, seen);
+  if (what == "child") return show_child(printer, seen, take_word(words));
+  if (what == "nodes") return show_nodes(printer, seen);
+  if (what != "hooks" && what != "warnings")
+    throw std::invalid_argument("show children, child, nodes, hooks or warnings");
+  auto& told = what == "hooks" ? hooks_ : warnings_;
+  for (const auto& line : std::exchange(told[node], {})) print(fmt::format("  {}: {}", node, line));
+}
+
 void Scenario::do_mark(Words&) {
   cluster();
-  marked_ = placement();
+  marked_ = placement(cluster());
 }
 
 void Scenario::do_moved(Words&) {
-  const auto now = placement();
+  const auto now = placement(cluster());
   std::map<std::string, std::vector<std::string>> moves;
   std::size_t count = 0;
   for (const auto& [id, before] : marked_) {

@@ -5,10 +5,7 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/swarm/planned_checks.hpp"
-#include "transport/sim/checks/crash_checks.hpp"
-#include "transport/sim/checks/durable_checks.hpp"
-#include "transport/sim/checks/message_checks.hpp"
-#include "transport/sim/checks/movement_checks.hpp"
+#include "transport/sim/checks/final_checks.hpp"
 
 namespace processhub::sim {
 

@@ -6,12 +6,9 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/swarm/life.hpp"
-#include "tools/hub-sim/swarm/swarm_clients.hpp"
-#include "tools/hub-sim/swarm/swarm_crashes.hpp"
 #include "tools/hub-sim/swarm/swarm_durables.hpp"
-#include "tools/hub-sim/swarm/swarm_families.hpp"
 #include "tools/hub-sim/swarm/swarm_faults.hpp"
-#include "tools/hub-sim/swarm/swarm_files.hpp"
+#include "tools/hub-sim/swarm/swarm_features.hpp"
 #include "tools/hub-sim/swarm/swarm_more.hpp"
 #include "tools/hub-sim/swarm/swarm_users.hpp"
 

@@ -108,9 +108,9 @@ Result<Client> connect_to(const std::vector<std::string>& endpoints, std::chrono
 }
 
 Result<Json> ask(Client& client, const Question& question, std::chrono::milliseconds patience) {
-  const auto reply = client.ask(question.verb, to_msgpack(question.args), patience).get();
+  const auto reply = client.ask(question.verb, bytes_of(question.args), patience).get();
   if (!reply) return reply.error();
-  auto answer = from_msgpack(reply->body);
+  auto answer = json_to_show(reply->body);
   if (!answer || reply->code == ErrorCode{}) return answer;
   return Error{reply->code, answer->is_object() ? answer->value("error", "refused") : "refused", true};
 }

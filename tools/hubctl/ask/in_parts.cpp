@@ -16,7 +16,7 @@ constexpr std::chrono::milliseconds kAnswerTravels{2'000};
 
 Result<PartsAnswer> read_reply(const Result<AdminAnswer>& reply) {
   if (!reply) return reply.error();
-  auto body = from_msgpack(reply->body);
+  auto body = json_to_show(reply->body);
   if (!body) return body.error();
   return PartsAnswer{reply->code, std::move(*body)};
 }
@@ -35,7 +35,7 @@ Result<PartsAnswer> ask_list(Client& client, const Question& question, std::chro
 }  // namespace
 
 Result<PartsAnswer> ask_once(Client& client, const Question& question, std::chrono::milliseconds patience) {
-  return read_reply(client.ask(question.verb, to_msgpack(question.args), patience).get());
+  return read_reply(client.ask(question.verb, bytes_of(question.args), patience).get());
 }
 
 Result<PartsAnswer> ask_whole(Client& client, const Question& question, std::chrono::milliseconds patience) {

@@ -1,12 +1,13 @@
-// JSON as people write it <-> msgpack as it travels. Any thread.
+// JSON as people write and read it. Any thread.
 #pragma once
 
 #include <nlohmann/json.hpp>
+#include <processhub/payload.hpp>
+#include <processhub/result.hpp>
 #include <string>
 #include <string_view>
 
-#include <processhub/payload.hpp>
-#include <processhub/result.hpp>
+#include "core/api/msgpack_json.hpp"
 
 namespace processhub::hubctl {
 
@@ -19,10 +20,6 @@ inline constexpr int kMostLevelsOfArgs = kMostLevels - 4;
 
 /// `what` names the text in the error ("--args", "specs.jsonl:3").
 Result<Json> parse_json(std::string_view text, std::string_view what, int levels = kMostLevels);
-
-Bytes to_msgpack(const Json& value);
-/// No bytes at all read as null, which is how an answer without a value travels.
-Result<Json> from_msgpack(std::string_view bytes);
 
 /// {"code", "error", "delivered"}; the last is "no", "yes" or "unknown", as in the Python client.
 Json call_failure(const Error& error);

@@ -10,7 +10,7 @@
 
 #include <processhub/child.hpp>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
 #include "tools/hubctl/forms/json_items.hpp"

@@ -1,8 +1,11 @@
 #include "tools/hubctl/line/command_line.hpp"
 
+#include <unistd.h>
+
 #include <algorithm>
 #include <boost/program_options.hpp>
 #include <charconv>
+#include <iostream>
 #include <sstream>
 #include <utility>
 
@@ -11,6 +14,16 @@
 #include "transport/zmq/addresses/tcp_address.hpp"
 
 namespace processhub::hubctl {
+
+Result<bool> confirm(const std::string& question, const std::string& verb) {
+  if (::isatty(STDIN_FILENO) == 0)
+    return {ErrorCode::invalid, verb + " needs --yes where nobody can be asked"};
+  std::cerr << question << " [y/N] " << std::flush;
+  std::string answer;
+  std::getline(std::cin, answer);
+  return answer == "y" || answer == "yes";
+}
+
 namespace {
 
 namespace po = boost::program_options;

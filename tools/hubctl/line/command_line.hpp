@@ -5,13 +5,17 @@
 #include <chrono>
 #include <map>
 #include <optional>
+#include <processhub/result.hpp>
 #include <string>
 #include <string_view>
 #include <vector>
 
-#include <processhub/result.hpp>
-
 namespace processhub::hubctl {
+
+// A question to the person in front of the terminal.
+
+/// False: the answer is no. Error: nobody can be asked; `verb` then needs --yes.
+Result<bool> confirm(const std::string& question, const std::string& verb);
 
 /// One option of a verb. Without a value name it is a switch.
 struct OptionRule {

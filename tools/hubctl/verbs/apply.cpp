@@ -2,7 +2,7 @@
 #include <algorithm>
 #include <thread>
 
-#include "tools/hubctl/line/confirm.hpp"
+#include "tools/hubctl/line/command_line.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 
 namespace processhub::hubctl {

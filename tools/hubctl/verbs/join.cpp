@@ -3,7 +3,7 @@
 #include <iterator>
 #include <set>
 
-#include "tools/hubctl/line/confirm.hpp"
+#include "tools/hubctl/line/command_line.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 
 namespace processhub::hubctl {

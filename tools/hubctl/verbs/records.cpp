@@ -9,7 +9,7 @@
 
 #include "core/protocol/wire/spec_value.hpp"
 #include "tools/hubctl/forms/json_items.hpp"
-#include "tools/hubctl/forms/list_printer.hpp"
+#include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 
 namespace processhub::hubctl {
@@ -80,9 +80,9 @@ Result<void> check_records(Client& client, const Json& records, const std::vecto
 
 /// What became of each. It is no error that some ids are taken.
 Result<Json> import_some(Client& client, const Json& records, std::chrono::milliseconds timeout) {
-  const auto reply = client.ask("import", to_msgpack({{"children", records}}), timeout).get();
+  const auto reply = client.ask("import", bytes_of({{"children", records}}), timeout).get();
   if (!reply) return reply.error();
-  auto answer = from_msgpack(reply->body);
+  auto answer = json_to_show(reply->body);
   if (!answer || answer->contains("children")) return answer;
   return Error{reply->code, answer->value("error", "refused"), true};
 }

@@ -70,7 +70,7 @@ Json message_of(const std::string& node, const Json& row) {
   out["size"] = size;
   const auto& bytes = row.at(kBody).get_binary();
   if (bytes.empty()) return out;
-  if (auto body = hubctl::from_msgpack({reinterpret_cast<const char*>(bytes.data()), bytes.size()}))
+  if (auto body = json_to_show({reinterpret_cast<const char*>(bytes.data()), bytes.size()}))
     out["body"] = std::move(*body);
   return out;
 }

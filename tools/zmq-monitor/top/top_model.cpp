@@ -5,7 +5,7 @@
 #include <cctype>
 #include <sstream>
 
-#include "core/base/text/lower.hpp"
+#include "core/base/text/strings.hpp"
 #include "tools/zmq-monitor/top/top_rows.hpp"
 
 namespace processhub::monitor {

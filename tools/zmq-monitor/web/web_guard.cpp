@@ -5,7 +5,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/base/text/lower.hpp"
+#include "core/base/text/strings.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 
 namespace processhub::monitor {

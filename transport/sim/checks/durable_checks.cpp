@@ -1,4 +1,4 @@
-#include "transport/sim/checks/durable_checks.hpp"
+#include "transport/sim/checks/final_checks.hpp"
 
 #include <algorithm>
 #include <charconv>

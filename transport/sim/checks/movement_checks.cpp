@@ -1,4 +1,4 @@
-#include "transport/sim/checks/movement_checks.hpp"
+#include "transport/sim/checks/final_checks.hpp"
 
 #include <algorithm>
 #include <set>

@@ -3,6 +3,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 #include "transport/sim/node/next_version.hpp"
@@ -12,11 +13,21 @@ namespace processhub::sim {
 
 using namespace protocol;
 
+namespace {
+
+/// Of a node that took over another's address, that address.
+HostId host_of(SimCluster& cluster, std::string_view name) {
+  return cluster.has_node(name) ? cluster.node(name).host() : cluster.network().host(name);
+}
+
+}  // namespace
+
 SimCluster::SimCluster(ClusterOptions options)
     : options_(std::move(options)),
       faults_(options_.faults),
       rng_(options_.seed),
       network_(scheduler_, rng_.fork(), faults_) {
+  costly_checks_enabled = true;
   if (!options_.make_core) options_.make_core = hub_core_factory(options_.strategies);
   if (!options_.make_workers) options_.make_workers = synthetic_workers();
   if (options_.store) store_ = std::make_shared<SharedStore>(options_.seed * 0x9E3779B97F4A7C15ULL);
@@ -44,8 +55,6 @@ bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
 
 // -- nodes
 
-Duration SimCluster::clock_offset() { return rng_.between(Duration(0), options_.clock_spread); }
-
 SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::string>& seeds,
                               const std::string& host, const std::function<void(HubConfig&)>& adjust,
                               std::uint64_t life) {
@@ -64,7 +73,7 @@ SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::st
   note("boot " + name);
   auto& lives = lives_[name];
   lives = life != 0 ? life : lives + 1;
-  slot->boot(lives, clock_offset());
+  slot->boot(lives, rng_.between(Duration(0), options_.clock_spread));
   return *slot;
 }
 
@@ -119,7 +128,7 @@ void SimCluster::restart(std::string_view name) {
   note(fmt::format("restart {}", name));
   auto& target = node(name);
   target.crash(SimNetwork::Detach::closed);
-  target.boot(++lives_.find(name)->second, clock_offset());
+  target.boot(++lives_.find(name)->second, rng_.between(Duration(0), options_.clock_spread));
 }
 
 void SimCluster::pause(std::string_view name) {
@@ -142,37 +151,31 @@ void SimCluster::jump_clock(std::string_view name, Duration ahead) {
   node(name).jump_clock(ahead);
 }
 
-/// Of a node that took over another's address, that address.
-HostId SimCluster::host_of(std::string_view name) {
-  const auto found = nodes_.find(name);
-  return found == nodes_.end() ? network_.host(name) : found->second->host();
-}
-
 void SimCluster::cut(std::string_view from, std::string_view to) {
   note(fmt::format("cut {} -> {}", from, to));
-  network_.cut(host_of(from), host_of(to));
+  network_.cut(host_of(*this, from), host_of(*this, to));
 }
 
 void SimCluster::cut_both(std::string_view a, std::string_view b) {
   note(fmt::format("cut {} - {}", a, b));
-  network_.cut(host_of(a), host_of(b));
-  network_.cut(host_of(b), host_of(a));
+  network_.cut(host_of(*this, a), host_of(*this, b));
+  network_.cut(host_of(*this, b), host_of(*this, a));
 }
 
 void SimCluster::split(const std::vector<std::string>& left, const std::vector<std::string>& right) {
   note(fmt::format("split {} | {}", fmt::join(left, " "), fmt::join(right, " ")));
   for (const auto& a : left) {
     for (const auto& b : right) {
-      network_.cut(host_of(a), host_of(b));
-      network_.cut(host_of(b), host_of(a));
+      network_.cut(host_of(*this, a), host_of(*this, b));
+      network_.cut(host_of(*this, b), host_of(*this, a));
     }
   }
 }
 
 void SimCluster::heal(std::string_view a, std::string_view b) {
   note(fmt::format("heal {} - {}", a, b));
-  network_.heal(host_of(a), host_of(b));
-  network_.heal(host_of(b), host_of(a));
+  network_.heal(host_of(*this, a), host_of(*this, b));
+  network_.heal(host_of(*this, b), host_of(*this, a));
 }
 
 void SimCluster::heal_all() {
@@ -225,9 +228,10 @@ void SimCluster::on_effect(const SimNode& node, const Effect& effect) {
 template <class Value, class Keep>
 void SimCluster::complete(const SimNode& node, Token token, const Result<Value>& result, Keep keep) {
   if (token & kWorkerCall) return;
-  auto* operation = open_operation(node, token);
-  if (operation == nullptr)
+  const auto open = tokens_.find({node.id(), token});
+  if (open == tokens_.end())
     return report("I6", fmt::format("{} answered token {} that nobody holds", node.id().str(), token));
+  auto* operation = &operations_[open->second];
   if (++operation->completions > 1) {
     return report("I6", fmt::format("{} #{} on {} was answered {} times", to_string(operation->kind),
                                     operation->number, node.id().str(), operation->completions));
@@ -240,11 +244,6 @@ void SimCluster::complete(const SimNode& node, Token token, const Result<Value>&
     operation->error = result.error();
   }
   for (auto* observer : observers_) observer->on_completed(*operation);
-}
-
-Operation* SimCluster::open_operation(const SimNode& node, Token token) {
-  auto found = tokens_.find({node.id(), token});
-  return found == tokens_.end() ? nullptr : &operations_[found->second];
 }
 
 }  // namespace processhub::sim

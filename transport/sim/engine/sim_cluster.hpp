@@ -178,7 +178,6 @@ class SimCluster : private NodeObserver {
 
   // -- what happened
   const WorkerLog& workers() const { return log_; }
-  WorkerLog& mutable_workers() { return log_; }
   void observe(ClusterObserver& observer) { observers_.push_back(&observer); }
   void report(std::string invariant, std::string what);
   const std::vector<Violation>& violations() const { return violations_; }
@@ -197,11 +196,8 @@ class SimCluster : private NodeObserver {
   Operation& new_message(std::string_view from, OpKind kind, const std::string& id, Duration timeout,
                          const Bytes& body);
   void client_answered(std::size_t operation, const Result<Bytes>& result);
-  Operation* open_operation(const SimNode& node, protocol::Token token);
   template <class Value, class Keep>
   void complete(const SimNode& node, protocol::Token token, const Result<Value>& result, Keep keep);
-  Duration clock_offset();
-  HostId host_of(std::string_view name);
 
   ClusterOptions options_;
   CoreFactory make_next_core_{};

@@ -111,7 +111,7 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
     if (is_durable(spec) && !options.ensure) operation.durable.insert(spec.id);
     operation.specs.push_back(protocol::spec_fingerprint(spec));
   }
-  node(name).submit(event::StartChildren{operation.token, std::move(specs), std::move(options)});
+  node(name).submit(event::submitted(operation.token, request::Start{std::move(specs), std::move(options)}));
   return operation;
 }
 
@@ -119,26 +119,26 @@ const Operation& SimCluster::stop(std::string_view name, event::Select select,
                                   std::vector<std::string> values, StopOptions options) {
   auto& operation = new_operation(name, OpKind::stop, values, in_range(options.timeout), true);
   operation.select = select;
-  node(name).submit(event::StopChildren{operation.token, select, std::move(values), options});
+  node(name).submit(event::submitted(operation.token, request::Stop{select, std::move(values), options}));
   return operation;
 }
 
 const Operation& SimCluster::join(std::string_view name, std::string_view host) {
   constexpr std::chrono::milliseconds kTimeout{10'000};
   auto& operation = new_operation(name, OpKind::join, {std::string(host)}, kTimeout, true);
-  node(name).submit(event::JoinCluster{operation.token, router_endpoint(host), kTimeout});
+  node(name).submit(event::submitted(operation.token, request::Join{router_endpoint(host), kTimeout}));
   return operation;
 }
 
 const Operation& SimCluster::metadata(std::string_view name, const std::string& id, Metadata metadata) {
   auto& operation = new_operation(name, OpKind::metadata, {id}, {}, true);
-  node(name).submit(event::UpdateMetadata{operation.token, id, std::move(metadata)});
+  node(name).submit(event::submitted(operation.token, request::UpdateMetadata{id, std::move(metadata)}));
   return operation;
 }
 
 const Operation& SimCluster::restart_child(std::string_view name, const std::string& id) {
   auto& operation = new_operation(name, OpKind::restart, {id}, {}, true);
-  node(name).submit(event::RestartChild{operation.token, id});
+  node(name).submit(event::submitted(operation.token, request::Restart{id}));
   return operation;
 }
 
@@ -146,7 +146,7 @@ const Operation& SimCluster::migrate(std::string_view name, const std::string& i
                                      Duration timeout) {
   auto& operation = new_operation(name, OpKind::migrate, {id}, timeout, true);
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout);
-  node(name).submit(event::MigrateChild{operation.token, id, target, ms});
+  node(name).submit(event::submitted(operation.token, request::Migrate{id, target, ms}));
   return operation;
 }
 
@@ -232,13 +232,13 @@ const Operation& SimCluster::broadcast(std::string_view name, const std::string&
 
 const Operation& SimCluster::lock(std::string_view name, const std::string& reason, int level) {
   auto& operation = new_operation(name, OpKind::lock, {}, {}, true);
-  node(name).submit(event::LockQueue{operation.token, reason, level});
+  node(name).submit(event::submitted(operation.token, request::Lock{reason, level}));
   return operation;
 }
 
 const Operation& SimCluster::unlock(std::string_view name, std::uint64_t lock) {
   auto& operation = new_operation(name, OpKind::unlock, {}, {}, true);
-  node(name).submit(event::UnlockQueue{operation.token, lock});
+  node(name).submit(event::submitted(operation.token, request::Unlock{lock}));
   return operation;
 }
 
@@ -255,19 +255,19 @@ const Operation& SimCluster::dispatch(std::string_view name, const std::string& 
 
 const Operation& SimCluster::reset_size(std::string_view name) {
   auto& operation = new_operation(name, OpKind::reset_size, {}, {}, true);
-  node(name).submit(event::ResetClusterSize{operation.token});
+  node(name).submit(event::submitted(operation.token, request::ResetClusterSize{}));
   return operation;
 }
 
 const Operation& SimCluster::forget(std::string_view name, const std::string& lost) {
   auto& operation = new_operation(name, OpKind::forget, {lost}, {}, true);
-  node(name).submit(event::ForgetNode{operation.token, lost});
+  node(name).submit(event::submitted(operation.token, request::Forget{lost}));
   return operation;
 }
 
 const Operation& SimCluster::operate(std::string_view name, event::OperatorAction what) {
   auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
-  node(name).submit(event::Operate{operation.token, what});
+  node(name).submit(event::submitted(operation.token, request::Operate{what}));
   return operation;
 }
 
@@ -275,7 +275,7 @@ const Operation& SimCluster::leave(std::string_view name) {
   note("leave " + std::string(name));
   auto& target = node(name);
   auto& operation = new_operation(name, OpKind::leave, {}, target.config().drain_timeout, true);
-  target.submit(event::LeaveCluster{operation.token});
+  target.submit(event::submitted(operation.token, request::Leave{}));
   return operation;
 }
 

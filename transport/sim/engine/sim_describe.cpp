@@ -70,6 +70,10 @@ struct EventText {
   std::string operator()(const event::SendRefused& e) {
     return fmt::format("link {} refused a frame", e.link);
   }
+  template <class R>
+  std::string operator()(const event::Submitted<R>& e) {
+    return fmt::format("{} #{}", R::kTraits.verb, e.token);
+  }
   std::string operator()(const event::TimerDue&) { return "timer"; }
   std::string operator()(const event::StartChildren& e) {
     return fmt::format("{} #{} {}", e.options.ensure ? "ensure" : "start", e.token, ids_of(e.specs));
@@ -102,7 +106,7 @@ struct EventText {
     return fmt::format("broadcast {} {}({})", e.tag, e.message, e.body);
   }
   std::string operator()(const event::Operate& e) {
-    static constexpr std::array kNames = {"freeze", "unfreeze", "drain", "undrain"};
+    static constexpr std::array kNames = {"freeze", "unfreeze", "drain", "undrain", "apply_files"};
     return fmt::format("{} #{}", kNames.at(static_cast<std::size_t>(e.what)), e.token);
   }
   std::string operator()(const event::LockQueue& e) {

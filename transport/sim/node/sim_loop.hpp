@@ -8,7 +8,6 @@
 
 #include "core/protocol/event.hpp"
 #include "transport/sim/machine/sim_faults.hpp"
-#include "transport/sim/node/sim_clock.hpp"
 #include "transport/sim/node/sim_process.hpp"
 
 namespace processhub::sim {

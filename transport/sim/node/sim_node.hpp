@@ -17,7 +17,6 @@
 #include "transport/sim/machine/sim_store.hpp"
 #include "transport/sim/node/core_port.hpp"
 #include "transport/sim/node/sim_client.hpp"
-#include "transport/sim/node/sim_clock.hpp"
 #include "transport/sim/node/sim_loop.hpp"
 #include "transport/sim/node/sim_process.hpp"
 #include "transport/sim/node/sim_views.hpp"

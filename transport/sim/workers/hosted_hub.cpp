@@ -20,43 +20,45 @@ void HostedHub::ask(Event event, Then<T> then) {
 }
 
 void HostedHub::start_children(std::vector<ChildSpec> specs, StartOptions options, Then<StartResult> then) {
-  ask<effect::CompleteStart, StartResult>(event::StartChildren{0, std::move(specs), std::move(options)},
-                                          std::move(then));
+  ask<effect::CompleteStart, StartResult>(
+      event::submitted(0, request::Start{std::move(specs), std::move(options)}), std::move(then));
 }
 void HostedHub::stop_children(StopBy by, std::vector<std::string> values, StopOptions options,
                               Then<StopResult> then) {
-  ask<effect::CompleteStop, StopResult>(event::StopChildren{0, by, std::move(values), options},
+  ask<effect::CompleteStop, StopResult>(event::submitted(0, request::Stop{by, std::move(values), options}),
                                         std::move(then));
 }
 void HostedHub::migrate(std::string id, std::string node, ms timeout, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::MigrateChild{0, std::move(id), std::move(node), timeout},
-                                  std::move(then));
+  ask<effect::CompleteVoid, void>(
+      event::submitted(0, request::Migrate{std::move(id), std::move(node), timeout}), std::move(then));
 }
 void HostedHub::update_metadata(std::string id, Metadata metadata, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::UpdateMetadata{0, std::move(id), std::move(metadata)},
-                                  std::move(then));
+  ask<effect::CompleteVoid, void>(
+      event::submitted(0, request::UpdateMetadata{std::move(id), std::move(metadata)}), std::move(then));
 }
 void HostedHub::restart_child(std::string id, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::RestartChild{0, std::move(id)}, std::move(then));
+  ask<effect::CompleteVoid, void>(event::submitted(0, request::Restart{std::move(id)}), std::move(then));
 }
 void HostedHub::join(std::string endpoint, ms timeout, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::JoinCluster{0, std::move(endpoint), timeout}, std::move(then));
+  ask<effect::CompleteVoid, void>(event::submitted(0, request::Join{std::move(endpoint), timeout}),
+                                  std::move(then));
 }
 void HostedHub::forget(std::string node, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::ForgetNode{0, std::move(node)}, std::move(then));
+  ask<effect::CompleteVoid, void>(event::submitted(0, request::Forget{std::move(node)}), std::move(then));
 }
 void HostedHub::reset_cluster_size(Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::ResetClusterSize{}, std::move(then));
+  ask<effect::CompleteVoid, void>(event::submitted(0, request::ResetClusterSize{}), std::move(then));
 }
 void HostedHub::lock(std::string reason, int level, WhileLocked below, Then<std::uint64_t> then) {
   ask<effect::CompleteLock, std::uint64_t>(
-      event::LockQueue{0, std::move(reason), level, below == WhileLocked::discard}, std::move(then));
+      event::submitted(0, request::Lock{std::move(reason), level, below == WhileLocked::discard}),
+      std::move(then));
 }
 void HostedHub::unlock(std::uint64_t token, Then<void> then) {
-  ask<effect::CompleteVoid, void>(event::UnlockQueue{0, token}, std::move(then));
+  ask<effect::CompleteVoid, void>(event::submitted(0, request::Unlock{token}), std::move(then));
 }
 void HostedHub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
-  host_.tell(event::DispatchEvent{std::move(name), std::move(body), scope, priority, {}});
+  host_.tell(event::submitted(0, request::Dispatch{std::move(name), std::move(body), scope, priority}));
 }
 void HostedHub::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
   host_.tell(

@@ -7,12 +7,12 @@
 #include <cerrno>
 #include <chrono>
 #include <map>
-#include <mutex>
 #include <system_error>
 #include <thread>
 #include <utility>
 #include <vector>
 
+#include "core/base/mutex.hpp"
 #include "transport/zmq/sockets/signals_blocked.hpp"
 #include "transport/zmq/sockets/unique_fd.hpp"
 
@@ -66,12 +66,12 @@ struct HostNames::Shared {
     bool asking = false;
     std::size_t turn = 0;
   };
-  std::mutex mutex{};
-  std::map<std::string, Name> names{};
-  int lookups = 0;
+  Mutex mutex{};
+  std::map<std::string, Name> names PH_GUARDED_BY(mutex){};
+  int lookups PH_GUARDED_BY(mutex) = 0;
 
   void answered(const std::string& host, HostAnswer answer) {
-    std::lock_guard lock(mutex);
+    const LockGuard lock(mutex);
     --lookups;
     auto& name = names[host];
     name.asking = false;
@@ -85,7 +85,7 @@ HostNames::HostNames() : shared_(std::make_shared<Shared>()) {}
 
 HostNames::Found HostNames::find(const std::string& host, const std::string& keep) {
   if (is_numeric(host)) return {host, {}, 1};
-  std::lock_guard lock(shared_->mutex);
+  const LockGuard lock(shared_->mutex);
   auto& name = shared_->names[host];
   const auto now = steady_clock::now();
   if (!name.asking && now - name.asked > kFresh && shared_->lookups < kMostLookups) {

@@ -8,7 +8,7 @@
 #include <charconv>
 #include <cstring>
 
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::zmq_detail {
 namespace {

@@ -87,12 +87,12 @@ ZapHandler::ZapHandler(zmq::context_t& context, AllowList allowed, std::function
 ZapHandler::~ZapHandler() { thread_.join(); }
 
 std::string ZapHandler::last_denied() const {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   return last_denied_;
 }
 
 AllowList::News ZapHandler::take_news() {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   has_news_.store(false, std::memory_order_relaxed);
   return std::exchange(news_, {});
 }
@@ -124,20 +124,20 @@ void ZapHandler::run() {
 }
 
 Principal ZapHandler::owner_of(const std::string& key) const {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   const auto owner = let_in_.find(key);
   return owner == let_in_.end() ? Principal() : owner->second;
 }
 
 void ZapHandler::note_let_in(const std::string& key, Principal owner) {
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   let_in_[key] = std::move(owner);
 }
 
 void ZapHandler::note_denied(const std::string& who, const std::string& why) {
   denied_.fetch_add(1, std::memory_order_relaxed);
   refusals_.add(who, "refused " + who + ": " + why);
-  std::lock_guard lock(mutex_);
+  const LockGuard lock(mutex_);
   last_denied_ = who;
 }
 
@@ -146,7 +146,7 @@ void ZapHandler::pass_on_news() {
   for (auto& line : refusals_.take()) fresh.notes.push_back(std::move(line));
   if (fresh.empty()) return;
   {
-    std::lock_guard lock(mutex_);
+    const LockGuard lock(mutex_);
     std::move(fresh.notes.begin(), fresh.notes.end(), std::back_inserter(news_.notes));
     for (const auto& key : fresh.added) news_.removed.erase(key);
     news_.removed.merge(fresh.removed);

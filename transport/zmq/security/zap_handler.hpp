@@ -6,12 +6,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <mutex>
 #include <string>
 #include <thread>
 #include <zmq.hpp>
 
 #include "core/api/rights.hpp"
+#include "core/base/mutex.hpp"
 #include "transport/zmq/security/allow_list.hpp"
 #include "transport/zmq/sockets/repeats.hpp"
 
@@ -49,10 +49,10 @@ class ZapHandler {
   const std::function<void()> on_news_;
   std::atomic<std::uint64_t> denied_{0};
   std::atomic<bool> has_news_{false};
-  mutable std::mutex mutex_{};
-  std::string last_denied_{};
-  AllowList::News news_{};
-  std::map<std::string, Principal> let_in_{};  ///< by key
+  mutable Mutex mutex_{};
+  std::string last_denied_ PH_GUARDED_BY(mutex_){};
+  AllowList::News news_ PH_GUARDED_BY(mutex_){};
+  std::map<std::string, Principal> let_in_ PH_GUARDED_BY(mutex_){};  ///< by key
   std::thread thread_{};
 };
 

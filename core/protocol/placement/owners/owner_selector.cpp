@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "core/base/hash.hpp"
-#include "core/base/text/shortened.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 

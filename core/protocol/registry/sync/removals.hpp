@@ -3,13 +3,38 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
+#include <vector>
 
+#include "core/base/containers.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/seen_set.hpp"
-#include "core/protocol/registry/sync/missing_dots.hpp"
 #include "core/protocol/wire/messages.hpp"
+#include "processhub/ids.hpp"
 
 namespace processhub::protocol {
+
+/// The children that live on one node and that another lacks, to be gone through in slices. They
+/// are found range by range, so the work is that of the difference, however many children both have.
+class MissingDots {
+ public:
+  MissingDots() = default;
+  /// Those of `these` that do not live there.
+  MissingDots(const std::vector<LiveDots>& these, const std::vector<LiveDots>& there);
+  /// Those of `these` that were never seen there.
+  MissingDots(const std::vector<LiveDots>& these, const std::vector<SeenDots>& there);
+
+  bool empty() const { return ranges_.empty(); }
+  /// The next one, in order of origin and counter.
+  Uid take();
+
+ private:
+  struct Range {
+    Uid next{};
+    std::uint64_t last = 0;
+  };
+  Fifo<Range> ranges_{};
+};
 
 class Removals {
  public:

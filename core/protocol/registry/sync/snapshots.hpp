@@ -11,9 +11,9 @@
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/publications.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/sync/missing_dots.hpp"
 #include "core/protocol/registry/sync/own_changes.hpp"
 #include "core/protocol/registry/sync/registry_sync_events.hpp"
+#include "core/protocol/registry/sync/removals.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

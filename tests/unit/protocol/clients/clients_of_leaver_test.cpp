@@ -31,7 +31,7 @@ struct Leaver {
 
   Leaver() { core.start(Time(0), fx); }
 
-  void leave(Time now) { core.step(now, event::LeaveCluster{1}, fx); }
+  void leave(Time now) { core.step(now, event::submitted(1, request::Leave{}), fx); }
 
   void run(Time now) {
     core.run(now, fx);

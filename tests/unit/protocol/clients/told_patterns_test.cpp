@@ -1,4 +1,4 @@
-#include "core/protocol/clients/told_patterns.hpp"
+#include "core/protocol/clients/heard_topics.hpp"
 
 #include <doctest/doctest.h>
 

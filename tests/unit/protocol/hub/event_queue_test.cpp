@@ -7,7 +7,9 @@ namespace {
 
 using std::chrono::seconds;
 
-Event named(const std::string& name) { return event::DispatchEvent{name, {}, Scope::local, 0}; }
+Event named(const std::string& name) {
+  return event::submitted(0, request::Dispatch{name, {}, Scope::local, 0});
+}
 
 std::string next(EventQueue& q) {
   auto item = q.pop();
@@ -58,8 +60,8 @@ TEST_CASE("some events can be taken out while they wait, the others stay in orde
   EventQueue q;
   q.lock(EventQueue::Holder::user, "waits", kLockedLevel, Time{0});
   q.push(0, named("a"), Time{0});
-  q.push(5, event::StartChildren{}, Time{0});
-  q.push(0, event::StartChildren{}, Time{0});
+  q.push(5, event::submitted(0, request::Start{}), Time{0});
+  q.push(0, event::submitted(0, request::Start{}), Time{0});
   q.push(0, named("b"), Time{0});
   const auto starts = q.take_if([](const Event& e) { return holds_alternative<event::StartChildren>(e); });
   CHECK(starts.size() == 2);

@@ -81,7 +81,7 @@ TEST_CASE("slices: thousands of starts and stops in one call never make one run(
   Driven hub;
   hub.settle();
   hub.longest = 0;
-  hub.core.step(hub.now, event::StartChildren{1, specs(), {}}, hub.fx);
+  hub.core.step(hub.now, event::submitted(1, request::Start{specs(), {}}), hub.fx);
   CHECK(hub.settle() >= kChildren / kSlice);
   REQUIRE(hub.started);
   CHECK(hub.started->status == CallStatus::ok);
@@ -90,7 +90,7 @@ TEST_CASE("slices: thousands of starts and stops in one call never make one run(
   CHECK(hub.longest <= 3 * kSlice);  // begun, started and answered in the same run at most
 
   hub.longest = 0;
-  hub.core.step(hub.now, event::StopChildren{2, event::Select::tag, {"all"}, {}}, hub.fx);
+  hub.core.step(hub.now, event::submitted(2, request::Stop{event::Select::tag, {"all"}, {}}), hub.fx);
   CHECK(hub.settle() >= kChildren / kSlice);
   REQUIRE(hub.stopped);
   CHECK(hub.stopped->children.size() == kChildren);
@@ -112,7 +112,7 @@ TEST_CASE("slices: a call that times out is undone in slices, too") {
   hub.settle();
   StartOptions options;
   options.timeout = std::chrono::milliseconds(50);
-  hub.core.step(hub.now, event::StartChildren{1, specs(), options}, hub.fx);
+  hub.core.step(hub.now, event::submitted(1, request::Start{specs(), options}), hub.fx);
   for (hub.more = true; hub.more;) hub.run();  // no worker ever comes up
   hub.longest = 0;
   hub.now += std::chrono::seconds(1);
@@ -130,9 +130,10 @@ TEST_CASE("slices: a call that times out is undone in slices, too") {
 
 TEST_CASE("slices: a stop by prefix whose time ends before it has looked at all children is no success") {
   Driven hub;
-  hub.core.step(hub.now, event::StartChildren{1, specs(), {}}, hub.fx);
+  hub.core.step(hub.now, event::submitted(1, request::Start{specs(), {}}), hub.fx);
   hub.settle();
-  hub.core.step(hub.now, event::StopChildren{2, event::Select::prefix, {"child-4999"}, {}}, hub.fx);
+  hub.core.step(hub.now, event::submitted(2, request::Stop{event::Select::prefix, {"child-4999"}, {}}),
+                hub.fx);
   hub.run();
   hub.now += StopOptions().timeout;
   hub.settle();

@@ -1,9 +1,7 @@
 // When a call is sent again, and what its last error may say.
-#include "core/protocol/messaging/call_retry.hpp"
+#include "core/protocol/messaging/call_limits.hpp"
 
 #include <doctest/doctest.h>
-
-#include "core/protocol/messaging/call_deaths.hpp"
 
 namespace call_retry_test {
 

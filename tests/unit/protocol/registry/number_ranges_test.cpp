@@ -1,4 +1,4 @@
-#include "core/protocol/registry/number_ranges.hpp"
+#include "core/protocol/registry/seen_set.hpp"
 
 #include <doctest/doctest.h>
 

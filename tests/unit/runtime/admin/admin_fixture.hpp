@@ -18,17 +18,59 @@ using namespace std::chrono_literals;
 /// A hub that remembers what it was asked and answers what it was told to.
 class FakeHub final : public AdminHub {
  public:
-  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options) override {
-    started = std::move(specs);
-    start_options = options;
-    return Future<StartResult>(start_result);
+  Result<void> submit(request::Any request, runtime::Answer answer) override {
+    visit(
+        [&]<class R>(R& one) {
+          if constexpr (!std::is_same_v<R, request::Dispatch>)
+            std::get<Promise<typename R::Answer>>(answer).complete(carry_out(one));
+        },
+        request);
+    return {};
   }
-  Future<StopResult> stop_children(protocol::event::Select s, std::vector<std::string> values,
-                                   StopOptions) override {
-    select = s;
-    stopped = std::move(values);
-    return Future<StopResult>(StopResult{CallStatus::ok, {{"c1", {"a"}, {}}}});
+  Result<StartResult> carry_out(request::Start& start) {
+    started = std::move(start.specs);
+    start_options = start.options;
+    return start_result;
   }
+  Result<StopResult> carry_out(request::Stop& stop) {
+    select = stop.select;
+    stopped = std::move(stop.values);
+    return StopResult{CallStatus::ok, {{"c1", {"a"}, {}}}};
+  }
+  Result<void> carry_out(request::Join& join) {
+    return noted({{"endpoint", join.endpoint}, {"ms", join.timeout.count()}});
+  }
+  Result<void> carry_out(request::Migrate& move) {
+    return noted({{"id", move.id}, {"node", move.node}, {"ms", move.timeout.count()}});
+  }
+  Result<void> carry_out(request::ResetClusterSize&) { return noted("reset"); }
+  Result<void> carry_out(request::Forget& forget) { return noted("forget " + forget.node); }
+  Result<void> carry_out(request::Unlock& unlock) { return noted(unlock.lock); }
+  Result<void> carry_out(request::UpdateMetadata& update) {
+    child.spec.metadata = std::move(update.metadata);
+    return {};
+  }
+  Result<void> carry_out(request::Restart& restart) {
+    restarted.push_back(std::move(restart.id));
+    return restart_result;
+  }
+  Result<void> carry_out(request::Operate& operate) {
+    operated.push_back(operate.what);
+    return {};
+  }
+  Result<std::uint64_t> carry_out(request::Lock& lock) {
+    asked = Json{{"reason", lock.reason}, {"level", lock.level}};
+    return 7;
+  }
+  template <class R>
+  Result<void> carry_out(R&) {
+    return noted(R::kTraits.verb);
+  }
+  Result<void> noted(Json what) {
+    asked = std::move(what);
+    return restart_result;
+  }
+
   Future<Bytes> call_raw(std::string_view, std::string_view message, Bytes body,
                          std::chrono::milliseconds timeout, bool named) override {
     asked = Json{
@@ -36,33 +78,8 @@ class FakeHub final : public AdminHub {
     return Future<Bytes>(call_result);
   }
   Result<void> cast_raw(std::string_view, std::string_view, Bytes) override { return cast_result; }
-  Result<void> dispatch(std::string, Bytes, Scope, int) override { return cast_result; }
-  Future<void> join(std::string endpoint, std::chrono::milliseconds timeout) override {
-    asked = Json{{"endpoint", endpoint}, {"ms", timeout.count()}};
-    return Future<void>(restart_result);
-  }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return parent == child.spec.parent ? std::vector{child} : std::vector<ChildInfo>{};
-  }
-  Future<void> update_metadata(std::string, Metadata m) override {
-    child.spec.metadata = std::move(m);
-    return Future<void>(Result<void>());
-  }
-  Future<void> migrate(std::string id, std::string node, std::chrono::milliseconds timeout) override {
-    asked = Json{{"id", id}, {"node", node}, {"ms", timeout.count()}};
-    return Future<void>(restart_result);
-  }
-  Future<void> reset_cluster_size() override {
-    asked = "reset";
-    return Future<void>(restart_result);
-  }
-  Future<void> forget(std::string node) override {
-    asked = "forget " + node;
-    return Future<void>(restart_result);
-  }
-  Future<void> restart_child(std::string id) override {
-    restarted.push_back(std::move(id));
-    return Future<void>(restart_result);
   }
   std::optional<ChildInfo> lookup(std::string_view id) const override {
     return id == child.spec.id ? std::optional(child) : std::nullopt;
@@ -98,18 +115,6 @@ class FakeHub final : public AdminHub {
   Metrics metrics() const override { return {NodeId::of("a", 5), "orders", {}, {}}; }
   const Journal& journal() const override { return events; }
   Tap& tap() override { return messages; }
-  Future<void> operate(protocol::event::OperatorAction what) override {
-    operated.push_back(what);
-    return Future<void>(Result<void>());
-  }
-  Future<std::uint64_t> lock(std::string reason, int level, WhileLocked) override {
-    asked = Json{{"reason", reason}, {"level", level}};
-    return Future<std::uint64_t>(Result<std::uint64_t>(7));
-  }
-  Future<void> unlock(std::uint64_t token) override {
-    asked = token;
-    return Future<void>(Result<void>());
-  }
 
   const std::vector<std::string>& masked() const override { return hidden; }
   void note_change(Change change) override { changes.push_back(std::move(change)); }

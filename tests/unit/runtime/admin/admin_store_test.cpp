@@ -1,5 +1,5 @@
 // What an export reads of a store.
-#include "core/runtime/admin/admin_store.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 
 #include <doctest/doctest.h>
 
@@ -19,7 +19,7 @@ namespace processhub::admin_store_test {
 namespace {
 
 using runtime::admin_test::FakeHub;
-using Json = runtime::Json;
+using Json = processhub::Json;
 
 struct Drawer {
   std::int64_t total = 0;
@@ -92,8 +92,9 @@ TEST_CASE("export: children that have ended are left out, wherever they stand in
     std::string exported;
     std::string after;
     for (bool more = true; more;) {
-      runtime::Json page;
-      runtime::read_records(hub, after, 2, [&](const auto& answer) { page = runtime::json_of(answer.body); });
+      processhub::Json page;
+      runtime::read_records(hub, after, 2,
+                            [&](const auto& answer) { page = processhub::json_of(answer.body); });
       more = page.at("more");
       REQUIRE((!more || !page.at("children").empty()));
       for (const auto& child : page.at("children")) {
@@ -170,7 +171,7 @@ TEST_CASE("import: a reminder that its handler would refuse is found before anyt
     return found.is_null() ? std::string() : found.at("error").get<std::string>();
   };
   CHECK(mistake("bill", {{"cents", 5}}).empty());
-  CHECK(mistake("bill", runtime::json_of(detail::encode_labelled(Bill{5}))).empty());
+  CHECK(mistake("bill", processhub::json_of(detail::encode_labelled(Bill{5}))).empty());
   CHECK(mistake("blil", {{"cents", 5}}) == "reminders: the class has no handler for 'blil'");
   CHECK(mistake("bill", {{"cnets", 5}}).ends_with("unknown field 'cnets'; there are: cents"));
   CHECK(mistake("bill", Json::array({"five"})).starts_with("reminder 'r': payload does not fit"));

@@ -1,4 +1,4 @@
-#include "core/base/spin_lock.hpp"
+#include "core/base/spin.hpp"
 
 #include <doctest/doctest.h>
 

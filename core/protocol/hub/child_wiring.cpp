@@ -1,0 +1,143 @@
+#include "core/protocol/hub/child_wiring.hpp"
+
+#include <algorithm>
+
+namespace processhub::protocol {
+
+void ChildWiring::on_peer_complete(NodeId) {
+  hub_.own.settlement.note_change();
+  if (hub_.ctx.gossips()) hub_.gossiping.on_repaired(hub_.own.announcer.heartbeat());
+  hub_.membership.check_joined();
+  if (hub_.placement.settled()) hub_.placement.recheck();
+}
+
+void ChildWiring::on_quarantined(const Child& child, bool was_up) {
+  const std::string id = child.spec->spec.id;
+  hub_.ctx.hook(hook::ChildFailed{id, child.value->why});
+  hub_.families.on_crashed(id, was_up);
+}
+
+void ChildWiring::on_child_changed(Child& child) {
+  hub_.own.settlement.note_change();
+  // One that is only prepared has no row that would keep the child's record until its turn comes.
+  if (!child.spec && hub_.supervisor.is_prepared(child.uid))
+    hub_.supervisor.stop(child.uid, StopReason::user);
+  hub_.quarantine.on_child_changed(child);
+  hub_.placement.enqueue(child);
+  if (hub_.requests.waits_for(child)) hub_.requests.on_child_changed(child);
+  hub_.calls.on_child_changed(child);
+  hub_.followers.on_child_changed(child);
+  pass_on_place(child);
+}
+
+/// What it had of reliable messages follows it: on the way there it may have changed owners.
+void ChildWiring::pass_on_place(const Child& child) {
+  if (!hub_.topics.keeps_place_of(child.uid) || !child.spec) return;
+  if (const auto* local = hub_.supervisor.find(child.uid); local != nullptr && !local->follows()) return;
+  if (const auto to = next_place(child); to != hub_.ctx.self()) hub_.topics.on_elsewhere(child.uid, to);
+}
+
+/// Where a child that has ended here runs next, as far as is known. Of a durable one only the active instance
+/// subscribes.
+NodeId ChildWiring::next_place(const Child& child) const {
+  const bool stays = child.has_owner(hub_.ctx.self()) && !child.durable();
+  return child.owners().empty() || stays ? hub_.ctx.self() : child.owners()[0];
+}
+
+void ChildWiring::on_running(const LocalChild& child) {
+  if (hub_.supervisor.is_prepared(child.uid)) return hub_.handover.on_prepared(child);  // as a successor
+  if (child.unseen && child.restarts == 0)
+    if (!child.spec->spec.kind->quiet)
+      hub_.ctx.note(LogPart::children, LogLevel::info, "started", child.spec->spec.id);
+  hub_.placement.on_started(child);
+  hub_.restarts.end(child.uid, {});
+}
+
+void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage> leftovers) {
+  auto* known = hub_.registry.find(child.uid);
+  bool removed = known == nullptr || !known->spec;
+  if (removed && child.stop_reason == StopReason::user)
+    hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
+  hub_.handover.forget(child.uid);
+  hub_.topics.on_gone(child.uid, removed ? NodeId() : next_place(*known));
+  hub_.restarts.end(child.uid, Error{ErrorCode::stopped, "stopped before it ran again"});
+  hub_.placement.on_ended(child.uid, child.spec->spec.id, !removed);
+  if (!removed) hub_.placement.enqueue(*known);  // one that was only prepared has no row that changes
+  const bool durable = child.spec->spec.kind->durable;
+  // Passed on they are casts, and whoever goes on may have had them as publications.
+  if (durable || child.stop_reason == StopReason::conflict)
+    std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic != nullptr; });
+  if (leftovers.empty()) return;
+  const bool has_heir = durable && hub_.statics.is_wanted(child.spec->spec.id);
+  hub_.calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);
+}
+
+void ChildWiring::on_undelivered(std::vector<PostedMessage> messages, const std::string& id) {
+  hub_.calls.reroute(std::move(messages), id, hub_.registry.winner(id) == nullptr);
+}
+
+void ChildWiring::on_start_failed(const LocalChild& child, const std::string& why) {
+  if (!child.spec->spec.kind->quiet)
+    hub_.ctx.note(LogPart::children, LogLevel::error, "did not start (" + why + ")", child.spec->spec.id);
+  auto origin = child.uid.origin;
+  if (origin == hub_.ctx.self()) {
+    hub_.requests.on_start_failed(child.uid, why);
+  } else {
+    hub_.links.send(origin, Lane::control, StartFailed{child.uid, why});
+  }
+  // Nobody waits for it any more (its request ended, or it is a static child): it shows as failed.
+  auto* known = hub_.registry.find(child.uid);
+  if (known != nullptr && known->spec && !(origin != hub_.ctx.self() && hub_.membership.is_up(origin)))
+    on_failed(child, why);
+}
+
+void ChildWiring::on_failed(const LocalChild& child, const std::string& why) {
+  mark_failed(child.uid, child.spec->spec.id, why, child.durable() && child.start_failed);
+}
+
+void ChildWiring::on_restless(const LocalChild& child) {
+  hub_.ctx.note(LogPart::moves, LogLevel::info, "moves later, it waits for answers of its own",
+                child.spec->spec.id);
+  if (auto* known = hub_.registry.find(child.uid)) hub_.placement.enqueue(*known);
+}
+
+void ChildWiring::mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start) {
+  hub_.ctx.hook(hook::ChildFailed{id, why});
+  hub_.restarts.end(uid, Error{ErrorCode::start_failed, why});
+  auto* known = hub_.registry.find(uid);
+  if (known == nullptr) return;
+  auto value = known->value->next(hub_.ctx.self());
+  value.failed = true;
+  value.why = why;
+  value.failed_at = in_start ? hub_.ctx.self() : NodeId();
+  hub_.registry_sync.set_value(uid, value);
+}
+
+void ChildWiring::on_finished(const LocalChild& child) {
+  auto* known = hub_.registry.find(child.uid);
+  if (known == nullptr || !known->spec) return;
+  const std::string id = known->spec->spec.id;
+  hub_.durables.stopped().add(id, hub_.ctx.now);
+  if (!hub_.registry.parents().contains(id)) return remove_child(*known);
+  hub_.supervisor.await_removal(*hub_.supervisor.find(child.uid));
+  hub_.requests.end_family(id);
+}
+
+/// A stop may have waited for that.
+void ChildWiring::on_erased(const Uid& uid) {
+  if (auto* child = hub_.registry.find(uid); child != nullptr && hub_.requests.waits_for(*child))
+    hub_.requests.on_child_changed(*child);
+}
+
+void ChildWiring::on_looked_for(const std::vector<std::string>& ids) {
+  if (!ids.empty()) hub_.statics.look_again(ids);
+  for (const auto& id : ids) hub_.calls.look_again(id);
+  hub_.requests.on_looked_for();
+}
+
+void ChildWiring::remove_child(Child& child) {
+  if (child.spec) hub_.statics.on_removed(child.spec->spec.id);
+  hub_.registry_sync.remove_spec(child.uid);
+}
+
+}  // namespace processhub::protocol

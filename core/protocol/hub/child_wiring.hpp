@@ -1,0 +1,110 @@
+// ChildWiring: passes what one part reports about a child to the parts that must react. It has no state. Loop
+// thread.
+#pragma once
+
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/protocol/hub/parts.hpp"
+
+namespace processhub::protocol {
+
+class ChildWiring final : public ChildEvents {
+ public:
+  explicit ChildWiring(Parts& hub) : hub_(hub) {}
+
+  void mark_failed(const Uid& uid, const std::string& id, const std::string& why, bool in_start = false);
+  void pass_on_place(const Child& child);
+
+  // -- Registry::Listener
+  void on_child_changed(Child& child) override;
+  void on_child_going(const Child& child) override {
+    hub_.placement.on_child_going(child);
+    hub_.durables.on_going(child);
+  }
+  // -- RegistrySyncEvents
+  void on_spec_added(Child& child) override {
+    hub_.quarantine.on_spec_added(child);
+    hub_.placement.on_spec_added(child);
+  }
+  void on_removing(const Child& child) override { hub_.durables.on_removing(child); }
+  void on_acknowledged(NodeId, std::uint64_t) override { hub_.requests.on_acknowledged(); }
+  void on_static(const StaticValue& value) override { hub_.statics.merge(value); }
+  std::vector<StaticValue> statics_after(const std::string& id, std::size_t most) override {
+    return hub_.statics.values_after(id, most);
+  }
+  std::uint64_t static_digest() override { return hub_.statics.digest(); }
+  std::uint64_t spec_digest() override { return hub_.own.announcer.spec_digest(); }
+  void on_peer_complete(NodeId peer) override;
+  // -- SupervisorEvents
+  void on_running(const LocalChild& child) override;
+  void on_stopped(const LocalChild& child, std::vector<PostedMessage> leftovers) override;
+  void on_start_failed(const LocalChild& child, const std::string& why) override;
+  void on_failed(const LocalChild& child, const std::string& why) override;
+  void on_crashed(const LocalChild& child, bool was_up) override {
+    hub_.families.on_crashed(child.spec->spec.id, was_up);
+  }
+  void on_finished(const LocalChild& child) override;
+  void on_undelivered(std::vector<PostedMessage> messages, const std::string& id) override;
+  void on_displaced(const LocalChild& child, const event::WorkerDown& down) override {
+    hub_.durables.on_displaced(child, down);
+  }
+  void on_frozen(const LocalChild& child, event::WorkerFrozen& frozen) override {
+    hub_.handover.on_frozen(child, frozen);
+  }
+  void on_thawed(const LocalChild& child) override { hub_.topics.on_worker_up(child.serial); }
+  void on_restless(const LocalChild& child) override;
+  void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) override {
+    hub_.handover.on_freeze_failed(child, answer);
+  }
+  void on_prepared(const LocalChild& child) override { hub_.handover.on_prepared(child); }
+  void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) override {
+    hub_.handover.on_prepare_failed(child, why, state_refused);
+  }
+  // -- QuarantineEvents
+  void on_quarantined(const Child& child, bool was_up) override;
+  // -- HandoverEvents
+  void on_handover_step(Child& child) override { hub_.placement.enqueue(child); }
+  void forward_held(const LocalChild& child, NodeId to) override {
+    hub_.topics.hand_over(child, to);
+    hub_.calls.forward(child.spec->spec.id, to);
+  }
+  void on_stays(const Uid& uid) override { hub_.placement.on_stays(uid); }
+  bool may_stay(const Uid& uid) const override { return hub_.placement.facts().may_stay(uid); }
+  bool may_go_on(const Uid& uid) const override { return hub_.placement.facts().may_go_on(uid); }
+  bool tables_current() override { return hub_.registry_sync.tables_current(); }
+  // -- PlacementEvents
+  void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
+  void on_redistribution_end() override { hub_.own.redistribution.end(); }
+  void remove_child(Child& child) override;
+  void on_taken_over(const Child& child) override {
+    const bool from_store = child.durable() && child.entries().empty();  // all nodes had ended
+    if (!from_store) hub_.families.on_crashed(child.spec->spec.id, true);
+  }
+  void on_durable_rivals(const Child& winner, const Child& loser) override {
+    hub_.durables.judge_rivals(winner, loser);
+  }
+  bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
+  void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
+  // -- DurableEvents
+  void on_erased(const Uid& uid) override;
+  void on_edit_stored() override { hub_.requests.on_acknowledged(); }
+  void on_stopped_before(const ChildSpec& spec, NodeId by) override {
+    hub_.statics.on_stopped_before(spec, by);
+  }
+  void on_store_read() override {
+    hub_.own.settlement.note_change();
+    hub_.statics.look_again();
+  }
+  void on_looked_for(const std::vector<std::string>& ids) override;
+  bool runs_children() const override { return !hub_.quorum.lost(); }
+  void on_store_reach(StoreReach reach) override { hub_.membership.set_store_reach(reach); }
+
+ private:
+  NodeId next_place(const Child& child) const;
+
+  Parts& hub_;
+};
+
+}  // namespace processhub::protocol

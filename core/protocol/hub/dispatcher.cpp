@@ -1,0 +1,139 @@
+#include "core/protocol/hub/dispatcher.hpp"
+
+#include <algorithm>
+
+#include "core/base/hash.hpp"
+
+namespace processhub::protocol {
+
+void Dispatcher::handle_now(Event& event) {
+  visit([&](auto& e) { on(e); }, event);
+}
+
+void Dispatcher::handle(NodeId from, Message& message) {
+  visit([&](auto& m) { on(from, m); }, message);
+}
+
+void Dispatcher::handle(Event&& event) {
+  if (!Commands::is_command(event)) return handle_now(event);
+  if (hub_.own.departure.over())
+    return hub_.own.commands.refuse(event, {ErrorCode::stopped, "the hub has stopped"});
+  hub_.own.commands.take(std::move(event));
+}
+
+void Dispatcher::on(event::DispatchEvent& e) {
+  if (e.scope == Scope::global) {
+    // Over the sessions: an event is said once, and nobody would notice that it was lost. In the data lane,
+    // for it may be long; in one flow, for their order; a flood of casts leaves room for short ones.
+    const auto how = Sending::in_flow(0, Sending::kSpare);
+    const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};
+    for (auto peer : hub_.membership.up_peers())
+      if (!hub_.links.send(peer, Lane::data, news, how) && hub_.links.has_session(peer))
+        hub_.ctx.log(
+            LogPart::links, LogLevel::warn,
+            "the event '" + e.name + "' does not reach " + peer.str() + ": link_ring_bytes wait for it");
+  }
+  hub_.ctx.emit(effect::UserEvent{std::move(e.name), e.from ? e.from : hub_.ctx.self(), std::move(e.body)});
+}
+
+void Dispatcher::on(event::LoadMeasured& e) {
+  hub_.balancer.on(e);
+  if (hub_.balancer.take_round()) hub_.placement.rebalance();
+}
+
+void Dispatcher::on(event::Undelivered& e) {
+  if (!e.message.topic) return hub_.supervisor.on(e);
+  hub_.topics.on_undelivered(e);
+}
+
+void Dispatcher::on(event::SubscribeTopic& e) {
+  hub_.topics.on(e, e.kind == SubscriberKind::worker ? hub_.supervisor.find_serial(e.key) : nullptr);
+}
+
+void Dispatcher::on(event::RestartChild& e) {
+  const auto* child = hub_.registry.winner(e.id);
+  if (child == nullptr || child->value->failed || !hub_.supervisor.restart(child->uid))
+    return hub_.requests.on(std::move(e));
+  hub_.restarts.add(child->uid, e.token, child->durable());
+}
+
+void Dispatcher::on(event::StoreAnswered& e) {
+  if (const auto* save = std::get_if<store::Save>(&e.request)) return hub_.followers.on_saved(*save);
+  if (const auto* read = std::get_if<store::Read>(&e.request)) return hub_.followers.on_read(*read, e.answer);
+  if (std::holds_alternative<store::ReadNotes>(e.request)) return hub_.quarantine.on_read(e.answer.notes);
+  if (const auto* put = std::get_if<store::PutNote>(&e.request)) return hub_.quorum.on_stored(*put, e.answer);
+  hub_.durables.on(e);
+}
+
+void Dispatcher::on(event::CrashReported& e) {
+  hub_.quarantine.merge(std::move(e.mark));
+  hub_.quarantine.apply();
+}
+
+void Dispatcher::on(event::AdminAnswered& e) {
+  if (hub_.links.clients().give(e.client, AdminReply{e.request, e.code, std::move(e.body), hub_.ctx.now}) ||
+      e.too_long.empty())
+    return;
+  hub_.links.clients().send(e.client, AdminReply{e.request, e.too_long_code, std::move(e.too_long)});
+}
+
+void Dispatcher::on(NodeId from, SpecDelta& m) {
+  for (auto& mark : m.crashes) hub_.quarantine.merge(std::move(mark), from);
+  hub_.registry_sync.on(from, m);
+  hub_.quarantine.apply();
+}
+
+/// The node that it failed on leaves the rest to this one. No request waits for a child of a file, nor
+/// for a durable one that was late.
+void Dispatcher::on(NodeId, StartFailed& m) {
+  hub_.requests.on_start_failed(m.uid, m.why);
+  const auto* child = hub_.registry.find(m.uid);
+  if (child == nullptr || !child->spec || child->value->failed) return;
+  const auto goes_on = [](const Entry& e) { return e.listed() && e.state != InstanceState::failed; };
+  if (std::ranges::none_of(child->entries(), goes_on))
+    children_.mark_failed(m.uid, child->spec->spec.id, m.why);
+}
+
+void Dispatcher::take_publication(std::string_view in, NodeId by) {
+  auto type = take_preamble(in);
+  auto header = type == FrameType::publish ? take_publish_header(in) : std::nullopt;
+  auto from = header ? hub_.membership.find_hash(header->node) : std::nullopt;
+  if (!header || header->hub != hash64(hub_.ctx.config.hub_id) || (by && from != by)) {
+    ++hub_.ctx.stats.bad_frames;
+    return;
+  }
+  // Before the handshake, which brings what is in it, or after the end of its node.
+  if (!from || !hub_.membership.is_up(*from) || *from == hub_.ctx.self()) return;
+  if (!by) {
+    hub_.membership.on_published(*from);
+    hub_.hearing.on_published(*from, header->seq);
+  }
+  // Seen before, or a repair was quicker. That brings all but topics, which have numbers of their own.
+  const bool only_topics = !hub_.publications.received(*from, header->seq);
+  std::vector<Message> messages;
+  bool wants_ack = false;
+  bool has_heartbeat = false;
+  while (!in.empty()) {
+    auto part = take_part(in);
+    if (!part) {
+      ++hub_.ctx.stats.bad_frames;
+      break;
+    }
+    ++hub_.ctx.stats.messages_in;
+    wants_ack = wants_ack || part->kind == message_kind<SpecDelta>();
+    has_heartbeat = has_heartbeat || part->kind == message_kind<Heartbeat>();
+    if (only_topics && part->kind != message_kind<TopicNews>()) continue;
+    if (part->kind == message_kind<PublicationCopy>()) continue;  // nobody publishes one
+    if (auto m = decode_message(part->kind, part->body))
+      messages.push_back(std::move(*m));
+    else
+      ++hub_.ctx.stats.bad_frames;
+  }
+  if (!only_topics) hub_.registry_sync.on_publication(*from, wants_ack, has_heartbeat);
+  for (auto& m : messages) {
+    if (hub_.ctx.tap != nullptr) hub_.ctx.tap->note(tapped(Hop::received, *from, m));
+    handle(*from, m);
+  }
+}
+
+}  // namespace processhub::protocol

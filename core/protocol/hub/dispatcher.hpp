@@ -1,0 +1,168 @@
+// Dispatcher: hands each event of the driver and each message of a peer to the part that handles it. A type
+// without an overload does not compile. It has no state. Loop thread.
+#pragma once
+
+#include <string_view>
+#include <utility>
+
+#include "core/protocol/hub/child_wiring.hpp"
+
+namespace processhub::protocol {
+
+class Dispatcher {
+ public:
+  Dispatcher(Parts& hub, ChildWiring& children) : hub_(hub), children_(children) {}
+
+  /// A request that is subject to the queue's lock waits in the queue; anything else is handled now.
+  void handle(Event&& event);
+  /// Bypasses the queue.
+  void handle_now(Event& event);
+  void handle(NodeId from, Message& message);
+
+ private:
+  /// `by`: the node whose session brought a copy; no node: it arrived through the subscription.
+  void take_publication(std::string_view frame, NodeId by);
+
+  // -- events
+  void on(event::LinkFrame& e) { hub_.links.on(e); }
+  void on(event::RouteFrame& e) { hub_.links.on(e); }
+  void on(event::Publication& e) { take_publication(*e.frame, {}); }
+  void on(event::LinkUp& e) { hub_.links.on(e); }
+  void on(event::LinkDown& e) { hub_.links.on(e); }
+  void on(event::SendRefused& e) { hub_.links.on(e); }
+  void on(event::TimerDue&) {}
+  void on(event::StartChildren& e) { hub_.requests.on(std::move(e)); }
+  void on(event::StopChildren& e) { hub_.requests.on(std::move(e)); }
+  void on(event::UpdateMetadata& e) { hub_.requests.on(std::move(e)); }
+  void on(event::RestartChild& e);
+  void on(event::MigrateChild& e) { hub_.requests.on(std::move(e)); }
+  void on(event::JoinCluster& e) { hub_.membership.join(e); }
+  void on(event::ResetClusterSize& e) {
+    hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.quorum.reset_size()});
+  }
+  void on(event::ForgetNode& e) {
+    hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.membership.forget(e.node)});
+  }
+  void on(event::Operate& e) { hub_.own.maintenance.on(e); }
+  void on(event::CallChild& e) { hub_.calls.on(std::move(e)); }
+  void on(event::AdoptCall& e) { hub_.calls.on(std::move(e)); }
+  void on(event::CastChild& e) { hub_.calls.on(std::move(e)); }
+  void on(event::Broadcast& e) { hub_.calls.on(std::move(e)); }
+  void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
+  void on(event::SubscribeTopic& e);
+  void on(event::UnsubscribeTopic& e) { hub_.topics.on(e); }
+  void on(event::LockQueue& e) { hub_.own.commands.on(e); }
+  void on(event::UnlockQueue& e) { hub_.own.commands.on(e); }
+  void on(event::DispatchEvent& e);
+  void on(event::LeaveCluster& e) { hub_.own.departure.on(e); }
+  void on(event::WorkerUp& e) {
+    hub_.supervisor.on(e);
+    hub_.topics.on_worker_up(e.serial);
+  }
+  void on(event::RoleTaken& e) { hub_.supervisor.on(e); }
+  void on(event::WorkerFrozen& e) {
+    if (e.frozen) hub_.topics.on_worker_frozen(e.serial, e.leftovers);
+    hub_.supervisor.on(e);
+  }
+  void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
+  void on(event::WorkerDown& e) {
+    hub_.topics.on_worker_down(e.serial, e.leftovers);
+    hub_.supervisor.on(e);
+  }
+  void on(event::Undelivered& e);
+  void on(event::WorkerAnswer& e) { hub_.calls.on(std::move(e)); }
+  void on(event::CrashReported& e);
+  void on(event::LoadMeasured& e);
+  void on(event::StoreAnswered& e);
+  void on(event::AdminAnswered& e);
+  void on(event::ClientChange& e) {
+    for (const auto& id : e.ids) hub_.ctx.note(LogPart::clients, LogLevel::info, e.what, id);
+    if (auto line = hub_.ctx.tally.take_early(hub_.ctx.now, e.what)) hub_.ctx.emit(std::move(*line));
+  }
+
+  // -- messages
+  void on(NodeId from, Heartbeat& m) {
+    hub_.membership.on(from, m);
+    hub_.own.settlement.uncheck();
+  }
+  void on(NodeId from, SpecDelta& m);
+  void on(NodeId from, TableDelta& m) { hub_.registry_sync.on(from, m); }
+  void on(NodeId from, MemberNews& m) { hub_.own.last_words.on(from, m); }
+  void on(NodeId from, UserNews& m) {
+    auto dispatch = event::submitted(0, request::Dispatch{std::move(m.event), std::move(m.body), Scope::local,
+                                                          static_cast<int>(m.priority)});
+    dispatch.from = from;
+    handle(std::move(dispatch));
+  }
+  void on(NodeId from, Members& m) { hub_.membership.on(from, m); }
+  void on(NodeId from, Leaving& m) { hub_.own.last_words.on(from, m); }
+  void on(NodeId from, Farewell& m) { hub_.own.departure.on(from, m); }
+  void on(NodeId from, Probe& m) { hub_.membership.on(from, m); }
+  void on(NodeId from, ProbeReply& m) { hub_.membership.on(from, m); }
+  void on(NodeId from, PubAck& m) { hub_.registry_sync.on(from, m); }
+  void on(NodeId from, Pull& m) { hub_.registry_sync.on(from, m); }
+  void on(NodeId from, PullChunk& m) { hub_.registry_sync.on(from, m); }
+  void on(NodeId from, Reserve& m) { hub_.placement.on(from, m); }
+  void on(NodeId from, ReserveReply& m) { hub_.placement.on(from, m); }
+  void on(NodeId from, MoveRequest& m) { hub_.placement.on(from, m); }
+  void on(NodeId, StartFailed& m);
+  void on(NodeId from, CallRequest& m) { hub_.calls.on(from, std::move(m)); }
+  void on(NodeId from, CallReply& m) { hub_.calls.on(from, std::move(m)); }
+  void on(NodeId, AdminRequest&) {}
+  void on(NodeId, AdminReply&) {}
+  void on(NodeId from, Relay& m) { hub_.links.on(from, m); }
+  void on(NodeId from, Digests& m) {
+    if (hub_.gossiping.on(from, m, hub_.own.announcer.heartbeat())) hub_.own.announcer.want_heartbeat();
+  }
+  void on(NodeId from, Heard& m) { hub_.gossiping.on(from, m, hub_.own.announcer.heartbeat()); }
+  void on(NodeId, Rumours& m) {
+    hub_.gossiping.on(m);
+    hub_.own.settlement.uncheck();
+  }
+  void on(NodeId from, QuorumProbe& m) { hub_.quorum.on(from, m); }
+  void on(NodeId from, QuorumReply& m) { hub_.quorum.on(from, m); }
+  void on(NodeId from, SeatList& m) { hub_.quorum.on(from, m); }
+  void on(NodeId from, RollNews& m) { hub_.quorum.on(from, m); }
+  void on(NodeId from, SeatPrepare& m) { hub_.quorum.vote().on(from, m); }
+  void on(NodeId from, SeatPromise& m) { hub_.quorum.vote().on(from, m); }
+  void on(NodeId from, SeatAccept& m) { hub_.quorum.vote().on(from, m); }
+  void on(NodeId from, SeatAccepted& m) { hub_.quorum.vote().on(from, m); }
+
+  void on(NodeId from, OptionNews& m) { hub_.option_change.on(from, m); }
+  void on(NodeId from, HandoverState& m) { hub_.handover.on(from, m); }
+  void on(NodeId from, HandoverReady& m) { hub_.handover.on(from, m); }
+  void on(NodeId from, HandoverCommit& m) { hub_.handover.on(from, m); }
+  void on(NodeId from, HandoverAbort& m) { hub_.handover.on(from, m); }
+
+  void on(NodeId, RecordSaved& m) { hub_.followers.on(m); }
+  void on(NodeId, RecordsMissed& m) { hub_.followers.on(m); }
+
+  void on(NodeId from, LoadReport& m) { hub_.balancer.on(from, m); }
+  void on(NodeId from, LoadBoard& m) {
+    hub_.balancer.on(from, m);
+    hub_.requests.on_load_told(static_cast<std::uint32_t>(m.ask));
+  }
+  void on(NodeId from, LoadAsk& m) { hub_.balancer.on(from, m); }
+
+  void on(NodeId from, Deaf& m) { hub_.publications.on(from, m); }
+  void on(NodeId from, PublicationCopy& m) { take_publication(m.frame, from); }
+  void on(NodeId from, Declares& m) {
+    hub_.membership.on(from, m);
+    if (!m.more) hub_.statics.look_again();
+  }
+
+  void on(NodeId from, TopicNews& m) { hub_.topics.on(from, std::move(m)); }
+  void on(NodeId from, TopicMark& m) { hub_.topics.on(from, m); }
+  void on(NodeId from, TopicAsk& m) { hub_.topics.on(from, m); }
+  void on(NodeId from, TopicReplay& m) { hub_.topics.on(from, std::move(m)); }
+  void on(NodeId, TopicPlace& m) {
+    hub_.topics.on(m, hub_.supervisor.find(m.uid),
+                   [this](NodeId node) { return hub_.membership.is_up(node); });
+    if (const auto* child = hub_.registry.find(m.uid)) children_.pass_on_place(*child);
+  }
+
+  Parts& hub_;
+  ChildWiring& children_;
+};
+
+}  // namespace processhub::protocol

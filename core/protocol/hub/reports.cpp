@@ -1,0 +1,127 @@
+#include "core/protocol/hub/reports.hpp"
+
+#include <algorithm>
+
+namespace processhub::protocol {
+
+namespace {
+
+std::vector<std::string> names_of(const auto& nodes) {
+  std::vector<std::string> out;
+  for (const NodeId node : nodes) out.emplace_back(node.name());
+  return out;
+}
+
+ChildReport report_child(Parts& hub, const std::string& id) {
+  ChildReport out;
+  const auto* child = hub.registry.winner(id);
+  if (child == nullptr || !child->spec) return out;
+  out.known = true;
+  out.uid = child->uid.str();
+  out.origin = std::string(child->uid.origin.name());
+  out.first = names_of(child->spec->first);
+  out.owners = names_of(child->owners());
+  hub.owners.explain(*child, out);
+  if (child->value->placement) out.wish = std::string(child->value->placement.name());
+  out.epoch = child->highest_epoch();
+  if (child->value->failed) out.failure = child->value->why;
+  out.waits = hub.placement.facts().why_waiting(*child);
+  return out;
+}
+
+std::vector<PeerInfo> report_peers(Parts& hub) {
+  std::vector<PeerInfo> out;
+  const auto states = hub.membership.infos();
+  for (const auto& info : states) {
+    if (info.id == hub.ctx.self()) continue;
+    PeerInfo peer;
+    peer.id = info.id;
+    peer.state = std::string(to_string(info.state));
+    const auto& member = hub.membership.members().at(info.id);
+    peer.agrees = member.announced && member.last.view_digest == hub.membership.view_digest();
+    peer.silent = hub.ctx.now - member.last_heard;
+    peer.current = hub.registry_sync.table_current(info.id);
+    peer.table_digest = member.last.table_digest;
+    peer.spec_digest = member.last.spec_digest;
+    peer.publisher = member.record.pub;
+    out.push_back(std::move(peer));
+  }
+  return out;
+}
+
+}  // namespace
+
+ClusterSnapshot make_snapshot(Parts& hub) {
+  ClusterSnapshot s;
+  s.nodes = hub.membership.infos();
+  s.locked = hub.own.commands.level() >= kLockedLevel;
+  s.partitioned = hub.quorum.lost();
+  s.joined = hub.membership.joined();
+  s.children_local = hub.registry.table(hub.ctx.self()).listed;
+  s.children_total = hub.registry.live_count();
+  s.digest = hub.own.announcer.spec_digest();
+  for (const auto& [node, table] : hub.registry.tables())
+    if (hub.membership.is_up(node)) s.digest += table.digest;
+  return s;
+}
+
+void measure(Parts& hub) {
+  hub.own.commands.measure();
+  auto& m = hub.ctx.meters.now;
+  m.calls_open = hub.calls.open_calls();
+  m.messages_held = hub.calls.held();
+  m.moves_in = std::max(hub.placement.moves(), hub.handover.incoming());
+  m.moves_out = hub.handover.outgoing();
+  m.children_waiting = hub.placement.waiting();
+  m.settled = hub.own.settlement.settled();
+  m.alone = hub.membership.is_lost();
+  m.unheard = hub.hearing.unheard();
+  m.quarantined = hub.quarantine.active_count();
+  m.statics_differ = hub.statics.changes().count();
+}
+
+bool take_census(Parts& hub) {
+  if (!hub.own.census.has_work()) return false;
+  if (auto count = hub.own.census.work(!hub.placement.replicated())) {
+    const auto report = make_report(hub, {}, std::move(count->troubled));
+    for (auto& query : count->queries) {
+      query.report = report;
+      hub.ctx.emit(std::move(query));
+    }
+  }
+  return hub.own.census.has_work();
+}
+
+std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, TroubledChildren troubled) {
+  auto out = std::make_shared<Report>();
+  out->troubled = std::move(troubled);
+  hub.handover.list(out->moves);
+  hub.placement.list_moves(out->moves);
+  out->move_totals = hub.placement.move_totals();
+  hub.own.commands.list(*out);
+  out->peers = report_peers(hub);
+  hub.links.list(out->links);
+  out->view_digest = hub.membership.view_digest();
+  out->spec_digest = hub.own.announcer.spec_digest();
+  out->table_digest = hub.registry_sync.own_digest();
+  out->agreed = hub.membership.agreed();
+  out->settled = hub.own.settlement.settled();
+  out->loading = !hub.statics.is_through() || !hub.durables.knows_all();
+  out->counted = hub.quorum.counted();
+  out->votes = hub.quorum.votes();
+  hub.own.maintenance.list(*out);
+  out->options = hub.links.options();
+  out->store = hub.ctx.identity.store;
+  out->file_changes = hub.statics.changes();
+  hub.membership.list(out->concerns);
+  hub.hearing.list(out->concerns);
+  hub.option_change.list(out->concerns);
+  hub.quorum.list(out->concerns);
+  out->crashes = hub.quarantine.active();
+  hub.durables.list(out->concerns);
+  StaticChildren::list(out->file_changes, out->concerns);
+  if (!child.empty()) out->child = report_child(hub, child);
+  return out;
+}
+
+}  // namespace processhub::protocol

@@ -1,0 +1,146 @@
+#include "core/protocol/links/client_links.hpp"
+
+#include <algorithm>
+#include <array>
+#include <string_view>
+
+namespace processhub::protocol {
+
+namespace {
+constexpr std::size_t kMaxClients = 1024;
+constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call gets into a full node
+constexpr Duration kClientIdle = std::chrono::minutes(2);
+constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
+
+/// To whoever has a tag or a subscription.
+bool carries_message(const AdminRequest& request) {
+  return request.verb == "broadcast" || request.verb == "broadcast-all" || request.verb == "publish";
+}
+}  // namespace
+
+void ClientLinks::on_hello(RouteId route, const PrincipalPtr& who, const Hello& h) {
+  if (closed_)
+    return handshake_.refuse(
+        route, {ctx_.config.hub_id, h.self.id, ctx_.self(), "this node has left the cluster", 0});
+  if (!make_room(h)) return refuse_one_too_many(route, h);
+  auto nonce = handshake_.fresh_nonce();
+  auto id = session_id(nonce, h.nonce, ctx_.self().hash(), h.self.id.hash());
+  clients_.try_emplace(id,
+                       Client{route, LinkSession(id, handshake_.limits()), ctx_.now, ctx_.now, false, who});
+  auto answer = handshake_.own_hello();
+  answer.nonce = nonce;
+  answer.clock = ctx_.now;
+  answer.echo_nonce = h.nonce;
+  answer.link_token = id;  // a client in another language need not know how it is made
+  ctx_.emit(effect::SendRoute{route, frame_of(FrameType::hello, answer)});
+  if (leaving_) send(id, Leaving{ctx_.self(), 0});
+}
+
+Time ClientLinks::greeted(std::uint64_t client) const {
+  const auto found = clients_.find(client);
+  return found == clients_.end() ? ctx_.now : found->second.greeted;
+}
+
+void ClientLinks::announce_leave() {
+  leaving_ = true;
+  for (auto& [id, client] : clients_) client.session.send(Lane::control, Leaving{ctx_.self(), 0});
+}
+
+bool ClientLinks::all_gone() const {
+  return std::none_of(clients_.begin(), clients_.end(), [&](const auto& entry) {
+    const auto& client = entry.second;
+    const bool may_call =
+        client.calls || client.session.has_gap() || client.session.queued_bytes(Lane::control) > 0;
+    return may_call && ctx_.now - client.last_heard < kQuietClient;
+  });
+}
+
+/// Clients may go without a goodbye, so the one that is silent longest makes room. One that is heard stays.
+bool ClientLinks::make_room(const Hello& newcomer) {
+  if (clients_.size() < kMaxClients) return true;
+  const auto idle = std::min_element(clients_.begin(), clients_.end(), [](const auto& a, const auto& b) {
+    return a.second.last_heard < b.second.last_heard;
+  });
+  if (ctx_.now - idle->second.last_heard >= kQuietClient) {
+    clients_.erase(idle);
+    return true;
+  }
+  return newcomer.one_node && clients_.size() < kMaxClients + kPlacesOfTools;
+}
+
+void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
+  const auto why = "this node has " + std::to_string(kMaxClients) + " clients, and takes no more";
+  if (const auto n = ++refused_as_too_many_; (n & (n - 1)) == 0)
+    ctx_.log(LogPart::clients, LogLevel::warn,
+             "refused a client: " + why + " (" + std::to_string(n) + " so far)");
+  handshake_.refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
+}
+
+bool ClientLinks::on_frame(const SessionHeader& header, std::string_view rest) {
+  const auto found = clients_.find(header.session);
+  if (found == clients_.end()) return false;
+  const auto key = found->first;
+  auto& client = found->second;
+  client.last_heard = ctx_.now;
+  bool good = client.session.on_frame(ctx_.now, header, rest, [&](const Part& p) {
+    ++ctx_.stats.messages_in;
+    if (p.kind != message_kind<AdminRequest>() && p.kind != message_kind<CallRequest>())
+      return handshake_.bad_frame("client message that is no request");
+    auto message = decode_message(p.kind, p.body, p.owner);
+    if (!message) return handshake_.bad_frame("client request that does not parse");
+    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
+    if (auto* call = get_if<CallRequest>(&*message)) {
+      client.calls = true;
+      if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
+    } else {
+      auto& request = get<AdminRequest>(*message);
+      client.calls = client.calls || carries_message(request);
+      if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
+    }
+  });
+  if (!good) clients_.erase(key);
+  return true;
+}
+
+bool ClientLinks::may_send(Client& client, const CallRequest& call) {
+  const std::array<std::string_view, 1> ids{call.id};
+  const auto no = refusal(client.who.get(), Right::call, "a message", ids);
+  if (!no) return true;
+  note_refused(client, *no);
+  if (call.token != 0)
+    client.session.send(Lane::control, CallReply{call.token, no->code, Bytes(no->message)});
+  return false;
+}
+
+/// Messages to whoever has a tag or a subscription. All other requests are checked where their arguments are
+/// read.
+bool ClientLinks::may_send(Client& client, const AdminRequest& request) {
+  if (!carries_message(request) && request.verb != "subscribe") return true;
+  const auto no = refusal(client.who.get(), Right::call, request.verb, {});
+  if (!no) return true;
+  note_refused(client, *no);
+  client.session.send(Lane::control, reply_to(request, *no));
+  return false;
+}
+
+void ClientLinks::note_refused(Client& client, const Error& why) {
+  const auto n = ++client.refused;
+  if ((n & (n - 1)) == 0)
+    ctx_.log(LogPart::clients, LogLevel::warn,
+             "refused a message of " + client.who->str() + ": " + why.message + " (" + std::to_string(n) +
+                 " so far)");
+}
+
+void ClientLinks::tick() {
+  std::erase_if(clients_,
+                [&](const auto& entry) { return ctx_.now - entry.second.last_heard > kClientIdle; });
+}
+
+void ClientLinks::flush() {
+  for (auto& client : clients_)
+    client.second.session.flush(ctx_.now, [&](Bytes frame) {
+      ctx_.emit(effect::SendRoute{client.second.route, std::move(frame)});
+    });
+}
+
+}  // namespace processhub::protocol

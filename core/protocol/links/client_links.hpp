@@ -1,0 +1,89 @@
+// ClientLinks: the sessions of this node with clients, such as hubctl. Each runs over the route that its
+// hello came on, and is identified by its session id. Loop thread.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <map>
+
+#include "core/protocol/links/handshake.hpp"
+
+namespace processhub::protocol {
+
+class ClientLinks {
+ public:
+  ClientLinks(Context& context, LinkEvents& events, Handshake& handshake)
+      : ctx_(context), events_(events), handshake_(handshake) {}
+
+  template <class M>
+  bool send(std::uint64_t client, const M& message, Lane lane = Lane::control, Sending how = {}) {
+    auto* session = sending_to(client, message);
+    return session != nullptr && session->send(lane, message, how);
+  }
+  /// Like send(), but a long body is moved out of the reply.
+  bool give(std::uint64_t client, AdminReply reply) {
+    auto* session = sending_to(client, reply);
+    return session != nullptr && session->give(Lane::control, reply);
+  }
+  bool give(std::uint64_t client, CallReply& reply, Sending how) {
+    auto* session = sending_to(client, reply);
+    return session != nullptr && session->give(Lane::data, reply, how);
+  }
+  bool contains(std::uint64_t client) const { return clients_.contains(client); }
+  /// When its hello was answered; now, if it has gone.
+  Time greeted(std::uint64_t client) const;
+
+  /// This node is leaving: all clients, later ones too, are asked to use another node.
+  void announce_leave();
+  /// This node has left, and refuses new clients.
+  void close() { closed_ = true; }
+  /// Every client knows that this node is leaving, and none that sent messages is still connected. A silent
+  /// client is not waited for.
+  bool all_gone() const;
+
+  void on_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
+  /// False: the session is not a client's.
+  bool on_frame(const SessionHeader& header, std::string_view rest);
+  void on_goodbye(std::uint64_t client) { clients_.erase(client); }
+  void tick();
+  void flush();
+  Time next_deadline() const {
+    Time due = kNever;
+    for (const auto& [key, client] : clients_) due = std::min(due, client.session.next_deadline());
+    return due;
+  }
+
+ private:
+  struct Client {
+    RouteId route = 0;
+    LinkSession session;
+    Time greeted{};
+    Time last_heard{};
+    bool calls = false;  ///< it sent messages for children or subscribers
+    PrincipalPtr who{};
+    std::uint64_t refused = 0;  ///< messages
+  };
+
+  template <class M>
+  LinkSession* sending_to(std::uint64_t client, const M& message) {
+    const auto it = clients_.find(client);
+    if (it == clients_.end()) return nullptr;
+    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
+    return &it->second.session;
+  }
+  bool make_room(const Hello& newcomer);
+  void refuse_one_too_many(RouteId route, const Hello& hello);
+  bool may_send(Client& client, const CallRequest& call);
+  bool may_send(Client& client, const AdminRequest& request);
+  void note_refused(Client& client, const Error& why);
+
+  Context& ctx_;
+  LinkEvents& events_;
+  Handshake& handshake_;
+  std::map<std::uint64_t, Client> clients_{};
+  std::uint64_t refused_as_too_many_ = 0;
+  bool leaving_ = false;
+  bool closed_ = false;
+};
+
+}  // namespace processhub::protocol

@@ -1,0 +1,127 @@
+// PlacementFacts: collects what this node knows about one child into the facts that next_step.hpp decides by,
+// and explains them to operators. It owns the switches that restrict placement. Loop thread.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "core/base/containers.hpp"
+#include "core/protocol/children/supervisor.hpp"
+#include "core/protocol/context.hpp"
+#include "core/protocol/handover/handover.hpp"
+#include "core/protocol/links/links.hpp"
+#include "core/protocol/membership/membership.hpp"
+#include "core/protocol/placement/instance_roles.hpp"
+#include "core/protocol/placement/instances.hpp"
+#include "core/protocol/placement/next_step.hpp"
+#include "core/protocol/placement/owner_search.hpp"
+#include "core/protocol/placement/owners/owner_selector.hpp"
+#include "core/protocol/placement/reservations.hpp"
+#include "core/protocol/quorum/quorum.hpp"
+#include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/report.hpp"
+#include "processhub/strategy_catalog.hpp"
+
+namespace processhub::protocol {
+
+class PlacementEvents {
+ public:
+  virtual ~PlacementEvents() = default;
+  virtual void on_redistribution_begin() = 0;
+  virtual void on_redistribution_end() = 0;
+  virtual void remove_child(Child& child) = 0;  ///< for good, told to everybody
+  /// Its node is gone, and it starts here again.
+  virtual void on_taken_over(const Child& child) = 0;
+  /// Of two durable ones of one id the store has one, or will have.
+  virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
+  /// Of a durable child: it runs on a node that lives, and that this one cannot see.
+  virtual bool runs_out_of_sight(const Child& child) const = 0;
+  /// It could not start here, and who asked for it is gone.
+  virtual void on_failure_unheard(const LocalChild& child) = 0;
+};
+
+class PlacementFacts {
+ public:
+  PlacementFacts(Context& context, Registry& registry, const Links& links, Membership& membership,
+                 RegistrySync& registry_sync, Supervisor& supervisor, const Quorum& quorum,
+                 Handover& handover, const OwnerSelector& owners, const InstanceRoles& roles,
+                 const Reservations& reservations, const OwnerSearch& search, const PlacementEvents& events)
+      : ctx_(context),
+        registry_(registry),
+        links_(links),
+        membership_(membership),
+        registry_sync_(registry_sync),
+        supervisor_(supervisor),
+        quorum_(quorum),
+        handover_(handover),
+        owners_(owners),
+        roles_(roles),
+        reservations_(reservations),
+        search_(search),
+        events_(events) {}
+
+  // -- switches; see the functions of Placement that set them
+  bool active() const { return active_; }
+  void set_active(bool active) { active_ = active; }
+  bool moves_held() const { return moves_held_; }
+  void hold_moves(bool held) { moves_held_ = held; }
+  /// This node keeps the children that no other node can take, although it is draining.
+  void keep_without_heir(bool keep) { keeps_without_heir_ = keep; }
+
+  // -- the cluster
+  bool knows_owners() const { return !search_.running() && membership_.agreed(); }
+  /// The view is agreed, every table is current, and no unreachable node may still run a child.
+  bool settled() const;
+
+  // -- one child
+  RunningFacts running(const Child& child, const LocalChild& local) const;
+  FrozenFacts frozen(const Child& child, const LocalChild& local) const;
+  PreparedFacts prepared(const Child& child, const LocalChild& local) const;
+  MissingFacts missing(const Child& child) const;
+  ForeignFacts foreign(const Child& child) const;
+  ReservedFacts reserved(const Child& child, std::uint64_t epoch) const;
+  /// The state of a durable child is in the store, so it is never handed over.
+  bool hands_over(const Child& child) const { return handover_.hot() && !child.durable(); }
+  bool is_wanted_by(const Child& child, NodeId node) const;
+  bool still_here(const Child& child, NodeId to) const;
+  bool may_stay(const Uid& uid) const;
+  bool may_go_on(const Uid& uid) const;
+  /// Why this node does not start a child that it owns; empty: it runs here, or it is not decided here.
+  std::string why_waiting(const Child& child) const;
+  /// Why no node runs it now or will, unless one joins or comes back; empty: one does, is about to, or it is
+  /// not certain.
+  std::string why_nowhere(const Child& child) const;
+
+  // -- the last rows of lost nodes
+  void ask_for_last_words(const Child& child);
+  void on_new_view() { asked_after_.clear(); }
+
+ private:
+  Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
+  ReplicaFacts replica(const Child& child, const LocalChild& local) const;
+  bool is_held(const Child& child, const Entry* other) const;
+  bool heard_last_words(const Child& child) const;
+  std::vector<NodeId> lost_runners(const Child& child) const;
+
+  Context& ctx_;
+  Registry& registry_;
+  const Links& links_;
+  Membership& membership_;
+  RegistrySync& registry_sync_;
+  Supervisor& supervisor_;
+  const Quorum& quorum_;
+  Handover& handover_;
+  const OwnerSelector& owners_;
+  const InstanceRoles& roles_;
+  const Reservations& reservations_;
+  const OwnerSearch& search_;
+  const PlacementEvents& events_;
+  bool active_ = true;
+  bool moves_held_ = false;
+  bool keeps_without_heir_ = false;
+  std::set<NodeId> asked_after_{};  ///< lost nodes whose rows were requested under this view
+};
+
+}  // namespace processhub::protocol

@@ -1,0 +1,180 @@
+#include "core/protocol/requests/stop_requests.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
+
+namespace processhub::protocol {
+
+bool StopRequests::stopped_everywhere(const Child& child) const {
+  return std::none_of(child.entries().begin(), child.entries().end(),
+                      [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
+}
+
+/// The item of a child that is to end.
+std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
+  const auto uid = child.uid;
+  if (const auto known = op.index.find(uid); known != kNoNumber) return known;
+  // Nobody has said how many a prefix or a parent has, and to move a million would hold up the loop. Memory
+  // that is not written to costs nothing.
+  if (op.items.size() >= kSlice && op.items.size() == op.items.capacity()) {
+    op.items.reserve(op.items.size() + registry_.live_count());
+    op.stop.result.children.reserve(op.items.capacity());
+  }
+  if (op.token != 0) quarantine_.release(child.spec->spec.id);
+  if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
+  op.add_item(std::string(child.spec->spec.id)).uid = uid;
+  const auto at = op.items.size() - 1;
+  for (const auto& e : child.entries())
+    if (e.listed() && membership_.is_up(e.node))
+      op.stop.result.children.back().nodes.emplace_back(e.node.name());
+  op.index.set(uid, static_cast<std::uint32_t>(at));
+  if (const auto other = open_.all.find(child.op); child.op != 0 && other != open_.all.end()) {
+    if (other->second.kind ==
+        Op::Kind::stop) {  // that one waits for what belongs to it, and so does this one
+      op.items[at].followed = true;
+      open_.followers[uid].push_back(id);
+      return at;
+    }
+    // A start of it is still open: this stop ends it.
+    const auto item = other->second.index.find(uid);
+    if (item != kNoNumber && !other->second.items[item].done) {
+      other->second.item_done(item, Error{ErrorCode::stopped, "stopped before it ran"});
+      open_.touched.push_back(other->first);
+    }
+  }
+  child.op = id;
+  return at;
+}
+
+void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child_id) {
+  const auto slots = registry_.all_of(child_id);
+  if (slots.empty()) {
+    op.add_item(child_id);
+    return stop_missing(op, op.items.size() - 1);
+  }
+  for (const auto slot : slots) {
+    auto* child = registry_.at(slot);
+    if (child == nullptr) continue;
+    const bool met = op.index.contains(child->uid);
+    const auto at = add_stop(id, op, *child);
+    if (met || op.items[at].followed) continue;
+    if (registry_.parents().empty()) {
+      placement_.remove(*child);
+    } else {
+      op.stop.family.below[at] = 1;
+      op.stop.family.todo.emplace_back(at, 0);
+    }
+  }
+}
+
+/// Looks for what belongs to the children that are stopped; it goes first, the deepest before the others.
+void StopRequests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) {
+  auto& family = op.stop.family;
+  while (budget > 0 && !family.todo.empty()) {
+    const auto [at, from] = family.todo.back();
+    family.todo.pop_back();
+    const auto slots = registry_.children_of(op.id_of(at), from, budget);
+    if (slots.empty()) {
+      op.release(at);
+      --budget;
+      continue;
+    }
+    family.todo.emplace_back(at, slots.back() + 1);
+    for (const auto slot : slots) {
+      --budget;
+      auto* child = registry_.at(slot);
+      if (op.stop.spares_durable && child->durable()) continue;
+      const bool met = op.index.contains(child->uid);
+      const auto below = add_stop(id, op, *child);
+      if (op.items[below].done || family.above.contains(below) || (met && op.is_above(below, at))) continue;
+      family.above[below] = at;
+      ++family.below[at];
+      if (met || op.items[below].followed) continue;
+      family.below[below] = 1;
+      family.todo.emplace_back(below, 0);
+    }
+  }
+}
+
+void StopRequests::stop_ready(Op& op) {
+  op.publication = 0;
+  for (const auto at : std::exchange(op.stop.family.ready, {})) {
+    auto* child = registry_.find(op.items[at].uid);
+    if (child != nullptr && child->spec) placement_.remove(*child);
+  }
+}
+
+/// By parent, prefix or tag: `next` goes through the registry.
+void StopRequests::begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget) {
+  const auto key = op.stop.ids.front();
+  if (op.stop.select == event::Select::parent) {
+    if (op.items.empty() && registry_.all_of(key).empty() && registry_.children_of(key, 0, 1).empty()) {
+      op.add_item(key);
+      op.begun = true;
+      return op.item_done(0, Error{ErrorCode::no_such_child, "no child '" + shortened(key) + "'"});
+    }
+    const auto slots = registry_.children_of(key, static_cast<Slot>(op.pass.next), budget);
+    for (const auto slot : slots) {
+      --budget;
+      begin_stop(id, op, std::string(registry_.at(slot)->spec->spec.id));
+      op.pass.next = slot + 1;
+    }
+    op.begun = slots.empty() && budget > 0 && op.stop.family.todo.empty();
+    return;
+  }
+  for (; budget > 0 && op.pass.next < registry_.slot_end(); --budget, ++op.pass.next) {
+    const auto* child = registry_.at(static_cast<Slot>(op.pass.next));
+    if (child == nullptr || !child->spec) continue;
+    const auto& spec = child->spec->spec;
+    bool chosen = op.stop.select == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key;
+    if (chosen) begin_stop(id, op, std::string(spec.id));
+  }
+  op.begun = op.pass.next >= registry_.slot_end() && op.stop.family.todo.empty();
+}
+
+void StopRequests::begin(std::uint32_t id, Op& op, std::size_t& budget) {
+  gather_family(id, op, budget);
+  if (!op.stop.family.todo.empty()) return;
+  if (op.stop.select != event::Select::ids) return begin_stops_of(id, op, budget);
+  for (; budget > 0 && op.pass.next < op.stop.ids.size(); --budget, ++op.pass.next) {
+    if (const auto soon = op.pass.next + kPrefetchAhead; soon < op.stop.ids.size()) {
+      op.seen.prefetch(op.stop.ids[soon]);
+      registry_.expect(op.stop.ids[soon]);
+    }
+    if (op.seen.insert(op.stop.ids[op.pass.next])) begin_stop(id, op, op.stop.ids[op.pass.next]);
+  }
+  op.begun = op.pass.next == op.stop.ids.size() && op.stop.family.todo.empty();
+}
+
+/// "No such child" is taken for "it is gone". A durable one is not, until the store has erased it.
+void StopRequests::stop_missing(Op& op, std::size_t item) {
+  const auto& id = op.id_of(item);
+  if (registry_.winner(id) != nullptr)
+    return op.item_done(item,
+                        Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
+  if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
+  // Only its crash mark is left.
+  if (op.token != 0 && quarantine_.release(id)) return op.item_done(item, std::nullopt);
+  op.item_done(item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
+}
+
+void StopRequests::on_child_changed(Op& op, std::size_t item, const Child& child) {
+  const bool erasing = durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
+  if (child.spec || !stopped_everywhere(child) || erasing) return;
+  op.item_done(item, std::nullopt);
+  if (const auto up = op.stop.family.above.find(item); up != op.stop.family.above.end())
+    op.release(up->second);
+}
+
+void StopRequests::on_looked_for() {
+  for (auto& [id, op] : open_.all) {
+    if (op.stop.unsure.empty()) continue;
+    for (const auto item : std::exchange(op.stop.unsure, {})) stop_missing(op, item);
+    open_.touched.push_back(id);
+  }
+}
+
+}  // namespace processhub::protocol

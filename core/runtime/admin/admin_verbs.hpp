@@ -1,0 +1,101 @@
+// What the implementation of an admin verb receives, and the verbs that have source files of their own.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "core/base/mutex.hpp"
+#include "core/runtime/admin/admin.hpp"
+#include "core/runtime/admin/admin_json.hpp"
+#include "core/runtime/admin/admin_messages.hpp"
+#include "core/store/store.hpp"
+
+namespace processhub::runtime {
+
+// What each verb of admin.hpp is given.
+
+inline AdminResult error_reply(const Error& error) {
+  return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
+}
+
+/// Collects the outcomes for the children of one request, and answers after the last. Any thread.
+class ChildOutcomes {
+ public:
+  ChildOutcomes(std::size_t count, std::function<void(AdminResult)> answer)
+      : open_(count), outcomes_(count), answer_(std::move(answer)) {}
+
+  void done(std::size_t index, Json outcome, const std::optional<Error>& error) {
+    const LockGuard lock(mutex_);
+    if (error) outcome.update(to_json(*error));
+    outcomes_[index] = std::move(outcome);
+    if (!first_error_) first_error_ = error;
+    if (--open_ > 0) return;
+    Json out{{"children", outcomes_}};
+    if (first_error_) out.update(to_json(*first_error_));
+    answer_({static_cast<std::uint8_t>(first_error_ ? first_error_->code : ErrorCode{}), bytes_of(out)});
+  }
+
+ private:
+  Mutex mutex_{};
+  std::size_t open_ PH_GUARDED_BY(mutex_);
+  std::vector<Json> outcomes_ PH_GUARDED_BY(mutex_);
+  std::optional<Error> first_error_ PH_GUARDED_BY(mutex_){};
+  const std::function<void(AdminResult)> answer_;
+};
+
+/// One request on its way: its hub, its arguments, its answer.
+struct AdminAsked {
+  AdminHub& hub;
+  AdminArgs args;
+  const protocol::Report& report;
+  const std::vector<ConnectionInfo>& connections;
+  const Principal* who;
+  std::string_view subject;  ///< behind a verb's slash
+  std::function<void(AdminResult)> answer;
+  Change change{};  ///< of Deed::change_chosen: still to be written down
+
+  void ok(const Json& json) const { answer({0, bytes_of(json)}); }
+  void fail(const Error& error) const { answer(error_reply(error)); }
+  Json with_spec(const ChildInfo& child) const {
+    auto out = to_json_with_spec(child);
+    mask(out, hub.masked());
+    return out;
+  }
+};
+
+}  // namespace processhub::runtime
+
+namespace processhub::runtime::many {
+
+// The verbs of admin.hpp that may concern all children, and are asked in pages or parts.
+
+void list(AdminAsked& r);
+void tree(AdminAsked& r);
+void tag(AdminAsked& r);
+void dump(AdminAsked& r);
+void start(AdminAsked& r);
+void stop(AdminAsked& r);
+
+}  // namespace processhub::runtime::many
+
+namespace processhub::runtime {
+
+// What tools ask of the store: to read the records of durable children, to put some there, and to take one
+// away. Each answers once, on a thread of the store. `store` may be null.
+
+using AnswerAdmin = std::function<void(AdminResult)>;
+
+/// Which revision of its record is there, since when and by whom.
+void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
+/// Of the living children behind an id; empty: from the first on.
+void read_records(const AdminHub& hub, const std::string& after, std::uint32_t most,
+                  const AnswerAdmin& answer);
+/// As read_records() gives them. They live from then on: nodes learn of them in the store. Throws BadRequest
+/// for what is no record; then nothing has been stored.
+void import_records(store::Store* store, const Json& records, const AnswerAdmin& answer);
+/// {"index", "error", "of_class"?} of the first record that cannot be imported as it is; null if all can.
+/// `lenient`: a field that the class does not know is never taken for a misspelling.
+Json first_mistake(const AdminHub& hub, const Json& records, bool lenient);
+void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
+
+}  // namespace processhub::runtime
