@@ -95,7 +95,7 @@ endif()
 # the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
-       "${PROJECT_SOURCE_DIR}/core/runtime/durable/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
+       "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
   set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)

@@ -11,42 +11,42 @@ namespace {
 constexpr std::size_t kLongestEventName = 255;
 constexpr std::size_t kLongestReason = 1024;
 
-Result<void> check(Start& start, const HubConfig&) {
+Result<void> check(Start& start, std::uint64_t) {
   for (auto& spec : start.specs) apply(start.options, spec);
   return check_specs(start.specs);
 }
 
-Result<void> check(Lock& lock, const HubConfig&) {
+Result<void> check(Lock& lock, std::uint64_t) {
   if (lock.reason.size() <= kLongestReason) return {};
   return {ErrorCode::invalid, "lock: the reason is longer than 1 KiB"};
 }
 
-Result<void> check(Dispatch& event, const HubConfig& config) {
+Result<void> check(Dispatch& event, std::uint64_t max_message_size) {
   if (event.priority < 0 || event.priority > kMaxPriority)
     return {ErrorCode::invalid, "dispatch: a priority is a number from 0 to " + std::to_string(kMaxPriority)};
   if (event.name.size() > kLongestEventName)
     return {ErrorCode::invalid,
             "dispatch: the name '" + shortened(event.name) + "' is longer than 255 bytes"};
-  if (event.scope == Scope::global && event.body.size() > config.max_message_size)
+  if (event.scope == Scope::global && event.body.size() > max_message_size)
     return {ErrorCode::invalid, "dispatch: the event '" + shortened(event.name) + "' has " +
                                     std::to_string(event.body.size()) + " bytes, and max_message_size is " +
-                                    std::to_string(config.max_message_size)};
+                                    std::to_string(max_message_size)};
   return {};
 }
 
 /// Only the core can tell whether the others are valid.
 template <class R>
-Result<void> check(R&, const HubConfig&) {
+Result<void> check(R&, std::uint64_t) {
   return {};
 }
 
 }  // namespace
 
-Result<void> validate(Any& request, const HubConfig& config) {
+Result<void> validate(Any& request, std::uint64_t max_message_size) {
   return visit(
       [&](auto& one) {
         if (auto* timeout = timeout_of(one)) *timeout = in_range(*timeout);
-        return check(one, config);
+        return check(one, max_message_size);
       },
       request);
 }

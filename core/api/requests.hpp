@@ -11,7 +11,6 @@
 
 #include "core/base/one_of.hpp"
 #include "processhub/child.hpp"
-#include "processhub/config.hpp"
 #include "processhub/status.hpp"
 
 namespace processhub::request {
@@ -211,7 +210,7 @@ std::chrono::milliseconds* timeout_of(R& request) {
 
 /// Refuses what is wrong whatever the state of the cluster. It also brings the timeout into range, and
 /// applies the options of a start to its specs.
-Result<void> validate(Any& request, const HubConfig& config);
+Result<void> validate(Any& request, std::uint64_t max_message_size);
 /// Each spec is valid, and no id occurs twice.
 Result<void> check_specs(const std::vector<ChildSpec>& specs);
 

@@ -90,4 +90,7 @@ std::vector<std::string> WorkerTypes::names() const {
   return names;
 }
 
+/// For contexts other than the library's own, which asks its executor.
+std::chrono::system_clock::time_point WorkerContext::now() const { return std::chrono::system_clock::now(); }
+
 }  // namespace processhub

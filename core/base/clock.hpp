@@ -7,6 +7,9 @@
 
 namespace processhub {
 
+/// For timers, which wait on the standard steady clock.
+using SteadyTime = std::chrono::steady_clock::time_point;
+
 inline Time boot_now() {
   timespec now{};
   ::clock_gettime(CLOCK_BOOTTIME, &now);

@@ -54,6 +54,9 @@ enum class Mutation : std::uint8_t {
   counts_half_of_successors,  ///< half of the voters decide even if some of them have restarted
   trusts_first_attempts,      ///< a first attempt of a caller that was forgotten counts as a new call
   forgets_thrown_calls,       ///< a call whose handler threw is not remembered
+  mail_jumps_the_queue,       ///< a new message is put before those that wait in the mailbox
+  handles_mail_twice,         ///< a turn runs the handler of a cast twice
+  passivates_without_state,   ///< a passivated worker is recreated from its args
 };
 
 #ifdef PROCESSHUB_MUTATIONS

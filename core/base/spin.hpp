@@ -1,4 +1,4 @@
-// Waits of microseconds, in which a thread keeps its core. One that yields to a busy thread is away for a
+// Waits of microseconds, in which a thread keeps its core. One that yields to a busy thread is paused for a
 // time slice, and nobody can wake it.
 #pragma once
 

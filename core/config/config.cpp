@@ -1,8 +1,11 @@
-#include "processhub/config.hpp"
-
+#include <chrono>
+#include <string>
 #include <utility>
 
 #include "core/config/draft.hpp"
+#include "core/config/forms/values.hpp"
+#include "processhub/config.hpp"
+#include "processhub/strategy_catalog.hpp"
 
 namespace processhub {
 namespace {
@@ -50,6 +53,29 @@ Result<NodeConfig> NodeConfig::from_command_line(int argc, const char* const* ar
   auto draft = config::draft_from_flags(argc, argv);
   if (!draft) return draft.error();
   return config::finish(std::move(*draft));
+}
+
+// What a strategy's section says, for the strategy's factory.
+
+namespace {
+template <class T, class Parse>
+Result<void> read_with(const StrategyOptions& options, const std::string& key, T& out, Parse parse) {
+  const auto given = options.find(key);
+  if (given == options.end()) return {};
+  auto value = parse(given->second);
+  if (!value) return {ErrorCode::invalid, key + ": " + value.error().message};
+  out = *value;
+  return {};
+}
+}  // namespace
+
+Result<void> read_option(const StrategyOptions& options, const std::string& key,
+                         std::chrono::milliseconds& out) {
+  return read_with(options, key, out, config::parse_duration);
+}
+
+Result<void> read_option(const StrategyOptions& options, const std::string& key, bool& out) {
+  return read_with(options, key, out, config::parse_flag);
 }
 
 }  // namespace processhub

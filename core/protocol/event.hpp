@@ -11,7 +11,7 @@
 #include "core/api/requests.hpp"
 #include "core/api/rights.hpp"
 #include "core/base/one_of.hpp"
-#include "core/protocol/wire/call_address.hpp"
+#include "core/protocol/wire/call_messages.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"

@@ -2,6 +2,7 @@
 // nobody does, and then a message costs the look at one pointer.
 #pragma once
 
+#include <atomic>
 #include <cstddef>
 #include <cstdint>
 #include <string_view>
@@ -39,6 +40,11 @@ class TapSink {
  public:
   virtual ~TapSink() = default;
   virtual void note(const Tapped& what) = 0;
+  /// Somebody is watching. Any thread.
+  bool open() const { return open_.load(std::memory_order_relaxed); }
+
+ protected:
+  std::atomic<bool> open_{false};
 };
 
 Tapped tapped(Hop hop, NodeId peer, const CallRequest& call);

@@ -8,7 +8,7 @@
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
 #include "core/base/text/strings.hpp"
-#include "core/runtime/admin/request_deadline.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
 #include "core/runtime/views/snapshot.hpp"
@@ -175,7 +175,7 @@ void Hub::Impl::alter_and_submit(request::Start start, runtime::Answer answer) {
 }
 
 Result<void> Hub::Impl::submit_unaltered(request::Any request, runtime::Answer answer) {
-  if (auto valid = request::validate(request, node().config()); !valid) {
+  if (auto valid = request::validate(request, node().config().max_message_size); !valid) {
     runtime::OpenAnswers::end(callbacks_, std::move(answer), valid.error());
     return valid;
   }

@@ -66,7 +66,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::Journal& journal() const override { return log_.journal(); }
   runtime::Tap& tap() override { return node().tap(); }
   store::Store* store() const override { return node().store(); }
-  std::vector<runtime::WorkerHost::Stuck> stuck_workers() const override { return node().stuck_workers(); }
+  std::vector<runtime::StuckWorker> stuck_workers() const override { return node().stuck_workers(); }
   const WorkerClass* worker_class(std::string_view type) const override { return types_->find(type).get(); }
   const std::vector<std::string>& masked() const override { return masked_; }
   void note_change(runtime::Change change) override;

@@ -2,13 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <utility>
 
 #include "core/base/hash.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
-#include "core/runtime/durable/durable_life.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
+#include "core/worker/durable/durable_life.hpp"
 
 namespace processhub::runtime {
 
@@ -148,10 +149,13 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
       watch_({[this](const std::string& id) { return registry_.lookup(id); },
               [this](const std::string& parent) { return registry_.children_of(parent); }},
              [this](std::uint64_t serial, MonitorId monitor, ChildNews news) {
-               host_.child_news(serial, monitor, std::move(news));
+               host_->child_news(serial, monitor, std::move(news));
              }),
       loop_(world(std::move(network), std::move(strategies))),
-      host_(config_, id_, shared_.types, *this, &tap_, storage_.children, crash_site_) {}
+      host_(config_,
+            {id_, [types = shared_.types](const std::string& type) { return types->find(type).get(); },
+             storage_.children, crash_site_, &tap_},
+            *this) {}
 
 /// Where it listens, and where others find it if that is another address.
 void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told) const {
@@ -223,7 +227,7 @@ void HubNode::stop(StopWorkers how) {
 
 HubStats HubNode::stats() const {
   auto stats = cluster().stats();
-  const auto workers = host_.counters();
+  const auto workers = host_->counts();
   stats.dead_letters += dead_letters_.load() + workers.dead_letters;
   stats.worker_crashes = std::max(stats.worker_crashes, workers.crashes);
   return stats;
@@ -252,9 +256,10 @@ Result<void> HubNode::push(Command& command, bool always, std::size_t bytes) {
 }
 
 void HubNode::ask(protocol::Token token, Event event, Answer answer) {
-  if (auto* life = DurableLife::speaking()) {
+  if (auto* life = DurableLife::current()) {
     const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
-    return life->say([this, token, event = std::move(event), held] { ask(token, event, held->take()); });
+    return life->hold([this, token, held](Event&& later) { ask(token, std::move(later), held->take()); },
+                      std::move(event));
   }
   Command command{std::move(event), token, std::move(answer), LoopTraffic::kNone};
   if (auto pushed = push(command, false); !pushed) {
@@ -262,11 +267,11 @@ void HubNode::ask(protocol::Token token, Event event, Answer answer) {
   }
 }
 
-// What a durable worker says by its program's Hub leaves with all else that it says: when its state is safe.
+// What a durable worker sends through its program's Hub is held like all else that it sends.
 
 Result<void> HubNode::tell(Event event) {
-  if (auto* life = DurableLife::speaking()) {
-    life->say([this, event = std::move(event)] { note_lost({}, {}, tell(event)); });
+  if (auto* life = DurableLife::current()) {
+    life->hold([this](Event&& later) { note_lost({}, {}, tell(std::move(later))); }, std::move(event));
     return {};
   }
   const auto bytes = body_size(event);
@@ -294,9 +299,12 @@ void HubNode::note_queued(std::string_view kind, std::string_view id, std::strin
 
 Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&& body,
                            protocol::TargetPtr to) {
-  if (auto* life = DurableLife::speaking()) {
-    life->say([this, id = std::string(id), message = std::string(message), body = std::move(body),
-               to = std::move(to)] { note_lost(id, message, cast(id, message, Bytes(body), to)); });
+  if (auto* life = DurableLife::current()) {
+    life->hold(
+        [this, to = std::move(to)](std::string_view child, std::string_view name, Bytes&& bytes) {
+          note_lost(child, name, cast(child, name, std::move(bytes), to));
+        },
+        id, message, std::move(body));
     return {};
   }
   auto trace = trace_of_call();
@@ -305,7 +313,7 @@ Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&
   const auto bucket = LoopTraffic::bucket_of(hash);
   if (const auto serial = to ? 0 : direct_target(id, hash, bucket).ref.serial) {
     protocol::PostedMessage posted{std::string(message), std::move(body), false, {}, {}, {}, trace};
-    if (host_.deliver(serial, std::move(posted))) return {};
+    if (host_->deliver(serial, std::move(posted))) return {};
     body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
   }
   const auto bytes = body.size();
@@ -318,9 +326,9 @@ Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&
 }
 
 Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, Bytes body, bool everyone) {
-  if (auto* life = DurableLife::speaking()) {
-    life->say([this, tag = std::string(tag), message = std::string(message), body = std::move(body),
-               everyone] { note_lost(tag, message, broadcast(tag, message, body, everyone)); });
+  if (auto* life = DurableLife::current()) {
+    life->hold(std::bind_front(&HubNode::broadcast_from_worker, this), tag, message, std::move(body),
+               everyone);
     return {};
   }
   const auto bytes = body.size();
@@ -332,16 +340,14 @@ Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, 
 }
 
 void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
-  if (auto* life = DurableLife::speaking()) {
+  if (auto* life = DurableLife::current()) {
     const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
-    life->say([this, request, held, id = std::string(request.id), message = std::string(request.message),
-               node = std::string(request.to.name())]() mutable {
-      request.id = id;
-      request.message = message;
-      if (request.to.which() == To::Which::node) request.to = To::node(node);
-      call(std::move(request), std::get<CallAnswer>(held->take()));
-    });
-    return;
+    const auto later = [this, held, timeout = request.timeout, named = request.named_reply,
+                        retry = request.retry](std::string_view id, std::string_view message, Bytes&& body,
+                                               To to) {
+      call({id, message, std::move(body), timeout, named, retry, to}, std::get<CallAnswer>(held->take()));
+    };
+    return life->hold(later, request.id, request.message, std::move(request.body), request.to);
   }
   auto trace = trace_of_call();
   note_queued("call", request.id, request.message, request.body, trace);
@@ -376,7 +382,7 @@ bool HubNode::call_directly(std::uint64_t serial, OutgoingCall& request, const T
   const auto open = calls_.open(request.id, boot_now(), request.timeout, std::move(end));
   protocol::PostedMessage posted{
       std::string(request.message), std::move(request.body), request.named_reply, {}, open, {}, trace};
-  if (host_.deliver(serial, std::move(posted))) return loop_.due_at(open->deadline()), true;
+  if (host_->deliver(serial, std::move(posted))) return loop_.due_at(open->deadline()), true;
   request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
   answer = std::make_shared<CallTo>([open](Result<Bytes> result) { open->finish(std::move(result)); });
   return false;
@@ -389,7 +395,7 @@ bool HubNode::call_durable(std::uint64_t serial, OutgoingCall& request, const Tr
                                      std::move(request.body), request.timeout, request.named_reply, trace},
                                     std::move(answer));
   const auto deadline = posted.until;
-  if (host_.deliver(serial, std::move(posted))) return loop_.due_at(deadline), true;
+  if (host_->deliver(serial, std::move(posted))) return loop_.due_at(deadline), true;
   request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
   answer = durable_calls_.take_back(token);
   return answer == nullptr;
@@ -405,18 +411,6 @@ void HubNode::push_worker_event(Event&& event) {
   // Refused only when the loop has ended, and then nobody asks any more.
   [[maybe_unused]] const auto pushed = push(command, true);
 }
-
-void HubNode::on_worker_up(std::uint64_t serial) { push_worker_event(event::WorkerUp{serial}); }
-
-void HubNode::on_role_taken(std::uint64_t serial, Role role) {
-  push_worker_event(event::RoleTaken{serial, role});
-}
-
-void HubNode::on_worker_frozen(event::WorkerFrozen frozen) { push_worker_event(std::move(frozen)); }
-
-void HubNode::on_worker_prepared(std::uint64_t serial) { push_worker_event(event::WorkerPrepared{serial}); }
-
-void HubNode::on_worker_down(event::WorkerDown down) { push_worker_event(std::move(down)); }
 
 void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
   if (durable_calls_.answer(to, answer)) return;
@@ -439,7 +433,7 @@ void HubNode::broadcast_from_worker(std::string_view tag, std::string_view messa
   note_lost(tag, message, broadcast(tag, message, std::move(body), everyone));
 }
 
-void HubNode::event_from_worker(Event event) {
+void HubNode::on_event(Event&& event) {
   if (!holds_alternative<event::PublishTopic>(event)) return push_worker_event(std::move(event));
   const auto topic = get<event::PublishTopic>(event).topic;
   note_lost(topic, {}, tell(std::move(event)));

@@ -12,19 +12,19 @@
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/calls/open_calls.hpp"
 #include "core/runtime/crash/crash_site.hpp"
+#include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/hub_parts.hpp"
-#include "core/runtime/loop/command.hpp"
+#include "core/runtime/loop/command_queue.hpp"
 #include "core/runtime/loop/hub_loop.hpp"
 #include "core/runtime/node_storage.hpp"
 #include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/tap.hpp"
-#include "core/runtime/views/child_watch.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/runtime/views/list_pages.hpp"
 #include "core/runtime/views/registry_view.hpp"
-#include "core/runtime/workers/worker_host.hpp"
+#include "core/worker/child_watch.hpp"
 
 namespace processhub::runtime {
 
@@ -40,7 +40,7 @@ class HubNode final : private WorkerEvents {
     std::function<void(HubNode&, const protocol::effect::AdminQuery&)>
         admin;                     ///< called on the callback pool
     std::function<void()> on_end;  ///< the node was ended by its cluster; called on its loop
-    AdminHub& hub;                 ///< whose node it is, as workers reach it
+    HubPort& hub;                  ///< whose node it is, as workers reach it
   };
 
   struct Network {
@@ -74,9 +74,9 @@ class HubNode final : private WorkerEvents {
   HubStats stats() const;
   LoopMeters meters() const;
   std::size_t commands_waiting() const { return commands_.size(); }
-  WorkerHost::Counters worker_counters() const { return host_.counters(); }
-  WorkerHost::Load load() const { return host_.load(); }
-  std::vector<WorkerHost::Stuck> stuck_workers() const { return host_.stuck(); }
+  WorkerCounts worker_counters() const { return host_->counts(); }
+  WorkerLoad load() const { return host_.threads().load(); }
+  std::vector<StuckWorker> stuck_workers() const { return host_.threads().stuck(); }
   store::Store* store() const { return storage_.children.get(); }
 
   protocol::Token new_token() { return ++last_token_; }
@@ -124,29 +124,16 @@ class HubNode final : private WorkerEvents {
   void push_worker_event(protocol::Event&& event);
   void note_lost(std::string_view to, std::string_view message, const Result<void>& sent);
 
-  void on_worker_up(std::uint64_t serial) override;
-  void on_role_taken(std::uint64_t serial, Role role) override;
-  void on_worker_frozen(protocol::event::WorkerFrozen frozen) override;
-  void on_worker_prepared(std::uint64_t serial) override;
-  void on_worker_down(protocol::event::WorkerDown down) override;
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
   void on_watch(std::chrono::steady_clock::time_point now) override { loop_.watch(now); }
   void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
   void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
                              bool everyone) override;
-  void event_from_worker(protocol::Event event) override;
+  void on_event(protocol::Event&& event) override;
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                         std::function<void(Result<Bytes>)> done) override;
-  void monitor_from_worker(std::uint64_t serial, MonitorId monitor, std::string_view id) override {
-    watch_.add(serial, monitor, id);
-  }
-  void unmonitor_from_worker(std::uint64_t serial, MonitorId monitor) override {
-    watch_.remove(serial, monitor);
-  }
-  void monitor_family_from_worker(std::uint64_t serial, MonitorId monitor, std::string_view parent) override {
-    watch_.add_family(serial, monitor, parent);
-  }
-  AdminHub& hub() override { return shared_.hub; }
+  ChildWatch& watch() override { return watch_; }
+  HubPort& hub() override { return shared_.hub; }
   bool alters_starts() override { return shared_.hooks.alters_starts(); }
   void on_starting(const protocol::SharedSpec& spec, std::function<void(Result<ChildSpec>)> begin) override {
     shared_.hooks.alter_start(spec.whole(), std::move(begin));

@@ -6,20 +6,50 @@
 
 #include <chrono>
 #include <condition_variable>
+#include <cstdint>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
 #include <string>
 #include <thread>
+#include <utility>
 #include <vector>
 
 #include "core/base/mutex.hpp"
 #include "core/store/parked_requests.hpp"
+#include "core/store/referee.hpp"
 #include "core/store/store.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::store {
+
+/// How often a store has gone back behind what this node wrote, as when a copy is restored while
+/// nodes run. Each look leaves its time in the row of its node, and the next one expects it there.
+class Rewinds {
+ public:
+  /// What a look found and what it leaves, by the store's calendar, in µs.
+  struct Times {
+    std::uint64_t own = 0;     ///< 0: the node has no row
+    std::uint64_t newest = 0;  ///< of all nodes
+    std::uint64_t now = 0;
+  };
+
+  /// `node`: whose row it is. A node that may run no children polls without its name.
+  std::uint64_t count(NodeId node, const Times& times) {
+    if (std::exchange(node_, node) != node) left_ = 0;
+    constexpr auto kAlive = static_cast<std::uint64_t>(Referee::kAlive.count());
+    const bool forgotten = times.own == 0 && times.newest >= left_ + kAlive;  // by another node, as silent
+    if (times.own < left_ && !forgotten) ++count_;
+    left_ = times.now;
+    return count_;
+  }
+
+ private:
+  NodeId node_{};
+  std::uint64_t left_ = 0;
+  std::uint64_t count_ = 0;
+};
 
 /// One thread uses it.
 class Backend {

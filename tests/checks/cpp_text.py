@@ -182,3 +182,50 @@ def functions(text):
     """Every outermost function of the text: a lambda inside a function belongs to that function."""
     plain = _DIRECTIVE.sub(lambda match: '\n' * match.group(0).count('\n'), code_only(text))
     return _Scanner(plain).run()
+
+
+@dataclass
+class Class:
+    name: str
+    line: int
+    functions: set[str]  # overloads count once, constructors and operators not at all
+    fields: int
+
+
+_CLASS = re.compile(r'(?<!enum )\b(?:class|struct)\s+(?:alignas\(\d+\)\s+|[A-Z_]{4,}\s+)*([\w:]+)[^;{()]*\{')
+
+
+def _declarations(text: str, at: int) -> list[str]:
+    """Those of the class whose body begins at `at`, without bodies, parameters and template arguments."""
+    top, braces, parens = '', 1, 0
+    while braces and at < len(text):
+        char = text[at]
+        at += 1
+        if braces == 1 and parens == 0:
+            top += char
+        braces += (char == '{') - (char == '}')
+        if braces == 1:
+            parens += (char == '(') - (char == ')')
+            top += ';' if char == '}' and parens == 0 else ''
+    top = re.sub(r'\b(public|private|protected):|\bPH_[A-Z_]+\(?', '', top)
+    while re.search(r'<[^<>;]*>', top):
+        top = re.sub(r'<[^<>;]*>', '', top)
+    return [one.strip() for one in top.split(';') if re.match(r'\s*[\w[]', one)]
+
+
+def classes(text: str) -> list[Class]:
+    """Every class and struct that the text defines."""
+    plain = _DIRECTIVE.sub(lambda match: '\n' * match.group(0).count('\n'), code_only(text))
+    found = []
+    for match in _CLASS.finditer(plain):
+        one = Class(match.group(1), plain.count('\n', 0, match.start()) + 1, set(), 0)
+        for declaration in _declarations(plain, match.end()):
+            if re.match(r'(using|friend|class|struct|enum|static_assert)\b|.*\boperator\b', declaration):
+                continue
+            function = re.search(r'(\w+)\s*\(', declaration.split('=')[0])
+            if function and function.group(1) != one.name.split(':')[-1]:
+                one.functions.add(function.group(1))
+            elif not function and not declaration.startswith('static'):
+                one.fields += 1
+        found.append(one)
+    return found

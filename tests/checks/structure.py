@@ -18,6 +18,9 @@ import cpp_text  # noqa: E402
 
 MAX_FILE_LINES = 500
 MAX_FUNCTION_LINES = 60
+# Not for the public headers, whose classes are released.
+MAX_CLASS_FUNCTIONS = 60
+MAX_CLASS_FIELDS = 30
 
 CPP = {'.cpp', '.hpp', '.h', '.cc', '.inl'}
 TEST_PROGRAMS = ['unit', 'sim', 'live', 'fuzz', 'mutation']
@@ -42,7 +45,7 @@ LAYERS = [
     ('core/store/', [*API, 'core/store/']),
     *[(folder, [*API, STORE, PROTOCOL_ROOT, *PROTOCOL[:at + 1]]) for at, folder in enumerate(PROTOCOL)],
     ('core/protocol/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0]]),
-    ('core/worker/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0], 'core/protocol/messaging/', 'core/worker/']),
+    ('core/worker/', [*API, STORE, 'core/protocol/', 'core/worker/']),
     ('core/runtime/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/runtime/']),
     ('core/', []),
     ('strategies/', [INTERFACE, 'strategies/']),
@@ -95,6 +98,12 @@ BANS = [
     (r'\bstd::unordered_\w+', 'has no defined order; use an ordered or an insertion-ordered container'),
     (r'\bstd::(map|set)\s*<[^<>,]*\*\s*[,>]', 'orders by pointer; the order differs from run to run'),
     (r'\bzmq\b|\bzmq_\w+', 'knows ZeroMQ; the core only knows its transport port'),
+]
+# The simulator runs this folder in virtual time.
+WITHOUT_THREADS = ['core/worker/']
+THREAD_BANS = [
+    (r'\b\w*_clock\s*::\s*now\b|\bboot_now\b', 'reads a clock; ask the executor'),
+    (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b', 'uses threads; leave that to the executor'),
 ]
 LIBRARY = ['core/', 'transport/']
 LIBRARY_BANS = [
@@ -195,6 +204,7 @@ class Checker:
 
     def bans(self):
         self.match_lines('bans', DETERMINISTIC, BANS)
+        self.match_lines('bans', WITHOUT_THREADS, THREAD_BANS)
         self.match_lines('bans', LIBRARY, LIBRARY_BANS)
 
     def tests_do_not_sleep(self):
@@ -222,6 +232,15 @@ class Checker:
                     self.report(name, function.first_line, 'sizes', f'{function.name} has {function.lines} lines; '
                                 f'the limit is {MAX_FUNCTION_LINES}')
 
+    def class_sizes(self) -> None:
+        for name, text in self.files(CPP):
+            for one in [] if name.startswith(INTERFACE) else cpp_text.classes(text):
+                for what, count, limit in [('functions', len(one.functions), MAX_CLASS_FUNCTIONS),
+                                           ('fields', one.fields, MAX_CLASS_FIELDS)]:
+                    if count > limit:
+                        self.report(name, one.line, 'class_sizes',
+                                    f'{one.name} has {count} {what}; the limit is {limit}')
+
     def notes(self):
         for name, text in self.files(NOTES_SUFFIXES, SOURCE_FOLDERS + ['cmake', '.ci']):
             for number, line in enumerate(text.split('\n'), 1):
@@ -241,7 +260,8 @@ def _within(path, place):
     return path.startswith(place)
 
 
-RULES = ['includes', 'third_party', 'bans', 'tests_do_not_sleep', 'tests_are_namespaces', 'sizes', 'notes']
+RULES = ['includes', 'cycles', 'third_party', 'bans', 'tests_do_not_sleep', 'tests_are_namespaces', 'sizes',
+         'class_sizes', 'notes']
 
 
 def main():

@@ -104,6 +104,22 @@ class Includes(unittest.TestCase):
         self.assertEqual(findings_of('includes', {**self.EVERYTHING, 'core/protocol/a.cpp': text}), [])
 
 
+class ClassSizes(unittest.TestCase):
+    def findings(self, members, name='core/worker/a.hpp'):
+        return findings_of('class_sizes', {name: 'class A {\n public:\n  A(int a);\n' + members + '};\n'})
+
+    def test_functions(self):
+        sixty = ''.join(f'  std::function<void(int)> f{n}(int a = 0) {{ return {{}}; }}\n' for n in range(60))
+        self.assertEqual(self.findings(sixty + '  void f0();\n'), [])
+        self.assertIn('A has 61 functions', self.findings(sixty + '  void more();\n')[0])
+        self.assertEqual(self.findings(sixty + '  void more();\n', 'core/include/processhub/a.hpp'), [])
+
+    def test_fields(self):
+        thirty = ''.join(f'  std::function<void()> m{n}_ PH_GUARDED_BY(mutex_){{}};\n' for n in range(30))
+        self.assertEqual(self.findings(thirty + '  struct Inner { int a; };\n'), [])
+        self.assertIn('A has 31 fields', self.findings(thirty + '  int more = 0;\n')[0])
+
+
 class ThirdParty(unittest.TestCase):
     def check(self, name, header, allowed):
         found = findings_of('third_party', {name: f'#include <{header}>\n'})

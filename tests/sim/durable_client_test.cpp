@@ -9,7 +9,6 @@
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
 #include "transport/sim/machine/sim_store.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
 
 namespace durable_client_test {
 
@@ -20,7 +19,6 @@ using namespace std::chrono_literals;
 TEST_CASE("durable: a caller hears within its timeout that the store is away, wherever it is") {
   ClusterOptions options;
   options.store = true;
-  options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
   SimCluster cluster(options);
   SafetyChecks safety(cluster);
   QuietChecks quiet(cluster, safety);

@@ -9,7 +9,7 @@
 #include "processhub/strategy_catalog.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 

@@ -14,7 +14,6 @@
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
 #include "transport/sim/machine/sim_store.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
 
 namespace processhub::sim {
 
@@ -42,7 +41,6 @@ class LedgerCluster {
   static ClusterOptions options_for(std::uint64_t seed, std::vector<ChildSpec> declared) {
     ClusterOptions options{.seed = seed, .store = true};
     options.config.static_children = std::move(declared);
-    options.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
     return options;
   }
 

@@ -7,7 +7,6 @@
 #include "transport/sim/checks/final_checks.hpp"
 #include "transport/sim/checks/quiet_checks.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
 
 namespace native_crashes_test {
 
@@ -27,7 +26,6 @@ ClusterOptions options(std::uint64_t seed, Notes notes, bool quorum = false) {
   ClusterOptions out{.seed = seed, .store = notes == Notes::in_store};
   if (notes == Notes::in_files) out.config.crash_file = "simulated";
   if (quorum) out.config.partition_tolerance = {"majority_quorum", {{"initial_cluster_size", "5"}}};
-  out.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
   return out;
 }
 

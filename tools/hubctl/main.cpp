@@ -9,8 +9,7 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
-#include "tools/hubctl/ask/child_pages.hpp"
-#include "tools/hubctl/ask/in_parts.hpp"
+#include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 #include "tools/hubctl/line/command_line.hpp"

@@ -11,7 +11,7 @@
 #include "core/base/text/strings.hpp"
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
-#include "core/runtime/admin/spec_check.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/operate/options_check.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"

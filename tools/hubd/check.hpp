@@ -4,7 +4,7 @@
 #include <string>
 #include <vector>
 
-#include "core/config/places.hpp"
+#include "core/config/draft.hpp"
 #include "processhub/config.hpp"
 #include "processhub/result.hpp"
 

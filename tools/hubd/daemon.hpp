@@ -1,6 +1,7 @@
 // All hubs of one process, from their configuration to their end.
 #pragma once
 
+#include <array>
 #include <chrono>
 #include <functional>
 #include <memory>
@@ -8,16 +9,41 @@
 #include <string>
 #include <vector>
 
-#include "core/config/places.hpp"
+#include "core/config/draft.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/result.hpp"
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/service_manager.hpp"
-#include "tools/hubd/signals.hpp"
 
 namespace processhub::hubd {
+
+// The signals that concern hubd as something to wait for, together with one event of our own. A handler notes
+// them, whichever thread gets them, so nothing is blocked: neither here nor in programs that workers start.
+
+/// One object for the whole program, made before any thread starts.
+class Signals {
+ public:
+  Signals();
+  Signals(const Signals&) = delete;
+  Signals& operator=(const Signals&) = delete;
+  ~Signals();  ///< signals are ignored from then on
+
+  enum class Woken {
+    end,     ///< SIGTERM or SIGINT
+    reload,  ///< SIGHUP
+    bell,
+    timeout
+  };
+  /// Until something comes, or the time is over (none: for ever). Each is taken once.
+  Woken wait(std::optional<std::chrono::milliseconds> time);
+  /// Any thread.
+  void ring();
+
+ private:
+  std::array<int, 2> pipe_{-1, -1};  ///< a byte for each event: the signal, or 0 for the bell
+};
 
 // What hubd says to whoever started it.
 

@@ -20,7 +20,6 @@
 #include "tools/hubd/daemon.hpp"
 #include "tools/hubd/reload.hpp"
 #include "tools/hubd/service_manager.hpp"
-#include "tools/hubd/signals.hpp"
 
 namespace {
 

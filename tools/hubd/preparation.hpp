@@ -1,7 +1,7 @@
 // What hubs need before they start, from the plugins that the configuration names.
 #pragma once
 
-#include "core/config/places.hpp"
+#include "core/config/draft.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/result.hpp"

@@ -8,7 +8,7 @@
 #include <vector>
 
 #include "processhub/hub.hpp"
-#include "tools/hubd/health.hpp"
+#include "tools/hubd/metrics_server.hpp"
 
 namespace processhub::hubd {
 

@@ -11,8 +11,8 @@ find_program(ph_nats_server nats-server HINTS "${PROJECT_SOURCE_DIR}/build/nats-
 find_program(ph_redis_server redis-check-rdb)
 mark_as_advanced(ph_grpc_plugin ph_caf_core ph_caf_io ph_nats ph_nats_server ph_redis_server)
 
-ph_library(ph_peer GLOBS peer.cpp server.cpp ../hub-bench/samples.cpp ../hub-bench/own_process.cpp
-           PUBLIC nlohmann_json::nlohmann_json)
+ph_library(ph_peer GLOBS peer.cpp server.cpp ../hub-bench/measure/report.cpp ../hub-bench/measure/own_process.cpp
+           PUBLIC nlohmann_json::nlohmann_json PRIVATE fmt::fmt)
 
 function(ph_add_peer name)
   ph_executable(peer-${name} SOURCES ${name}_peer.cpp LIBS ph_peer ${ARGN})

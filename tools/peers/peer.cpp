@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "tools/hub-bench/measure/own_process.hpp"
-#include "tools/hub-bench/measure/samples.hpp"
+#include "tools/hub-bench/measure/report.hpp"
 
 namespace processhub::peers {
 namespace {

@@ -15,9 +15,8 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/line/command_line.hpp"
-#include "tools/zmq-monitor/tail/record.hpp"
 #include "tools/zmq-monitor/tail/tail.hpp"
-#include "tools/zmq-monitor/top/top_terminal.hpp"
+#include "tools/zmq-monitor/top/top_watch.hpp"
 #include "tools/zmq-monitor/view/asking.hpp"
 #include "tools/zmq-monitor/view/tables.hpp"
 #include "tools/zmq-monitor/web/run_web.hpp"

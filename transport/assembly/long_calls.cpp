@@ -7,7 +7,6 @@
 #include "core/api/outcomes.hpp"
 #include "core/api/requests.hpp"
 #include "processhub/time.hpp"
-#include "transport/assembly/page_order.hpp"
 #include "transport/assembly/part_order.hpp"
 
 namespace processhub::assembly {

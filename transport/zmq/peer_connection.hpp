@@ -11,7 +11,6 @@
 
 #include "processhub/transport.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
-#include "transport/zmq/addresses/peer_target.hpp"
 #include "transport/zmq/addresses/reachability_probe.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/security/socket_options.hpp"

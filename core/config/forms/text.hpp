@@ -39,4 +39,10 @@ Quote quote_at(std::string_view text);
 /// A rule such as ===== below a title, or the fence around a block that was copied from a page.
 bool is_ornament(std::string_view line);
 
+// JSON as it comes out of a word processor, from a web page or from a hand that was quick.
+
+/// Straight quotes around the strings, plain blanks between them, and no comma behind the last item; what
+/// strings hold stays. For text that does not parse as it stands.
+std::string tidied_json(std::string_view text);
+
 }  // namespace processhub::config

@@ -12,7 +12,6 @@
 
 #include "core/api/msgpack_json.hpp"
 #include "core/base/text/strings.hpp"
-#include "core/config/forms/json_text.hpp"
 #include "core/config/forms/text.hpp"
 
 namespace processhub::config {

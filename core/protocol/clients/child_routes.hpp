@@ -12,7 +12,7 @@
 #include <string>
 #include <utility>
 
-#include "core/protocol/clients/client_request.hpp"
+#include "core/protocol/clients/client_calls.hpp"
 
 namespace processhub::protocol {
 

@@ -17,7 +17,7 @@
 namespace processhub::protocol {
 
 /// For how long a client has not heard one of its nodes. The connection to a frozen node stands,
-/// for its kernel answers. Counted in looks, not by the clock: a client that was frozen itself blames nobody.
+/// for its kernel answers. Counted in polls, not by the clock: a client that was frozen itself blames nobody.
 class NodeSilence {
  public:
   static constexpr Duration kLookEvery = std::chrono::seconds(1);

@@ -15,7 +15,6 @@
 #include "core/protocol/clients/child_routes.hpp"
 #include "core/protocol/clients/client_addresses.hpp"
 #include "core/protocol/clients/client_calls.hpp"
-#include "core/protocol/clients/client_request.hpp"
 #include "core/protocol/clients/client_session.hpp"
 #include "core/protocol/clients/heard_topics.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"

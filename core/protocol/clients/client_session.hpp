@@ -40,7 +40,7 @@ class NodeClock {
 class ClientSession {
  public:
   enum class State : std::uint8_t {
-    greeting,  ///< hello is said, not yet answered
+    greeting,  ///< the hello is sent, not yet answered
     open,
     ended,  ///< refused, or the node forgot the session: why() says so
   };
@@ -70,11 +70,11 @@ class ClientSession {
   std::optional<AdminReply> take_reply();
   std::optional<CallReply> take_call_reply();
   std::optional<TopicNews> take_news();
-  /// The node has said that it leaves: it still answers, but wants its clients gone.
+  /// The node has announced that it is leaving: it still answers, but wants its clients gone.
   bool leaving() const { return leaving_; }
-  /// Everything that was said has been confirmed.
+  /// Everything that was sent has been acknowledged.
   bool idle() const { return !session_ || session_->idle(); }
-  /// Ends the session: what is returned tells the node, if there is anything to tell.
+  /// Ends the session: the returned frame, if any, notifies the node.
   std::optional<Bytes> goodbye();
 
  private:

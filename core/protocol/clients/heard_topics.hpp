@@ -1,5 +1,5 @@
 // HeardTopics: since when a client wants each pattern, and how far it has had each publisher. With that its
-// next node goes on where the last one stopped, and what two nodes tell comes once.
+// next node goes on where the last one stopped, and what two nodes deliver comes once.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 namespace processhub::protocol {
 
 /// Whether the node that a client listens to knows its subscriptions, so that it is enough to
-/// say what changes. A node of an earlier version is told all each time.
+/// say what changes. A node of an earlier version gets all each time.
 class ToldPatterns {
  public:
   /// Of the request with this number, over this link: changes will do.
@@ -45,13 +45,13 @@ class ToldPatterns {
  private:
   std::uint64_t link_ = 0;
   std::set<std::uint64_t> open_{};  ///< requests without an answer
-  std::uint64_t whole_ = 0;         ///< the last one that said everything
+  std::uint64_t whole_ = 0;         ///< the last one that listed everything
   bool takes_changes_ = false;
 };
 
 class HeardTopics {
  public:
-  /// What a node is about to be told.
+  /// What a node is about to be sent.
   void want(const SubscribeArgs& args, Time now);
   /// For a node whose hello came at `greeted`: all patterns, and what is still owed of them.
   SubscribeArgs resume(Time greeted) const;

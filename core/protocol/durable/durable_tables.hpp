@@ -20,7 +20,7 @@
 namespace processhub::protocol {
 
 /// Durable children that another node has removed, until the store says that they are erased.
-/// That node may end before the store has heard of it. The row would then keep the id, and start the child
+/// That node may end before the store knows of it. The row would then keep the id, and start the child
 /// again when all nodes have ended.
 class AwaitedErasures {
  public:
@@ -50,7 +50,7 @@ class AwaitedErasures {
  private:
   static constexpr Duration kPatience = std::chrono::milliseconds(500);
   static constexpr Duration kWhileOthersCome = std::chrono::minutes(1);
-  static constexpr std::size_t kAtOnce = 2'000;  ///< more than a look brings
+  static constexpr std::size_t kAtOnce = 2'000;  ///< more than a poll returns
 
   SpecPtr take(std::map<Uid, SpecPtr>::iterator found) {
     const auto& id = found->second->spec.id;
@@ -100,7 +100,7 @@ class RecentStops {
   Time since_{};
 };
 
-/// Ids whose durable child has gone, until the store has told all that it had by then. Another
+/// Ids whose durable child has gone, until the store has reported all that it had by then. Another
 /// child may have the id there: the heir of one whose file was edited, or a rival that won.
 class Vacancies {
  public:
@@ -118,7 +118,7 @@ class Vacancies {
     asked_.insert(fresh_.begin(), fresh_.end());
     fresh_.clear();
   }
-  /// It has told all.
+  /// It has reported all.
   std::vector<std::string> close() {
     asked_.clear();
     const auto sought = std::exchange(sought_, {});
@@ -126,7 +126,7 @@ class Vacancies {
   }
 
  private:
-  /// A stop may leave a million. Two ids of one hash cost a look.
+  /// A stop may leave a million. Two ids of one hash cost a poll.
   using Hashes = HashSet<std::uint64_t, absl::Hash<std::uint64_t>>;
 
   Hashes fresh_{};

@@ -1,7 +1,7 @@
 // Durables: this node's side of the store. It learns there which durable children live, also when no node is
 // left that knew them; it erases those that are removed; and it knows when a child of its own goes on
 // elsewhere though that node cannot be seen. What workers save goes to the store directly
-// (core/runtime/durable).
+// (core/worker/durable).
 #pragma once
 
 #include <algorithm>

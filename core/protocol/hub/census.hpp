@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "core/protocol/effect.hpp"
+#include "core/protocol/identity.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/report.hpp"
 

@@ -76,7 +76,7 @@ class Redistribution {
   Commands& commands_;
   std::optional<NodeId> cause_{};
   bool cause_joined_ = false;
-  hook::PostRedistribution open_{};  ///< closes what the pre-hook said, whatever came since
+  hook::PostRedistribution open_{};  ///< closes what the pre-hook reported, whatever came since
 };
 
 }  // namespace processhub::protocol

@@ -27,7 +27,7 @@ void LastWords::on(NodeId from, const Leaving& m) {
   awaited_[from] = {m.table_version, ctx_.now + kLastRows};
 }
 
-/// A leave is news before what the leaving node said of its children, and of who is counted, is here.
+/// A leave can be known here before the leaving node's last rows and its voter configuration have arrived.
 void LastWords::on(NodeId from, const MemberNews& m) {
   const bool early = m.verdict == Verdict::left && membership_.is_up(m.node);
   if (!early || mutated(Mutation::forgets_last_words)) return membership_.on(from, m);

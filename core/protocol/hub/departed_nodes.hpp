@@ -42,7 +42,7 @@ class LastWords {
   std::map<NodeId, Awaited> awaited_{};
 };
 
-/// Now and then forgets lives of nodes that cannot return, and their rows once somebody else runs the
+/// Now and then forgets incarnations of nodes that cannot return, and their rows once somebody else runs the
 /// children.
 class Purge {
  public:

@@ -23,7 +23,7 @@ void Dispatcher::handle(Event&& event) {
 
 void Dispatcher::on(event::DispatchEvent& e) {
   if (e.scope == Scope::global) {
-    // Over the sessions: an event is said once, and nobody would notice that it was lost. In the data lane,
+    // Over the sessions: an event is sent once, and nobody would notice that it was lost. In the data lane,
     // for it may be long; in one flow, for their order; a flood of casts leaves room for short ones.
     const auto how = Sending::in_flow(0, Sending::kSpare);
     const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};

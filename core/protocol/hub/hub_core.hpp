@@ -6,7 +6,7 @@
 //   for (;;) {
 //     ... core.step(now, event, fx) for what arrived ...; perform fx after each or after a few
 //     bool more = core.run(now, fx);          // a bounded slice (about `slice` units) of queued and due work
-//     core.flush(now, fx);                    // end of a turn: what was said to peers goes out, batched
+//     core.flush(now, fx);                    // end of a turn: messages for peers go out, batched
 //     perform(fx); publish core.take_registry_changes() and core.take_cluster_change();
 //     wait for traffic until core.next_deadline(), or not at all if `more`
 //   }
@@ -56,7 +56,7 @@ class HubCore {
   /// Who is shown every message from now on; null: nobody. Outlives this or is taken back.
   void set_tap(TapSink* tap);
 
-  /// For tests and tools: read-only looks into the parts.
+  /// For tests and tools: read-only access to the parts.
   const Parts& parts() const { return hub_; }
 
  private:

@@ -21,7 +21,7 @@ class LinkEvents {
   virtual ~LinkEvents() = default;
   struct Admission {
     bool accept = false;
-    std::optional<Refusal> refusal{};  ///< told to the peer when not accepted; none: say nothing (yet)
+    std::optional<Refusal> refusal{};  ///< sent to the peer when not accepted; none: send nothing (yet)
   };
   virtual Admission on_hello(const Hello& hello) = 0;
   virtual void on_own_endpoint(const std::string& endpoint) = 0;  ///< a seed turned out to be this node
@@ -36,7 +36,7 @@ class LinkEvents {
   virtual void on_heard(NodeId peer) = 0;          ///< directly
   virtual void on_heard_through(NodeId peer) = 0;  ///< by way of another node
   virtual void on_link_lost(NodeId peer, bool refused) = 0;
-  virtual void on_stranger_gone(NodeId peer) = 0;  ///< said hello, and never completed the handshake
+  virtual void on_stranger_gone(NodeId peer) = 0;  ///< sent a hello, and never completed the handshake
   /// `seed`: the configured address that refused; empty: a known peer did.
   virtual void on_refused(const Refusal& refusal, const std::string& seed) = 0;
   virtual void on_seed_answered(const std::string& seed, NodeId node) = 0;

@@ -136,7 +136,7 @@ NodeId Links::peer_at(LinkId link) const {
   return it == links_.end() ? NodeId{} : it->second;
 }
 
-/// The callers of calls are told by the end of the session; nobody would be told of a cast.
+/// The end of the session fails the calls; a lost cast would go unnoticed.
 void Links::count_if_cast(NodeId to, const Part& part) {
   const auto request =
       part.kind == message_kind<CallRequest>() ? decode_body<CallRequest>(part.body) : std::nullopt;
@@ -225,7 +225,7 @@ void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
   // Only who has seen our latest hello can end a session: a late copy of a hello has not, nor has a stranger.
   const bool proven = h.nonce != 0 && h.echo_nonce == peer.nonce;
   if (peer.session && h.nonce != 0 && h.nonce != peer.their_nonce) {
-    // If it has really forgotten the session, it says so when it hears of it.
+    // If it has really forgotten the session, it answers a frame of it with a reset.
     if (!proven) return ctx_.emit(effect::SendLink{peer.link, peer.session->bare_ack()});
     end_session(h.self.id);
   }
@@ -365,11 +365,14 @@ void Links::on_refusal(LinkId link, std::string_view body) {
   auto refusal = decode_front<Refusal>(body);
   if (!refusal || refusal->hub_id != ctx_.config.hub_id || refusal->to != ctx_.self())
     return handshake_.bad_frame("refusal for another");
+  const auto seed =
+      std::find_if(seeds_.begin(), seeds_.end(), [link](const auto& one) { return one.second.link == link; });
+  // Each hello is refused. The first refusal of a join by hand closes the link; a second must not end the
+  // node.
+  if (seed == seeds_.end() && !peer_at(link)) return;
   if (!refusal->options.empty() &&
       events_.on_other_options(refusal->from, refusal->options, refusal->options_rank))
     return;
-  const auto seed =
-      std::find_if(seeds_.begin(), seeds_.end(), [link](const auto& one) { return one.second.link == link; });
   events_.on_refused(*refusal, seed == seeds_.end() ? std::string() : std::string(seed->first));
 }
 

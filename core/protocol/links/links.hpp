@@ -26,7 +26,7 @@
 namespace processhub::protocol {
 
 /// Which peers are reached only through a third node, and through which one. A relay serves while it
-/// is vouched for: it lapses by itself, so that two nodes that can reach each other again find out.
+/// is renewed: it lapses by itself, so that two nodes that can reach each other again find out.
 class Relays {
  public:
   void use(NodeId peer, NodeId via, Time until) { ways_[peer] = {via, until}; }

@@ -1,4 +1,4 @@
-// What Links does in every turn: say what is to be said, and know when it must be woken next. A turn costs
+// What Links does in every turn: send what is queued, and know when it must be woken next. A turn costs
 // what the peers need that something happened to, whatever the size of the cluster.
 #include <algorithm>
 

@@ -6,7 +6,7 @@
 #include <cstdint>
 
 #include "core/base/containers.hpp"
-#include "core/protocol/membership/member.hpp"
+#include "core/protocol/membership/member_table.hpp"
 
 namespace processhub::protocol {
 

@@ -16,7 +16,6 @@
 #include "core/protocol/links/seeds.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
 #include "core/protocol/membership/join_requests.hpp"
-#include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
 #include "core/protocol/membership/seed_search.hpp"
 #include "core/protocol/membership/suspicions.hpp"

@@ -9,7 +9,6 @@
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/seeds.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
-#include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
 
 namespace processhub::protocol {

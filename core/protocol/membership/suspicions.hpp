@@ -11,7 +11,6 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/agreed_view.hpp"
-#include "core/protocol/membership/member.hpp"
 #include "core/protocol/membership/member_table.hpp"
 #include "core/protocol/wire/messages.hpp"
 

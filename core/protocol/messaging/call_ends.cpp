@@ -28,7 +28,7 @@ void CallEnds::fail(const CallRequest& request, ErrorCode code, std::string text
     ctx_.hook(hook::DeadLetter{request.id, request.message, std::move(text)});
     return;
   }
-  end({request.origin, request.token}, truth_of(request.number, {code, std::move(text)}));
+  end({request.origin, request.token}, error_after_retry(request.number, {code, std::move(text)}));
 }
 
 }  // namespace processhub::protocol

@@ -98,7 +98,7 @@ class CallRetry {
 /// ends them, and one message must not kill node after node: so the second one is the last.
 class CallDeaths {
  public:
-  /// How the call ends; nothing: it may be sent again. A caller may hear of one death twice.
+  /// How the call ends; nothing: it may be sent again. A caller may be notified of one death twice.
   std::optional<Error> note(NodeId died) {
     if (!first_) first_ = died;
     if (!died || died == first_) return std::nullopt;

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "core/base/containers.hpp"
-#include "core/protocol/wire/call_address.hpp"
+#include "core/protocol/wire/call_messages.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
@@ -55,7 +55,7 @@ inline CallNumberPtr left_behind(CallNumber number) {
 }
 
 /// What the caller is told of a call that no handler gets now.
-inline Error truth_of(const CallNumberPtr& number, Error error) {
+inline Error error_after_retry(const CallNumberPtr& number, Error error) {
   if (!number || !number->begun || delivered(error) != Delivered::no) return error;
   return {ErrorCode::unknown, std::move(error.message) + "; the call may have been handled"};
 }

@@ -1,11 +1,16 @@
 #include "core/protocol/messaging/call_router.hpp"
 
 #include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
 #include <utility>
 
 #include "core/base/hash.hpp"
+#include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -175,6 +180,189 @@ void CallRouter::fail_held(const Error& error) {
 void CallRouter::fail_all(const Error& error) {
   fail_held(error);
   calls_.end_all(error);
+}
+
+// When what waits for a child goes on, and when threads of this process may hand it messages themselves.
+
+namespace {
+constexpr std::size_t kAtOnce = 4'000;  // that waited, in one turn
+}  // namespace
+
+void CallRouter::reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed) {
+  held_.put_back(std::move(messages), id, removed);
+  if (const auto* child = registry_.winner(id)) close_direct_way(*child);
+}
+
+/// The way to the node that runs it takes more. Else it is tried again in a moment.
+bool CallRouter::has_room(const std::string& id) {
+  const auto* child = registry_.winner(id);
+  const auto* to = child == nullptr ? nullptr : recipients_.active(*child);
+  if (to == nullptr || to->node == ctx_.self() || !links_.half_full(to->node)) return true;
+  ready_.add_later(id);
+  return false;
+}
+
+/// What waits for a child that goes to `to`: sent there before the word that it runs, as far as there is
+/// room.
+void CallRouter::forward(const std::string& id, NodeId to) {
+  const auto* child = registry_.winner(id);
+  if (!held_.contains(id) || child == nullptr || !links_.has_session(to)) return;
+  auto budget = kAtOnce;
+  held_.pass_on(id, budget, [&](CallRequest& request, Time until) {
+    if (links_.half_full(to)) return false;
+    // What this node said itself waits until the way over the child's former node is drained.
+    if (request.hops == 0 && !keeps_order(*child, to)) return false;
+    send(request, to, until);
+    return true;
+  });
+  open_direct_way(id);
+}
+
+bool CallRouter::work() {
+  auto budget = kAtOnce;
+  for (const auto& id : ready_.take()) {
+    if (budget > 0)
+      held_.pass_on(id, budget, [&](CallRequest& request, Time until) {
+        return has_room(id) && try_route(request, until);
+      });
+    if (budget == 0) ready_.add(id);  // the slice was too small
+    open_direct_way(id);
+  }
+  return !ready_.empty();
+}
+
+void CallRouter::on_child_changed(const Child& child) {
+  if (!child.spec) return;
+  close_direct_way(child);
+  look_again(child.spec->spec.id);
+}
+
+/// Instances of one child have no common order.
+bool CallRouter::keeps_order(const Child& child, NodeId to) {
+  if (child.entries().size() > 1 && recipients_.prefers_local()) return true;
+  return drains_.keeps_order(child, to);
+}
+
+/// It serves here now, and threads of this process would hand it messages themselves: not before what waits
+/// here, and all that this node sent to it elsewhere, has come.
+void CallRouter::close_direct_way(const Child& child) {
+  const auto& id = child.spec->spec.id;
+  const bool some_wait = held_.contains(id);
+  if (!some_wait && !drains_.knows_way(child)) return;  // most
+  const auto* own = child.entry_of(ctx_.self());
+  if (own == nullptr || !recipients_.serves(*own)) return;
+  if ((!some_wait && keeps_order(child, ctx_.self())) || mutated(Mutation::direct_at_once)) return;
+  if (closed_.insert(id).second) ctx_.emit(effect::DirectWay{id, false});
+}
+
+/// Called when what waited has been posted, or has gone elsewhere.
+void CallRouter::open_direct_way(const std::string& id) {
+  if (drains_.contains(id) || held_.contains(id)) return;
+  if (closed_.erase(id) != 0) ctx_.emit(effect::DirectWay{id, true});
+}
+
+// Messages for another instance of a child than the active one. They are in no order with those to the active
+// one.
+
+/// To all instances it is one message each.
+void CallRouter::cast_on(CallRequest&& request) {
+  const auto until = ctx_.now + kCastPatience;
+  const auto* child =
+      request.to && request.to->which == To::Which::all ? registry_.winner(request.id) : nullptr;
+  if (child == nullptr) return route(std::move(request), until);
+  request.to = nullptr;
+  tell_every_instance(*child, request, until);
+}
+
+/// Every instance that runs, passive ones too; as one message if none does yet. Those of a durable child get
+/// its effect with the record.
+void CallRouter::tell_every_instance(const Child& child, const CallRequest& request, Time until) {
+  if (child.durable()) return route(CallRequest(request), until);
+  bool told = false;
+  for (const auto& e : child.entries()) {
+    if (!recipients_.answers(e)) continue;
+    auto copy = request;
+    const auto* local = e.node == ctx_.self() ? supervisor_.find(child.uid) : nullptr;
+    if (local != nullptr) {
+      deliver(copy, *local, until);
+    } else {
+      if (!recipients_.prefers_local())
+        copy.to = std::make_shared<const Target>(Target{To::Which::node, std::string(e.node.name())});
+      send(copy, e.node, until);
+    }
+    told = true;
+  }
+  if (!told) route(CallRequest(request), until);
+}
+
+/// False: it goes to the active instance, as any other.
+bool CallRouter::route_to_instance(CallRequest& request, Time until) {
+  const auto* child = registry_.winner(request.id);
+  const auto* to = child != nullptr ? recipients_.named(*request.to, *child) : nullptr;
+  // A passive instance of a durable child only reads, and no cast is meant for that.
+  if (to != nullptr && to->role == Role::passive && request.token == 0 && child->durable()) {
+    request.to = nullptr;
+    return false;
+  }
+  const auto* local = to != nullptr && to->node == ctx_.self() ? supervisor_.find(child->uid) : nullptr;
+  const bool here = local != nullptr && local->state == LocalState::running;
+  const bool there = to != nullptr && to->node != ctx_.self();
+  if (here) {
+    deliver(request, *local, until);
+  } else if (there) {
+    send(request, to->node, until);
+  } else if (request.to->which == To::Which::node) {
+    ends_.fail(request, ErrorCode::no_such_child, recipients_.none_on(request.to->node, request.id, child));
+  } else {
+    request.to = nullptr;
+    return false;
+  }
+  return true;
+}
+
+// What clients send to children: their calls are opened here, and answered through here.
+
+namespace {
+constexpr Duration kLongestCall = std::chrono::hours(24);  // what a client says is only a wish
+constexpr Duration kWayBack = std::chrono::milliseconds(50);
+}  // namespace
+
+void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
+  auto until = ctx_.now + std::min(request.timeout, kLongestCall);
+  // Only this node knows that a call waits for the store. It must say so before the client gives up.
+  if (durables_.on() && calls_.may_be_durable(request.id))
+    until -= std::clamp(request.timeout / 20, Duration::zero(), kWayBack);
+  request.origin = ctx_.self();
+  request.hops = 0;
+  if (request.token != 0) {
+    request.token = calls_.open_for(client, request.token, until, request.id);
+    const bool strict = request.number && request.number->strict;
+    number_call(request);
+    if (strict && !request.number) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
+    return route(std::move(request), until);
+  }
+  cast_on(std::move(request));
+}
+
+/// A client numbers its calls itself, as it may repeat them at another node; this one does it for those that
+/// do not.
+void CallRouter::number_call(CallRequest& request) {
+  if (!is_handled_once(request)) {
+    request.number = nullptr;
+  } else {
+    if (!request.number) request.number = calls_.new_number();
+    calls_.repeat(request.token, request, calls_.is_durable(request.id));
+  }
+}
+
+bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {
+  const bool everyone = request.verb == "broadcast-all";
+  if (!everyone && request.verb != "broadcast") return false;
+  auto args = decode<BroadcastArgs>(request.args);
+  links_.clients().send(client, reply_to(request, args ? Result<void>() : args.error()));
+  if (args)
+    on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone});
+  return true;
 }
 
 }  // namespace processhub::protocol

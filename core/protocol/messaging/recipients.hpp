@@ -8,7 +8,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/wire/call_address.hpp"
+#include "core/protocol/wire/call_messages.hpp"
 
 namespace processhub::protocol {
 

@@ -8,7 +8,7 @@ namespace processhub::protocol {
 
 namespace {
 constexpr Duration kAskAgain = std::chrono::milliseconds(300);
-constexpr Duration kRest = std::chrono::seconds(1);  // after it moves are counted anew
+constexpr Duration kRest = std::chrono::seconds(1);  // after it moves are counted from zero
 }  // namespace
 
 bool MoveTracker::ask(Child& child, NodeId from, bool begun) {

@@ -43,7 +43,7 @@ class EarlyRequests {
   std::map<NodeId, std::map<Uid, UidEpoch>> asked_{};
 };
 
-/// What hooks tell of children that change their node, collected so that many are told together.
+/// What hooks report of children that change their node, collected so that many are reported together.
 class MoveNews {
  public:
   /// Told at once, before the act.

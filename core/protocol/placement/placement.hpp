@@ -26,7 +26,7 @@ class Placement final : private ReservationEvents {
 
   /// The owners are to be found again.
   void on_view_changed();
-  /// It hears of all children.
+  /// The new distribution is given all children.
   void on_new_distribution();
   /// All owners are to be found by other rules.
   void on_strategies_changed();
@@ -37,7 +37,7 @@ class Placement final : private ReservationEvents {
   void on_child_going(const Child& child) { feed(child, ChildEvent::removed); }
   /// It starts here with what it brings.
   void bring(const Uid& uid, const event::Brought& brought) { supervisor_.bring(uid, brought); }
-  /// Stopped by hand: for good, told to everybody.
+  /// Stopped by hand: for good, on all nodes.
   void remove(Child& child) { events_.remove_child(child); }
   void enqueue(Child& child);
   /// Something children wait for may have come true (agreement, a complete table).
@@ -54,7 +54,7 @@ class Placement final : private ReservationEvents {
 
   /// Every child is judged again.
   void reconsider_all();
-  /// While false nothing starts, stops or moves (a node that was away and does not know what it may run, or
+  /// While false nothing starts, stops or moves (a node that was paused and does not know what it may run, or
   /// is no part of a quorum).
   void set_active(bool active);
   /// While held, children stay where they are, and those of lost nodes wait; what somebody asked for by

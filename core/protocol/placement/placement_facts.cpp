@@ -164,7 +164,7 @@ bool PlacementFacts::settled() const {
   return registry_sync_.tables_current();
 }
 
-/// Its node may have let it go before it was lost, and told that only to some: once a view all are asked.
+/// Its node may have let it go before it was lost, and notified only some: all are asked, once for each view.
 void PlacementFacts::ask_for_last_words(const Child& child) {
   for (const auto node : lost_runners(child))
     if (asked_after_.insert(node).second)

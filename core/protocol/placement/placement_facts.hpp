@@ -31,7 +31,7 @@ class PlacementEvents {
   virtual ~PlacementEvents() = default;
   virtual void on_redistribution_begin() = 0;
   virtual void on_redistribution_end() = 0;
-  virtual void remove_child(Child& child) = 0;  ///< for good, told to everybody
+  virtual void remove_child(Child& child) = 0;  ///< for good, on all nodes
   /// Its node is gone, and it starts here again.
   virtual void on_taken_over(const Child& child) = 0;
   /// Of two durable ones of one id the store has one, or will have.

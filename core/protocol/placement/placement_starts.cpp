@@ -12,7 +12,7 @@ namespace processhub::protocol {
 
 /// Tables may be behind within a view. They are enough as long as nobody else could take itself for the one
 /// to be active: who owns a child follows from the view. But not all may know of a wish yet, and a first node
-/// may have started it late. Then all are asked, told of the wish, and say if they were quicker.
+/// may have started it late. Then all are asked, are sent the wish, and report if they were quicker.
 bool Placement::must_ask_all(const Child& child) const {
   if (!child.spec) return false;
   const auto rows = instances(child);
@@ -30,7 +30,8 @@ bool Placement::must_ask_all(const Child& child) const {
     f.ran_here = rows.own() != nullptr;
     return wished || may_be_missed(f);
   }
-  // Of two that a cut has left active, one gives its role away, and the other may yet have to end.
+  // Of two that a network partition has left active, one gives its role away, and the other may yet have to
+  // end.
   const bool to_be_active =
       roles_.at_start(child, child.owners()) == Role::active || roles_.takes_role(child);
   if (!roles_.one_active(child) || !to_be_active) return false;
@@ -131,7 +132,7 @@ void Placement::promote(const Child& child, std::uint64_t epoch) {
   ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
   auto& local = *supervisor_.find(child.uid);
   if (!local.durable()) return supervisor_.promote(local, epoch);
-  // Rows of dead nodes stay for a while. One of this node's earlier life is from before it came back.
+  // Rows of dead nodes stay for a while. One of this node's earlier incarnation is from before it came back.
   const auto* last = child.latest([](const Entry& e) { return e.role != Role::passive; });
   const bool lost = last != nullptr && last->listed() && last->node.name() != ctx_.self().name();
   supervisor_.promote_anew(local, epoch, lost ? StartReason::takeover : StartReason::move);
@@ -139,7 +140,7 @@ void Placement::promote(const Child& child, std::uint64_t epoch) {
 
 void Placement::start_reserved(Child& child, std::uint64_t epoch) {
   PH_CHECK(facts_.active() && supervisor_.find(child.uid) == nullptr);
-  // Who is active may have changed when it is told to run: then it is promoted like any other.
+  // Who is active may have changed when it is ordered to run: then it is promoted like any other.
   const auto role = roles_.takes_role(child)   ? Role::active
                     : roles_.one_active(child) ? Role::passive
                                                : roles_.at_start(child, child.owners());

@@ -46,7 +46,7 @@ void Operation::release(std::size_t item) {
   if (--stop.family.below[item] == 0) stop.family.ready.push_back(item);
 }
 
-/// Which one tells others of this item.
+/// The publication that announces this item.
 std::uint64_t Operation::publication_of(std::size_t item) const {
   const auto in = std::partition_point(start.published.begin(), start.published.end(),
                                        [&](const auto& part) { return part.first <= item; });

@@ -145,7 +145,7 @@ void Requests::follow(std::uint32_t id, Op& op, std::size_t at, Child& child) {
   look_at(id, child);
 }
 
-/// Children that ended before they ran: another one of the id counts, or they are started anew.
+/// Children that ended before they ran: another one of the id counts, or they are started again.
 void Requests::ensure_again(std::uint32_t id, Op& op) {
   op.publication = 0;
   op.start.published.clear();
@@ -166,7 +166,7 @@ void Requests::ensure_again(std::uint32_t id, Op& op) {
   }
 }
 
-/// With a leader that says how busy the nodes are. A silent one is not waited for: the last it said will do.
+/// With a leader that says how busy the nodes are. A silent one is not waited for: its last report will do.
 bool Requests::awaits_places(std::uint32_t id, Op& op) {
   constexpr Duration kPatience = std::chrono::milliseconds(200);
   if (!std::exchange(op.start.asked, true) && owners_.ask_for_places(id, op.start.specs.size()))

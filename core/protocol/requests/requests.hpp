@@ -46,7 +46,7 @@ class Requests {
   std::uint32_t end_all(std::vector<std::string> ids);
   /// That request has found the child of each of its ids.
   bool has_begun(std::uint32_t op) const { return !open_.all.contains(op) || open_.all.at(op).begun; }
-  /// The store has told what it knows of the ids that were looked for.
+  /// The store has reported what it knows of the ids that were looked for.
   void on_looked_for() { stops_.on_looked_for(); }
   void on_acknowledged() { recheck_acks_ = true; }
   void on_view_changed();

@@ -27,7 +27,8 @@ struct HandoverState {
   PROCESSHUB_FIELDS(uid, attempt, has_state, total, offset, piece, merge, epoch, restarts)
 };
 
-/// The worker is built and has the state; it waits to be told to run, under this epoch. Or it has merged it.
+/// The worker is built and has the state; it waits for the order to run, under this epoch. Or it has merged
+/// it.
 struct HandoverReady {
   static constexpr std::string_view name = "handover_ready";
   Uid uid{};

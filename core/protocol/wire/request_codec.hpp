@@ -9,7 +9,6 @@
 
 #include "core/api/requests.hpp"
 #include "core/protocol/wire/codec.hpp"
-#include "core/protocol/wire/spec_codec.hpp"
 #include "core/protocol/wire/spec_record.hpp"
 
 namespace processhub::protocol {

@@ -4,9 +4,11 @@
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <utility>
 
 #include "core/base/containers.hpp"
 #include "core/base/counted.hpp"
+#include "core/protocol/wire/codec.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/message.hpp"
@@ -42,3 +44,43 @@ struct SpecRecord {
 using SpecPtr = CountedPtr<SpecRecord>;
 
 }  // namespace processhub::protocol
+
+namespace processhub::protocol::detail {
+
+// The wire form of a child's spec.
+
+/// How much of a spec is written. The last fields are left out where none is set: a spec of few words is
+/// written as it ever was, and has the same hash.
+enum class SpecLength : std::uint8_t { basic, with_family, all };
+inline SpecLength length_of(const ChildSpec& s) {
+  if (s.durable) return SpecLength::all;
+  return s.parent.empty() && !s.quiet ? SpecLength::basic : SpecLength::with_family;
+}
+
+/// The public ChildSpec stays free of macros; its fields on the wire, in order, are these.
+template <class Spec, class Use>
+void with_spec_fields(Spec& s, SpecLength length, Use use) {
+  const auto some = [&](auto&... more) {
+    use(s.id, s.type, s.args, s.restart, s.executor, s.metadata, s.tag, s.max_restarts, s.max_seconds,
+        s.shutdown_timeout, s.requires_role, s.nodes, s.passivate_after, more...);
+  };
+  if (length == SpecLength::basic) return some();
+  if (length == SpecLength::with_family) return some(s.parent, s.crashes_with_parent, s.quiet);
+  some(s.parent, s.crashes_with_parent, s.quiet, s.durable);
+}
+/// Travels as the ChildSpec it stands for.
+template <>
+struct Codec<SharedSpec> {
+  static void put(Writer& w, const SharedSpec& v) {
+    const auto& kind = *v.kind;
+    with_spec_fields(kind, length_of(kind),
+                     [&](const std::string&, const auto&... others) { put_fields(w, v.id, others...); });
+  }
+  static void get(Reader& r, SharedSpec& v) {
+    ChildSpec spec;
+    with_spec_fields(spec, SpecLength::all, [&](auto&... f) { get_fields(r, f...); });
+    v = SharedSpec(std::move(spec));
+  }
+};
+
+}  // namespace processhub::protocol::detail

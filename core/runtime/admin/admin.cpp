@@ -11,9 +11,7 @@
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
-#include "core/runtime/admin/admin_tools.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
-#include "core/runtime/admin/request_deadline.hpp"
 
 namespace processhub::runtime {
 

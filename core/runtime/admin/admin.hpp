@@ -103,8 +103,8 @@
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
-#include "core/runtime/workers/worker_host.hpp"
 #include "core/store/store.hpp"
+#include "core/worker/worker_counters.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hub.hpp"
@@ -127,7 +127,7 @@ class AdminHub : public HubPort {
   virtual store::Store* store() const { return nullptr; }
   /// Null: this node does not have the type.
   virtual const WorkerClass* worker_class(std::string_view /*type*/) const { return nullptr; }
-  virtual std::vector<WorkerHost::Stuck> stuck_workers() const { return {}; }
+  virtual std::vector<StuckWorker> stuck_workers() const { return {}; }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;
   /// Who changes what, for the log and the journal.

@@ -5,7 +5,7 @@
 
 #include "core/api/outcomes.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
-#include "core/runtime/admin/tree_page.hpp"
+#include "core/runtime/views/list_pages.hpp"
 
 namespace processhub::runtime::many {
 namespace {

@@ -11,8 +11,7 @@
 #include "core/base/clock.hpp"
 #include "core/base/hex.hpp"
 #include "core/protocol/children/stored_spec.hpp"
-#include "core/runtime/admin/request_deadline.hpp"
-#include "core/runtime/durable/record.hpp"
+#include "core/worker/durable/record.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {

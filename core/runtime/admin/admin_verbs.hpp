@@ -3,12 +3,22 @@
 
 #include <functional>
 #include <string>
+#include <utility>
 
 #include "core/base/mutex.hpp"
+#include "core/protocol/report.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
+#include "core/runtime/operate/tap.hpp"
+#include "core/runtime/views/journal.hpp"
 #include "core/store/store.hpp"
+#include "processhub/child.hpp"
+#include "processhub/export.hpp"
+#include "processhub/metrics.hpp"
+#include "processhub/payload.hpp"
+#include "processhub/time.hpp"
+#include "processhub/transport.hpp"
 
 namespace processhub::runtime {
 
@@ -97,5 +107,39 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
 /// `lenient`: a field that the class does not know is never taken for a misspelling.
 Json first_mistake(const AdminHub& hub, const Json& records, bool lenient);
 void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
+
+/// While it lives, the changes that this thread asks of its hub are on behalf of a client,
+/// and are not begun after that client has stopped waiting.
+class RequestDeadline {
+ public:
+  explicit RequestDeadline(Time deadline) : outer_(std::exchange(current_, deadline)) {}
+  RequestDeadline(const RequestDeadline&) = delete;
+  RequestDeadline& operator=(const RequestDeadline&) = delete;
+  ~RequestDeadline() { current_ = outer_; }
+  static Time current() { return current_; }
+
+ private:
+  static inline constinit thread_local Time current_ = kNever;
+  const Time outer_;
+};
+
+// The answers of admin requests that only tools ask: the inside of a node, its metrics, its journal.
+
+Json to_json(const std::vector<protocol::MoveInfo>& moves);
+Json to_json(const protocol::MoveTotals& totals);
+Json to_json(const protocol::CrashMark& mark);
+/// Without the child.
+Json to_json(const protocol::Report& report);
+Json to_json(const std::vector<ConnectionInfo>& connections);
+Json to_json(const protocol::ChildReport& child);
+Json to_json(const Metrics& metrics);
+Json to_json(const Journal::Read& read);
+Json to_json(const Tap::Read& read);
+
+// Whether a child of a running cluster is what a file says of it. Any thread.
+
+/// `looked_up`: what a node answers to the admin verb `lookup`. What is masked there counts as equal, and so
+/// does metadata if `spec` has none: it may have been set since.
+PROCESSHUB_API bool runs_as(const ChildSpec& spec, const Bytes& looked_up);
 
 }  // namespace processhub::runtime

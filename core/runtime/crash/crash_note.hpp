@@ -10,7 +10,7 @@
 #include <cstdint>
 #include <string_view>
 
-#include "core/runtime/crash/running_code.hpp"
+#include "core/worker/running_code.hpp"
 
 namespace processhub::runtime {
 

@@ -40,7 +40,7 @@ class HandlerWatch {
     const LockGuard lock(mutex_);
     running_ = {id, boot_now(), false};
   }
-  /// The id of a handler that has been running for more than kSlow; each is told once.
+  /// The id of a handler that has been running for more than kSlow; each is reported once.
   std::optional<std::string> take_slow(Time now) {
     const LockGuard lock(mutex_);
     if (running_.id.empty() || running_.reported || now - running_.since <= kSlow) return std::nullopt;
@@ -80,13 +80,13 @@ class HookRunner {
   void emit(hook::ChildrenArrived event) { emit_typed(std::move(event)); }
   /// Whether anybody wants to know where children run.
   bool wants_running() const { return hooks_.wanted(HookTable::kRunning); }
-  /// A message that no worker will get: told to its hooks and reported, a flood by samples. Any thread.
+  /// A message that no worker will get: passed to its hooks and logged, a flood by samples. Any thread.
   void dead_letter(std::string_view id, std::string_view message, std::string_view why);
   /// Whether there are child_data handlers.
   bool alters() const { return hooks_.alters(); }
   /// Runs them over the specs of a start; see SpecAlterer.
   void alter(std::vector<ChildSpec> specs, SpecAlterer::Done done);
-  /// The same for child_starting handlers, over the spec of one life.
+  /// The same for child_starting handlers, over the spec of one activation.
   bool alters_starts() const { return hooks_.alters_starts(); }
   void alter_start(ChildSpec spec, std::function<void(Result<ChildSpec>)> begin);
 

@@ -30,14 +30,14 @@ class RefusedLinks {
 
 class Arrivals final : public TransportEvents {
  public:
-  /// `lag` is told that the wait has ended.
+  /// `lag` is notified that the wait has ended.
   Arrivals(LoopLag& lag, const Logger& log) : lag_(lag), log_(log) {}
 
   bool empty() const { return events_.empty(); }
   protocol::Event& front() { return events_.front(); }
   void pop_front() { events_.pop_front(); }
 
-  /// The node winds down: what arrives from now on is ignored, and the core hears nothing more.
+  /// The node winds down: what arrives from now on is ignored, and the core receives nothing more.
   void close() { closed_ = true; }
   bool closed() const { return closed_; }
 

@@ -1,8 +1,10 @@
 // What other threads want of the loop: a bounded queue with many writers and one reader, the loop thread.
-// The reader is woken only when it said that it would sleep, so a busy loop costs its callers no system call.
+// The reader is woken only when it has announced that it would sleep, so a busy loop costs its callers no
+// system call.
 #pragma once
 
 #include <algorithm>
+#include <array>
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
@@ -10,8 +12,12 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/mutex.hpp"
+#include "core/base/prefetch.hpp"
+#include "core/protocol/event.hpp"
+#include "core/runtime/calls/open_answers.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
@@ -181,6 +187,118 @@ class CommandQueue {
   bool sleeping_ PH_GUARDED_BY(mutex_) = false;
   bool closed_ PH_GUARDED_BY(mutex_) = false;
   Time taken_since_{};  // reader's own
+};
+
+/// Messages to a child that are still on their way through the loop, counted by a hash of its id. While there
+/// are any, nobody takes the direct path to that child: a later message must not overtake an earlier one of
+/// the same sender. The core closes buckets, too, while messages for a child that has moved here are under
+/// way.
+class LoopTraffic {
+ public:
+  using Bucket = std::uint16_t;
+  static constexpr Bucket kNone = 0xFFFF;
+  static constexpr Bucket kEveryBucket = 0xFFFE;  ///< a broadcast: it may be on its way to any child
+  static constexpr std::size_t kBuckets = 4096;
+
+  static Bucket bucket_of(std::uint64_t id_hash) {
+    return static_cast<Bucket>(id_hash >> 20 & (kBuckets - 1));
+  }
+  bool quiet(Bucket bucket) const {
+    return count_[bucket].load(std::memory_order_acquire) == 0 &&
+           broadcasts_.load(std::memory_order_acquire) == 0;
+  }
+  /// True if nothing else is in this bucket.
+  bool enter(Bucket bucket) {
+    return bucket != kNone && counter(bucket).fetch_add(1, std::memory_order_acq_rel) == 0;
+  }
+  void leave(Bucket bucket) {
+    if (bucket == kNone) return;
+    const auto before = counter(bucket).fetch_sub(1, std::memory_order_acq_rel);
+    PH_CHECK(before > 0);
+  }
+
+ private:
+  std::atomic<std::uint32_t>& counter(Bucket bucket) {
+    return bucket == kEveryBucket ? broadcasts_ : count_[bucket];
+  }
+
+  std::atomic<std::uint32_t> broadcasts_{0};
+  std::array<std::atomic<std::uint32_t>, kBuckets> count_{};
+};
+
+/// One thing another thread wants of the loop: an event for the core, how its answer ends, and which order it
+/// is part of.
+struct Command {
+  protocol::Event event{};
+  protocol::Token token = 0;  ///< the one in the event, if it is answered
+  Answer answer{};
+  LoopTraffic::Bucket bucket = LoopTraffic::kNone;
+  Place place = Place::fence;  ///< of those without a bucket of their own
+};
+
+using Commands = CommandQueue<Command>;
+
+/// What the loop has taken from its queue and not carried out yet. Loop thread only.
+class TakenCommands {
+ public:
+  /// Up to `next` carried out.
+  struct Batch {
+    CommandBatch<Command> items{};
+    std::size_t next = 0;
+
+    bool done() const { return next == items.size(); }
+    /// Commands first: only they say where their bodies are.
+    void prefetch() {
+      constexpr std::size_t kAhead = 4;
+      if (next + 2 * kAhead >= items.size()) return;
+      processhub::prefetch(&items[next + 2 * kAhead]);
+      const auto& event = items[next + kAhead].event;
+      if (const auto* cast = get_if<protocol::event::CastChild>(&event))
+        processhub::prefetch(cast->body.data());
+      if (const auto* call = get_if<protocol::event::CallChild>(&event))
+        processhub::prefetch(call->body.data());
+    }
+    void clear() {
+      items.clear();
+      next = 0;
+    }
+  };
+
+  explicit TakenCommands(Commands& queue) : queue_(queue) {}
+
+  bool done() const { return express_.done() && line_.done(); }
+  /// The one whose turn it is; not if done().
+  Batch& first() { return express_.done() ? line_ : express_; }
+
+  /// What may pass the others goes first, but while others wait only every other time: there is no end to it.
+  /// True: all that was in the queue has been taken.
+  bool refill() {
+    if (!express_.done()) return false;
+    express_.clear();
+    if (line_.done()) {
+      line_.clear();
+      return queue_.take(line_.items, express_.items);
+    }
+    if (std::exchange(line_waited_, !line_waited_)) queue_.take_express(express_.items);
+    return false;
+  }
+
+  /// Everything that was taken, and that is in the queue.
+  template <class Drop>
+  void drop_all(Drop drop) {
+    do {
+      for (auto* batch : {&express_, &line_}) {
+        for (; !batch->done(); ++batch->next) drop(batch->items[batch->next]);
+        batch->clear();
+      }
+    } while (queue_.take(line_.items, express_.items));
+  }
+
+ private:
+  Commands& queue_;
+  Batch line_{};
+  Batch express_{};  ///< first
+  bool line_waited_ = false;
 };
 
 }  // namespace processhub::runtime

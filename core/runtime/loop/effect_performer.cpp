@@ -25,16 +25,18 @@ struct EffectPerformer::Now {
   bool operator()(effect::Publish& e) const { return to.count(to.transport_.publish(e.frame)), true; }
   bool operator()(effect::StartWorker& e) const {
     to.running_.insert(e.serial);
-    return to.host_.start(e), true;
+    return to.host_->start(e), true;
   }
-  bool operator()(effect::StopWorker& e) const { return to.host_.stop(e.serial, e.reason, e.teardown), true; }
-  bool operator()(effect::SetRole& e) const { return to.host_.set_role(e), true; }
-  bool operator()(effect::FreezeWorker& e) const { return to.host_.freeze(e), true; }
-  bool operator()(effect::MergeState& e) const { return to.host_.merge(e), true; }
-  bool operator()(effect::CancelFreeze& e) const { return to.host_.cancel_freeze(e.serial), true; }
-  bool operator()(effect::ResumeWorker& e) const { return to.host_.resume(e), true; }
+  bool operator()(effect::StopWorker& e) const {
+    return to.host_->stop(e.serial, e.reason, e.teardown), true;
+  }
+  bool operator()(effect::SetRole& e) const { return to.host_->set_role(e), true; }
+  bool operator()(effect::FreezeWorker& e) const { return to.host_->freeze(e), true; }
+  bool operator()(effect::MergeState& e) const { return to.host_->merge(e), true; }
+  bool operator()(effect::CancelFreeze& e) const { return to.host_->cancel_freeze(e.serial), true; }
+  bool operator()(effect::ResumeWorker& e) const { return to.host_->resume(e), true; }
   bool operator()(effect::Post& e) const {
-    if (!to.host_.post(e.serial, e.message, left))
+    if (!to.host_->post(e.serial, e.message, left))
       to.undelivered_.push_back({e.serial, e.child, std::move(e.message)});
     return true;
   }
@@ -43,8 +45,8 @@ struct EffectPerformer::Now {
     if (e.open) return to.traffic_.leave(bucket), true;
     return to.traffic_.enter(bucket), true;
   }
-  bool operator()(effect::CloseGates&) const { return to.host_.close_gates(), true; }
-  bool operator()(effect::OpenGates&) const { return to.host_.open_gates(), true; }
+  bool operator()(effect::CloseGates&) const { return to.host_->close_gates(), true; }
+  bool operator()(effect::OpenGates&) const { return to.host_->open_gates(), true; }
   bool operator()(effect::MeasureLoad&) const { return to.measure_ = true; }
   bool operator()(effect::Discard& e) const { return to.answers_.discard(std::move(e)), true; }
   bool operator()(effect::AskStore& e) const { return to.ask_store_(std::move(e.request)), true; }

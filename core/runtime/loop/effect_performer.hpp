@@ -12,17 +12,17 @@
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/open_answers.hpp"
+#include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
-#include "core/runtime/loop/command.hpp"
+#include "core/runtime/loop/command_queue.hpp"
 #include "core/runtime/operate/logging.hpp"
-#include "core/runtime/workers/loop_tenure.hpp"
-#include "core/runtime/workers/worker_host.hpp"
+#include "core/worker/effects_left.hpp"
 #include "processhub/result.hpp"
 #include "processhub/transport.hpp"
 
 namespace processhub::runtime {
 
-/// Answers that workers give on the loop thread, in an inline handler. The core hears of them
+/// Answers that workers give on the loop thread, in an inline handler. The core receives them
 /// in the same turn, without the way through the queue.
 class InlineAnswers {
  public:
@@ -113,7 +113,7 @@ class EffectPerformer {
  private:
   struct Now;
   struct Later;
-  /// That nobody is connected is no news here: links say so, and sessions send again.
+  /// A missing connection is not counted here: links report it, and sessions send again.
   void count(SendStatus status) { send_refusals_ += status == SendStatus::full ? 1 : 0; }
 
   Transport& transport_;

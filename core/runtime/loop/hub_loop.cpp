@@ -198,7 +198,7 @@ void HubLoop::finish_turn() {
   performer_.settle();
   world_.calls.expire(now_);
   world_.hooks.report_slow(now_);
-  vouch();
+  renew_worker_lease();
 }
 
 void HubLoop::publish_registry() {
@@ -215,8 +215,8 @@ void HubLoop::publish_registry() {
 }
 
 /// With the time the core has seen, not the present: after a gap the core gets to close the gates first.
-void HubLoop::vouch() {
-  world_.host.set_alive_until(
+void HubLoop::renew_worker_lease() {
+  world_.host->set_alive_until(
       std::min(now_ + Duration(world_.config.stall_limit), world_.core->turns_until()));
 }
 
@@ -237,7 +237,7 @@ void HubLoop::wind_down() {
   const auto how = stop_.how();
   if (how == StopWorkers::with_state) save_workers();
   if (performer_.terminated() || how != StopWorkers::at_once) stop_workers();
-  world_.host.close_gates();
+  world_.host->close_gates();
   world_.commands.close();
   drop_commands(error);
   const Error in_flight{ErrorCode::unknown, error.message + " with the request in flight"};
@@ -259,7 +259,7 @@ void HubLoop::wait_for_workers(const std::function<bool()>& done) {
   see_time();
   const auto deadline = now_ + Duration(world_.config.shutdown_timeout) + std::chrono::seconds(1);
   while (!done() && now_ < deadline) {
-    vouch();
+    renew_worker_lease();
     const bool sleep = world_.commands.prepare_to_sleep();
     world_.transport->poll(sleep ? Duration(std::chrono::milliseconds(50)) : Duration(0), arrivals_,
                            FrameBudget::kMost);
@@ -274,7 +274,7 @@ void HubLoop::save_workers() {
     for (const auto& instance : child.instances) legacy_.know(instance.ref.serial, child.spec.id);
   performer_.running().for_each([&](std::uint64_t serial) {
     legacy_.await(serial);
-    world_.host.freeze({serial, true, true});
+    world_.host->freeze({serial, true, true});
   });
   wait_for_workers([&] { return legacy_.all_saved(); });
   for (const auto& id : legacy_.unsaved())
@@ -286,7 +286,7 @@ void HubLoop::stop_workers() {
   const auto reason = performer_.terminated()                  ? StopReason::conflict
                       : stop_.how() == StopWorkers::with_state ? StopReason::move
                                                                : StopReason::shutdown;
-  performer_.running().for_each([&](std::uint64_t serial) { world_.host.stop(serial, reason); });
+  performer_.running().for_each([&](std::uint64_t serial) { world_.host->stop(serial, reason); });
   wait_for_workers([&] { return performer_.running().empty(); });
 }
 

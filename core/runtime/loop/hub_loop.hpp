@@ -1,6 +1,6 @@
 // HubLoop: THE thread of a hub. It owns the core and the transport; every turn looks at the network, takes
 // commands, lets the core work, carries out its effects and publishes what changed. It never works longer
-// than a few milliseconds between two looks at the network.
+// than a few milliseconds between two polls of the network.
 #pragma once
 
 #include <atomic>
@@ -15,19 +15,18 @@
 #include "core/runtime/calls/durable_calls.hpp"
 #include "core/runtime/calls/open_calls.hpp"
 #include "core/runtime/crash/crash_site.hpp"
+#include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/loop/arrivals.hpp"
-#include "core/runtime/loop/command.hpp"
+#include "core/runtime/loop/command_queue.hpp"
 #include "core/runtime/loop/effect_performer.hpp"
 #include "core/runtime/loop/legacy.hpp"
 #include "core/runtime/loop/load_meter.hpp"
 #include "core/runtime/loop/loop_thread.hpp"
-#include "core/runtime/loop/taken_commands.hpp"
 #include "core/runtime/loop/turn_budget.hpp"
 #include "core/runtime/operate/tap.hpp"
-#include "core/runtime/views/child_watch.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/runtime/views/registry_view.hpp"
-#include "core/runtime/workers/worker_host.hpp"
+#include "core/worker/child_watch.hpp"
 #include "processhub/config.hpp"
 #include "processhub/transport.hpp"
 
@@ -96,7 +95,7 @@ class HubLoop {
   void adopt(protocol::PostedMessage& left);
   void finish_turn();
   void publish_registry();
-  void vouch();
+  void renew_worker_lease();
   void account();
   void wind_down();
   void save_workers();

@@ -4,7 +4,7 @@
 #include <system_error>
 #include <utility>
 
-#include "core/runtime/workers/replaced_threads.hpp"
+#include "core/worker/worker_thread.hpp"
 
 namespace processhub::runtime {
 

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/base/mutex.hpp"
-#include "core/runtime/workers/loop_tenure.hpp"
+#include "core/worker/effects_left.hpp"
 
 namespace processhub::runtime {
 

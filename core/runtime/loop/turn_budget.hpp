@@ -13,7 +13,7 @@
 
 namespace processhub::runtime {
 
-/// How many frames the loop takes from the network at one look. It looks again when they are
+/// How many frames the loop takes from the network in one poll. It polls again when they are
 /// handled, and one frame may carry a call or hundreds of children: so it takes about what a turn has
 /// managed. Loop thread only.
 class FrameBudget {
@@ -53,7 +53,7 @@ class TurnSlice {
   Time began_{};
 };
 
-/// How long the loop works between two looks at the network, and how long commands wait for it. Loop
+/// How long the loop works between two polls of the network, and how long commands wait for it. Loop
 /// thread only.
 class LoopLag {
  public:

@@ -6,8 +6,8 @@
 #include <optional>
 
 #include "core/runtime/views/cluster_view.hpp"
-#include "core/runtime/workers/worker_host.hpp"
 #include "core/store/store.hpp"
+#include "core/worker/worker_counters.hpp"
 #include "processhub/config.hpp"
 #include "processhub/metrics.hpp"
 
@@ -17,8 +17,8 @@ struct MetricSources {
   const protocol::ClusterSnapshot& cluster;
   HubStats stats{};
   LoopMeters meters{};
-  WorkerHost::Counters workers{};
-  WorkerHost::Load load{};
+  WorkerCounts workers{};
+  WorkerLoad load{};
   std::size_t commands_waiting = 0;
   const HubConfig& config;
   std::optional<store::StoreLoad> store{};  ///< nothing: there is none

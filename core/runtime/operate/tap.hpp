@@ -53,8 +53,6 @@ class Tap final : public protocol::TapSink {
     std::uint64_t dropped = 0;  ///< since the last read
   };
 
-  /// Any thread, at full speed.
-  bool open() const { return open_.load(std::memory_order_relaxed); }
   /// Any thread. Never waits.
   void note(const protocol::Tapped& what) override;
 
@@ -77,7 +75,6 @@ class Tap final : public protocol::TapSink {
   void forget_silent(Time now);
   void look_whether_full() PH_REQUIRES(mutex_);
 
-  std::atomic<bool> open_{false};
   std::atomic<bool> full_{false};            ///< nobody takes anything, and all want everything
   std::atomic<std::uint64_t> passed_by_{0};  ///< while it was full, or somebody else was in here
   Mutex mutex_{};

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <cstddef>
 #include <deque>
+#include <functional>
 #include <string>
 #include <vector>
 
@@ -43,5 +44,14 @@ class ListPages {
   mutable Mutex mutex_{};
   mutable std::deque<Found> kept_ PH_GUARDED_BY(mutex_){};
 };
+
+// Children in the order of their tree, a page at a time: each is followed by those that belong to it.
+
+using TreeSource = std::function<std::vector<ChildInfo>(const ListFilter& filter)>;
+
+/// `top`: how many, who asks, and whose family if not all. `path`: the ids from the top down to the last
+/// child of the page before, which may have ended.
+std::vector<ChildInfo> tree_page(const TreeSource& source, const ListFilter& top,
+                                 const std::vector<std::string>& path);
 
 }  // namespace processhub::runtime

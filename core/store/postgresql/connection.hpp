@@ -15,6 +15,7 @@
 
 #include "core/base/text/strings.hpp"
 #include "core/store/row_text.hpp"
+#include "core/store/store.hpp"
 #include "processhub/payload.hpp"
 
 namespace processhub::store {
@@ -119,5 +120,14 @@ class Connection {
   Session db_{};
   std::atomic<bool> interrupted_{false};
 };
+
+// The notes of a store, as rows of processhub_about. The thread of the connection.
+
+inline constexpr const char* kPostgresqlMayWriteNotes = R"(
+SELECT bool_and(has_table_privilege('processhub_about', what)) FROM unnest(ARRAY['INSERT', 'UPDATE', 'DELETE']) what
+)";
+
+Answer read_notes(Connection& db, const ReadNotes& read);
+Answer put_note(Connection& db, const PutNote& put);
 
 }  // namespace processhub::store

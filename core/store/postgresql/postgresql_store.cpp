@@ -11,11 +11,10 @@
 #include "core/base/hex.hpp"
 #include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
-#include "core/store/postgresql/notes.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
-#include "core/store/rewinds.hpp"
 #include "core/store/row_text.hpp"
+#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

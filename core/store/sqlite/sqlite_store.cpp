@@ -12,11 +12,10 @@
 #include <utility>
 
 #include "core/store/referee.hpp"
-#include "core/store/rewinds.hpp"
 #include "core/store/row_text.hpp"
-#include "core/store/sqlite/file_lock.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/store_file.hpp"
+#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

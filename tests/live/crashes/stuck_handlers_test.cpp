@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "core/runtime/workers/replaced_threads.hpp"
+#include "core/worker/worker_thread.hpp"
 #include "tests/live/crashes/crash_lab.hpp"
 #include "tests/live/support/scrape.hpp"
 

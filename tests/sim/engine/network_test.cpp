@@ -3,7 +3,7 @@
 #include <string>
 #include <vector>
 
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 #include "transport/sim/machine/sim_network.hpp"
 
 namespace network_test {

@@ -111,7 +111,8 @@ class TinyCore : public CorePort {
     child.serial = bug_ == Bug::same_serial ? 1 : ++serial_;
     child.record = std::make_shared<protocol::ChildRecord>();
     const Uid uid{identity_.self, bug_ == Bug::same_generation ? 1 : ++dots_};
-    child.record->spec = protocol::counted(protocol::SpecRecord{uid, protocol::SharedSpec(std::move(spec))});
+    child.record->spec =
+        processhub::counted(protocol::SpecRecord{uid, protocol::SharedSpec(std::move(spec))});
     list(child, child.serial);
     fx.emplace_back(
         protocol::effect::StartWorker{child.serial, uid, child.record->spec, {1, 0, identity_.self}});

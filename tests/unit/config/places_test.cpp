@@ -1,4 +1,4 @@
-#include "core/config/places.hpp"
+#include "core/config/draft.hpp"
 
 #include <doctest/doctest.h>
 

@@ -79,7 +79,7 @@ TEST_CASE("requests: fields of a later version are skipped, and a request of a l
 
 TEST_CASE("requests: validate refuses what no cluster would accept") {
   const auto error_of = [](request::Any request) {
-    const auto valid = request::validate(request, HubConfig());
+    const auto valid = request::validate(request, 1U << 20);
     return valid ? std::string() : valid.error().message;
   };
   const ChildSpec spec{.id = "c", .type = "counter"};
@@ -93,7 +93,7 @@ TEST_CASE("admin messages: a spec with more than 15 fields is read as it was wri
   const auto spec = spec_with_every_field();
   const auto json = json_of(runtime::packed(spec));
   CHECK(json.size() == 17);
-  CHECK((runtime::unpacked<ChildSpec>({"spec", json}) == spec));
+  CHECK(json_of(runtime::packed(runtime::unpacked<ChildSpec>({"spec", json}))) == json);
 }
 
 TEST_CASE("admin messages: unknown keys and names are refused in a request, and ignored in an answer") {

@@ -1,4 +1,4 @@
-#include "tools/hubctl/ask/child_pages.hpp"
+#include "tools/hubctl/ask/large_requests.hpp"
 
 #include <doctest/doctest.h>
 

@@ -2,7 +2,7 @@
 
 #include <processhub/message.hpp>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 
 namespace json_payload_test {
 

@@ -1,5 +1,5 @@
 // Recordings of zmq-monitor: what is read again, and what is told of a file that is none.
-#include "tools/zmq-monitor/tail/record.hpp"
+#include "tools/zmq-monitor/tail/tail.hpp"
 
 #include <doctest/doctest.h>
 

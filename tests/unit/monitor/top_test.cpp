@@ -5,7 +5,6 @@
 #include <string>
 #include <vector>
 
-#include "tools/zmq-monitor/top/top_rows.hpp"
 #include "tools/zmq-monitor/top/top_screen.hpp"
 
 namespace top_test {

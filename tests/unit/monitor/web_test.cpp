@@ -11,7 +11,7 @@
 
 #include "tests/support/http_client.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
-#include "tools/zmq-monitor/web/live_view.hpp"
+#include "tools/zmq-monitor/web/cluster_watch.hpp"
 #include "tools/zmq-monitor/web/run_web.hpp"
 
 namespace web_test {

@@ -143,7 +143,7 @@ TEST_CASE("memory: a list in pages takes no more for each child of 40,000 than o
     std::vector<protocol::RegistryChange> changes;
     for (std::int64_t i = 0; i < children; ++i) {
       protocol::ChildRecord record;
-      record.spec = protocol::counted(
+      record.spec = processhub::counted(
           protocol::SpecRecord{{}, protocol::SharedSpec(ChildSpec{.id = id_of(i), .type = "idle"})});
       changes.push_back({id_of(i), std::move(record)});
     }

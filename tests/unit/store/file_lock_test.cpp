@@ -1,5 +1,5 @@
 // A process that is stopped while it holds the lock of an SQLite store must not hold up others without end.
-#include "core/store/sqlite/file_lock.hpp"
+#include "core/store/sqlite/store_file.hpp"
 
 #include <doctest/doctest.h>
 

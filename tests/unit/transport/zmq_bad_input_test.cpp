@@ -11,7 +11,7 @@
 #include "processhub/client.hpp"
 #include "tests/unit/transport/zmq_test_support.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
-#include "transport/zmq/route_table.hpp"
+#include "transport/zmq/connection_table.hpp"
 #include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_test::zmq_bad_input_test {

@@ -4,9 +4,8 @@
 
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/plain_database.hpp"
-#include "tools/hub-bench/floors/saved_by_hand.hpp"
 #include "tools/hub-bench/measure/bench_worker.hpp"
-#include "tools/hub-bench/measure/samples.hpp"
+#include "tools/hub-bench/measure/report.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
 
 namespace processhub::hub_bench {

@@ -9,7 +9,7 @@
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/floors/machine.hpp"
 #include "tools/hub-bench/measure/own_process.hpp"
-#include "tools/hub-bench/measure/samples.hpp"
+#include "tools/hub-bench/measure/report.hpp"
 #include "tools/hub-bench/nodes/process.hpp"
 
 namespace processhub::hub_bench {

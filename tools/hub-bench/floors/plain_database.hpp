@@ -41,4 +41,12 @@ std::unique_ptr<StorePlace> sqlite_place();
 /// A schema of its own in this database.
 std::unique_ptr<StorePlace> postgresql_place(const std::string& database);
 
+// The floor of the gate, as one would write it without durable children: a worker encodes its state, a thread
+// writes all that waits in one transaction, and the worker answers in its next turn. Nothing is fenced,
+// repeated or handled once.
+
+/// Calls a second, with one in flight for each of so many workers. On a hub in this process.
+double rate_by_hand(PlainDatabase& database, std::uint64_t count, std::uint64_t workers,
+                    std::size_t record_size);
+
 }  // namespace processhub::hub_bench

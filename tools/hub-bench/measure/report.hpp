@@ -9,6 +9,13 @@
 
 namespace processhub::hub_bench {
 
+// Medians and percentiles.
+
+/// 0 for none; the mean of the middle two for an even number.
+double median(std::vector<double> samples);
+/// The smallest sample that is not exceeded by the share `part` (0..1) of them; 0 for none.
+double percentile(std::vector<double> samples, double part);
+
 enum class Better { lower, higher };
 
 struct Row {

@@ -12,7 +12,7 @@
 #include "tools/hub-bench/floors/plain_database.hpp"
 #include "tools/hub-bench/measure/bench_worker.hpp"
 #include "tools/hub-bench/measure/pipeline.hpp"
-#include "tools/hub-bench/measure/samples.hpp"
+#include "tools/hub-bench/measure/report.hpp"
 #include "tools/hub-bench/nodes/node_program.hpp"
 
 namespace processhub::hub_bench {

@@ -45,7 +45,7 @@ class NodeProgram {
   Json ping_pong(const Json& command);
   Json raw_server(const Json& command);
   Json raw_client(const Json& command);
-  // node_spread.cpp
+  // node_program.cpp
   Json spread_calls(const Json& command);
   Json steady_calls(const Json& command);
 

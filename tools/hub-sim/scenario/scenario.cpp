@@ -9,7 +9,7 @@
 
 #include "core/base/hash.hpp"
 #include "tools/hub-sim/scenario/scenario_words.hpp"
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 

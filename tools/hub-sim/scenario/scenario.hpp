@@ -16,7 +16,7 @@
 //   start x1..x10 [type T] [tag T] [restart R] [role R] [nodes a,b] [max_restarts N] [timeout 2s]
 //         [rollback] on a
 //                                   waits for the answer and prints it; types and messages: see
-//                                   sim_worker.hpp
+//                                   test_workers.hpp
 //   start x1 x2:broken on a         x2 is of another type than the rest
 //   ensure x1 x2 on a               the same for children that may run already
 //   start x1 on a &                 does not wait: the answer is printed when it comes

@@ -11,7 +11,7 @@
 
 #include "core/config/forms/values.hpp"
 #include "core/config/option_table.hpp"
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 #include "transport/sim/machine/sim_faults.hpp"
 
 namespace processhub::sim {

@@ -4,7 +4,7 @@
 
 #include <fmt/format.h>
 
-#include "tools/hub-sim/swarm/planned_checks.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 #include "transport/sim/checks/final_checks.hpp"
 
 namespace processhub::sim {
@@ -57,6 +57,7 @@ void Life::end(const Plan& played) {
   report(quiet_.lost_fact());
   report(probe_at_rest(cluster_));
   report(message_problem(cluster_));
+  report(passivation_problem(cluster_));
   report(durable_problem(cluster_));
   if (only_planned(played) && measures_.result().crashes == 0) report(planned_problem(cluster_, played));
   if (unbroken()) report(moved_without_need(cluster_, quiet_, limit_));

@@ -10,7 +10,6 @@
 #include <fmt/ranges.h>
 
 #include "tools/hub-sim/swarm/plan_player.hpp"
-#include "transport/sim/workers/mixed_workers.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -96,8 +95,6 @@ ClusterOptions Plan::cluster_options(CoreFactory make_core) const {
   out.config.hub_id = "swarm";
   for (const auto& [name, value] : options) set_hub_option(out.config, name, value);
   out.store = !out.config.store.empty();
-  if (out.store)
-    out.make_workers = [](WorkerSite site) { return std::make_unique<MixedWorkers>(std::move(site)); };
   out.make_core = std::move(make_core);
   out.clock_spread = clocks;
   return out;

@@ -1,4 +1,4 @@
-#include "tools/hub-sim/swarm/planned_checks.hpp"
+#include "tools/hub-sim/swarm/swarm.hpp"
 
 #include <algorithm>
 #include <map>
@@ -8,7 +8,7 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/swarm/plan_player.hpp"
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 namespace {

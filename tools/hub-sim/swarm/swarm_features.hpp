@@ -11,6 +11,13 @@
 
 namespace processhub::sim {
 
+// Which strategies a seed has, and with which options.
+
+/// One strategy of each kind, by name, out of all there are, with the options that matter most.
+void draw_strategies(Rng& rng, Plan& plan);
+/// Every other option of the strategies that were drawn, each in some of the seeds.
+void draw_strategy_options(Rng& rng, Plan& plan);
+
 /// Clients in a swarm: in some seeds programs that are no nodes call and cast, several messages at a time to
 /// one child, so that losing, doubling and overtaking shows. Random numbers of its own.
 class SwarmClients {

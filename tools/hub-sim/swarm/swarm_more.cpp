@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 
 #include "tools/hub-sim/swarm/swarm_faults.hpp"
-#include "tools/hub-sim/swarm/swarm_strategies.hpp"
+#include "tools/hub-sim/swarm/swarm_features.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -89,6 +89,8 @@ void SwarmMore::change(Plan& plan) {
   }
   f.worker.hang = maybe(rng_, 0.2, 0.05);
   f.worker.hang_max = rng_.pick(std::vector<Duration>{Duration(300'000), Duration(8'000'000)});
+  // Not drawn: a draw here would change all that a seed draws later.
+  if (f.worker.hang_max < Duration(1'000'000) && f.keep_unsent) f.worker.passivate_after = Duration(200'000);
   if (rng_.chance(0.2)) f.clock_drift = rng_.chance(0.5) ? 0.0005 : 0.02;
 }
 

@@ -10,7 +10,7 @@
 
 #include <processhub/client.hpp>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/forms/start_specs.hpp"
 
 namespace processhub::hubctl {

@@ -6,7 +6,7 @@
 #include <set>
 #include <string>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 

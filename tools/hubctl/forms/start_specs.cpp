@@ -13,7 +13,7 @@
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
-#include "tools/hubctl/forms/json_items.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 
 namespace processhub::hubctl {
 

@@ -1,7 +1,7 @@
 // The child specs of `hubctl start`, from the command line or from a file of JSON objects.
 #pragma once
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 #include "transport/assembly/part_order.hpp"
 

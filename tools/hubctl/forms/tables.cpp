@@ -9,7 +9,7 @@
 namespace processhub::hubctl {
 namespace {
 
-/// How many there are, of which a result may have only the `here` first ones (change_printer.hpp).
+/// How many there are, of which a result may have only the `here` first ones.
 std::size_t in_all(const Json& result, const char* what, std::size_t here) {
   return result.contains("in_all") ? result["in_all"].value(what, here) : here;
 }

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 
 namespace processhub::hubctl {
 

@@ -9,7 +9,7 @@
 #include <vector>
 
 #include "core/base/hash.hpp"
-#include "tools/hubctl/ask/child_pages.hpp"
+#include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 
 namespace processhub::hubctl {

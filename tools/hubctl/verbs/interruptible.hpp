@@ -5,7 +5,7 @@
 #include <optional>
 #include <string>
 
-#include "tools/hubctl/ask/in_parts.hpp"
+#include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 
 namespace processhub::hubctl {

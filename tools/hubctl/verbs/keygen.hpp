@@ -3,7 +3,7 @@
 
 #include <processhub/result.hpp>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 
 namespace processhub::hubctl {

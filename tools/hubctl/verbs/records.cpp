@@ -8,7 +8,7 @@
 #include <thread>
 
 #include "core/protocol/wire/spec_value.hpp"
-#include "tools/hubctl/forms/json_items.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 

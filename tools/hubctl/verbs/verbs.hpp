@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 #include "tools/hubctl/line/command_line.hpp"
 #include "tools/hubctl/verbs/operations.hpp"
 

@@ -1,4 +1,4 @@
-#include "tools/zmq-monitor/tail/record.hpp"
+#include "tools/zmq-monitor/tail/tail.hpp"
 
 #include <algorithm>
 #include <filesystem>

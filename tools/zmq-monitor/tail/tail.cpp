@@ -10,7 +10,6 @@
 #include "core/base/text/shown_text.hpp"
 #include "processhub/topic.hpp"
 #include "tools/zmq-monitor/tail/message_tail.hpp"
-#include "tools/zmq-monitor/tail/record.hpp"
 #include "tools/zmq-monitor/view/end_signals.hpp"
 #include "tools/zmq-monitor/view/tables.hpp"
 

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "core/base/text/strings.hpp"
-#include "tools/zmq-monitor/top/top_rows.hpp"
+#include "tools/zmq-monitor/top/top_screen.hpp"
 
 namespace processhub::monitor {
 

@@ -1,4 +1,4 @@
-#include "tools/zmq-monitor/top/top_terminal.hpp"
+#include "tools/zmq-monitor/top/top_watch.hpp"
 
 #include <poll.h>
 #include <sys/eventfd.h>
@@ -13,7 +13,6 @@
 #include <map>
 
 #include "tools/zmq-monitor/top/top_screen.hpp"
-#include "tools/zmq-monitor/top/top_watch.hpp"
 #include "transport/zmq/sockets/unique_fd.hpp"
 
 // Its macros (move, clear, erase ...) would change the names above.

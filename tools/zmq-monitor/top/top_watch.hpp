@@ -53,4 +53,9 @@ class TopWatch {
   std::jthread thread_{};  ///< last: it uses all of the above
 };
 
+// The live view on a terminal.
+
+/// Until the user leaves, or SIGINT, SIGTERM or SIGHUP. Error: this terminal cannot show it.
+Result<void> run_live_top(const LookOptions& options, std::chrono::milliseconds every);
+
 }  // namespace processhub::monitor

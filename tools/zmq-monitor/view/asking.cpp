@@ -5,7 +5,7 @@
 #include <memory>
 #include <thread>
 
-#include "tools/hubctl/ask/child_pages.hpp"
+#include "tools/hubctl/ask/large_requests.hpp"
 
 namespace processhub::monitor {
 

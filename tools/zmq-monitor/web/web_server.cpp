@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "tools/http/server.hpp"
-#include "tools/hubctl/forms/json_payload.hpp"
+#include "tools/hubctl/forms/json_input.hpp"
 
 namespace processhub::monitor {
 

@@ -15,6 +15,9 @@ namespace processhub::sim {
 /// Looks at everything sent and handled so far.
 std::optional<Violation> message_problem(const SimCluster& cluster);
 
+/// A passivated counter wakes with the total that it had (I5).
+std::optional<Violation> passivation_problem(const SimCluster& cluster);
+
 // Only what must move moves.
 
 /// One more node joins a cluster at rest, which then has `limit` to come to rest again. Children may go to

@@ -8,7 +8,7 @@
 
 #include "core/protocol/quorum/vote_storage.hpp"
 #include "core/protocol/wire/note_text.hpp"
-#include "transport/sim/workers/ledger.hpp"
+#include "transport/sim/workers/test_workers.hpp"
 
 namespace processhub::sim {
 namespace {

@@ -5,7 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 

@@ -7,7 +7,7 @@
 
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
-#include "transport/sim/engine/sim_describe.hpp"
+#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 namespace {

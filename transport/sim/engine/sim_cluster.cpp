@@ -7,7 +7,6 @@
 #include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 #include "transport/sim/node/next_version.hpp"
-#include "transport/sim/workers/sim_worker.hpp"
 
 namespace processhub::sim {
 
@@ -29,7 +28,6 @@ SimCluster::SimCluster(ClusterOptions options)
       network_(scheduler_, rng_.fork(), faults_) {
   costly_checks_enabled = true;
   if (!options_.make_core) options_.make_core = hub_core_factory(options_.strategies);
-  if (!options_.make_workers) options_.make_workers = synthetic_workers();
   if (options_.store) store_ = std::make_shared<SharedStore>(options_.seed * 0x9E3779B97F4A7C15ULL);
   if (options_.lean) pools_ = std::make_shared<protocol::SharedPools>();
   make_next_core_ = next_version_cores(options_.make_core);
@@ -64,7 +62,7 @@ SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::st
   if (adjust) adjust(config);
   const auto& make_core = next_version_.contains(name) ? make_next_core_ : options_.make_core;
   const SimNode::Services services{
-      scheduler_, network_,      faults_, log_,  make_core, options_.make_workers,
+      scheduler_, network_,      faults_, log_,  make_core, options_.classes.get(),
       *this,      options_.lean, pools_,  store_};
   auto& slot = nodes_[name];
   if (slot) retired_.push_back(std::move(slot));

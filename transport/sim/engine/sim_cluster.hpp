@@ -20,11 +20,11 @@ namespace processhub::sim {
 struct ClusterOptions {
   std::uint64_t seed = 1;
   Faults faults{};
-  HubConfig config{};             ///< of every node; name, addresses and seeds are filled in
-  CoreFactory make_core{};        ///< default: the product
-  Duration clock_spread{};        ///< machines' clocks differ by up to this much
-  WorkersFactory make_workers{};  ///< default: synthetic ones
-  StrategyCatalog strategies{};   ///< beside the built-in ones, for the default core and the checkers
+  HubConfig config{};                      ///< of every node; name, addresses and seeds are filled in
+  CoreFactory make_core{};                 ///< default: the product
+  Duration clock_spread{};                 ///< machines' clocks differ by up to this much
+  std::shared_ptr<UserClasses> classes{};  ///< null: those of test_workers.hpp
+  StrategyCatalog strategies{};  ///< beside the built-in ones, for the default core and the checkers
   bool lean = false;   ///< for very large clusters: no readers' copies of the registry, specs are shared
   bool store = false;  ///< all nodes have one, for durable children
 };

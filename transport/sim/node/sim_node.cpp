@@ -38,13 +38,12 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   views_.clear();
   closed_.clear();
   direct_.emplace(id_, clock_.now());
-  turns_until_ = kNever;
   services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
   open_stores();
-  workers_ =
-      services_.make_workers({services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
-                              [this](protocol::Event event) { from_worker(std::move(event)); },
-                              [this] { return clock_.now() < turns_until_; }, &views_, store_});
+  workers_ = std::make_unique<SimWorkers>(
+      WorkerSite{services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
+                 [this](protocol::Event event) { from_worker(std::move(event)); },
+                 [this] { return clock_.now(); }, &views_, store_, services_.classes});
   protocol::Identity identity{id_,
                               config_.listen,
                               config_.pub_listen,
@@ -188,19 +187,11 @@ void SimNode::turn() {
   core_->flush(clock_.now(), effects_);
   perform();
   take_changes();
-  vouch();
+  workers_->engine().set_alive_until(core_->turns_until());
   services_.observer.on_turn(*this);
   if (const auto ending = process_.ending()) return end_life(*ending, SimNetwork::Detach::closed);
   if (more || !loop_.inbox().empty()) loop_.wake();
   loop_.arm(std::min(core_->next_deadline(), direct_->earliest()));
-}
-
-/// Tells the workers up to when they may start turns.
-void SimNode::vouch() {
-  const auto until = core_->turns_until();
-  const bool again = clock_.now() >= turns_until_ && clock_.now() < until;
-  turns_until_ = until;
-  if (again) workers_->look_again();
 }
 
 const protocol::ClusterSnapshot& SimNode::look() {

@@ -20,7 +20,7 @@
 #include "transport/sim/node/sim_loop.hpp"
 #include "transport/sim/node/sim_process.hpp"
 #include "transport/sim/node/sim_views.hpp"
-#include "transport/sim/workers/node_workers.hpp"
+#include "transport/sim/workers/sim_workers.hpp"
 
 namespace processhub::sim {
 
@@ -46,7 +46,7 @@ class SimNode final {
     const Faults& faults;
     WorkerLog& log;
     const CoreFactory& make_core;
-    const WorkersFactory& make_workers;
+    const UserClasses* classes;  ///< null: those of test_workers.hpp
     NodeObserver& observer;
     bool lean = false;  ///< no registry(), and cluster() is only as new as the last look()
     std::shared_ptr<protocol::SharedPools> pools{};  ///< one copy of what all nodes know
@@ -92,7 +92,7 @@ class SimNode final {
   /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
   SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }
   Duration clock_offset() const { return clock_.offset(); }
-  /// Virtual time this life has spent paused so far.
+  /// Virtual time this incarnation has spent paused so far.
   Duration paused_for() const { return process_.paused_for(); }
 
   const SimViews::Registry& registry() const { return views_.registry(); }
@@ -103,7 +103,7 @@ class SimNode final {
   const protocol::ClusterSnapshot& cluster() const { return views_.cluster(); }
   /// The current one, in lean mode too.
   const protocol::ClusterSnapshot& look();
-  const NodeWorkers& workers() const { return *workers_; }
+  const SimWorkers& workers() const { return *workers_; }
   CoreView view() const { return core_ ? core_->view() : CoreView{}; }
   HubStats stats() const { return core_ ? core_->stats() : HubStats{}; }
   protocol::Meters meters() { return core_ ? core_->meters() : protocol::Meters{}; }
@@ -111,15 +111,11 @@ class SimNode final {
   std::vector<NodeId> believed_up() const { return views_.believed_up(); }
 
  private:
-  /// True: it was a worker's.
+  /// Only the answers for workers concern this class.
   template <class Complete>
-  bool tell_worker(Complete& e) {
-    if ((e.token & kWorkerCall) == 0) return false;
-    const auto token = e.token;
-    workers_->request_ended(token, std::move(e));
-    return true;
+  void complete(Complete& e) {
+    workers_->complete(e.token, std::move(e.result));
   }
-
   void deliver(protocol::Event event) { loop_.deliver(std::move(event)); }
   std::uint64_t direct_target(const std::string& id) const;
   void post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message);
@@ -127,7 +123,6 @@ class SimNode final {
   void step(protocol::Event event);
   void turn();
   void take_changes();
-  void vouch();
   void open_stores();
   void each_store(void (SimStore::*what)());
   std::optional<store::Notes> read_notes() const;
@@ -146,11 +141,11 @@ class SimNode final {
   }
   void carry_out(protocol::effect::Publish& e) { services_.network.publish(host_, std::move(e.frame)); }
   void carry_out(protocol::effect::StartWorker& e) { workers_->start(e); }
-  void carry_out(protocol::effect::StopWorker& e) { workers_->stop(e.serial, e.reason); }
+  void carry_out(protocol::effect::StopWorker& e) { workers_->stop(e); }
   void carry_out(protocol::effect::SetRole& e) { workers_->set_role(e); }
-  void carry_out(protocol::effect::FreezeWorker& e) { workers_->freeze(e); }
+  void carry_out(protocol::effect::FreezeWorker& e) { workers_->engine().freeze(e); }
   void carry_out(protocol::effect::CancelFreeze& e) { workers_->cancel_freeze(e.serial); }
-  void carry_out(protocol::effect::MergeState& e) { workers_->merge(e); }
+  void carry_out(protocol::effect::MergeState& e) { workers_->engine().merge(e); }
   void carry_out(protocol::effect::ResumeWorker& e) { workers_->resume(e); }
   void carry_out(protocol::effect::Post& e) { workers_->post(std::move(e)); }
   void carry_out(protocol::effect::DirectWay& e) {
@@ -159,8 +154,8 @@ class SimNode final {
     else
       closed_.insert(e.id);
   }
-  void carry_out(protocol::effect::CloseGates&) { workers_->close_gates(); }
-  void carry_out(protocol::effect::OpenGates&) { workers_->open_gates(); }
+  void carry_out(protocol::effect::CloseGates&) { workers_->set_gates_open(false); }
+  void carry_out(protocol::effect::OpenGates&) { workers_->set_gates_open(true); }
   void carry_out(protocol::effect::Discard&) {}
   void carry_out(protocol::effect::MeasureLoad&) { deliver(protocol::event::LoadMeasured{load_}); }
   void carry_out(protocol::effect::AskStore& e) {
@@ -177,15 +172,16 @@ class SimNode final {
   }
   void carry_out(protocol::effect::Terminate& e) { process_.must_end(e.why); }
   void carry_out(protocol::effect::CompleteVoid& e) {
-    if (!tell_worker(e)) process_.answered(e.token);
+    process_.answered(e.token);
+    complete(e);
   }
-  void carry_out(protocol::effect::CompleteStart& e) { tell_worker(e); }
-  void carry_out(protocol::effect::CompleteStop& e) { tell_worker(e); }
+  void carry_out(protocol::effect::CompleteStart& e) { complete(e); }
+  void carry_out(protocol::effect::CompleteStop& e) { complete(e); }
   void carry_out(protocol::effect::CompleteCall& e) {
     direct_->end(e.token);
-    if (e.token & kWorkerCall) workers_->call_ended(e.token, std::move(e.result));
+    complete(e);
   }
-  void carry_out(protocol::effect::CompleteLock& e) { tell_worker(e); }
+  void carry_out(protocol::effect::CompleteLock& e) { complete(e); }
   void carry_out(protocol::effect::RunHook&) {}
   void carry_out(protocol::effect::ChildrenArrived&) {}
   void carry_out(protocol::effect::UserEvent&) {}
@@ -204,7 +200,6 @@ class SimNode final {
   SimLoop loop_;
   SimViews views_{};
   LoadSample load_{};
-  Time turns_until_ = kNever;
   std::set<std::string> closed_{};                                 ///< ids that casts reach by the core only
   std::optional<protocol::DirectCalls<std::monostate>> direct_{};  ///< of this life
   protocol::Effects effects_{};
@@ -212,7 +207,7 @@ class SimNode final {
   std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process
   std::shared_ptr<SimStore> open_crash_file_{};
   std::unique_ptr<CorePort> core_{};
-  std::unique_ptr<NodeWorkers> workers_{};
+  std::unique_ptr<SimWorkers> workers_{};
 };
 
 }  // namespace processhub::sim

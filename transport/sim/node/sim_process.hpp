@@ -1,4 +1,4 @@
-// The life of a simulated node's process: whether it runs, how long it has stood still, and how it ends.
+// A simulated node's process: whether it runs, how long it has stood still, and how it ends.
 #pragma once
 
 #include <cstdint>
@@ -40,7 +40,7 @@ enum class NodeLife : std::uint8_t {
   paused,      ///< SIGSTOP: nothing runs, traffic queues
   crashed,     ///< killed, or never started
   left,        ///< left gracefully
-  terminated,  ///< its core said it must not live on
+  terminated,  ///< its core has terminated it
 };
 std::string_view to_string(NodeLife life);
 
@@ -56,9 +56,9 @@ class SimProcess {
   NodeLife life() const { return life_; }
   bool up() const { return life_ == NodeLife::up; }
   bool running() const { return up() || life_ == NodeLife::paused; }
-  /// Tasks of an earlier life do nothing.
+  /// Tasks of an earlier incarnation do nothing.
   std::uint64_t lives() const { return lives_; }
-  /// Virtual time this life has spent paused so far.
+  /// Virtual time this incarnation has spent paused so far.
   Duration paused_for() const;
 
   /// The answer to this token is that the node has left.
@@ -67,7 +67,7 @@ class SimProcess {
   void must_end(const std::string& why);
   /// How it ends after this turn.
   std::optional<NodeLife> ending() const { return ending_; }
-  /// Of the last life that its core ended.
+  /// Of the last incarnation that its core ended.
   const std::string& why_terminated() const { return why_terminated_; }
 
  private:

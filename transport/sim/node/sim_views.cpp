@@ -6,7 +6,7 @@
 
 namespace processhub::sim {
 
-void SimViews::take(std::vector<protocol::RegistryChange> changes, NodeWorkers& workers) {
+void SimViews::take(std::vector<protocol::RegistryChange> changes, SimWorkers& workers) {
   const auto none = [](const std::string&) { return std::vector<Instance>(); };
   for (auto& news : running_.take(changes, none)) told_[news.id] = std::move(news);
   for (auto& change : changes) {

@@ -11,7 +11,7 @@
 #include <vector>
 
 #include "core/protocol/registry/running_news.hpp"
-#include "transport/sim/workers/node_workers.hpp"
+#include "transport/sim/workers/sim_workers.hpp"
 
 namespace processhub::sim {
 
@@ -21,7 +21,7 @@ class SimViews final : public NodeReader {
 
   void clear() { *this = {}; }
   /// The workers hear of each change when it can be read, before the next one.
-  void take(std::vector<protocol::RegistryChange> changes, NodeWorkers& workers);
+  void take(std::vector<protocol::RegistryChange> changes, SimWorkers& workers);
   void take(std::optional<protocol::ClusterSnapshot> change);
 
   const Registry& registry() const { return registry_; }

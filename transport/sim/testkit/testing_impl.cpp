@@ -21,7 +21,7 @@ protocol::OfferedTypes offered(const WorkerTypes& types) {
   return out;
 }
 
-sim::ClusterOptions simulated(ClusterOptions& options, std::shared_ptr<sim::HostedClasses> classes) {
+sim::ClusterOptions simulated(ClusterOptions& options, std::shared_ptr<sim::UserClasses> classes) {
   if (!options.types.error().empty()) throw std::invalid_argument(options.types.error());
   sim::ClusterOptions out;
   out.seed = options.seed;
@@ -32,7 +32,7 @@ sim::ClusterOptions simulated(ClusterOptions& options, std::shared_ptr<sim::Host
   };
   classes->types = std::move(options.types);
   classes->rebuild = options.rebuild_workers;
-  out.make_workers = sim::hosted_workers(std::move(classes));
+  out.classes = std::move(classes);
   out.store = true;
   out.strategies = std::move(options.strategies);
   out.config = std::move(options.config);
@@ -54,7 +54,7 @@ Error node_gone(const std::string& name, std::string_view how) {
 }
 
 Cluster::Impl::Impl(ClusterOptions options)
-    : classes(std::make_shared<sim::HostedClasses>()),
+    : classes(std::make_shared<sim::UserClasses>()),
       cluster(simulated(options, classes)),
       tail(options.trace_lines),
       safety(cluster),
@@ -82,7 +82,7 @@ sim::SimNode& Cluster::Impl::node(std::string_view name) {
 }
 
 void Cluster::Impl::only_outside(std::string_view what) const {
-  if (classes->inside == 0) return;
+  if (runtime::turn_depth() == 0) return;
   throw std::logic_error(fmt::format("processhub::testing: {} inside a worker's turn", what));
 }
 

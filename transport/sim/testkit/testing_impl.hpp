@@ -14,7 +14,7 @@
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
 #include "transport/sim/engine/trace.hpp"
-#include "transport/sim/workers/hosted_workers.hpp"
+#include "transport/sim/workers/sim_workers.hpp"
 
 namespace processhub::testing {
 
@@ -42,7 +42,7 @@ class Cluster::Impl : private sim::ClusterObserver {
   using Done = std::function<void(const sim::Operation* answered)>;
   void expect(const sim::Operation& operation, Done done);
 
-  std::shared_ptr<sim::HostedClasses> classes;
+  std::shared_ptr<sim::UserClasses> classes;
   sim::SimCluster cluster;
   sim::TraceTail tail;
   std::optional<sim::Trace> trace{};

@@ -16,7 +16,7 @@
 
 namespace processhub::protocol {
 
-/// Up to which publication the peers have what this node told, and it has what they told. It
+/// Up to which publication the peers have what this node published, and it has what they published. It
 /// confirms theirs once a turn.
 class Acknowledgements {
  public:

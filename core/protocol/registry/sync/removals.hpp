@@ -1,5 +1,5 @@
 // Removals: what a peer has removed and this node still has, as the end of a snapshot tells. They are removed
-// here in slices: a node that was away may have missed the stop of a million.
+// here in slices: a node that was unavailable may have missed the stop of a million.
 #pragma once
 
 #include <cstddef>

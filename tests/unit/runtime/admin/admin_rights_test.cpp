@@ -2,7 +2,7 @@
 #include <doctest/doctest.h>
 
 #include "core/config/rights_text.hpp"
-#include "core/runtime/admin/spec_check.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
 #include "tests/unit/runtime/admin/admin_fixture.hpp"
 
 namespace processhub::runtime::admin_rights_test {

@@ -10,8 +10,8 @@
 #include <vector>
 
 #include "core/protocol/children/stored_spec.hpp"
-#include "core/runtime/durable/record.hpp"
 #include "core/store/referee.hpp"
+#include "core/worker/durable/record.hpp"
 #include "processhub/worker.hpp"
 #include "tests/unit/runtime/admin/admin_fixture.hpp"
 
@@ -141,7 +141,7 @@ TEST_CASE("export: what JSON cannot hold is tagged, and an import restores it") 
 
   for (const auto* bad : {R"({"ph.map": [[1]]})", R"({"ph.hex": 1})", R"({"ph.hex": "92"})",
                           R"({"ph.hex": "1g"})", R"({"ph.hex": "011"})"})
-    CHECK_THROWS(runtime::bytes_of_tagged(Json::parse(bad)));
+    CHECK_THROWS(processhub::bytes_of_tagged(Json::parse(bad)));
 }
 
 TEST_CASE("import: a misspelt field is found before anything is stored") {

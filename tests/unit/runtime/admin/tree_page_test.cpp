@@ -1,13 +1,11 @@
 // The order of a tree, whatever the pages' size and whatever ends between them.
-#include "core/runtime/admin/tree_page.hpp"
+#include "core/runtime/views/list_pages.hpp"
 
 #include <doctest/doctest.h>
 
 #include <memory>
 #include <string>
 #include <vector>
-
-#include "core/runtime/views/list_pages.hpp"
 
 namespace tree_page_test {
 
@@ -30,7 +28,7 @@ class Family {
     ChildSpec spec{.id = id, .type = "counter"};
     spec.parent = parent;
     protocol::ChildRecord record;
-    record.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+    record.spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     view_.apply({{id, record}});
   }
   void remove(const std::string& id) { view_.apply({{id, {}}}); }

@@ -3,7 +3,7 @@
 
 #include <utility>
 
-#include "core/runtime/durable/call_memory.hpp"
+#include "core/worker/durable/call_memory.hpp"
 
 namespace call_memory_test {
 
@@ -27,68 +27,68 @@ Record stored(const CallMemory& calls) {
 TEST_CASE("call memory: a call that comes again is not handled again") {
   CallMemory calls;
   const CallNumber first{7, 100, 100};
-  CHECK(calls.meet(first) == Seen::never);
-  CHECK(calls.meet({7, 100, 100, true}) == Seen::open);
+  CHECK(calls.deduplicate(first) == Seen::never);
+  CHECK(calls.deduplicate({7, 100, 100, true}) == Seen::open);
   calls.answer(first, Bytes("done"));
-  CHECK(calls.meet({7, 100, 100, true}) == Seen::answered);
+  CHECK(calls.deduplicate({7, 100, 100, true}) == Seen::answered);
   CHECK(*calls.answer_to(first) == "done");
-  CHECK(calls.meet({8, 100, 100}) == Seen::never);  // of another caller
+  CHECK(calls.deduplicate({8, 100, 100}) == Seen::never);  // of another caller
 }
 
 TEST_CASE("call memory: the next life knows the answers, and which calls were begun") {
   CallMemory before;
-  before.meet({7, 1, 1});
+  before.deduplicate({7, 1, 1});
   before.answer({7, 1, 1}, Error{ErrorCode::invalid, "no"});
-  before.meet({7, 2, 1});
+  before.deduplicate({7, 2, 1});
   CallMemory after;
   after.load(stored(before));
-  CHECK(after.meet({7, 1, 1, true}) == Seen::answered);
+  CHECK(after.deduplicate({7, 1, 1, true}) == Seen::answered);
   CHECK(after.answer_to({7, 1, 1}).error().message == "no");
-  CHECK(after.meet({7, 2, 1, true}) == Seen::lost);
-  CHECK(after.meet({7, 3, 1}) == Seen::never);
+  CHECK(after.deduplicate({7, 2, 1, true}) == Seen::lost);
+  CHECK(after.deduplicate({7, 3, 1}) == Seen::never);
 }
 
 TEST_CASE("call memory: what a caller has settled is forgotten, and never handled if it comes late") {
   CallMemory calls;
   for (std::uint64_t n = 1; n <= 10; ++n) {
-    calls.meet({7, n, n});
+    calls.deduplicate({7, n, n});
     calls.answer({7, n, n}, Bytes("x"));
   }
   const auto record = stored(calls);
   REQUIRE(record.callers.size() == 1);
   CHECK(record.callers[0].calls.size() == 1);
-  CHECK(calls.meet({7, 3, 1, true}) == Seen::lost);
+  CHECK(calls.deduplicate({7, 3, 1, true}) == Seen::lost);
 }
 
 TEST_CASE("call memory: it stays small, and what it had to forget is not handled again") {
   CallMemory calls;
-  for (std::uint64_t n = 1; n <= CallMemory::kMostCalls + 10; ++n) calls.meet({7, n, 1});
-  CHECK(calls.meet({7, 5, 1, true}) == Seen::lost);
-  CHECK(calls.meet({7, CallMemory::kMostCalls, 1, true}) == Seen::open);
+  for (std::uint64_t n = 1; n <= CallMemory::kMostCalls + 10; ++n) calls.deduplicate({7, n, 1});
+  CHECK(calls.deduplicate({7, 5, 1, true}) == Seen::lost);
+  CHECK(calls.deduplicate({7, CallMemory::kMostCalls, 1, true}) == Seen::open);
   for (std::uint64_t caller = 100; caller < 100 + 2 * CallMemory::kMostCallers; ++caller)
-    CHECK(calls.meet({caller, 10'000 + caller, 10'000 + caller}) == Seen::never);
+    CHECK(calls.deduplicate({caller, 10'000 + caller, 10'000 + caller}) == Seen::never);
   const auto record = stored(calls);
   CHECK(record.callers.size() <= CallMemory::kMostCallers);
 }
 
 TEST_CASE("call memory: a first attempt that arrives after its caller was forgotten is not handled") {
   CallMemory calls({.callers = 1});
-  REQUIRE(calls.meet({7, 100, 100, true}) == Seen::never);
-  REQUIRE(calls.meet({8, 200, 200}) == Seen::never);
-  CHECK(calls.meet({7, 100, 100}) == Seen::too_old);
-  CHECK(calls.meet({7, 300, 300}) == Seen::never);
+  REQUIRE(calls.deduplicate({7, 100, 100, true}) == Seen::never);
+  REQUIRE(calls.deduplicate({8, 200, 200}) == Seen::never);
+  CHECK(calls.deduplicate({7, 100, 100}) == Seen::too_old);
+  CHECK(calls.deduplicate({7, 300, 300}) == Seen::never);
 }
 
 TEST_CASE("call memory: a large answer goes when its caller has stopped waiting, and the call stays known") {
   using std::chrono::seconds;
   CallMemory calls;
   const CallNumber call{7, 100, 100};
-  calls.meet(call, seconds(5));
+  calls.deduplicate(call, seconds(5));
   calls.answer(call, Bytes(100'000, 'x'));
   calls.expire(seconds(5));
-  CHECK(calls.meet(call) == Seen::answered);
+  CHECK(calls.deduplicate(call) == Seen::answered);
   calls.expire(seconds(10));
-  CHECK(calls.meet(call) == Seen::lost);
+  CHECK(calls.deduplicate(call) == Seen::lost);
   CHECK(runtime::encode_record(stored(calls)).size() < 100);
 }
 

@@ -1,5 +1,5 @@
 // The record of a durable child: what each version wrote is read, and damage is not.
-#include "core/runtime/durable/record.hpp"
+#include "core/worker/durable/record.hpp"
 
 #include <doctest/doctest.h>
 

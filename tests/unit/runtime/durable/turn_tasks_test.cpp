@@ -1,5 +1,5 @@
 // When a task waits for a turn, and when it is done in place of one.
-#include "core/runtime/durable/turn_tasks.hpp"
+#include "core/worker/durable/turn_tasks.hpp"
 
 #include <doctest/doctest.h>
 

@@ -7,8 +7,6 @@
 #include <string>
 #include <thread>
 
-#include "core/runtime/loop/command.hpp"
-
 namespace processhub::runtime::command_queue_test {
 namespace {
 

@@ -24,7 +24,7 @@ protocol::RegistryChange change(const std::string& id, std::vector<Instance> ins
   spec.tag = std::move(tag);
   spec.metadata = {{"from", "spec"}};
   protocol::ChildRecord record;
-  record.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+  record.spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
   record.instances.assign(instances.begin(), instances.end());
   std::sort(record.instances.begin(), record.instances.end(),
             [](const Instance& a, const Instance& b) { return b.generation < a.generation; });
@@ -69,7 +69,7 @@ TEST_CASE("registry view: who hands a child a message learns whether it is durab
   CHECK_FALSE(to().durable);
   auto durable = change("a", {instance(kHere, 1)});
   ChildSpec spec{.id = "a", .type = "counter", .durable = true};
-  durable.record->spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+  durable.record->spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
   put(view, std::move(durable));
   CHECK(to().durable);
   CHECK(view.active_of("a"));
@@ -98,7 +98,7 @@ TEST_CASE("registry view: a change replaces, a removal removes, and the id can c
 TEST_CASE("registry view: current metadata wins over the metadata of the spec") {
   RegistryView view;
   auto one = change("a", {});
-  one.record->changes = protocol::counted(protocol::ChildChanges{Metadata{{"from", "update"}}, "why"});
+  one.record->changes = processhub::counted(protocol::ChildChanges{Metadata{{"from", "update"}}, "why"});
   put(view, std::move(one));
   CHECK(view.lookup("a")->spec.metadata == Metadata{{"from", "update"}});
   CHECK(view.lookup("a")->failure == "why");

@@ -1,5 +1,5 @@
 // How long a message waits at a worker, told from looks at its mailbox.
-#include "core/runtime/workers/backlog.hpp"
+#include "core/runtime/executors/backlog.hpp"
 
 #include <doctest/doctest.h>
 

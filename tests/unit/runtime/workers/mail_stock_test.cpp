@@ -3,7 +3,7 @@
 #include <memory>
 #include <set>
 
-#include "core/runtime/workers/mailbox.hpp"
+#include "core/worker/mailbox.hpp"
 
 namespace processhub::runtime::mail_stock_test {
 namespace {

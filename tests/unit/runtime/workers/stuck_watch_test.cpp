@@ -1,4 +1,4 @@
-#include "core/runtime/workers/stuck_watch.hpp"
+#include "core/runtime/executors/stuck_watch.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/runtime/workers/turn_gate.hpp"
+#include "core/worker/turn_gate.hpp"
 
 #include <doctest/doctest.h>
 
@@ -11,8 +11,15 @@ using processhub::runtime::TurnGate;
 
 const processhub::runtime::CellPtr kSomebody{};
 
+struct StandingClock final : processhub::runtime::WorkerClock {
+  Time now() const override { return Time{2}; }
+  processhub::SteadyTime steady_now() const override { return {}; }
+  std::chrono::system_clock::time_point wall_now() const override { return {}; }
+};
+const StandingClock kClock;
+
 TEST_CASE("a gate that closes while somebody who has to stop goes to wait does not keep that one") {
-  TurnGate gate;
+  TurnGate gate(kClock);
   gate.set_alive_until(Time{1});
   const bool stopping = true;
   REQUIRE(!gate.lets_pass(stopping));
@@ -24,7 +31,7 @@ TEST_CASE("a gate that closes while somebody who has to stop goes to wait does n
 }
 
 TEST_CASE("a closed gate keeps all others until it opens") {
-  TurnGate gate;
+  TurnGate gate(kClock);
   gate.close();
   CHECK(gate.park(kSomebody, false));
   CHECK(gate.open().size() == 1);

@@ -19,7 +19,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/runtime/workers/worker_host.hpp"
+#include "core/runtime/executors/thread_executor.hpp"
 #include "processhub/future.hpp"
 #include "processhub/message.hpp"
 
@@ -126,29 +126,14 @@ class CaughtAnswer : public ReplySink {
 
 class Recorder : public WorkerEvents {
  public:
-  void on_worker_up(std::uint64_t serial) override {
+  void on_event(protocol::Event&& event) override {
+    using namespace protocol::event;  // NOLINT(google-build-using-namespace)
     std::lock_guard lock(mutex_);
-    ups_.push_back(serial);
-    changed_.notify_all();
-  }
-  void on_role_taken(std::uint64_t serial, Role role) override {
-    std::lock_guard lock(mutex_);
-    roles_.emplace_back(serial, role);
-    changed_.notify_all();
-  }
-  void on_worker_frozen(protocol::event::WorkerFrozen frozen) override {
-    std::lock_guard lock(mutex_);
-    frozen_.push_back(std::move(frozen));
-    changed_.notify_all();
-  }
-  void on_worker_prepared(std::uint64_t serial) override {
-    std::lock_guard lock(mutex_);
-    prepared_.push_back(serial);
-    changed_.notify_all();
-  }
-  void on_worker_down(WorkerDown down) override {
-    std::lock_guard lock(mutex_);
-    downs_.push_back(std::move(down));
+    if (const auto* up = get_if<WorkerUp>(&event)) ups_.push_back(up->serial);
+    if (const auto* taken = get_if<RoleTaken>(&event)) roles_.emplace_back(taken->serial, taken->role);
+    if (auto* frozen = get_if<WorkerFrozen>(&event)) frozen_.push_back(std::move(*frozen));
+    if (const auto* prepared = get_if<WorkerPrepared>(&event)) prepared_.push_back(prepared->serial);
+    if (auto* down = get_if<WorkerDown>(&event)) downs_.push_back(std::move(*down));
     changed_.notify_all();
   }
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override {
@@ -156,10 +141,9 @@ class Recorder : public WorkerEvents {
     answers_[to.token].push_back(answer ? "ok" : std::string(to_string(answer.error().code)));
     changed_.notify_all();
   }
-  void event_from_worker(protocol::Event) override {}
   void broadcast_from_worker(std::string_view, std::string_view, Bytes, bool) override {}
-  void monitor_family_from_worker(std::uint64_t, MonitorId, std::string_view) override {}
-  AdminHub& hub() override { throw std::logic_error("this fixture has no hub"); }
+  ChildWatch& watch() override { throw std::logic_error("this fixture has no registry"); }
+  HubPort& hub() override { throw std::logic_error("this fixture has no hub"); }
   void cast_from_worker(std::string_view to, std::string_view message, Bytes&& body, To) override {
     PostedMessage m{std::string(message), std::move(body), false, {}, {}};
     host->deliver(routes.at(std::string(to)), std::move(m));
@@ -177,8 +161,6 @@ class Recorder : public WorkerEvents {
     if (!host->deliver(routes.at(std::string(to)), std::move(m)))
       sink->finish({ErrorCode::no_such_child, "not here"});
   }
-  void monitor_from_worker(std::uint64_t, MonitorId, std::string_view) override {}
-  void unmonitor_from_worker(std::uint64_t, MonitorId) override {}
   void on_dead_letter(std::string_view child, std::string_view message, std::string_view why) override {
     on_report({},
               "dead letter " + std::string(message) + " for " + std::string(child) + ": " + std::string(why));
@@ -256,7 +238,7 @@ class Recorder : public WorkerEvents {
         reports_.begin(), reports_.end(), [&](const auto& r) { return r.find(part) != std::string::npos; }));
   }
 
-  WorkerHost* host = nullptr;
+  WorkerEngine* host = nullptr;
   std::map<std::string, std::uint64_t> routes{};  ///< set before workers talk
 
  private:
@@ -283,7 +265,8 @@ struct Hosted {
   std::shared_ptr<Log> log = std::make_shared<Log>();
   std::shared_ptr<Door> door = std::make_shared<Door>();
   Recorder events{};
-  std::unique_ptr<WorkerHost> host{};
+  WorkerEngine* host = nullptr;
+  std::unique_ptr<WorkerHost> owner{};
 
   Hosted() {
     config.pool_threads = 2;
@@ -308,8 +291,11 @@ struct Hosted {
     types->add(std::move(c));
   }
   void run() {
-    host = std::make_unique<WorkerHost>(config, node(), types, events);
-    events.host = host.get();
+    owner = std::make_unique<WorkerHost>(config, options(), events);
+    events.host = host = owner->operator->();
+  }
+  WorkerEngine::Options options() const {
+    return {node(), [types = types](const std::string& type) { return types->find(type).get(); }};
   }
   void start(std::uint64_t serial, const std::string& type, Executor executor = Executor::pooled,
              Duration shutdown_timeout = 10s) {
@@ -317,7 +303,7 @@ struct Hosted {
     spec.shutdown_timeout = std::chrono::ceil<std::chrono::milliseconds>(shutdown_timeout);
     protocol::effect::StartWorker s;
     s.serial = serial;
-    s.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+    s.spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     s.generation = {3, 1, node()};
     host->start(s);
   }

@@ -82,7 +82,7 @@ struct Keepers : Hosted {
     ChildSpec spec{.id = "moved", .type = "keeper"};
     protocol::effect::StartWorker order;
     order.serial = serial;
-    order.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+    order.spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     order.reason = StartReason::move;
     order.prepare = true;
     order.state = std::make_shared<const Bytes>(state);

@@ -180,7 +180,7 @@ TEST_CASE("the host can be destroyed behind closed gates and past the deadline")
   t.host->set_alive_until(boot_now() - 1ms);
   t.host->close_gates();
   t.post(1, Say{"call"}, 6);
-  t.host.reset();
+  t.owner.reset();
   CHECK(t.events.wait_answer(6) == "stopped");
   CHECK(t.log->lines() == std::vector<std::string>{"destroyed"});
 }

@@ -113,7 +113,7 @@ TEST_CASE("a child whose inline handler is too slow twice in a row is reported a
   CHECK(t.thread_of(Slow{}) == thread_name());
   t.thread_of(Slow{});
   CHECK(t.events.wait_report("child 'inliner-1' (type inliner, serial 1): inline handler 'slow' took"));
-  CHECK(t.host->counters().slow_inline == 2);
+  CHECK(t.host->counts().slow_inline == 2);
   for (int i = 0; i < 20; ++i) CHECK(t.thread_of(Where{}) != thread_name());
   CHECK(t.events.reports_with("inline handler") == 1);
 }

@@ -140,7 +140,7 @@ TEST_CASE(
     CHECK(decode<Say>(down.leftovers[1].body).value().text == "posted");
     CHECK(after->times() == 0);
     CHECK(t.log->lines() == std::vector<std::string>{"start:first", "waiting", "waited", "destroyed"});
-    CHECK(t.host->counters().crashes == 1);
+    CHECK(t.host->counts().crashes == 1);
   }
 }
 
@@ -211,7 +211,7 @@ TEST_CASE("a message posted to a worker that is gone is given back") {
   t.events.wait_down(1);
   CHECK_FALSE(t.post(1, Say{"call"}, 5));
   CHECK_FALSE(t.post(1, Say{"cast"}));
-  CHECK(t.host->counters().dead_letters == 0);
+  CHECK(t.host->counts().dead_letters == 0);
 }
 
 TEST_CASE("destroying the host ends workers without on_stop and answers every waiting call") {
@@ -222,7 +222,7 @@ TEST_CASE("destroying the host ends workers without on_stop and answers every wa
   t.host->close_gates();
   t.post(1, Say{"waits"}, 9);
   t.post(2, Say{"waits"}, 10);
-  t.host.reset();
+  t.owner.reset();
   CHECK(t.events.wait_answer(9) == "stopped");
   CHECK(t.events.wait_answer(10) == "stopped");
   CHECK(t.log->lines() == std::vector<std::string>{"start:first", "start:first", "destroyed", "destroyed"});
@@ -233,7 +233,7 @@ TEST_CASE("100,000 workers start and stop") {
   t.run();
   constexpr std::uint64_t kWorkers = 100'000;
   protocol::effect::StartWorker start;
-  start.spec = protocol::counted(
+  start.spec = processhub::counted(
       protocol::SpecRecord{{}, protocol::SharedSpec(ChildSpec{.id = "many", .type = "ender"})});
   for (start.serial = 1; start.serial <= kWorkers; ++start.serial) t.host->start(start);
   CHECK(eventually([&] { return t.events.ups() == kWorkers; }));

@@ -51,7 +51,7 @@ TEST_CASE(
   CHECK(t.cast(1, Say{"m5"}));
   t.post(1, Say{"m6"}, 7);
   CHECK(t.events.wait_answer(7) == "overloaded");
-  CHECK(t.host->counters().dead_letters == 1);
+  CHECK(t.host->counts().dead_letters == 1);
   t.door->open();
   REQUIRE(t.log->wait_for("m3"));
   CHECK(t.said() == std::vector<std::string>{"m1", "m2", "m3"});
@@ -63,7 +63,7 @@ TEST_CASE(
   CHECK(t.cast(1, Say{"m1" + std::string(30'000, 'x')}));
   CHECK(t.call(1, Say{"m2"})->wait() == "overloaded");
   CHECK(t.cast(1, Say{"m3"}));
-  CHECK(t.host->counters().dead_letters == 1);
+  CHECK(t.host->counts().dead_letters == 1);
   CHECK(t.events.wait_report("dead letter say for"));
   t.door->open();
   REQUIRE(eventually([&] { return t.call(1, Say{"m4"})->wait() == "ok"; }));
@@ -72,13 +72,13 @@ TEST_CASE(
   Limited oldest(1'000, "drop_oldest", 10'000);
   for (int i = 0; i < 9; ++i) CHECK(oldest.cast(1, Say{"m" + std::to_string(i) + std::string(800, 'x')}));
   CHECK(oldest.cast(1, Say{"m9" + std::string(5'000, 'x')}));
-  CHECK(oldest.host->counters().dead_letters == 0);
+  CHECK(oldest.host->counts().dead_letters == 0);
   CHECK(oldest.cast(1, Say{"m10"}));
-  CHECK(oldest.host->counters().dead_letters >= 2);
-  CHECK(oldest.host->counters().dead_letters <= 5);
+  CHECK(oldest.host->counts().dead_letters >= 2);
+  CHECK(oldest.host->counts().dead_letters <= 5);
   oldest.door->open();
   REQUIRE(eventually([&] { return !oldest.said().empty() && oldest.said().back() == "m10"; }));
-  CHECK(oldest.said().size() == 11 - oldest.host->counters().dead_letters);
+  CHECK(oldest.said().size() == 11 - oldest.host->counts().dead_letters);
 }
 
 TEST_CASE("a full mailbox under drop_oldest drops the oldest waiting message and answers it overloaded") {
@@ -88,7 +88,7 @@ TEST_CASE("a full mailbox under drop_oldest drops the oldest waiting message and
   CHECK(t.cast(1, Say{"m3"}));
   CHECK(first->wait() == "overloaded");
   CHECK(t.cast(1, Say{"m4"}));
-  CHECK(t.host->counters().dead_letters == 1);
+  CHECK(t.host->counts().dead_letters == 1);
   t.door->open();
   REQUIRE(t.log->wait_for("m4"));
   CHECK(t.said() == std::vector<std::string>{"m3", "m4"});
@@ -144,7 +144,7 @@ TEST_CASE("a message without a handler is answered no_such_message, a cast is a 
   t.post(1, Unknown{}, 8);
   CHECK(t.events.wait_answer(8) == "no_such_message");
   t.cast(1, Unknown{});
-  CHECK(eventually([&] { return t.host->counters().dead_letters == 1; }));
+  CHECK(eventually([&] { return t.host->counts().dead_letters == 1; }));
 }
 
 TEST_CASE("a raw handler takes what no other handler takes") {
@@ -185,8 +185,8 @@ TEST_CASE("a worker with endless work does not keep the others from running on a
   t.start_up(2, "scribe");
   t.cast(1, Say{"on and on"});
   CHECK(t.call(2, Say{"m"})->wait() == "ok");
-  const auto turns = t.host->counters().turns;
-  CHECK(eventually([&] { return t.host->counters().turns > turns + 100; }));
+  const auto turns = t.host->counts().turns;
+  CHECK(eventually([&] { return t.host->counts().turns > turns + 100; }));
   CHECK(t.call(2, Say{"m"})->wait() == "ok");
 }
 

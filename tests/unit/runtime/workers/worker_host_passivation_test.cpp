@@ -86,12 +86,12 @@ struct Sleepers : Hosted {
     spec.passivate_after = 5ms;
     protocol::effect::StartWorker order;
     order.serial = 1;
-    order.spec = protocol::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
+    order.spec = processhub::counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     order.generation = {3, 1, node()};
     host->start(order);
     if (type == "sleeper") REQUIRE(events.wait_up(1));
   }
-  bool asleep() const { return host->load().passivated == 1; }
+  bool asleep() const { return owner->threads().load().passivated == 1; }
   Text said(const std::shared_ptr<CaughtAnswer>& answer) {
     REQUIRE(answer->wait() == "ok");
     return decode<Text>(*answer->answer()).value();

@@ -156,7 +156,7 @@ TEST_CASE("a reply kept beyond the life of its worker and host does no harm") {
     call = t.call(1, Keep{});
     CHECK(call->wait() == "unknown");
     t.events.wait_down(1);
-    t.host.reset();
+    t.owner.reset();
   }
   REQUIRE(out->size() == 1);
   out->front()(Text{"too late"});

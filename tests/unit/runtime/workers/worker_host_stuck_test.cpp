@@ -87,7 +87,7 @@ TEST_CASE("a worker whose turn does not return is reported, ended and its pool t
   CHECK(stuck->wait() == "unknown");
   CHECK(other->wait() == "ok");
   CHECK(t.events.reports_with("child 'handler-1'") == 1);
-  CHECK(t.host->counters().stuck == 1);
+  CHECK(t.host->counts().stuck == 1);
   CHECK_FALSE(t.log->has("destroyed"));
   t.door->open();
   CHECK(t.log->wait_for("destroyed"));
@@ -161,7 +161,7 @@ TEST_CASE("a host is destroyed although a worker does not return, which then fin
       t.start_up(1, "held", executor);
       const auto call = t.call(1, Chatter{});
       REQUIRE(log->wait_for("hanging"));
-      t.host.reset();
+      t.owner.reset();
       CHECK(t.events.wait_report("did not return while its hub was being destroyed"));
       CHECK(call->wait() == "unknown");
     }
@@ -182,7 +182,7 @@ TEST_CASE("a pooled handler that runs for over a second is reported once, and wh
   CHECK(call->wait() == "ok");
   CHECK(t.events.wait_report("child 'handler-1' (type handler, serial 1) is out of that handler after "));
   CHECK(t.events.reports_with("handler-1") == 2);
-  CHECK(t.host->counters().stuck == 1);
+  CHECK(t.host->counts().stuck == 1);
   CHECK(t.events.downs_of(1) == 0);
 }
 

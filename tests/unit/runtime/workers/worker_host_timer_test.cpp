@@ -1,4 +1,4 @@
-#include "core/runtime/workers/worker_timers.hpp"
+#include "core/runtime/executors/worker_timers.hpp"
 #include "tests/unit/runtime/workers/worker_host_fixture.hpp"
 
 namespace worker_host_timer_test {

@@ -4,7 +4,7 @@ const SVG = 'http://www.w3.org/2000/svg';
 const calm = matchMedia('(prefers-reduced-motion: reduce)').matches;
 
 /// Marks that turn the order of characters, and those that nobody sees, make one name read as another: they are written
-/// out, as in the tools for terminals (core/text/shown_text.hpp). Joiners stay, where letters need them.
+/// out, as in the tools for terminals (core/base/text/shown_text.hpp). Joiners stay, where letters need them.
 function shown(text) {
   return text.replace(/[\u0000-\u0008\u000b-\u001f\u007f-\u009f\u00ad\u061c\u115f\u1160\u200b\u200e\u200f\u2028-\u202e\u2060-\u206f\u3164\ufeff\uffa0]/g,
     (mark) => `\\u{${mark.codePointAt(0).toString(16)}}`);

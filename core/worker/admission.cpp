@@ -1,0 +1,137 @@
+#include "core/worker/admission.hpp"
+
+#include <algorithm>
+#include <string>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+#include "core/worker/worker_engine.hpp"
+#include "core/worker/worker_turn.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr std::uint32_t kPilingUp = 64;  // items in the mailbox of a worker that has not had its turn yet
+constexpr int kMaxInlineDepth = 4;       // inline handlers that deliver to inline handlers; deeper ones queue
+constexpr std::size_t kSmallBody = 64 * 1024;
+
+/// The handler to run on the delivering thread, if the gate allows it.
+const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::PostedMessage& message) {
+  if (!cell.setup().has_inline_handlers || cell.state != CellState::idle || cell.durable() != nullptr ||
+      !cell.begun.up || cell.passivated() || !cell.inlines.allowed())
+    return nullptr;
+  const auto* handler = cell.worker_class()->find(message.message);
+  return handler != nullptr && handler->run_inline && turn_depth() < kMaxInlineDepth ? handler : nullptr;
+}
+
+void reverse(MailQueue& queue) {
+  MailQueue reversed;
+  while (auto item = queue.pop_front()) {
+    MailQueue one;
+    one.push_back(std::move(item));
+    reversed.prepend(std::move(one));
+  }
+  queue = std::move(reversed);
+}
+
+}  // namespace
+
+Admission::Admission(WorkerEngine& engine, const HubConfig& config)
+    : engine_(engine),
+      most_messages_(std::max(1U, config.mailbox_limit)),
+      most_bytes_(config.mailbox_bytes),
+      policy_(config.mailbox_policy == "block"         ? Policy::block
+              : config.mailbox_policy == "drop_oldest" ? Policy::drop_oldest
+                                                       : Policy::reject),
+      full_{ErrorCode::overloaded, "the worker's mailbox is full (mailbox_limit is " +
+                                       std::to_string(most_messages_) + ", mailbox_bytes " +
+                                       std::to_string(most_bytes_) + ")"} {}
+
+bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, Path path,
+                        EffectsLeft& left) {
+  auto shard = engine_.table().lock(serial);
+  for (;;) {
+    const auto* found = shard->find(serial);
+    if (found == nullptr || !accepts(**found, path)) return false;
+    if (!full(**found, message)) {
+      admit(shard, *found, message, left);
+      return true;
+    }
+    if (policy_ == Policy::block && may_wait(**found, path)) {
+      shard.wait_for_room();
+      continue;
+    }
+    const CellPtr cell = *found;
+    if (policy_ != Policy::drop_oldest) {
+      shard.unlock();
+      engine_.discard(*cell, message, full_);
+      return true;
+    }
+    auto dropped = make_room(*cell, message);
+    admit(shard, cell, message, left);
+    for (auto& oldest : dropped.take_messages()) engine_.discard(*cell, oldest, full_);
+    return true;
+  }
+}
+
+bool Admission::accepts(const WorkerCell& cell, Path path) const {
+  if (engine_.closing() || cell.state == CellState::frozen) return false;
+  return path == Path::loop || (cell.direct && !engine_.gate().closed());
+}
+
+/// The last message may exceed the bytes, and small messages have some room behind large ones.
+bool Admission::full(const WorkerCell& cell, const protocol::PostedMessage& message) const {
+  const auto* activity = cell.activity();
+  // Decided without reading what the turn writes.
+  if (activity == nullptr || (!activity->large_batch && !half_full(activity->inbox))) return false;
+  if (cell.messages() >= most_messages_) return true;
+  const auto waiting = (std::uint64_t{activity->inbox.weight()} + activity->turn.weight()) * 64;
+  return waiting >= most_bytes_ + (message.body.size() <= kSmallBody ? most_bytes_ / 8 : 0);
+}
+
+/// A durable worker may take nothing for as long as its store is unavailable.
+bool Admission::may_wait(const WorkerCell& cell, Path path) const {
+  return path == Path::direct && cell.durable() == nullptr && turn_depth() == 0 && !engine_.on_loop_thread();
+}
+
+/// Returns the oldest messages, which it has taken out.
+MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& message) const {
+  MailQueue dropped;
+  while (full(cell, message)) {
+    auto oldest = cell.turn().drop_oldest_message();
+    if (!oldest) oldest = cell.activity()->inbox.drop_oldest_message();
+    if (!oldest) break;  // the running turn has it
+    dropped.push_back(std::move(oldest));
+  }
+  return dropped;
+}
+
+/// Releases the lock.
+void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message,
+                      EffectsLeft& left) {
+  auto& inbox = cell->activity_from(shard->activities).inbox;
+  if (const auto* handler = inline_handler(*cell, message)) {
+    if (const auto now = engine_.executor().now(); engine_.gate().may_run(now)) {
+      cell->state = CellState::running;
+      WorkerTurn turn(engine_, cell, nullptr);
+      shard.unlock();
+      if (!turn.run_inline(message, *handler, now, left)) throw LoopTenure::Revoked();
+      return;
+    }
+  }
+  inbox.push_back(shard->stock.take(message));
+  if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
+  for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.take()) {
+    auto* next = left.next_to(cell->serial());
+    if (next == nullptr || full(*cell, *next)) break;
+    inbox.push_back(shard->stock.take(*next));
+  }
+  shard->note_mail(*cell);
+  if (cell->state == CellState::idle) return engine_.queue(shard, cell);
+  const bool piles_up = cell->state == CellState::queued && inbox.size() == kPilingUp;
+  shard.unlock();
+  if (piles_up) engine_.executor().on_mail_piling_up();
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,44 @@
+// CallerReply: the way back to whoever called a worker, at most once, whatever happens to the worker or its
+// handler.
+#pragma once
+
+#include <atomic>
+#include <memory>
+#include <utility>
+
+#include "core/protocol/event.hpp"
+#include "core/worker/durable/open_reply.hpp"
+#include "core/worker/event_port.hpp"
+#include "core/worker/executor.hpp"
+#include "processhub/worker.hpp"
+
+namespace processhub::runtime {
+
+/// Answers `to` or `sink`. The first answer counts. A handler that throws while it holds the reply ends the
+/// call `worker_crashed`.
+class CallerReply final : public OpenReply {
+ public:
+  /// Takes the sink of `call`. Without one the answer needs `port`, which lives as long as `cell`.
+  CallerReply(EventPort& port, const CellPtr& cell, protocol::PostedMessage& call)
+      : port_(&port), cell_(call.sink ? nullptr : cell), to_(call.reply), sink_(std::move(call.sink)) {}
+
+  void finish(Result<Bytes> answer) override;
+  bool done() const override { return done_.load(std::memory_order_relaxed); }
+  void abandon() override {
+    if (!done_.exchange(true)) cell_ = nullptr;
+  }
+
+ private:
+  EventPort* port_;
+  CellPtr cell_;
+  protocol::ReplyRef to_;
+  std::shared_ptr<ReplySink> sink_;
+  std::atomic<bool> done_{false};
+};
+
+inline bool wants_answer(const protocol::PostedMessage& message) { return message.sink || message.reply; }
+
+/// Answers a message that no handler will see.
+void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);
+
+}  // namespace processhub::runtime

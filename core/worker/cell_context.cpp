@@ -1,0 +1,228 @@
+#include "core/worker/cell_context.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+
+#include "core/worker/worker_engine.hpp"
+#include "core/worker/worker_hub.hpp"
+
+namespace processhub::runtime {
+
+CellContext::CellContext(SetupPtr setup, const protocol::effect::StartWorker& start)
+    : setup_(std::move(setup)),
+      serial_(start.serial),
+      spec_(start.spec),
+      epoch_(start.generation.epoch),
+      restarts_(start.generation.restarts),
+      role_(start.role) {}
+
+CellContext::~CellContext() = default;
+
+NodeId CellContext::node() const { return engine().self(); }
+const std::string& CellContext::hub_id() const { return engine().hub_id(); }
+EventPort& CellContext::port() const { return engine().port(); }
+std::chrono::system_clock::time_point CellContext::now() const { return engine().executor().wall_now(); }
+SteadyTime CellContext::steady_now() const { return engine().executor().steady_now(); }
+void CellContext::arm(TimerId timer, SteadyTime due) const { engine().executor().arm({due, serial_, timer}); }
+void CellContext::disarm(TimerId timer, SteadyTime due) const {
+  engine().executor().disarm({due, serial_, timer});
+}
+
+HubAccess& CellContext::hub() {
+  if (!own().hub) own().hub = std::make_unique<WorkerHub>(*this);
+  return *own().hub;
+}
+
+void CellContext::unheard(const Error& error) {
+  engine().report(protocol::LogLevel::warn,
+                  describe() + ": nobody looked at a request that failed: " + error.message);
+}
+
+void CellContext::cast_raw(std::string_view to, std::string_view message, Bytes body) {
+  send([](WorkerEvents& node, std::string_view id, std::string_view name,
+          Bytes&& bytes) { node.cast_from_worker(id, name, std::move(bytes), {}); },
+       to, message, std::move(body));
+}
+
+void CellContext::broadcast_raw(std::string_view tag, std::string_view message, Bytes body) {
+  send(std::mem_fn(&WorkerEvents::broadcast_from_worker), tag, message, std::move(body), false);
+}
+
+void CellContext::call_raw(std::string_view to, std::string_view message, Bytes body,
+                           const CallOptions& options, std::function<void(Result<Bytes>)> then) {
+  if (given_up()) return;
+  const auto& given = options.trace ? options.trace : present_trace();
+  const TraceScope scope(given || !is_asked_to_freeze() ? given : Trace::start());
+  const auto call = [this, number = expect_answer(std::move(then))](WorkerEvents& node, std::string_view id,
+                                                                    std::string_view name, Bytes&& bytes,
+                                                                    const CallOptions& how) {
+    if (auto done = answer_to(number))
+      node.call_from_worker(id, name, std::move(bytes), how, std::move(done));
+  };
+  send(call, to, message, std::move(body), options);
+}
+
+std::function<void(Result<Bytes>)> CellContext::answer_to(std::uint64_t continuation) const {
+  auto cell = engine().find(serial_);
+  if (!cell) return nullptr;
+  return [cell = std::move(cell), continuation](Result<Bytes> answer) {
+    cell->engine().enqueue(cell, CallAnswered{continuation, std::move(answer)});
+  };
+}
+
+void CellContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,
+                              PublishOptions options) {
+  if (given_up()) return;
+  if (const auto good = check_publication(topic, message, body); !good)
+    throw std::invalid_argument(good.error().message);
+  send(std::mem_fn(&WorkerEvents::on_event),
+       protocol::event::PublishTopic{std::string(topic), std::string(message), std::move(body),
+                                     options.reliable});
+}
+
+std::string CellContext::describe() const {
+  return "child '" + spec_->spec.id + "' (type " + spec_->spec.kind->type + ", serial " +
+         std::to_string(serial_) + ")";
+}
+
+CellContext::Own& CellContext::own() {
+  if (!own_) own_ = std::make_unique<Own>();
+  return *own_;
+}
+
+TimerId CellContext::add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
+                               std::function<void()> action) {
+  const TimerId id = ++own().last_id;
+  const auto due = steady_now() + delay;
+  own().timers.emplace(id, Timer{std::move(action), period, due});
+  if (!follows()) arm(id, due);
+  return id;
+}
+
+TimerId CellContext::after(std::chrono::milliseconds delay, std::function<void()> action) {
+  return add_timer(std::max(in_range(delay), std::chrono::milliseconds(0)), std::chrono::milliseconds(0),
+                   std::move(action));
+}
+
+TimerId CellContext::every(std::chrono::milliseconds period, std::function<void()> action) {
+  period = std::max(in_range(period), std::chrono::milliseconds(1));
+  return add_timer(period, period, std::move(action));
+}
+
+void CellContext::cancel(TimerId timer) {
+  if (!own_) return;
+  const auto it = own_->timers.find(timer);
+  if (it == own_->timers.end()) return;
+  disarm(timer, it->second.due);
+  own_->timers.erase(it);
+}
+
+MonitorId CellContext::add_monitor(std::function<void(const ChildNews&)> then) {
+  const MonitorId monitor = ++own().last_id;
+  own().monitors.emplace(monitor, std::move(then));
+  return monitor;
+}
+
+MonitorId CellContext::monitor(std::string_view id, std::function<void(const ChildNews&)> then) {
+  const auto monitor = add_monitor(std::move(then));
+  if (!follows()) with_node([&](WorkerEvents& node) { node.watch().add(serial_, monitor, id); });
+  return monitor;
+}
+
+MonitorId CellContext::monitor_children(std::function<void(const ChildNews&)> then) {
+  const auto monitor = add_monitor(std::move(then));
+  if (!follows()) with_node([&](WorkerEvents& node) { node.watch().add_family(serial_, monitor, id()); });
+  return monitor;
+}
+
+void CellContext::unmonitor(MonitorId monitor) {
+  if (own_ && own_->monitors.erase(monitor) != 0)
+    with_node([&](WorkerEvents& node) { node.watch().remove(serial_, monitor); });
+}
+
+void CellContext::subscribe(std::string_view pattern) {
+  if (given_up() || follows()) return;
+  if (const auto good = check_topic_pattern(pattern); !good)
+    throw std::invalid_argument(good.error().message);
+  with_node([&](WorkerEvents& node) {
+    node.on_event(
+        protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
+  });
+}
+
+void CellContext::unsubscribe(std::string_view pattern) {
+  if (given_up() || pattern.empty()) return;
+  with_node([&](WorkerEvents& node) {
+    node.on_event(
+        protocol::event::UnsubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
+  });
+}
+
+std::uint64_t CellContext::expect_answer(std::function<void(Result<Bytes>)> then) {
+  const std::uint64_t call = ++own().last_id;
+  own().calls.emplace(call, Continuation{std::move(then), present_trace()});
+  return call;
+}
+
+bool CellContext::is_caused_by_own_call(const protocol::PostedMessage& message) const {
+  if (!own_ || !message.trace || !(message.reply || message.sink)) return false;
+  return std::ranges::any_of(own_->calls,
+                             [&](const auto& call) { return call.second.trace.id == message.trace->id; });
+}
+
+void CellContext::run_timer(TimerId timer) {
+  if (!own_) return;
+  auto it = own_->timers.find(timer);
+  if (it == own_->timers.end()) return;        // cancelled after it came due
+  auto action = std::move(it->second.action);  // it may cancel its own timer
+  const bool once = it->second.period == SteadyTime::duration::zero();
+  const InPlace firing({"a timer", it->second.message});
+  if (once) own_->timers.erase(it);
+  action();
+  if (once) return;
+  it = own_->timers.find(timer);
+  if (it == own_->timers.end()) return;
+  auto& again = it->second;
+  again.action = std::move(action);
+  // Missed periods are skipped; the rhythm stays.
+  again.due += again.period * std::max<std::int64_t>(1, (steady_now() - again.due) / again.period + 1);
+  arm(timer, again.due);
+}
+
+void CellContext::run_continuation(CallAnswered& answered) {
+  if (!own_) return;
+  auto found = own_->calls.extract(answered.call);
+  if (!found) return;
+  const TraceScope scope(found.mapped().trace);
+  const InPlace continuing({"a continuation", found.mapped().message});
+  found.mapped().then(std::move(answered.answer));
+}
+
+void CellContext::run_monitor(const MonitorNews& news) {
+  if (!own_) return;
+  const auto found = own_->monitors.find(news.monitor);
+  if (found == own_->monitors.end()) return;  // ended after this was on its way
+  const auto then = found->second;            // it may end its own monitor
+  then(*news.news);
+}
+
+void CellContext::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
+                             std::string_view message, Bytes body) {
+  if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
+  const auto due = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();
+  durable_->reminders().set({std::string(name), static_cast<std::uint64_t>(std::max<std::int64_t>(due, 0)),
+                             std::string(message), std::move(body)});
+}
+
+void CellContext::forget_reminder(std::string_view name) {
+  if (durable_) durable_->reminders().forget(std::string(name));
+}
+
+void CellContext::drop_callbacks() {
+  if (!own_) return;
+  if (!own_->monitors.empty()) port().call([&](WorkerEvents& node) { node.watch().remove(serial_, 0); });
+  for (const auto& [id, timer] : own_->timers) disarm(id, timer.due);
+  own_.reset();
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,165 @@
+// CellContext: the WorkerContext that a user's class sees. It owns the worker's timers, continuations and
+// monitors, and passes all that the worker sends to its node. It is the first of the three layers of a
+// WorkerCell. Turns of the worker only, unless marked.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <map>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/worker/cell_setup.hpp"
+#include "core/worker/durable/durable_life.hpp"
+#include "core/worker/event_port.hpp"
+#include "core/worker/mailbox.hpp"
+#include "core/worker/running_code.hpp"
+#include "processhub/trace.hpp"
+#include "processhub/worker_context.hpp"
+
+namespace processhub::runtime {
+
+class CellContext : public WorkerContext {
+ public:
+  CellContext(SetupPtr setup, const protocol::effect::StartWorker& start);
+  ~CellContext() override;
+
+  // -- WorkerContext
+  const std::string& id() const override { return spec_->spec.id; }
+  NodeId node() const override;
+  Generation generation() const override { return {epoch_, restarts_, node()}; }
+  Role role() const override { return role_; }
+  const std::string& hub_id() const override;
+  const Metadata& metadata() const override { return spec().metadata; }
+  std::chrono::system_clock::time_point now() const override;
+  const TopicMessage* topic() const override { return own_ ? own_->topic.get() : nullptr; }
+  HubAccess& hub() override;
+  void cast_raw(std::string_view to, std::string_view message, Bytes body) override;
+  void broadcast_raw(std::string_view tag, std::string_view message, Bytes body) override;
+  void call_raw(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
+                std::function<void(Result<Bytes>)> then) override;
+  TimerId after(std::chrono::milliseconds delay, std::function<void()> action) override;
+  TimerId every(std::chrono::milliseconds period, std::function<void()> action) override;
+  void cancel(TimerId timer) override;
+  MonitorId monitor(std::string_view id, std::function<void(const ChildNews&)> then) override;
+  MonitorId monitor_children(std::function<void(const ChildNews&)> then) override;
+  void unmonitor(MonitorId monitor) override;
+  void publish_raw(std::string_view topic, std::string_view message, Bytes body,
+                   PublishOptions options) override;
+  void subscribe(std::string_view pattern) override;
+  void unsubscribe(std::string_view pattern) override;
+  bool recovered() const override { return durable_ && durable_->recovered(); }
+  std::string call_id() const override { return durable_ ? durable_->call_id() : std::string(); }
+  void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
+                  Bytes body) override;
+  void forget_reminder(std::string_view name) override;
+
+  // -- any thread
+  WorkerEngine& engine() const { return *setup_->engine; }
+  CellSetup& setup() const { return *setup_; }
+  std::uint64_t serial() const { return serial_; }
+  const protocol::SpecRecord& spec_record() const { return *spec_; }
+  std::string describe() const;  ///< for logs and errors
+  /// Null: it is not durable.
+  DurableLife* durable() const { return durable_.get(); }
+  /// Its thread did not return in time. Nothing that it does reaches the node any more.
+  bool given_up() const { return given_up_.load(std::memory_order_relaxed); }
+  /// A passive instance of a durable child: it runs nothing but reads.
+  bool follows() const { return durable_ && durable_->passive(); }
+
+  // -- the way to the node
+  /// Calls use(WorkerEvents&), unless the worker was given up or the hub is gone.
+  template <class Use>
+  void with_node(Use&& use) const {
+    if (!given_up()) port().call(use);
+  }
+  /// Everything that the worker sends passes here. Calls deliver(WorkerEvents&, args...) now or, for a
+  /// durable worker, when its state has been saved.
+  template <class Deliver, class... Args>
+  void send(Deliver deliver, Args&&... args) {
+    const auto pass_on = [this, deliver = std::move(deliver)](auto&&... given) {
+      this->with_node([&](WorkerEvents& node) { deliver(node, std::forward<decltype(given)>(given)...); });
+    };
+    if (durable_) return durable_->hold(pass_on, std::forward<Args>(args)...);
+    pass_on(std::forward<Args>(args)...);
+  }
+  /// Keeps a continuation, which must run or be destroyed in this worker's turns. Returns its number.
+  std::uint64_t expect_answer(std::function<void(Result<Bytes>)> then);
+  /// A function that any thread may call, once, to run that continuation. Null: the worker has ended.
+  std::function<void(Result<Bytes>)> answer_to(std::uint64_t continuation) const;
+
+  // -- user code: each may throw whatever the user throws
+  void run_timer(TimerId timer);
+  void run_continuation(CallAnswered& answered);
+  void run_monitor(const MonitorNews& news);
+
+  bool has_open_calls() const { return own_ && !own_->calls.empty(); }
+  /// While it waits to be moved, a worker takes only the messages that its own open calls have caused. Each
+  /// of those calls carries a trace for that.
+  bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
+  /// Of the message that is being handled.
+  void set_topic(std::shared_ptr<const TopicMessage> topic) { own().topic = std::move(topic); }
+
+ protected:
+  struct Durable final : DurableLife {
+    using DurableLife::DurableLife;
+    SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
+  };
+
+  /// Of this activation, as hooks may have altered it; without the id.
+  const ChildSpec& spec() const {
+    return setup_->altered && *setup_->altered ? **setup_->altered : *spec_->spec.kind;
+  }
+  virtual bool is_asked_to_freeze() const = 0;
+  bool has_timers_or_monitors() const { return own_ && !(own_->timers.empty() && own_->monitors.empty()); }
+  /// Timers, continuations and monitors end with the object.
+  void drop_callbacks();
+  SteadyTime steady_now() const;
+  void arm(TimerId timer, SteadyTime due) const;
+  void disarm(TimerId timer, SteadyTime due) const;
+
+ private:
+  struct Timer {
+    std::function<void()> action{};
+    SteadyTime::duration period{};  ///< zero: once
+    SteadyTime due{};
+    const std::string* message = running_code.place.message;  ///< whose handler has set it, for crash reports
+  };
+  struct Continuation {
+    std::function<void(Result<Bytes>)> then{};
+    Trace trace{};                                            ///< of the handler that made the call
+    const std::string* message = running_code.place.message;  ///< as in Timer
+  };
+  /// What few workers have.
+  struct Own {
+    std::map<TimerId, Timer> timers{};
+    std::map<std::uint64_t, Continuation> calls{};
+    std::map<MonitorId, std::function<void(const ChildNews&)>> monitors{};
+    std::uint64_t last_id = 0;
+    std::shared_ptr<const TopicMessage> topic{};
+    std::unique_ptr<HubAccess> hub{};
+  };
+
+  void unheard(const Error& error) override;
+  EventPort& port() const;
+  Own& own();
+  TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
+                    std::function<void()> action);
+  MonitorId add_monitor(std::function<void(const ChildNews&)> then);
+
+  // A node may run a million cells: small members stand together, so that none is padded.
+  const SetupPtr setup_;
+  const std::uint64_t serial_;
+  const protocol::SpecPtr spec_;
+  std::unique_ptr<Own> own_{};
+
+ protected:
+  std::unique_ptr<Durable> durable_{};
+  std::uint64_t epoch_;  // turn, and while frozen; so is the next one
+  std::uint32_t restarts_;
+  Role role_;
+  std::atomic<bool> given_up_{false};  // written under the lock of TurnState
+};
+
+}  // namespace processhub::runtime

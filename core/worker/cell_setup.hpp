@@ -1,0 +1,56 @@
+// CellSetup: what a WorkerCell is set up with. The cells of a class share one, which then never changes. A
+// cell has its own if it can be passivated, has a thread, or is seen by child_starting hooks. For the locks
+// see worker_cell.hpp.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <chrono>
+#include <memory>
+#include <utility>
+
+#include "core/worker/executor.hpp"
+#include "processhub/child.hpp"
+#include "processhub/worker.hpp"
+
+namespace processhub::runtime {
+
+class WorkerEngine;
+
+/// What an executor keeps for one worker, such as the means to wake its thread.
+class ExecutorData {
+ public:
+  virtual ~ExecutorData() = default;
+};
+
+struct Passivation {
+  std::chrono::milliseconds after{};  ///< zero: never
+  SteadyTime last_used{};
+  SteadyTime check_at{};                 ///< of the idle timer that counts; earlier ones are ignored
+  std::shared_ptr<const Bytes> state{};  ///< turn; while it is passivated
+  bool due = false;                      ///< the next turn passivates it, unless mail has arrived
+  bool passivated = false;               ///< its object is gone, its state is kept
+};
+
+struct CellSetup : CountsOwners<CellSetup> {
+  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind)
+      : has_inline_handlers(type != nullptr &&
+                            std::ranges::any_of(type->handlers, &HandlerEntry::run_inline)),
+        dedicated(kind.executor == Executor::dedicated),
+        engine(std::move(of)),
+        worker_class(type),
+        passivation{kind.passivate_after.value_or(std::chrono::milliseconds(0))} {}
+
+  const bool has_inline_handlers;
+  const bool dedicated;
+  std::atomic<bool> has_thread{false};  ///< `executor_data` is set, and the thread runs
+  const std::shared_ptr<WorkerEngine> engine;
+  const WorkerClass* const worker_class;               ///< null: unknown type
+  std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; by child_starting hooks; null: unaltered
+  std::unique_ptr<ExecutorData> executor_data{};       ///< shard lock; set once
+  Passivation passivation;                             ///< shard lock
+};
+
+using SetupPtr = IntrusivePtr<CellSetup>;
+
+}  // namespace processhub::runtime

@@ -1,0 +1,78 @@
+// CallMemory: the calls that a durable child has handled, so that it handles each once. A call that comes
+// again gets the answer that it got before, waits for the one that is under way, or learns that nobody knows
+// any more. Answers are kept until their caller has them, or has stopped waiting. Turns of the worker only.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <map>
+
+#include "core/protocol/wire/call_messages.hpp"
+#include "core/worker/durable/record.hpp"
+#include "processhub/result.hpp"
+#include "processhub/time.hpp"
+
+namespace processhub::runtime {
+
+class CallMemory {
+ public:
+  static constexpr std::size_t kMostCallers = 1'024;
+  static constexpr std::size_t kMostCalls = 4'096;
+  static constexpr std::size_t kMostBytes = 1U << 20;
+  /// Beyond `bytes` the oldest answers are dropped; beyond the other two, the oldest calls.
+  struct Limits {
+    std::size_t callers = kMostCallers;
+    std::size_t calls = kMostCalls;
+    std::size_t bytes = kMostBytes;
+  };
+  CallMemory() = default;
+  explicit CallMemory(const Limits& limits) : limits_(limits) {}
+
+  enum class Seen : std::uint8_t {
+    never,     ///< it is begun now
+    open,      ///< its answer comes
+    answered,  ///< see answer_to()
+    lost,      ///< it was begun, or perhaps handled, and nobody knows its answer any more
+    too_old,   ///< its number is below those of calls that were forgotten: it may be one of them
+  };
+  /// `deadline`: the caller waits no longer; zero: not known.
+  Seen deduplicate(const protocol::CallNumber& call, Time deadline = {});
+  /// Drops the larger answers whose callers have stopped waiting, so that they are not written with each
+  /// save.
+  void expire(Time now);
+  Result<Bytes> answer_to(const protocol::CallNumber& call) const;
+  void answer(const protocol::CallNumber& call, const Result<Bytes>& answer);
+
+  void load(const Record& record);
+  /// Record::callers and Record::forgotten.
+  void put(protocol::Writer& w) const;
+  /// Not less than that takes.
+  std::size_t encoded_size() const;
+
+ private:
+  struct Call {
+    Seen state = Seen::open;
+    ErrorCode code = ErrorCode{};
+    Bytes body{};
+    Time deadline{};
+  };
+  struct Caller {
+    std::uint64_t settled = 0;
+    std::map<std::uint64_t, Call> calls{};
+    /// When it was last heard of, as far as numbers say that.
+    std::uint64_t newest() const { return calls.empty() ? settled : calls.rbegin()->first; }
+  };
+  void drop_first(Caller& caller);
+  void forget_oldest();
+  void drop_answer(Call& call);
+  void drop_oldest_answer();
+
+  Limits limits_{};
+  Time next_expiry_{};
+  std::map<std::uint64_t, Caller> callers_{};
+  std::size_t calls_ = 0;
+  std::size_t bytes_ = 0;
+  std::uint64_t forgotten_ = 0;
+};
+
+}  // namespace processhub::runtime

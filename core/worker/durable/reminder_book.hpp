@@ -1,0 +1,56 @@
+// ReminderBook: the reminders of one durable child. A reminder stays in the book, and so in the record, until
+// its handler has ended. Meanwhile it has a private name, so that the handler can set a successor under the
+// old one. Turns of the worker only.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/worker/durable/record.hpp"
+
+namespace processhub::runtime {
+
+class ReminderBook {
+ public:
+  /// A handler that throws is tried again after 1, 2, 4, 8 and 16 seconds.
+  static constexpr std::uint32_t kMostFailures = 6;
+  /// When a reminder is due, and its name.
+  using Key = std::pair<std::uint64_t, std::string>;
+
+  /// Handlers that were running when the record was saved will run again.
+  void load(std::vector<Reminder> stored);
+  const Reminders& all() const { return all_; }
+  void set(Reminder reminder);
+  /// False: there is none of this name.
+  bool forget(const std::string& name) { return all_.erase(name) != 0; }
+
+  /// By the wall clock, in µs. Running reminders do not count.
+  std::optional<std::uint64_t> next() const;
+  /// The earliest first.
+  std::vector<Key> due(std::uint64_t now) const;
+  /// Null: it has been replaced or forgotten since due(). Valid until end().
+  const Reminder* begin(const Key& key);
+  void end(const Key& key);
+  /// Another reminder has taken its name while its handler ran. Ask before begin().
+  bool has_successor(const Key& key) const;
+  std::vector<Key> running() const { return {running_.begin(), running_.end()}; }
+
+  struct Failed {
+    bool was_retry = false;
+    std::optional<Reminder> given_up{};
+  };
+  /// Of a book that was just loaded: the handler has thrown.
+  Failed fail(const Key& key, std::uint64_t now);
+
+ private:
+  bool is_running(const Reminder& reminder) const;
+
+  Reminders all_{};
+  std::set<Key> running_{};
+};
+
+}  // namespace processhub::runtime

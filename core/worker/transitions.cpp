@@ -1,0 +1,292 @@
+#include "core/worker/transitions.hpp"
+
+#include <iterator>
+#include <utility>
+
+namespace processhub::runtime {
+
+namespace {
+
+WorkerTable::Locked lock_shard_of(const WorkerCell& cell) {
+  return cell.engine().table().lock(cell.serial());
+}
+
+void load_batch(WorkerCell& cell) {
+  auto& activity = *cell.activity();
+  activity.large_batch = cell.engine().admission().half_full(activity.inbox);
+  activity.turn.load_batch(std::exchange(activity.inbox, {}));
+}
+
+void begin_running(const WorkerTable::Locked& shard, WorkerCell& cell, const Runner& runner) {
+  cell.state = CellState::running;
+  cell.activity_from(shard->activities).runner = &runner;
+  load_batch(cell);
+}
+
+/// The batch and the mailbox behind it. The worker has no runner afterwards.
+MailQueue take_all_mail(Activity& activity) {
+  auto mail = activity.turn.unload_batch();
+  mail.append(std::exchange(activity.inbox, {}));
+  activity.runner = nullptr;
+  return mail;
+}
+
+/// Shard lock. Only the newest idle timer counts.
+void check_idle_at(WorkerCell& cell, SteadyTime when) {
+  cell.passivation()->check_at = when;
+  cell.engine().executor().arm({when, cell.serial(), kIdleCheck});
+}
+
+Duration shutdown_timeout_of(const WorkerCell& cell) {
+  const auto own = cell.spec_record().spec.kind->shutdown_timeout.value_or(std::chrono::milliseconds(0));
+  return own.count() > 0 ? Duration(own) : cell.engine().limits().shutdown_timeout;
+}
+
+}  // namespace
+
+// -- a turn
+
+bool claim_turn(const CellPtr& cell, const Runner& runner) {
+  auto& engine = cell->engine();
+  auto shard = lock_shard_of(*cell);
+  if (cell->state != CellState::queued || engine.closing()) return false;
+  const bool stopping = cell->stopping;
+  if (!engine.gate().lets_pass(stopping)) {
+    shard.unlock();
+    if (!engine.gate().park(cell, stopping)) engine.executor().schedule(cell);
+    return false;
+  }
+  begin_running(shard, *cell, runner);
+  return true;
+}
+
+bool claim_turn_to_end(WorkerCell& cell, const Runner& runner) {
+  const auto shard = lock_shard_of(cell);
+  if (cell.state != CellState::queued) return false;
+  begin_running(shard, cell, runner);
+  return true;
+}
+
+bool take_more_mail(WorkerCell& cell, MailQueue& used) {
+  const auto shard = lock_shard_of(cell);
+  // A cancelled freeze ends the hold, and the batch may still have the messages that were held back.
+  if (cell.activity()->inbox.empty() || cell.freeze.hold || cell.turn().messages() > 0) return false;
+  shard->stock.put(used);
+  load_batch(cell);
+  shard->wake_waiting_senders();
+  return true;
+}
+
+void release_turn(const CellPtr& cell, MailQueue used) {
+  auto& executor = cell->engine().executor();
+  auto* const durable = cell->durable();
+  const bool awaits_store = durable != nullptr && (durable->closed() || durable->full());
+  const bool rests = durable != nullptr && cell->freeze.how == Freeze::no && durable->rest();
+  auto shard = lock_shard_of(*cell);
+  PH_CHECK(cell->state == CellState::running);
+  auto& activity = *cell->activity();
+  auto& inbox = activity.inbox;
+  const Runner* runner = std::exchange(activity.runner, nullptr);
+  activity.large_batch = false;
+  if (runner != nullptr) inbox.prepend(activity.turn.unload_batch());  // an inline turn has none
+  shard->stock.put(used);
+  shard->wake_waiting_senders();
+  // The order may have come since the turn checked.
+  const bool freezes = cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());
+  const bool has_mail = cell->freeze.hold ? cell->takes_while_held(inbox) : !inbox.empty();
+  const bool is_due = (durable != nullptr && durable->has_tasks()) ||
+                      (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes));
+  cell->state = is_due ? CellState::queued : CellState::idle;
+  if (auto* passivation = cell->passivation()) passivation->last_used = executor.steady_now();
+  if (!is_due) return cell->rest(shard->activities);
+  shard.unlock();
+  if (runner != nullptr) return executor.schedule_again(cell, *runner);
+  executor.schedule(cell);
+}
+
+// -- start and move
+
+void mark_up(WorkerCell& cell) {
+  {
+    const auto shard = lock_shard_of(cell);
+    PH_CHECK(!cell.begun.up && !cell.begun.only_prepared);
+    cell.begun.up = true;
+    cell.direct = !cell.stopping;
+  }
+  if (cell.passivation() != nullptr) mark_activated(cell);
+  cell.engine().notify(protocol::event::WorkerUp{cell.serial()});
+}
+
+bool park_prepared(WorkerCell& cell) {
+  {
+    const auto shard = lock_shard_of(cell);
+    if (cell.stopping) return false;
+    cell.state = CellState::frozen;
+    cell.activity()->inbox = take_all_mail(*cell.activity());
+  }
+  cell.engine().notify(protocol::event::WorkerPrepared{cell.serial()});
+  return true;
+}
+
+bool begin_saving(WorkerCell& cell) {
+  const auto shard = lock_shard_of(cell);
+  cell.activity()->saving = true;
+  return cell.freeze.how == Freeze::with_state;
+}
+
+/// Items that are no messages stay: they count again if the worker is resumed.
+bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen) {
+  const bool is_frozen = frozen.frozen;
+  {
+    const auto shard = lock_shard_of(cell);
+    PH_CHECK(cell.state == CellState::running);
+    auto& activity = *cell.activity();
+    activity.saving = false;
+    cell.freeze.hold = false;
+    if (cell.freeze.how.exchange(Freeze::no) == Freeze::no || cell.stopping) return false;  // cancelled
+    if (is_frozen) {
+      auto waiting = take_all_mail(activity);
+      PH_CHECK_COSTLY(waiting.counts_are_right());
+      while (auto item = waiting.pop_front()) {
+        if (auto* message = std::get_if<protocol::PostedMessage>(&item->work))
+          frozen.leftovers.push_back(std::move(*message));
+        else
+          activity.inbox.push_back(std::move(item));
+      }
+      cell.state = CellState::frozen;
+      shard->wake_waiting_senders();
+    }
+  }
+  cell.engine().notify(std::move(frozen));
+  return is_frozen;
+}
+
+// -- passivation
+
+void check_idle(const CellPtr& cell, SteadyTime due) {
+  auto shard = lock_shard_of(*cell);
+  auto& passivation = *cell->passivation();
+  if (cell->gone() || passivation.passivated || passivation.check_at != due) return;
+  const auto now = cell->engine().executor().steady_now();
+  const auto idle_enough = passivation.last_used + passivation.after;
+  // In any case: it may have a reason to stay active.
+  check_idle_at(*cell, idle_enough <= now ? now + passivation.after : idle_enough);
+  if (idle_enough > now || cell->state != CellState::idle) return;
+  passivation.due = true;
+  cell->engine().queue(shard, cell);
+}
+
+bool take_passivation_order(WorkerCell& cell) {
+  if (cell.passivation() == nullptr) return false;
+  const auto shard = lock_shard_of(cell);
+  return std::exchange(cell.passivation()->due, false) && cell.activity()->inbox.empty();
+}
+
+void mark_passivated(WorkerCell& cell) {
+  const auto shard = lock_shard_of(cell);
+  PH_CHECK(!cell.constructed());
+  if (!std::exchange(cell.passivation()->passivated, true) && !cell.gone()) ++shard->passivated;
+}
+
+void mark_activated(WorkerCell& cell) {
+  const auto now = cell.engine().executor().steady_now();
+  const auto shard = lock_shard_of(cell);
+  if (std::exchange(cell.passivation()->passivated, false) && !cell.gone()) --shard->passivated;
+  cell.passivation()->last_used = now;
+  check_idle_at(cell, now + cell.passivation()->after);
+}
+
+// -- the end
+
+void arm_stop_deadline(WorkerCell& cell) {
+  auto& executor = cell.engine().executor();
+  const auto deadline = executor.steady_now() + shutdown_timeout_of(cell);
+  {
+    const auto shard = lock_shard_of(cell);
+    if (cell.gone()) return;
+    cell.activity_from(shard->activities).stop_deadline = deadline;
+  }
+  executor.arm({deadline, cell.serial(), kStopCheck});
+}
+
+void check_stop_deadline(const CellPtr& cell) {
+  constexpr std::chrono::milliseconds kCheckAgain{10};
+  auto& engine = cell->engine();
+  const auto now = engine.executor().steady_now();
+  auto shard = lock_shard_of(*cell);
+  // on_stop may have begun since, with a deadline of its own.
+  if (cell->gone() || now < cell->activity()->stop_deadline) return;
+  auto* const durable = cell->durable();
+  const bool idle = cell->state == CellState::idle;
+  if (durable != nullptr && (idle || (cell->state == CellState::queued && durable->closed()))) {
+    // It waits for the store. After a crash it goes on waiting, because its next activation would, too.
+    if (!cell->stopping && cell->ending() != nullptr &&
+        cell->ending()->exit == protocol::WorkerExit::crashed) {
+      shard.unlock();
+      return arm_stop_deadline(*cell);
+    }
+    durable->give_up();
+    if (idle) engine.queue(shard, cell);
+    return;
+  }
+  if (cell->state != CellState::running) return;
+  const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(shutdown_timeout_of(*cell));
+  if (give_up(shard, *cell, "did not stop within " + std::to_string(limit.count()) + " ms")) return;
+  shard.unlock();
+  engine.executor().arm(
+      {now + kCheckAgain, cell->serial(), kStopCheck});  // it is between two pieces of user code
+}
+
+bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why) {
+  PH_CHECK(cell.state == CellState::running);
+  auto& engine = cell.engine();
+  // Copied: once it is given up, the thread may come back and end.
+  const auto runner =
+      cell.activity()->runner != nullptr ? std::optional(*cell.activity()->runner) : std::nullopt;
+  if (!cell.give_up()) return false;
+  shard.unlock();
+  if (runner) engine.executor().abandon(*runner);
+  engine.counters().stuck();
+  protocol::event::WorkerDown down{cell.serial(), protocol::WorkerExit::stopped, why, remove_cell(cell)};
+  cell.fail_open_calls({ErrorCode::unknown, cell.describe() + " " + why});
+  engine.report(protocol::LogLevel::error,
+                cell.describe() + " " + why + (runner ? "; its thread is left behind" : ""));
+  engine.notify(std::move(down));
+  return true;
+}
+
+std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
+  MailQueue left;
+  CellPtr last_owner;  // released outside the lock
+  {
+    const auto shard = lock_shard_of(cell);
+    cell.state = CellState::gone;
+    if (auto* activity = cell.activity()) left = take_all_mail(*activity);
+    if (const auto found = shard->cells.find(cell.serial()); found != shard->cells.end()) {
+      last_owner = std::move(found->second);
+      shard->cells.erase(found);
+      if (cell.passivated()) --shard->passivated;
+      PH_CHECK(shard->passivated <= shard->cells.size());
+    }
+    shard->wake_waiting_senders();
+  }
+  return left.take_messages();
+}
+
+void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::PostedMessage> again) {
+  PH_CHECK(!cell.constructed());
+  auto left = remove_cell(cell);
+  again.insert(again.end(), std::make_move_iterator(left.begin()), std::make_move_iterator(left.end()));
+  protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), std::move(again),
+                                   cell.begun.state_refused};
+  const auto* durable = cell.durable();
+  down.in_retry = durable != nullptr && durable->crashed_in_retry();
+  if (ending.exit == protocol::WorkerExit::displaced) {
+    PH_CHECK(durable != nullptr && durable->refusal() != nullptr);
+    down.outcome = durable->refusal()->outcome;
+    down.latest = durable->refusal()->generation;
+  }
+  cell.engine().notify(std::move(down));
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,59 @@
+// The changes of a WorkerCell's state that its turns and timers make. Each function takes the shard's lock
+// itself, unless it is given one.
+//
+//   queued -> running -> idle | queued | frozen | gone        idle, frozen -> queued
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub::runtime {
+
+// -- a turn
+
+/// Makes the worker this thread's, with its mailbox as the batch. False: it is not due, or the gate parked
+/// it.
+bool claim_turn(const CellPtr& cell, const Runner& runner);
+/// The same without asking the gate: no user code but the destructor will run.
+bool claim_turn_to_end(WorkerCell& cell, const Runner& runner);
+/// The batch is done: takes the next one, if mail has arrived meanwhile. `used` are emptied items.
+bool take_more_mail(WorkerCell& cell, MailQueue& used);
+/// Ends the turn. The worker is idle then, or scheduled again if something waits.
+void release_turn(const CellPtr& cell, MailQueue used);
+
+// -- start and move
+
+/// on_start has returned.
+void mark_up(WorkerCell& cell);
+/// A worker that is only prepared waits from now on. False: it has to stop.
+bool park_prepared(WorkerCell& cell);
+/// True if the freeze wants its state.
+bool begin_saving(WorkerCell& cell);
+/// Completes a freeze. False: the worker goes on, and its turn must be released.
+bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen);
+
+// -- passivation
+
+/// The idle timer that was armed for `due` has fired.
+void check_idle(const CellPtr& cell, SteadyTime due);
+/// True once after check_idle() has found the worker idle, unless mail has arrived.
+bool take_passivation_order(WorkerCell& cell);
+void mark_passivated(WorkerCell& cell);
+void mark_activated(WorkerCell& cell);
+
+// -- the end
+
+/// The worker has its shutdown_timeout from now on.
+void arm_stop_deadline(WorkerCell& cell);
+void check_stop_deadline(const CellPtr& cell);
+/// Ends a running worker whose thread does not return from user code, and releases the lock. False, and the
+/// lock is kept: the thread is not in user code.
+bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why);
+/// Takes the worker out of the table. Returns the messages that it has not handled.
+std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell);
+/// Removes the worker and notifies the core. `again` is to be handled again, before the rest of its mail.
+void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::PostedMessage> again);
+
+}  // namespace processhub::runtime

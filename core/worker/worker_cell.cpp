@@ -1,0 +1,81 @@
+#include "core/worker/worker_cell.hpp"
+
+#include <stdexcept>
+#include <utility>
+
+namespace processhub::runtime {
+
+void intrusive_ptr_add_ref(const WorkerCell* cell) { cell->owners_.fetch_add(1, std::memory_order_relaxed); }
+
+void intrusive_ptr_release(const WorkerCell* cell) {
+  if (cell->owners_.fetch_sub(1, std::memory_order_acq_rel) == 1) delete cell;
+}
+
+WorkerCell::WorkerCell(SetupPtr setup, const protocol::effect::StartWorker& start)
+    : WorkerObject(std::move(setup), start), start_reason_(start.reason) {
+  begun.only_prepared = start.prepare;
+}
+
+void WorkerCell::end_with(protocol::WorkerExit exit, std::string why) {
+  if (!activity_) return;  // asked by its destructor, as the hub ends
+  activity_->turn.ending = std::make_unique<Ending>(Ending{exit, std::move(why)});
+}
+
+void WorkerCell::finish() {
+  if (ending() == nullptr && may_end()) end_with(protocol::WorkerExit::finished, {});
+}
+
+void WorkerCell::stop_self() {
+  if (may_end()) end_with(protocol::WorkerExit::stop_self, {});
+}
+
+void WorkerCell::leak_object() {
+  struct Leaked {
+    std::unique_ptr<Worker> object;
+    CellPtr context;
+    Leaked* next;
+  };
+  static std::atomic<Leaked*> all{nullptr};  // reachable, so that leak checkers do not report them
+  auto* leaked = new Leaked{release_object(), CellPtr(this), nullptr};
+  leaked->next = all.exchange(leaked);
+}
+
+bool WorkerCell::takes_while_held(const MailQueue& queue) const {
+  return queue.has_inner() || (has_open_calls() && queue.has_message([this](const auto& message) {
+           return is_caused_by_own_call(message);
+         }));
+}
+
+void WorkerCell::construct() {
+  if (const auto& altered = setup().altered; altered && !*altered)
+    throw std::runtime_error(altered->error().message);
+  auto& kept = passivated() ? setup().passivation.state : activity_->first_state;
+  WorkerObject::construct(std::move(kept), begun.state_refused);
+}
+
+bool WorkerCell::free_to_freeze() {
+  if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
+  if (expects_answers() || merges_waiting.load() > 0) return false;
+  // The stop that follows waits for the store.
+  if (durable_ && freeze.how == Freeze::without_state) return !durable_->has_unanswered_calls();
+  return !turn().owes_answers();
+}
+
+bool WorkerCell::free_to_passivate() {
+  return free_to_freeze() && !has_background_work() && (!durable_ || durable_->safe());
+}
+
+std::unique_ptr<MailItem> WorkerCell::next_item() {
+  return turn().next_item(given_up_, [this](MailQueue& batch) {
+    if (!freeze.hold.load(std::memory_order_relaxed)) return batch.pop_front();
+    if (batch.has_inner() || !has_open_calls()) return batch.pop_inner();
+    return batch.pop_message_if([this](const auto& message) { return is_caused_by_own_call(message); });
+  });
+}
+
+void WorkerCell::fail_open_calls(const Error& error) {
+  if (!activity_) return;
+  for (const auto& reply : turn().take_open_replies()) reply->finish(error);
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,93 @@
+// What is counted and measured of the workers of a node. Any thread.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "core/worker/event_port.hpp"
+#include "processhub/time.hpp"
+
+namespace processhub::runtime {
+
+struct WorkerCounts {
+  std::uint64_t turns = 0;
+  std::uint64_t handled = 0;
+  std::uint64_t crashes = 0;
+  std::uint64_t dead_letters = 0;   ///< casts; those for a full mailbox count as both
+  std::uint64_t mailbox_full = 0;   ///< messages, calls too
+  std::uint64_t refused_casts = 0;  ///< those of them that are also dead letters
+  std::uint64_t slow_inline = 0;
+  std::uint64_t stuck = 0;
+};
+
+/// A worker that has been in one handler for a second or more.
+struct StuckWorker {
+  std::string id{};
+  Duration took{};
+  bool is_inline = false;
+};
+
+/// The present load of the workers of a node.
+struct WorkerLoad {
+  std::uint64_t workers = 0;
+  std::uint64_t passivated = 0;  ///< of the workers
+  std::uint64_t waiting = 0;     ///< messages in all mailboxes
+  std::uint64_t largest = 0;     ///< messages in the fullest one
+  std::string largest_id{};      ///< empty: all are empty
+  Duration wait{};               ///< of a message that comes now to the worker that is furthest behind
+  std::string behind_id{};       ///< its id; empty: all keep up
+  std::uint32_t threads = 0;     ///< of the pool
+  std::uint32_t busy = 0;        ///< of these: in a worker's code
+  std::uint32_t stuck = 0;       ///< threads in such a handler, also of workers that were replaced
+  std::uint32_t replaced = 0;    ///< threads that a handler still holds, after others took their place
+};
+
+/// Spread over cache lines, so that counting does not make threads wait for each other.
+class WorkerCounters {
+ public:
+  void turn(std::uint64_t handled) {
+    auto& s = stripes_[thread_stripe()];
+    s.turns.fetch_add(1, std::memory_order_relaxed);
+    s.handled.fetch_add(handled, std::memory_order_relaxed);
+  }
+  void crash() { crashes_.fetch_add(1, std::memory_order_relaxed); }
+  void dead_letter() { dead_letters_.fetch_add(1, std::memory_order_relaxed); }
+  void mailbox_full(bool of_cast) {
+    mailbox_full_.fetch_add(1, std::memory_order_relaxed);
+    if (of_cast) refused_casts_.fetch_add(1, std::memory_order_relaxed);
+  }
+  void slow_inline() { slow_inline_.fetch_add(1, std::memory_order_relaxed); }
+  void stuck() { stuck_.fetch_add(1, std::memory_order_relaxed); }
+
+  WorkerCounts read() const {
+    WorkerCounts c;
+    for (const auto& s : stripes_) {
+      c.turns += s.turns.load(std::memory_order_relaxed);
+      c.handled += s.handled.load(std::memory_order_relaxed);
+    }
+    c.crashes = crashes_.load(std::memory_order_relaxed);
+    c.dead_letters = dead_letters_.load(std::memory_order_relaxed);
+    c.mailbox_full = mailbox_full_.load(std::memory_order_relaxed);
+    c.refused_casts = refused_casts_.load(std::memory_order_relaxed);
+    c.slow_inline = slow_inline_.load(std::memory_order_relaxed);
+    c.stuck = stuck_.load(std::memory_order_relaxed);
+    return c;
+  }
+
+ private:
+  struct alignas(64) Stripe {
+    std::atomic<std::uint64_t> turns{0};
+    std::atomic<std::uint64_t> handled{0};
+  };
+  std::array<Stripe, kStripes> stripes_{};
+  std::atomic<std::uint64_t> crashes_{0};
+  std::atomic<std::uint64_t> dead_letters_{0};
+  std::atomic<std::uint64_t> mailbox_full_{0};
+  std::atomic<std::uint64_t> refused_casts_{0};
+  std::atomic<std::uint64_t> slow_inline_{0};
+  std::atomic<std::uint64_t> stuck_{0};
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,227 @@
+#include "core/worker/worker_engine.hpp"
+
+#include <algorithm>
+#include <variant>
+
+#include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/transitions.hpp"
+#include "core/worker/worker_object.hpp"
+
+namespace processhub::runtime {
+
+WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvents& events,
+                           std::unique_ptr<WorkerExecutor> executor)
+    : options_(std::move(options)),
+      hub_id_(config.hub_id),
+      limits_{config.max_state, config.max_message_size, std::max(1U, config.turn_batch), config.inline_limit,
+              config.shutdown_timeout},
+      executor_(std::move(executor)),
+      port_(events),
+      admission_(*this, config) {}
+
+// -- start
+
+void WorkerEngine::start(const protocol::effect::StartWorker& start) {
+  loop_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+  bool altered = false;
+  port_.call([&](WorkerEvents& node) { altered = node.alters_starts(); });
+  const CellPtr cell(new WorkerCell(setup_for(start, altered), start));
+  if (start.spec->spec.kind->durable && options_.store) {
+    auto wake = [engine = weak_from_this(), serial = start.serial] {
+      if (const auto alive = engine.lock()) alive->on_store_answered(serial);
+    };
+    cell->make_durable(options_.store, start, std::move(wake), {limits_.max_state, options_.call_memory});
+  }
+  {
+    const auto shard = table_.lock(start.serial);
+    if (closing()) return;
+    PH_CHECK_COSTLY(shard->find(start.serial) == nullptr);
+    if (start.state) cell->activity_from(shard->activities).first_state = start.state;
+    shard->cells.emplace_hint(shard->cells.end(), start.serial, cell);
+  }
+  if (!altered) return first_turn(cell);
+  port_.call([&](WorkerEvents& node) {
+    node.on_starting(start.spec->spec,
+                     [cell](Result<ChildSpec> spec) { cell->engine().begin_altered(cell, std::move(spec)); });
+  });
+}
+
+SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, bool altered) {
+  const auto& kind = *start.spec->spec.kind;
+  const auto* worker_class = start.keep_state ? state_keeper().get() : options_.find_class(kind.type);
+  const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, kind)); };
+  if (altered || kind.passivate_after || kind.executor == Executor::dedicated) return make();
+  auto& shared = setups_[worker_class];
+  if (!shared) shared = make();
+  return shared;
+}
+
+/// Unless it was stopped meanwhile.
+void WorkerEngine::begin_altered(const CellPtr& cell, Result<ChildSpec> altered) {
+  {
+    const auto shard = table_.lock(cell->serial());
+    if (cell->state != CellState::queued || cell->stopping || closing()) return;
+    cell->setup().altered = std::make_unique<const Result<ChildSpec>>(std::move(altered));
+  }
+  first_turn(cell);
+}
+
+/// A durable worker begins when the store has returned its state.
+void WorkerEngine::first_turn(const CellPtr& cell) {
+  if (auto* durable = cell->durable()) return durable->claim();
+  executor_->schedule(cell);
+}
+
+void WorkerEngine::on_store_answered(std::uint64_t serial) {
+  auto shard = table_.lock(serial);
+  const auto* found = shard->find(serial);
+  if (found == nullptr) return;
+  auto& cell = **found;
+  const bool unclaimed = cell.state == CellState::queued && !cell.claimed;
+  if (unclaimed) cell.claimed = true;
+  // In any other state it finds the answer at the end of its turn.
+  if (!closing() && (cell.state == CellState::idle || unclaimed)) queue(shard, *found);
+}
+
+// -- orders
+
+void WorkerEngine::stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown) {
+  auto shard = table_.lock(serial);
+  const auto* found = shard->find(serial);
+  if (found == nullptr || (*found)->stopping) return;
+  CellPtr cell = *found;
+  if (teardown != protocol::effect::Teardown::full)
+    cell->activity_from(shard->activities).teardown = teardown;
+  cell->stop_for(reason);
+  shard->wake_waiting_senders();
+  // Also if it is queued: it may be parked at a closed gate, which a stopping worker passes.
+  if (cell->state != CellState::running) return queue(shard, std::move(cell));
+  shard.unlock();
+  arm_stop_deadline(*cell);
+}
+
+void WorkerEngine::set_role(const protocol::effect::SetRole& change) {
+  if (const auto cell = find(change.serial))
+    enqueue(cell, RoleChange{change.generation.epoch, change.role, change.tell});
+}
+
+void WorkerEngine::merge(const protocol::effect::MergeState& merge) {
+  const auto cell = find(merge.serial);
+  if (!cell) return;
+  ++cell->merges_waiting;
+  enqueue(cell, StateToMerge{merge.state, merge.revision});
+}
+
+void WorkerEngine::freeze(const protocol::effect::FreezeWorker& order) {
+  auto shard = table_.lock(order.serial);
+  const auto* found = shard->find(order.serial);
+  if (found == nullptr || (*found)->stopping || (*found)->state == CellState::frozen) return;
+  auto& cell = **found;
+  cell.freeze.how = order.save ? Freeze::with_state : Freeze::without_state;
+  cell.freeze.hold = order.hold;
+  if (cell.state == CellState::idle) queue(shard, *found);
+}
+
+void WorkerEngine::cancel_freeze(std::uint64_t serial) {
+  auto shard = table_.lock(serial);
+  const auto* found = shard->find(serial);
+  if (found == nullptr || (*found)->freeze.how == Freeze::no) return;
+  CellPtr cell = *found;
+  cell->freeze.how = Freeze::no;
+  cell->freeze.was_cancelled = true;
+  const auto* activity = cell->activity();
+  const bool has_mail = activity != nullptr && !activity->inbox.empty();
+  const bool is_due = cell->freeze.hold.exchange(false) && cell->state == CellState::idle && has_mail;
+  if (is_due) cell->state = CellState::queued;
+  protocol::event::WorkerFrozen goes_on{.serial = serial, .busy = activity == nullptr || !activity->saving};
+  goes_on.why = goes_on.busy ? "it waits for answers of its own" : "save_state did not return in time";
+  shard.unlock();
+  notify(std::move(goes_on));
+  if (is_due) executor_->schedule(std::move(cell));
+}
+
+void WorkerEngine::resume(const protocol::effect::ResumeWorker& resume) {
+  auto shard = table_.lock(resume.serial);
+  const auto* found = shard->find(resume.serial);
+  if (found == nullptr || (*found)->state != CellState::frozen) return;
+  (*found)->set_generation(resume.generation);
+  (*found)->begun.only_prepared = false;
+  queue(shard, *found);
+}
+
+void WorkerEngine::close_gates() {
+  reschedule(gate_.close());
+  wake_waiting_senders();
+}
+
+// -- what is no message
+
+void WorkerEngine::enqueue(const CellPtr& cell, InnerWork work) {
+  auto shard = table_.lock(cell->serial());
+  if (cell->gone() || closing()) return;
+  auto item = shard->stock.take();
+  std::visit([&](auto& one) { item->work = std::move(one); }, work);
+  cell->activity_from(shard->activities).inbox.push_back(std::move(item));
+  if (cell->state == CellState::idle) queue(shard, cell);
+}
+
+void WorkerEngine::child_news(std::uint64_t serial, MonitorId monitor, ChildNews news) {
+  if (const auto cell = find(serial))
+    enqueue(cell, MonitorNews{monitor, std::make_shared<const ChildNews>(std::move(news))});
+}
+
+void WorkerEngine::on_timer(const WorkerTimer& timer) {
+  const auto cell = find(timer.serial);
+  if (!cell) return;
+  if (timer.id == kStopCheck) return check_stop_deadline(cell);
+  if (timer.id == kIdleCheck) return check_idle(cell, timer.due);
+  enqueue(cell, TimerFired{timer.id});
+}
+
+void WorkerEngine::discard(const CellContext& worker, protocol::PostedMessage& message, Error why) {
+  if (why.code == ErrorCode::overloaded) counters_.mailbox_full(!wants_answer(message));
+  if (wants_answer(message))
+    return answer_now(port_, message, protocol::error_after_retry(message.number, std::move(why)));
+  counters_.dead_letter();
+  port_.call([&](WorkerEvents& node) { node.on_dead_letter(worker.id(), message.message, why.message); });
+}
+
+void WorkerEngine::report(protocol::LogLevel level, std::string text) {
+  port_.call([&](WorkerEvents& node) { node.on_report(level, std::move(text)); });
+}
+
+// -- the end
+
+void WorkerEngine::wake_waiting_senders() {
+  for (std::size_t number = 0; number < WorkerTable::kShards; ++number)
+    table_.lock(number)->wake_waiting_senders();
+}
+
+void WorkerEngine::close() {
+  closing_.store(true);
+  wake_waiting_senders();
+}
+
+bool WorkerEngine::drop_all() {
+  PH_CHECK(closing());
+  bool all = true;
+  for (const auto& cell : table_.all()) all = drop(cell) && all;
+  gate_.clear();
+  setups_.clear();  // they own this engine
+  return all;
+}
+
+/// Threads that were left behind may still be in an inline handler.
+bool WorkerEngine::drop(const CellPtr& cell) {
+  auto shard = table_.lock(cell->serial());
+  if (cell->gone()) return true;
+  if (cell->state == CellState::running) return give_up(shard, *cell, "was still running an inline handler");
+  shard.unlock();
+  const Error stopped{ErrorCode::stopped, "the hub stopped"};
+  for (auto& message : remove_cell(*cell)) discard(*cell, message, stopped);
+  cell->fail_open_calls({ErrorCode::unknown, "the hub stopped before the handler had answered"});
+  cell->destroy();
+  return true;
+}
+
+}  // namespace processhub::runtime

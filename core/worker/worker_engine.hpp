@@ -1,0 +1,142 @@
+// WorkerEngine: all workers of one node. It carries out the core's orders for them and owns what they share.
+// It creates no thread and reads no clock: its WorkerExecutor does, so a hub and the simulator run the same
+// life cycle. Cells keep it alive, because a stuck thread may outlive its hub.
+//
+// Around it: admission.hpp (mail), transitions.hpp (states of a cell), worker_turn.hpp (user code).
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <memory>
+#include <string>
+#include <thread>
+#include <utility>
+
+#include "core/protocol/tap.hpp"
+#include "core/worker/admission.hpp"
+#include "core/worker/turn_gate.hpp"
+#include "core/worker/worker_counters.hpp"
+
+namespace processhub::runtime {
+
+class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
+ public:
+  struct Options {
+    NodeId self{};
+    /// Null: unknown type. The class must live as long as this function.
+    std::function<const WorkerClass*(const std::string& type)> find_class{};
+    std::shared_ptr<store::Store> store{};          ///< null: there are no durable children
+    std::shared_ptr<const CrashSite> crash_site{};  ///< null: crashes are not reported
+    protocol::TapSink* tap = nullptr;               ///< may be null; used only until close()
+    CallMemory::Limits call_memory{};
+    /// For the simulator: runs as the first part of every handler, and may throw as the handler would.
+    std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
+  };
+  /// As the options of the same names say.
+  struct Limits {
+    std::uint64_t max_state = 0;
+    std::uint64_t max_message_size = 0;
+    std::uint32_t turn_batch = 1;
+    Duration inline_limit{};
+    Duration shutdown_timeout{};
+  };
+
+  WorkerEngine(const HubConfig& config, Options options, WorkerEvents& events,
+               std::unique_ptr<WorkerExecutor> executor);
+
+  // -- the core's effects. Loop thread.
+  void start(const protocol::effect::StartWorker& start);
+  void stop(std::uint64_t serial, StopReason reason, protocol::effect::Teardown teardown = {});
+  void set_role(const protocol::effect::SetRole& change);
+  void freeze(const protocol::effect::FreezeWorker& order);
+  void cancel_freeze(std::uint64_t serial);
+  void resume(const protocol::effect::ResumeWorker& resume);
+  void merge(const protocol::effect::MergeState& merge);
+  /// False, and the message is untouched: the worker is frozen or has ended.
+  bool post(std::uint64_t serial, protocol::PostedMessage& message, EffectsLeft& left) {
+    return admission_.deliver(serial, message, Path::loop, left);
+  }
+  void close_gates();
+  void open_gates() { reschedule(gate_.open()); }
+  /// Renews the workers' lease: no turn starts after `deadline`. Called in every turn of the loop.
+  void set_alive_until(Time deadline) {
+    loop_thread_.store(std::this_thread::get_id(), std::memory_order_relaxed);
+    reschedule(gate_.set_alive_until(deadline));
+  }
+
+  // -- any thread
+  /// The direct path, which bypasses the loop. False, and the message is untouched: the worker does not run
+  /// here, or the gate is closed.
+  bool deliver(std::uint64_t serial, protocol::PostedMessage&& message) {
+    EffectsLeft none;
+    return admission_.deliver(serial, message, Path::direct, none);
+  }
+  /// For a worker's monitor; ignored if the worker has ended.
+  void child_news(std::uint64_t serial, MonitorId monitor, ChildNews news);
+  void on_timer(const WorkerTimer& timer);
+  WorkerCounts counts() const { return counters_.read(); }
+
+  // -- the end, in this order
+  /// No turn begins any more, and no mail is accepted.
+  void close();
+  /// When the executor has stopped: ends the calls and destroys the objects, without on_stop. Returns false
+  /// if a turn was between two pieces of user code; then call it again.
+  bool drop_all();
+
+  // -- for the rest of this folder, and for executors
+  NodeId self() const { return options_.self; }
+  const std::string& hub_id() const { return hub_id_; }
+  const Options& options() const { return options_; }
+  const Limits& limits() const { return limits_; }
+  WorkerExecutor& executor() const { return *executor_; }
+  EventPort& port() { return port_; }
+  WorkerCounters& counters() { return counters_; }
+  TurnGate& gate() { return gate_; }
+  WorkerTable& table() { return table_; }
+  const Admission& admission() const { return admission_; }
+  bool closing() const { return closing_.load(std::memory_order_relaxed); }
+  bool on_loop_thread() const {
+    return loop_thread_.load(std::memory_order_relaxed) == std::this_thread::get_id();
+  }
+  CellPtr find(std::uint64_t serial) { return table_.find(serial); }
+
+  /// Makes the cell `queued`, releases the lock, and schedules a turn.
+  void queue(WorkerTable::Locked& shard, CellPtr cell) {
+    cell->state = CellState::queued;
+    shard.unlock();
+    executor_->schedule(std::move(cell));
+  }
+  void enqueue(const CellPtr& cell, InnerWork work);
+  void notify(protocol::Event&& event) {
+    port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });
+  }
+  void report(protocol::LogLevel level, std::string text);
+  /// A message that no handler will see: its caller gets the error, or it is a dead letter.
+  void discard(const CellContext& worker, protocol::PostedMessage& message, Error why);
+
+ private:
+  SetupPtr setup_for(const protocol::effect::StartWorker& start, bool altered);
+  void begin_altered(const CellPtr& cell, Result<ChildSpec> altered);
+  void first_turn(const CellPtr& cell);
+  void on_store_answered(std::uint64_t serial);
+  void reschedule(TurnGate::Cells cells) {
+    for (auto& cell : cells) executor_->schedule(std::move(cell));
+  }
+  void wake_waiting_senders();
+  bool drop(const CellPtr& cell);
+
+  const Options options_;
+  const std::string hub_id_;
+  const Limits limits_;
+  const std::unique_ptr<WorkerExecutor> executor_;
+  EventPort port_;
+  WorkerCounters counters_{};
+  TurnGate gate_{*executor_};
+  WorkerTable table_{};
+  Admission admission_;
+  HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
+  std::atomic<bool> closing_{false};
+  std::atomic<std::thread::id> loop_thread_{};
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,211 @@
+#include "core/worker/worker_object.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub {
+namespace {
+
+class StateKeeper final : public Worker {
+ public:
+  static void refuse(Worker&, Delivery& delivery) {
+    detail::refuse(delivery,
+                   {ErrorCode::no_such_message,
+                    "the child waits: its state cannot be read on this node, and is kept for one that "
+                    "can (zmq-monitor explain)"});
+  }
+  Bytes state{};
+};
+
+}  // namespace
+
+std::shared_ptr<const WorkerClass> state_keeper() {
+  static const auto keeper = [] {
+    WorkerClass c;
+    c.raw = &StateKeeper::refuse;
+    c.make = [](const Bytes&) { return std::make_unique<StateKeeper>(); };
+    c.save = [](Worker& w) { return static_cast<StateKeeper&>(w).state; };
+    c.load = [](Worker& w, std::string_view s) { static_cast<StateKeeper&>(w).state = s; };
+    return std::make_shared<const WorkerClass>(std::move(c));
+  }();
+  return keeper;
+}
+
+std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* worker_class, NodeId node) {
+  if (worker_class == nullptr) {
+    throw std::runtime_error("worker type '" + spec.type + "' is not registered on node " +
+                             std::string(node.name()));
+  }
+  if ((spec.passivate_after || spec.durable) && !worker_class->save) {
+    const std::string what = spec.passivate_after ? "passivate_after" : "a durable child";
+    throw std::runtime_error(what + " needs a state, and worker type '" + spec.type +
+                             "' has neither state() nor save_state() and load_state()");
+  }
+  auto worker = worker_class->make(spec.args.bytes());
+  if (!worker) throw std::runtime_error("the factory of worker type '" + spec.type + "' made nothing");
+  return worker;
+}
+
+}  // namespace processhub
+
+namespace processhub::runtime {
+
+void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
+  PH_CHECK(!worker_);
+  const InPlace constructing("the constructor");
+  {
+    // Stored args may have fields that the class has dropped since.
+    using processhub::detail::UnknownName;
+    const processhub::detail::ReadsState args(recovered() ? UnknownName::is_skipped
+                                                          : UnknownName::is_refused);
+    worker_ = make_worker(spec(), worker_class(), node());
+  }
+  attach(*worker_, this);
+  state_refused = durable_ != nullptr;
+  if (!state && durable_) state = durable_->take_state();
+  state_refused = false;
+  if (!state || !worker_class()->load) return;
+  state_refused = true;
+  const InPlace loading("load_state");
+  worker_class()->load(*worker_, *state);
+  state_refused = false;
+  // Saved at once, while the class still has the fields that the arrays in the record stand for.
+  if (durable_ && worker_class()->check_state &&
+      processhub::detail::StateAccess::gains_names(*state, record()))
+    durable_->change();
+}
+
+void WorkerObject::start(StartReason reason) {
+  run([&] { worker_->on_start(reason); });
+  stop_awaiting_spawned();
+}
+
+void WorkerObject::stop_awaiting_spawned() {
+  if (auto* all = tasks()) all->move_spawned_to_background();
+}
+
+std::uint64_t WorkerObject::wall_clock() const {
+  const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
+  return static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0));
+}
+
+void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
+  if (follows()) return durable_->follow(revision, state);
+  if (worker_class()->merge) worker_class()->merge(*worker_, state);
+}
+
+void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
+                                const protocol::effect::StartWorker& start, std::function<void()> wake,
+                                const DurableLife::Limits& limits) {
+  const auto lose = [this](const Reminder& reminder, const std::string& why) {
+    const auto text = "the reminder '" + shortened(reminder.name) + "' is dropped: " + why;
+    engine().report(protocol::LogLevel::error, describe() + ": " + text);
+    protocol::PostedMessage lost{reminder.message};
+    engine().discard(*this, lost, {ErrorCode::worker_crashed, text});
+  };
+  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits, lose);
+  if (start.tells_saves)
+    durable_->report_saves([this](store::Save save) {
+      with_node([&](WorkerEvents& node) {
+        node.on_event(protocol::event::StoreAnswered{std::move(save), {}});
+      });
+    });
+}
+
+/// As after a passivation: a class need not load a state twice, and on_start may derive something from it.
+void WorkerObject::catch_up() {
+  worker_->on_stop(StopReason::passivation);
+  destroy();
+  bool state_refused = false;
+  construct(nullptr, state_refused);
+  worker_->on_start(StartReason::activation);
+}
+
+Bytes WorkerObject::record() {
+  const InPlace saving("state()");
+  return worker_class()->record ? worker_class()->record(*worker_) : worker_class()->save(*worker_);
+}
+
+void WorkerObject::run(const std::function<void()>& code) {
+  if (!durable_) return code();
+  durable_->run(code, [this] { return record(); });
+}
+
+/// What throws is undone by a crash. An end for good is not: the handler that asked for it would run again.
+void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason> reason) {
+  const bool for_good = protocol::ends_child(exit, spec_record().spec.kind->restart);
+  if (for_good) durable_->end_child();
+  if (!reason) return;
+  try {
+    const InPlace stopping("on_stop");
+    run([&] { worker_->on_stop(*reason); });
+  } catch (...) {
+    if (!for_good) throw;
+  }
+}
+
+void WorkerObject::save_record() {
+  durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
+  if (const auto save = durable_->next_save()) wake_by(*save);
+  const auto reminder = durable_->reminders().next();
+  if (!reminder) return;
+  using std::chrono::microseconds;
+  constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
+  wake_by(steady_now() +
+          std::clamp(microseconds(*reminder) - microseconds(wall_clock()), microseconds(0), kLongest));
+}
+
+/// The timer is never postponed, although each call may postpone a reminder. A timer that fires too early
+/// finds nothing due, and is armed again.
+void WorkerObject::wake_by(SteadyTime due) {
+  constexpr std::chrono::milliseconds kAsGood{1};  // two clocks are not read at once
+  if (due + kAsGood >= durable_->timer) return;
+  disarm_store_timer();
+  durable_->timer = due;
+  arm(kStoreTimer, due);
+}
+
+void WorkerObject::disarm_store_timer() {
+  if (durable_ && durable_->timer != SteadyTime::max())
+    disarm(kStoreTimer, std::exchange(durable_->timer, SteadyTime::max()));
+}
+
+bool WorkerObject::run_reminders(const DurableReminders::Handle& handle) {
+  disarm_store_timer();
+  return durable_->reminders().run_due(wall_clock(), handle);
+}
+
+void WorkerObject::destroy() {
+  if (durable_) durable_->resume();
+  disarm_store_timer();
+  drop_object();
+}
+
+void WorkerObject::take_role(const RoleChange& change) {
+  epoch_ = change.epoch;
+  role_ = change.role;
+  if (change.tell) worker_->on_role(change.role);
+}
+
+void WorkerObject::passivate(Bytes state) {
+  drop_object();
+  if (durable_) durable_->on_passivated();
+  if (mutated(Mutation::passivates_without_state) && !durable_) state.clear();
+  setup().passivation.state = std::make_shared<const Bytes>(std::move(state));
+}
+
+void WorkerObject::drop_object() {
+  const InPlace destroying({protocol::kInDestructor, nullptr});
+  if (worker_) end_tasks(*worker_);
+  worker_.reset();
+  drop_callbacks();
+}
+
+}  // namespace processhub::runtime

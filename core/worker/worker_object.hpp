@@ -1,0 +1,97 @@
+// WorkerObject: the instance of a user's class behind a child: how it is constructed, saved, passivated and
+// destroyed. It is the second of the three layers of a WorkerCell. Turns of the worker only.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <optional>
+
+#include "core/worker/cell_context.hpp"
+#include "processhub/child.hpp"
+#include "processhub/ids.hpp"
+#include "processhub/worker.hpp"
+
+namespace processhub {
+
+// The object behind a child, as the executor and the simulator make it.
+
+/// `worker_class`: null if the type is unknown on `node`. Throws what the user's code throws, and when the
+/// class is missing or does not fit the spec.
+std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* worker_class, NodeId node);
+
+/// Stands in for a class that cannot read the state of a child which has nowhere else to go. It keeps the
+/// state, hands it over like any other, and refuses all messages.
+std::shared_ptr<const WorkerClass> state_keeper();
+
+}  // namespace processhub
+
+namespace processhub::runtime {
+
+class WorkerObject : public CellContext {
+ public:
+  using CellContext::CellContext;
+
+  /// Null: unknown type.
+  const WorkerClass* worker_class() const { return setup().worker_class; }
+  bool constructed() const { return worker_ != nullptr; }
+  Worker& worker() { return *worker_; }
+
+  // -- user code: each may throw whatever the user throws
+  /// Builds the object and loads `state`; if that is null, the state from the store. `state_refused`: its
+  /// class could not read the state.
+  void construct(std::shared_ptr<const Bytes> state, bool& state_refused);
+  /// Its on_start. Coroutines that are spawned there count as endless, like timers.
+  void start(StartReason reason);
+  /// Runs code of its class that no message has caused: on_start, on_stop.
+  void run(const std::function<void()>& code);
+  void take_role(const RoleChange& change);
+  void merge(const Bytes& state, std::uint64_t revision);
+  /// The object for a call. A passive durable worker is recreated if a newer record has arrived.
+  Worker& up_to_date() {
+    if (durable_ && durable_->behind()) catch_up();
+    return *worker_;
+  }
+  /// Destroys the object. The next construct() loads `state`.
+  void passivate(Bytes state);
+  /// Destroys the object, with its timers and continuations.
+  void destroy();
+
+  /// A move has waited in vain: the next one does not wait for the coroutines that are spawned by now.
+  void stop_awaiting_spawned();
+
+  // -- a durable worker
+  void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
+                    std::function<void()> wake, const DurableLife::Limits& limits);
+  /// Its state as the store keeps it.
+  Bytes record();
+  /// At the end of a turn: saves what has changed, and arms the timer of the next reminder or save.
+  void save_record();
+  /// When kStoreTimer has fired. False: a handler has thrown.
+  bool run_reminders(const DurableReminders::Handle& handle);
+  /// The last code of the activation. `reason`: none if on_stop is left out.
+  void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
+  /// Its code has thrown; see DurableLife::on_crash().
+  void note_crash(const std::string& why) { durable_->on_crash(wall_clock(), why); }
+
+ protected:
+  std::unique_ptr<Worker> release_object() { return std::move(worker_); }
+  bool expects_answers() const {
+    return has_open_calls() || (tasks() != nullptr && !tasks()->only_background());
+  }
+  /// A timer, a monitor or a coroutine would be lost with the object.
+  bool has_background_work() const {
+    return has_timers_or_monitors() || (tasks() != nullptr && tasks()->size() != 0);
+  }
+
+ private:
+  processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }
+  std::uint64_t wall_clock() const;
+  void catch_up();
+  void wake_by(SteadyTime due);
+  void disarm_store_timer();
+  void drop_object();
+
+  std::unique_ptr<Worker> worker_{};
+};
+
+}  // namespace processhub::runtime

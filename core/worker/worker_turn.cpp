@@ -1,0 +1,337 @@
+#include "core/worker/worker_turn.hpp"
+
+#include <optional>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
+#include "core/worker/transitions.hpp"
+#include "processhub/future.hpp"
+#include "processhub/trace.hpp"
+
+namespace processhub {
+namespace {
+thread_local int depth_of_turns = 0;
+}  // namespace
+
+namespace detail {
+bool inside_worker() { return depth_of_turns > 0; }
+}  // namespace detail
+
+namespace runtime {
+namespace {
+
+constexpr std::chrono::milliseconds kLongTurn{1};
+constexpr std::uint32_t kStream = 1'024;  // messages
+constexpr std::uint32_t kLookAtClockEvery =
+    8;  // items of a batch; the closed gate itself is seen before every item
+
+/// Turns nest: an inline handler may run inside another worker's turn.
+class TurnScope {
+ public:
+  TurnScope(WorkerEngine& engine, const WorkerCell& cell)
+      : outer_(std::exchange(running_code, {engine.options().crash_site.get(), &cell.spec_record()})) {
+    ++depth_of_turns;
+    if (running_code.site != nullptr && !thread_is_prepared_for_crashes) [[unlikely]]
+      engine.executor().prepare_thread();
+  }
+  TurnScope(const TurnScope&) = delete;
+  TurnScope& operator=(const TurnScope&) = delete;
+  ~TurnScope() {
+    --depth_of_turns;
+    running_code = outer_;
+  }
+
+ private:
+  const RunningCode outer_;
+};
+
+}  // namespace
+
+int turn_depth() { return depth_of_turns; }
+
+bool WorkerTurn::claim() {
+  deadline_ = engine_.gate().deadline();
+  return claim_turn(cell_, *runner_);
+}
+
+TurnEnd WorkerTurn::resume() {
+  began_ = true;
+  return cell_->leave_user() ? run_claimed() : come_back_late();
+}
+
+TurnEnd WorkerTurn::run_claimed() {
+  const TurnScope scope(engine_, *cell_);
+  const DurableLife::Turn life(cell_->durable());
+  const auto end = run_steps();
+  engine_.counters().turn(handled_);
+  return end;
+}
+
+TurnEnd WorkerTurn::fail_start(const std::string& why) {
+  if (!claim_turn_to_end(*cell_, *runner_)) return TurnEnd::again;
+  return end_activation({protocol::WorkerExit::start_failed, why}, false);
+}
+
+TurnEnd WorkerTurn::run_steps() {
+  if (auto* durable = cell_->durable()) {
+    durable->begin_turn();
+    if (durable->refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
+    if (durable->has_ended_child() && !cell_->begun.up)
+      return end_activation({protocol::WorkerExit::stop_self, {}}, false);
+  }
+  if (!cell_->begun.up && !cell_->stopping) {
+    began_ = true;
+    const auto step = cell_->constructed() ? begin_worker() : start_worker();
+    if (step == Step::given_up) return come_back_late();
+    if (step == Step::crashed) return end_activation({protocol::WorkerExit::start_failed, why_}, false);
+    if (!cell_->begun.up && park_prepared(*cell_)) return TurnEnd::again;
+  }
+  auto step = Step::done;
+  if (cell_->passivated() && cell_->turn().has_items() && may_go_on(0)) {
+    began_ = true;
+    step = activate();
+  }
+  if (step == Step::done && !cell_->passivated()) step = run_batch();
+  if (step == Step::given_up) return come_back_late();
+  if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
+  return finish_turn();
+}
+
+WorkerTurn::Step WorkerTurn::start_worker() {
+  const auto step = user_code("the constructor", [this] { cell_->construct(); });
+  return step == Step::done && !cell_->begun.only_prepared ? begin_worker() : step;
+}
+
+WorkerTurn::Step WorkerTurn::begin_worker() {
+  const auto step = user_code("on_start", [this] { cell_->start(cell_->start_reason()); });
+  if (step != Step::done) return step;
+  mark_up(*cell_);
+  return step;
+}
+
+WorkerTurn::Step WorkerTurn::activate() {
+  const auto step = user_code("on_start", [this] {
+    cell_->construct();
+    cell_->start(StartReason::activation);
+  });
+  if (step == Step::done) mark_activated(*cell_);
+  return step;
+}
+
+/// The first item may run, if nothing else did: claim() has looked at the gate.
+bool WorkerTurn::may_go_on(std::uint32_t items) {
+  if (cell_->stopping.load(std::memory_order_relaxed) || cell_->ending() || engine_.closing()) return false;
+  if (items >= runner_->batch || engine_.gate().closed()) return false;
+  if (const auto* durable = cell_->durable(); durable != nullptr && durable->full()) return false;
+  if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
+    return false;
+  const bool looked = items == 0 ? !began_ : items % kLookAtClockEvery != 0;
+  return looked || (engine_.gate().may_run() && !took_long());
+}
+
+/// Slow handlers must not keep the others waiting for a whole batch of them.
+bool WorkerTurn::took_long() {
+  const auto now = engine_.executor().steady_now();
+  if (first_check_ == SteadyTime{}) first_check_ = now;
+  return now - first_check_ > kLongTurn;
+}
+
+/// Not for a durable worker, whose answers wait for the end of the turn. And not soon after a sender has
+/// paused: that one may wait for its answers each time.
+void WorkerTurn::await_more() {
+  const auto handled = cell_->handled.load(std::memory_order_relaxed);
+  if (cell_->durable() != nullptr || handled - cell_->sender_paused_at < kStream) return;
+  if (!engine_.executor().let_mail_gather(*cell_, *runner_)) cell_->sender_paused_at = handled;
+}
+
+WorkerTurn::Step WorkerTurn::run_batch() {
+  for (; may_go_on(items_); ++items_) {
+    auto item = cell_->next_item();
+    if (!item && !cell_->given_up() && take_more_mail(*cell_, used_)) {
+      const auto deadline = engine_.gate().deadline();
+      // They may have come after it was moved to the past.
+      if (std::exchange(deadline_, deadline) != deadline && !engine_.gate().may_run()) break;
+      item = cell_->next_item();
+    }
+    if (!item) break;
+    mark_begin();
+    const bool fine = run_item(*item);
+    MailStock::empty(*item);
+    used_.push_back(std::move(item));
+    if (!fine) return cell_->leave_user() ? Step::crashed : Step::given_up;
+    if (cell_->turn().messages() == 0) await_more();
+  }
+  if (!cell_->leave_user()) return Step::given_up;
+  mark_end();
+  return Step::done;
+}
+
+bool WorkerTurn::run_item(MailItem& item) {
+  const auto* fired = std::get_if<TimerFired>(&item.work);
+  if (fired != nullptr && fired->id == kStoreTimer) return run_reminders();
+  if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
+  if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
+    ++handled_;
+    const bool fine = handle(*message, nullptr);
+    cell_->handled.store(cell_->handled.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
+    return fine;
+  }
+  if (auto* answered = std::get_if<CallAnswered>(&item.work)) {
+    return guarded({"a continuation"}, [&] { cell_->run_continuation(*answered); });
+  }
+  if (const auto* change = std::get_if<RoleChange>(&item.work)) {
+    if (!guarded({"on_role"}, [&] { cell_->take_role(*change); })) return false;
+    engine_.notify(protocol::event::RoleTaken{cell_->serial(), change->role});
+    return true;
+  }
+  if (const auto* merge = std::get_if<StateToMerge>(&item.work)) {
+    const bool merged = guarded({"merge_state"}, [&] { cell_->merge(*merge->state, merge->revision); });
+    --cell_->merges_waiting;
+    return merged;
+  }
+  if (const auto* news = std::get_if<MonitorNews>(&item.work))
+    return guarded({"a monitor"}, [&] { cell_->run_monitor(*news); });
+  return guarded({"a timer"}, [&] { cell_->run_timer(fired->id); });
+}
+
+bool WorkerTurn::run_reminders() {
+  return cell_->run_reminders(
+      [this](protocol::PostedMessage& reminder) { return handle(reminder, nullptr, "a reminder"); });
+}
+
+/// Shows the message to whoever watches, and logs it if it has a trace.
+void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
+  if (auto* tap = engine_.options().tap; tap != nullptr && !engine_.closing() && tap->open()) {
+    const auto kind = message.topic ? "topic" : wants_answer(message) ? "call" : "cast";
+    const auto topic = message.topic ? std::string_view(message.topic->topic) : std::string_view();
+    tap->note({protocol::Hop::handled, kind, message.reply.origin, cell_->id(), message.message, topic,
+               message.reply.token, message.body, message.trace.get()});
+  }
+  if (message.trace)
+    engine_.report(protocol::LogLevel::debug,
+                   cell_->describe() + " handles " + message.message + ", trace " + message.trace->str());
+}
+
+/// In user code. `known`: the handler, if the caller has looked it up.
+bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
+  const auto* handler = known ? known : cell_->worker_class()->find(message.message);
+  const HandlerFn invoke = handler ? handler->invoke : cell_->worker_class()->raw;
+  if (!invoke) {
+    engine_.discard(*cell_, message,
+                    {ErrorCode::no_such_message,
+                     cell_->describe() + " has no handler for '" + shortened(message.message) + "'"});
+    return true;
+  }
+  note_handled(message);
+  auto* const durable = cell_->durable();
+  const bool reads = handler != nullptr && handler->reads;
+  if (durable != nullptr && !durable->admit(message, reads)) {
+    if (wants_answer(message)) engine_.discard(*cell_, message, durable->not_admitted());
+    return true;
+  }
+  // An inline handler runs in the middle of somebody else's.
+  std::optional<TraceScope> scope;
+  if (message.trace || present_trace()) scope.emplace(message.trace ? *message.trace : Trace{});
+  Delivery delivery{message.message, message.body, message.named_reply, nullptr};
+  const CodePlace here{place, handler ? &handler->name : nullptr};
+  const auto run = [&](auto&& code) {
+    running_code.raw_message = &message.message;
+    const bool fine = guarded(here, [&] {
+      if (const auto& before = engine_.options().before_handler) [[unlikely]]
+        before(*cell_, message);
+      code();
+    });
+    running_code.raw_message = nullptr;
+    return fine;
+  };
+  if (message.topic || !wants_answer(message)) {
+    if (message.topic) cell_->set_topic(message.topic);
+    if (durable != nullptr && handler != nullptr && handler->is_coroutine)
+      delivery.reply = durable->reminders().prolong();
+    if (mutated(Mutation::handles_mail_twice)) run([&] { invoke(cell_->worker(), delivery); });
+    const bool fine = run([&] { invoke(cell_->worker(), delivery); });
+    if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
+    if (message.topic) cell_->set_topic(nullptr);
+    if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
+    return fine;
+  }
+  return handle_call(message, delivery, reads,
+                     [&] { return run([&] { invoke(cell_->up_to_date(), delivery); }); });
+}
+
+/// `invoke`: runs the handler; false if it threw.
+template <class F>
+bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke) {
+  auto* const durable = cell_->durable();
+  const auto answer = std::make_shared<CallerReply>(engine_.port(), cell_, message);
+  if (!cell_->begin_call(answer)) {
+    answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
+    return true;
+  }
+  delivery.reply = answer;
+  if (durable != nullptr) delivery.reply = durable->deduplicate(message, answer, reads);
+  if (!delivery
+           .reply) {  // it was handled before; if this activation ends first, the next one gives the answer
+    cell_->turn().end_call();
+    if (!answer->done()) durable->keep(std::move(message), answer);
+    return true;
+  }
+  const bool returned = invoke();
+  if (!returned) {
+    const Error error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_};
+    if (durable == nullptr || !durable->keep_failed(message, answer, error)) answer->finish(error);
+  }
+  if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
+  cell_->turn().end_call();
+  if (durable != nullptr && returned) durable->keep(std::move(message), answer);
+  return returned;
+}
+
+bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,
+                            EffectsLeft& left) {
+  const TurnScope scope(engine_, *cell_);
+  auto& shown = WorkerThread::current().inlined;
+  const auto outer = shown.get();
+  auto* const tenure = left.tenure();
+  bool revoked = false;  // then `left` is another thread's
+  for (auto* message = &first;; left.take()) {
+    cell_->turn().enter_user();
+    if (tenure != nullptr) tenure->enter_handler();
+    shown.set({&engine_, cell_->serial(), static_cast<std::uint64_t>(now.count())});
+    const bool fine = handle(*message, &handler);
+    shown.set(outer);
+    revoked = tenure != nullptr && !tenure->leave_handler();
+    if (!cell_->leave_user()) return come_back_late(), !revoked;
+    ++handled_;
+    const auto began = std::exchange(now, engine_.executor().now());
+    judge_inline(now - began, handler);
+    // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
+    if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
+    message = revoked ? nullptr : left.next_to(cell_->serial());
+    if (message == nullptr || message->message != first.message || !may_go_on_inline(now)) break;
+  }
+  engine_.counters().turn(handled_);
+  release_turn(cell_, {});
+  return !revoked;
+}
+
+bool WorkerTurn::may_go_on_inline(Time now) {
+  return handled_ < engine_.limits().turn_batch && cell_->inlines.allowed() && !cell_->ending() &&
+         !cell_->stopping.load(std::memory_order_relaxed) && !engine_.closing() &&
+         engine_.gate().may_run(now);
+}
+
+void WorkerTurn::judge_inline(Duration took, const HandlerEntry& handler) {
+  constexpr int kFarBeyond = 100;  // times the limit: more than the scheduler can cause
+  const auto limit = engine_.limits().inline_limit;
+  if (took <= limit) return cell_->inlines.ran_in_time();
+  engine_.counters().slow_inline();
+  if (!cell_->inlines.overran(took > kFarBeyond * limit)) return;
+  engine_.report(protocol::LogLevel::warn, cell_->describe() + ": inline handler '" + handler.name +
+                                               "' took " + std::to_string(took.count()) +
+                                               " us; from now on this child's messages queue");
+}
+
+}  // namespace runtime
+}  // namespace processhub

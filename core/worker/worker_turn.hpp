@@ -1,0 +1,127 @@
+// WorkerTurn: one stretch of one worker's user code on the calling thread: its start, a batch of its mail,
+// its freeze, its passivation or its end. Executors create one for each cell that they were asked to
+// schedule.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <exception>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "core/base/dying.hpp"
+#include "core/worker/worker_cell.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub::runtime {
+
+enum class TurnEnd : std::uint8_t {
+  again,     ///< the worker lives on (or it was not its turn)
+  over,      ///< its activation ended in this turn
+  given_up,  ///< the thread was replaced while it was in the user's code: it must end
+};
+
+/// How deep this thread is in turns: an inline handler may run inside another worker's turn.
+int turn_depth();
+
+class WorkerTurn {
+ public:
+  /// `runner`: null on a thread that merely delivers.
+  WorkerTurn(WorkerEngine& engine, CellPtr cell, const Runner* runner)
+      : engine_(engine), cell_(std::move(cell)), runner_(runner) {}
+
+  /// A turn of a scheduled worker: its start, up to a batch of what waits, or its end.
+  TurnEnd run() { return claim() ? run_claimed() : TurnEnd::again; }
+  /// The two halves of run(). False: the worker is not due.
+  bool claim();
+  TurnEnd run_claimed();
+  /// Between the halves, for an executor without threads: the turn spends time in user code, during which
+  /// the worker can be given up. resume() replaces run_claimed().
+  void suspend() { cell_->turn().enter_user(); }
+  TurnEnd resume();
+  /// Ends a worker that cannot be started, without running its code.
+  TurnEnd fail_start(const std::string& why);
+  /// A message in the inline handler of a worker that the caller has claimed, and those for the same handler
+  /// that follow it. False: this thread has lost the loop meanwhile.
+  bool run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now, EffectsLeft& left);
+
+ private:
+  enum class Step : std::uint8_t { done, crashed, given_up };
+
+  template <class F>
+  Step user_code(const char* place, F&& code);
+  template <class F>
+  bool guarded(CodePlace place, F&& code);
+
+  TurnEnd run_steps();
+  Step start_worker();
+  Step begin_worker();
+  TurnEnd freeze();
+  TurnEnd passivate();
+  Step activate();
+  Step run_batch();
+  bool may_go_on(std::uint32_t items);
+  bool may_go_on_inline(Time now);
+  bool took_long();
+  void await_more();
+  bool run_item(MailItem& item);
+  bool run_reminders();
+  template <class F>
+  bool handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke);
+  bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
+  void note_handled(const protocol::PostedMessage& message);
+  void judge_inline(Duration took, const HandlerEntry& handler);
+  StopReason stop_reason() const;
+  bool close(DurableLife& durable);
+  std::optional<TurnEnd> end_durable_turn(DurableLife& durable, bool stopping);
+  TurnEnd finish_turn();
+  TurnEnd end_activation(Ending ending, bool call_on_stop);
+  TurnEnd come_back_late();
+  void mark_begin() const {
+    if (runner_ != nullptr && runner_->slot != nullptr) runner_->slot->begin(cell_->serial());
+  }
+  void mark_end() const {
+    if (runner_ != nullptr && runner_->slot != nullptr) runner_->slot->end();
+  }
+
+  WorkerEngine& engine_;
+  const CellPtr cell_;
+  const Runner* runner_;
+  std::uint32_t items_ = 0;    ///< of the mailbox, that it has run
+  bool began_ = false;         ///< the worker, which may have taken long
+  std::int64_t deadline_ = 0;  ///< of the gate, before it was last looked at
+  std::uint32_t handled_ = 0;  ///< messages among them
+  std::chrono::steady_clock::time_point first_check_{};
+  std::string why_{};  ///< what the user's code threw
+  MailQueue used_{};
+};
+
+/// Every entry into the worker's code. Keeps what the code throws in why_; false if it threw.
+template <class F>
+bool WorkerTurn::guarded(CodePlace place, F&& code) {
+  halt_if_dying();
+  const InPlace here(place);
+  try {
+    code();
+    return true;
+  } catch (const std::exception& e) {
+    why_ = e.what();
+  } catch (...) {
+    why_ = "an exception that is no std::exception";
+  }
+  return false;
+}
+
+template <class F>
+WorkerTurn::Step WorkerTurn::user_code(const char* place, F&& code) {
+  cell_->turn().enter_user();
+  mark_begin();
+  const bool returned = guarded({place}, std::forward<F>(code));
+  if (!cell_->leave_user()) return Step::given_up;
+  mark_end();
+  return returned ? Step::done : Step::crashed;
+}
+
+}  // namespace processhub::runtime

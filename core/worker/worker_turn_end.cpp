@@ -1,0 +1,154 @@
+// How a turn ends: with a save, a freeze, a passivation, the end of the activation, or just its release.
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/worker/transitions.hpp"
+#include "core/worker/worker_turn.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr const char* kBeforeItsAnswer = " stopped before its handler had answered";
+
+}  // namespace
+
+StopReason WorkerTurn::stop_reason() const { return cell_->stopping ? cell_->stop_reason : StopReason::user; }
+
+/// False: it was before.
+bool WorkerTurn::close(DurableLife& durable) {
+  if (!durable.close()) return false;
+  arm_stop_deadline(*cell_);
+  return true;
+}
+
+/// What it is now goes to the store. An activation that is to end waits for that; nothing: it need not.
+std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool stopping) {
+  const auto* ending = cell_->ending();
+  const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
+  const bool ends = ending != nullptr || stopping;
+  bool saves = !crashed && cell_->begun.up && cell_->constructed();
+  if (saves) {
+    const auto step = user_code("state()", [&] {
+      if (ends && close(durable))
+        cell_->run_last(ending != nullptr ? ending->exit : protocol::WorkerExit::stopped,
+                        engine_.gate().closed() ? std::nullopt : std::optional(stop_reason()));
+      cell_->save_record();
+    });
+    if (step == Step::given_up) return come_back_late();
+    if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
+    saves = step == Step::done;
+  }
+  if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
+  if (crashed || (!saves && cell_->ending() != ending)) cell_->note_crash(cell_->ending()->why);
+  if (saves ? durable.safe() || durable.given_up() : !durable.awaits_store()) return std::nullopt;
+  close(durable);
+  release_turn(cell_, std::move(used_));
+  return TurnEnd::again;
+}
+
+TurnEnd WorkerTurn::finish_turn() {
+  const bool stopping = cell_->stopping.load(std::memory_order_acquire);
+  if (stopping && cell_->teardown() != protocol::effect::Teardown::full)
+    cell_->end_with(protocol::WorkerExit::crashed, "another instance of it has crashed its node");
+  if (auto* durable = cell_->durable())
+    if (const auto end = end_durable_turn(*durable, stopping)) return *end;
+  if (const auto* ending = cell_->ending()) {
+    return end_activation(*ending, ending->exit != protocol::WorkerExit::crashed);
+  }
+  if (stopping) return end_activation({protocol::WorkerExit::stopped, {}}, true);
+  if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
+    return freeze();
+  if (take_passivation_order(*cell_) && items_ == 0 && cell_->free_to_passivate()) return passivate();
+  release_turn(cell_, std::move(used_));
+  return TurnEnd::again;
+}
+
+/// What save_state throws is no crash: the worker goes on.
+TurnEnd WorkerTurn::freeze() {
+  const auto* save = &cell_->worker_class()->save;
+  protocol::event::WorkerFrozen frozen{cell_->serial(), true, false, false, {}, {}, {}};
+  const bool wanted = begin_saving(*cell_);
+  if (wanted && cell_->passivated()) {
+    frozen.state = *cell_->passivation()->state;
+    frozen.has_state = frozen.frozen = true;
+  } else if (wanted && *save) {
+    const auto step = user_code("state()", [&] { frozen.state = (*save)(cell_->worker()); });
+    if (step == Step::given_up) return come_back_late();
+    frozen.has_state = frozen.frozen = step == Step::done;
+    if (step == Step::crashed) frozen.why = "save_state threw: " + why_;
+  }
+  if (!answer_freeze(*cell_, std::move(frozen))) release_turn(cell_, std::move(used_));
+  return TurnEnd::again;
+}
+
+/// What save_state throws is no crash here either: the worker stays active.
+TurnEnd WorkerTurn::passivate() {
+  Bytes state;
+  auto step = user_code("state()", [&] {
+    if (cell_->durable() != nullptr) {  // what on_stop changes is kept, too
+      const InPlace stopping("on_stop");
+      cell_->run([this] { cell_->worker().on_stop(StopReason::passivation); });
+      cell_->durable()->hurry();
+      cell_->save_record();
+    }
+    state = cell_->worker_class()->save(cell_->worker());
+  });
+  if (step == Step::given_up) return come_back_late();
+  if (step == Step::crashed) {
+    engine_.report(protocol::LogLevel::warn,
+                   cell_->describe() + " is not passivated: save_state threw: " + why_);
+  } else {
+    step = user_code("on_stop", [&] {
+      if (cell_->durable() == nullptr) cell_->worker().on_stop(StopReason::passivation);
+    });
+    if (step == Step::given_up) return come_back_late();
+    if (step == Step::crashed)
+      engine_.report(protocol::LogLevel::warn, cell_->describe() + " was passivated: on_stop threw: " + why_);
+    if (user_code(protocol::kInDestructor, [&] { cell_->passivate(std::move(state)); }) == Step::given_up)
+      return come_back_late();
+    mark_passivated(*cell_);
+  }
+  release_turn(cell_, {});
+  return TurnEnd::again;
+}
+
+TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
+  auto* const durable = cell_->durable();
+  std::vector<protocol::PostedMessage> again;
+  if (durable != nullptr) again = durable->undo();
+  if (call_on_stop && cell_->begun.up && cell_->constructed() && (durable == nullptr || !durable->closed())) {
+    if (engine_.gate().closed()) {
+      ending.why = "on_stop was left out: this node does not know what it may run";
+    } else {
+      arm_stop_deadline(*cell_);
+      const auto step = user_code("on_stop", [&] { cell_->worker().on_stop(stop_reason()); });
+      if (step == Step::given_up) return come_back_late();
+      if (step == Step::crashed) ending.why = "on_stop threw: " + why_;
+    }
+  }
+  const bool crashed =
+      ending.exit == protocol::WorkerExit::crashed || ending.exit == protocol::WorkerExit::start_failed;
+  if (crashed) engine_.counters().crash();
+  const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
+                    cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
+                    durable != nullptr && durable->is_last(ending.exit, stop_reason())};
+  cell_->fail_open_calls(error);
+  if (cell_->teardown() == protocol::effect::Teardown::none) cell_->leak_object();
+  if (user_code(protocol::kInDestructor, [this] { cell_->destroy(); }) == Step::given_up)
+    return come_back_late();
+  announce_down(*cell_, std::move(ending), std::move(again));
+  return TurnEnd::over;
+}
+
+/// This thread was replaced and the worker's end announced while it was in the user's code; only the object
+/// is left to destroy.
+TurnEnd WorkerTurn::come_back_late() {
+  cell_->fail_open_calls({ErrorCode::unknown, cell_->describe() + kBeforeItsAnswer});
+  guarded({protocol::kInDestructor}, [this] { cell_->destroy(); });
+  mark_end();
+  return TurnEnd::given_up;
+}
+
+}  // namespace processhub::runtime
