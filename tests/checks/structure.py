@@ -103,7 +103,8 @@ BANS = [
 WITHOUT_THREADS = ['core/worker/']
 THREAD_BANS = [
     (r'\b\w*_clock\s*::\s*now\b|\bboot_now\b', 'reads a clock; ask the executor'),
-    (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b', 'uses threads; leave that to the executor'),
+    (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b',
+     'uses threads; leave that to the executor'),
 ]
 LIBRARY = ['core/', 'transport/']
 LIBRARY_BANS = [

@@ -37,7 +37,8 @@ def body(lines, head='void work() {', tail='}'):
 class Includes(unittest.TestCase):
     EVERYTHING = {
         'core/include/processhub/ids.hpp': '#pragma once\n#include <string>\n',
-        'core/base/log.hpp': '', 'core/protocol/wire/codec.hpp': '', 'core/runtime/loop.hpp': '', 'core/config/ini.hpp': '',
+        'core/base/log.hpp': '', 'core/protocol/wire/codec.hpp': '',
+        'core/runtime/loop.hpp': '', 'core/config/ini.hpp': '',
         'strategies/distribution/ring.hpp': '', 'transport/zmq/socket.hpp': '', 'transport/sim/net.hpp': '',
         'transport/assembly/all.hpp': '', 'examples/a/a.hpp': '', 'examples/b/b.hpp': '', 'tools/hubd/x.hpp': '',
         'tests/support/x.hpp': '',
@@ -52,7 +53,8 @@ class Includes(unittest.TestCase):
     def test_arrows_that_are_allowed(self):
         for name, include in [
             ('core/include/processhub/a.hpp', '<processhub/ids.hpp>'), ('core/protocol/a.cpp', '<processhub/ids.hpp>'),
-            ('core/protocol/a.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/base/log.hpp"'),
+            ('core/protocol/a.cpp', '"core/protocol/wire/codec.hpp"'),
+            ('core/protocol/a.cpp', '"core/base/log.hpp"'),
             ('core/runtime/a.cpp', '"core/protocol/wire/codec.hpp"'), ('core/config/a.cpp', '<processhub/ids.hpp>'),
             ('strategies/distribution/a.cpp', '"strategies/distribution/ring.hpp"'),
             ('transport/zmq/a.cpp', '"core/protocol/wire/codec.hpp"'), ('transport/sim/a.cpp', '"core/protocol/wire/codec.hpp"'),
@@ -66,13 +68,16 @@ class Includes(unittest.TestCase):
         for name, include in [
             ('core/include/processhub/a.hpp', '"core/protocol/wire/codec.hpp"'),
             ('core/include/processhub/a.hpp', '"core/base/log.hpp"'),
-            ('core/base/log.cpp', '"core/protocol/wire/codec.hpp"'), ('core/protocol/a.cpp', '"core/runtime/loop.hpp"'),
+            ('core/base/log.cpp', '"core/protocol/wire/codec.hpp"'),
+            ('core/protocol/a.cpp', '"core/runtime/loop.hpp"'),
             ('core/protocol/a.cpp', '"core/config/ini.hpp"'), ('core/protocol/a.cpp', '"strategies/distribution/ring.hpp"'),
             ('core/runtime/a.cpp', '"transport/zmq/socket.hpp"'), ('core/config/a.cpp', '"core/runtime/loop.hpp"'),
-            ('strategies/distribution/a.cpp', '"core/protocol/wire/codec.hpp"'), ('strategies/a.cpp', '"core/base/log.hpp"'),
+            ('strategies/distribution/a.cpp', '"core/protocol/wire/codec.hpp"'),
+            ('strategies/a.cpp', '"core/base/log.hpp"'),
             ('transport/zmq/a.cpp', '"transport/sim/net.hpp"'),
             ('transport/zmq/a.cpp', '"strategies/distribution/ring.hpp"'),
-            ('transport/assembly/a.cpp', '"transport/sim/net.hpp"'), ('examples/a/main.cpp', '"core/base/log.hpp"'),
+            ('transport/assembly/a.cpp', '"transport/sim/net.hpp"'),
+            ('examples/a/main.cpp', '"core/base/log.hpp"'),
             ('examples/a/main.cpp', '"examples/b/b.hpp"'), ('tools/hubd/a.cpp', '"tests/support/x.hpp"'),
         ]:
             self.check(name, include, False)

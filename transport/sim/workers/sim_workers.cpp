@@ -213,7 +213,7 @@ void SimWorkers::call_from_worker(std::string_view to, std::string_view message,
 }
 
 Result<void> SimWorkers::submit(request::Any request, runtime::Answer answer) {
-  const auto valid = request::validate(request, site_.config.max_message_size);
+  auto valid = request::validate(request, site_.config.max_message_size);
   const auto token = ++last_token_;
   if (!std::holds_alternative<std::monostate>(answer)) answers_.emplace(token, std::move(answer));
   if (valid)
