@@ -151,7 +151,7 @@ class PROCESSHUB_API Cluster {
   template <class R, class M>
   Result<R> call(std::string_view node, std::string_view id, const M& message, const CallOptions& options) {
     const auto pending = begin_call<R>(node, id, message, options);
-    wait([&pending] { return pending.ready(); }, options.timeout);
+    wait([&pending] { return pending.ready(); }, in_range(options.timeout));
     return pending.ready() ? pending.result() : Result<R>(unanswered("call", node));
   }
 

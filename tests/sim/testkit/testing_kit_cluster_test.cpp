@@ -208,6 +208,39 @@ TEST_CASE("a strategy that is no pure function of the view is found out") {
   CHECK(printed.str() == quiet.str() + "; fine");
 }
 
+TEST_CASE("a cast from the node of the active instance goes to the instances that it names") {
+  auto how = options();
+  how.config.redundancy = {"replication", {{"factor", "2"}, {"model", "active_passive"}}};
+  Cluster cluster(std::move(how));
+  cluster.add_nodes({"a", "b"});
+  REQUIRE(cluster.settle());
+  REQUIRE(cluster.start("a", {counter("c")}));
+  REQUIRE(cluster.settle());
+  const std::string active(cluster.lookup("a", "c")->active()->ref.node.name());
+  const std::string passive = active == "a" ? "b" : "a";
+  CHECK(cluster.cast(active, "c", Add{1}, ph::To::all));
+  CHECK(cluster.cast(active, "c", Add{10}, ph::To::node(passive)));
+  cluster.run_for(1s);
+  CHECK(cluster.call<Total>(active, "c", Get{}).value().total == 1);
+  CHECK(cluster.call<Total>(active, "c", Get{}, {.to = ph::To::node(passive)}).value().total == 11);
+}
+
+TEST_CASE("the longest durations mean no limit") {
+  constexpr auto kForEver = std::chrono::milliseconds::max();
+  Cluster cluster(options());
+  cluster.add_nodes({"a", "b"});
+  REQUIRE(cluster.settle());
+  CHECK(cluster.start("a", {counter("c")}, {.timeout = kForEver}));
+  for (const auto* node : {"a", "b"}) {
+    CHECK(cluster.call<Total>(node, "c", AddLater{100}, kForEver));
+    CHECK(cluster.call<Total>(node, "c", AddLater{100}, ph::CallOptions{kForEver}));
+  }
+  const auto later = cluster.now() + 1s;
+  CHECK(cluster.run_until([&] { return cluster.now() > later; }, ph::Duration::max()));
+  CHECK(cluster.stop("a", {"c"}, {.timeout = kForEver}));
+  CHECK(cluster.settle(ph::Duration::max()));
+}
+
 TEST_CASE("settle says what is missing") {
   Cluster cluster(options());
   cluster.add_nodes({"a", "b"});

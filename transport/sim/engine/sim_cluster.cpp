@@ -38,12 +38,12 @@ SimCluster::~SimCluster() = default;
 // -- time
 
 void SimCluster::run_for(Duration duration) {
-  const auto limit = now() + duration;
+  const auto limit = now() + std::min(duration, kLongestRun);
   while (violations_.empty() && scheduler_.run_next(limit)) continue;
 }
 
 bool SimCluster::run_until(const std::function<bool()>& done, Duration limit) {
-  const auto end = now() + limit;
+  const auto end = now() + std::min(limit, kLongestRun);
   while (violations_.empty()) {
     if (done()) return true;
     if (!scheduler_.run_next(end)) return violations_.empty() && done();

@@ -104,6 +104,8 @@ class SimCluster : private NodeObserver {
 
   // -- time
   Time now() const { return scheduler_.now(); }
+  /// Longer durations mean "no limit", and would overflow.
+  static constexpr Duration kLongestRun = 2 * in_range(std::chrono::milliseconds::max());
   void run_for(Duration duration);
   /// Until `done` or the limit; looks after every task. False: the limit came first, or a checker found
   /// something.

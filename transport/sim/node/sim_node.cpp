@@ -137,7 +137,7 @@ std::uint64_t SimNode::direct_target(const std::string& id) const {
 }
 
 void SimNode::cast(protocol::event::CastChild cast) {
-  const auto serial = direct_target(cast.id);
+  const auto serial = cast.to ? 0 : direct_target(cast.id);
   if (serial == 0) return submit(std::move(cast));
   protocol::PostedMessage message;
   message.message = std::move(cast.message);

@@ -46,7 +46,7 @@ Pending<StartResult> Cluster::begin_start(std::string_view node, std::vector<Chi
 
 Result<StartResult> Cluster::start(std::string_view node, std::vector<ChildSpec> specs,
                                    StartOptions options) {
-  const auto timeout = options.timeout;
+  const auto timeout = in_range(options.timeout);
   const auto pending = begin_start(node, std::move(specs), std::move(options));
   wait([&pending] { return pending.ready(); }, timeout);
   return pending.ready() ? pending.result() : Result<StartResult>(unanswered("start", node));
@@ -72,7 +72,7 @@ Pending<StopResult> Cluster::begin_stop(std::string_view node, std::vector<std::
 
 Result<StopResult> Cluster::stop(std::string_view node, std::vector<std::string> ids, StopOptions options) {
   const auto pending = begin_stop(node, std::move(ids), options);
-  wait([&pending] { return pending.ready(); }, options.timeout);
+  wait([&pending] { return pending.ready(); }, in_range(options.timeout));
   return pending.ready() ? pending.result() : Result<StopResult>(unanswered("stop", node));
 }
 
@@ -131,8 +131,9 @@ Result<void> Cluster::leave(std::string_view node) {
 void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                              const CallOptions& options, Answer answer) {
   if (auto why = impl_->cannot_ask(node)) return answer(*why);
-  const auto& op = impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
-                                       options.timeout, options.retry, protocol::target_of(options.to));
+  const auto& op =
+      impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
+                          in_range(options.timeout), options.retry, protocol::target_of(options.to));
   impl_->expect(op, [answer = std::move(answer)](const Operation* answered) {
     if (answered == nullptr) return answer(node_lost());
     if (answered->error) return answer(*answered->error);
@@ -145,7 +146,7 @@ Result<Bytes> Cluster::call_raw(std::string_view node, std::string_view id, std:
   Pending<Bytes> pending;
   begin_call_raw(node, id, message, std::move(body), CallOptions{timeout},
                  [to = pending.answer_](Result<Bytes> answer) { to->emplace(std::move(answer)); });
-  wait([&pending] { return pending.ready(); }, timeout);
+  wait([&pending] { return pending.ready(); }, in_range(timeout));
   return pending.ready() ? pending.result() : Result<Bytes>(unanswered("call", node));
 }
 
