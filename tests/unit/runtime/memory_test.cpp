@@ -52,7 +52,7 @@ namespace {
 
 constexpr std::int64_t kChildren = 20'000;
 // Who makes a child larger has to say so here.
-constexpr std::int64_t kMostLocal = 730;
+constexpr std::int64_t kMostLocal = 670;
 constexpr std::int64_t kMostRemote = 340;
 
 std::string id_of(std::int64_t number) { return "child-" + std::to_string(number); }
@@ -87,12 +87,14 @@ TEST_CASE("memory: an idle child stays below its limit with entry and spec, also
   REQUIRE(hub);
   REQUIRE(hub->wait_joined(hub_test::kPatience));
   const auto before = live_bytes.load();
-  std::vector<ChildSpec> specs(kChildren);
-  for (std::int64_t i = 0; i < kChildren; ++i) {
-    specs[static_cast<std::size_t>(i)].id = id_of(i);
-    specs[static_cast<std::size_t>(i)].type = "idle";
+  // In small batches: the queues between threads keep the room of their longest backlog, which depends on the
+  // scheduler and is no cost of a child.
+  constexpr std::int64_t kBatch = 200;
+  for (std::int64_t first = 0; first < kChildren; first += kBatch) {
+    std::vector<ChildSpec> specs;
+    for (auto i = first; i < first + kBatch; ++i) specs.push_back({.id = id_of(i), .type = "idle"});
+    REQUIRE(hub->start_children(std::move(specs)).get());
   }
-  REQUIRE(hub->start_children(std::move(specs)).get());
   const auto each = [&] { return (live_bytes.load() - before) / kChildren; };
   // What was replaced is freed with a later change of the registry.
   int changes = 0;
