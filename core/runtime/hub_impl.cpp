@@ -124,9 +124,16 @@ Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::Topic
   const auto id = hooks_.subscribe(std::string(pattern), std::move(handler));
   const auto told =
       node().tell(event::SubscribeTopic{protocol::SubscriberKind::program, id, std::string(pattern)});
-  if (told) return id;
-  hooks_.unsubscribe(id);
-  return told.error();
+  if (!told) {
+    hooks_.unsubscribe(id);
+    return told.error();
+  }
+  // The loop reads the network before its commands, so a publication that follows this call could overtake
+  // the subscription. Commands keep their order: the answer to one that changes nothing shows that it is in
+  // place.
+  constexpr std::uint64_t kNoLock = 0;
+  if (check_may_wait("subscribe()")) ask(request::Unlock{kNoLock}).wait_for(std::chrono::seconds(5));
+  return id;
 }
 
 /// If the node is not told, what it delivers finds no handler.
