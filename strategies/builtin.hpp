@@ -72,7 +72,7 @@ Result<std::unique_ptr<Synchronization>> make_pubsub(const StrategyOptions& opti
 /// 100.
 Result<std::unique_ptr<Synchronization>> make_gossip(const StrategyOptions& options);
 
-// Every side of a cut cluster goes on running all children; the copies meet again when it heals.
+// Each side of a network partition keeps running all children; duplicates are resolved when it heals.
 
 /// Options: none.
 Result<std::unique_ptr<PartitionTolerance>> make_divergence(const StrategyOptions& options);

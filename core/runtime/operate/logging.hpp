@@ -20,7 +20,7 @@
 
 namespace processhub::runtime {
 
-/// A log file: it is written at its end, and opened anew when it was moved away. One thread.
+/// An append-only log file that is reopened after rotation. Used by one thread.
 class LogFile {
  public:
   LogFile() = default;
@@ -31,7 +31,7 @@ class LogFile {
   /// From the next write on. Also the same path again: the file may be another one by now.
   void use(std::string path);
   const std::string& path() const { return path_; }
-  /// Why not all of `lines` was written; empty: it was. Each write tries anew.
+  /// Returns the error, or an empty string if all of `lines` was written. The next write tries again.
   std::string write(std::string_view lines);
 
  private:

@@ -103,7 +103,7 @@ std::vector<ChildInfo> tree_page(const TreeSource& source, const ListFilter& top
       levels.pop_back();
       continue;
     }
-    if (child->spec.id == top.parent) continue;  // two sides of a cut may have made each other's parent
+    if (child->spec.id == top.parent) continue;  // a partition can leave a cycle of parents
     levels.emplace_back(top, child->spec.id);
     page.push_back(std::move(*child));
   }

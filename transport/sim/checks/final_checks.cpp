@@ -100,7 +100,7 @@ std::optional<Violation> message_problem(const SimCluster& cluster) {
 
 namespace {
 
-/// Some clusters may move more: those that level load, and copies that are spread over zones anew.
+/// More moves are allowed in clusters that balance load or redistribute replicas across zones.
 bool moves_more(const SimCluster& cluster) {
   const auto& distribution = cluster.config().distribution;
   const auto rebalance = distribution.options.find("rebalance");
