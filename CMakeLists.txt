@@ -2,6 +2,10 @@ cmake_minimum_required(VERSION 3.25)
 project(processhub VERSION 0.2.0 LANGUAGES CXX DESCRIPTION "A supervised pool of workers over a set of machines")
 
 option(PROCESSHUB_WERROR "Treat compiler warnings as errors" OFF)
+# For CI and contributors. The build folder remembers it.
+if(PROJECT_IS_TOP_LEVEL AND DEFINED ENV{PH_WERROR})
+  set_property(CACHE PROCESSHUB_WERROR PROPERTY VALUE "$ENV{PH_WERROR}")
+endif()
 # As a part of another project only the library is built, and the test kit when something links it.
 option(PROCESSHUB_TOOLS "Build hubd, hubctl, zmq-monitor and the tools of this repository" ${PROJECT_IS_TOP_LEVEL})
 option(PROCESSHUB_TESTS "Build the tests and the checks" ${PROJECT_IS_TOP_LEVEL})

@@ -205,9 +205,8 @@ class UidIndex {
  public:
   std::uint32_t find(const Uid& uid) const {
     const auto key = run_of(uid);
-    const auto hash = key.hash();
-    const auto& part = runs_.part(hash);
-    const auto it = part.find(key, hash);
+    const auto& part = runs_.part(key.hash());
+    const auto it = part.find(key);
     return it == part.end() ? kNoNumber : it->second.numbers[uid.counter % kRun];
   }
   bool contains(const Uid& uid) const { return find(uid) != kNoNumber; }

@@ -9,7 +9,7 @@ export LC_ALL=C
 
 here=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 build=$(cd "${1:?usage: demo.sh BUILD_DIR [TEXT]}" && pwd)
-text=${2:-/usr/share/common-licenses/GPL-3}
+text=${2:-$here/../../README.md}
 slices=${PH_DEMO_SLICES:-24}
 counters=${PH_DEMO_COUNTERS:-24}
 children=0 # started so far

@@ -49,7 +49,7 @@ class Statement {
   template <class... Args>
   Statement& with(const Args&... args) {
     sqlite3_reset(statement_.get());
-    int at = 0;
+    [[maybe_unused]] int at = 0;
     (bind(++at, args), ...);
     return *this;
   }

@@ -5,8 +5,9 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <array>
 #include <cerrno>
-#include <ctime>
+#include <cstdint>
 #include <system_error>
 
 namespace processhub::zmq_detail {
@@ -20,6 +21,13 @@ using std::chrono::microseconds;
 
 constexpr microseconds kLongest = std::chrono::hours(24);  // the caller's loop comes back anyway
 
+#ifdef SYS_epoll_pwait2
+constexpr long kEpollPwait2 = SYS_epoll_pwait2;
+#else
+constexpr long kEpollPwait2 =
+    441;  // kernel headers before 5.11; it is the same on x86, Arm, POWER and RISC-V
+#endif
+
 /// epoll_ctl(2), past the C library: ThreadSanitizer follows descriptors by their number through the
 /// library's calls. Those of sockets are closed inside libzmq, where it does not look, and it would blame
 /// whoever gets the number next.
@@ -27,12 +35,12 @@ long control(int epoll, int operation, int fd, epoll_event* event) {
   return ::syscall(SYS_epoll_ctl, epoll, operation, fd, event);
 }
 
-timespec to_timespec(microseconds timeout) {
+/// epoll_pwait2(2), for which glibc before 2.35 and musl have no function.
+int wait_precisely(int epoll, epoll_event* ready, int room, microseconds timeout) {
   const auto seconds = std::chrono::duration_cast<std::chrono::seconds>(timeout);
-  timespec result{};
-  result.tv_sec = static_cast<time_t>(seconds.count());
-  result.tv_nsec = static_cast<long>((timeout - seconds).count()) * 1000;
-  return result;
+  // The kernel's own timespec, which has 64-bit fields on every architecture.
+  const std::array<std::int64_t, 2> limit{seconds.count(), (timeout - seconds).count() * 1000};
+  return static_cast<int>(::syscall(kEpollPwait2, epoll, ready, room, limit.data(), nullptr, 0));
 }
 
 int to_milliseconds(microseconds timeout) {
@@ -61,8 +69,7 @@ std::span<const epoll_event> EventPoll::wait(microseconds timeout) {
   if (timeout <= microseconds::zero()) {
     count = ::epoll_wait(epoll_.get(), ready_.data(), room, 0);
   } else if (has_pwait2_) {
-    const timespec limit = to_timespec(timeout);
-    count = ::epoll_pwait2(epoll_.get(), ready_.data(), room, &limit, nullptr);
+    count = wait_precisely(epoll_.get(), ready_.data(), room, timeout);
     // Linux before 5.11, and some sandboxes, lack the call.
     if (count < 0 && errno != EINTR) has_pwait2_ = false;
   }
