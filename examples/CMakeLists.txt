@@ -1,8 +1,12 @@
 # Every folder is one example. plugin.cpp or *_plugin.cpp becomes lib<folder>.so, which hubd loads;
 # main.cpp becomes the program example_<folder>; *_test.cpp files become example_<folder>_test, on the test kit, which
-# CTest runs. All see the installed interface only.
+# CTest runs. All see the installed interface only. A folder with a CMakeLists.txt builds itself.
 ph_subfolders(examples)
 foreach(example IN LISTS examples)
+  if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${example}/CMakeLists.txt")
+    add_subdirectory(${example})
+    continue()
+  endif()
   file(GLOB sources CONFIGURE_DEPENDS "${example}/*.cpp")
   set(plugin_sources ${sources})
   list(FILTER plugin_sources INCLUDE REGEX "(/|_)plugin\\.cpp$")

@@ -118,13 +118,21 @@ foreach(label unit fuzz sim)
   endif()
 endforeach()
 
+# What `tools/dev test --tsan` builds.
+add_custom_target(thread_tests)
+foreach(program unit_tests example_devices_threads_test)
+  if(TARGET ${program})
+    add_dependencies(thread_tests ${program})
+  endif()
+endforeach()
+
 # Each file of plugins/ is a plugin for live tests, lib<name>.so beside the programs.
 file(GLOB plugin_sources CONFIGURE_DEPENDS plugins/*.cpp)
 set(test_plugins "")
 foreach(source IN LISTS plugin_sources)
   get_filename_component(name "${source}" NAME_WE)
   add_library(plugin_${name} MODULE "${source}")
-  set_target_properties(plugin_${name} PROPERTIES OUTPUT_NAME "${name}" PREFIX "lib")
+  set_target_properties(plugin_${name} PROPERTIES OUTPUT_NAME "${name}" PREFIX "lib" UNITY_BUILD OFF)
   target_include_directories(plugin_${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(plugin_${name} PRIVATE ph_build_options processhub::processhub)
   list(APPEND test_plugins plugin_${name})
@@ -132,6 +140,17 @@ endforeach()
 
 ph_executable(faulty_node SOURCES programs/faulty_node.cpp LIBS processhub::processhub)
 target_compile_options(faulty_node PRIVATE ${ph_test_speed})
+
+add_library(kit_beside_hub OBJECT programs/kit_beside_hub.cpp)
+target_include_directories(kit_beside_hub PRIVATE "${PROJECT_SOURCE_DIR}")
+target_link_libraries(kit_beside_hub PRIVATE ph_build_options processhub::processhub)
+target_compile_options(kit_beside_hub PRIVATE ${ph_test_options})
+foreach(first IN ITEMS processhub processhub_testing)
+  add_executable(linked_first_${first} $<TARGET_OBJECTS:kit_beside_hub>)
+  target_link_libraries(linked_first_${first} PRIVATE ${first} processhub_testing)
+  add_test(NAME checks/linked_first_${first} COMMAND linked_first_${first})
+  set_tests_properties(checks/linked_first_${first} PROPERTIES LABELS checks TIMEOUT 60)
+endforeach()
 
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount

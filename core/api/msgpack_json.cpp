@@ -105,6 +105,12 @@ void append_tagged(Bytes& out, const Json& json) {
 
 }  // namespace
 
+Bytes detail::msgpack_of_json(std::string_view json) { return bytes_of(Json::parse(json)); }
+
+std::string detail::json_of_msgpack(const msgpack::object& value) {
+  return json_line(plain_json(value, JsonUse::display));
+}
+
 std::optional<TaggedJson> tagged_json_of(const Bytes& msgpack) try {
   TaggedJson out;
   out.json = with_tags(detail::unpack_checked(msgpack).get(), 0, out.has_tags);

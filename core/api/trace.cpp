@@ -1,8 +1,10 @@
 #include "processhub/trace.hpp"
+#include "core/api/trace_mark.hpp"
 #include "core/base/hex.hpp"
 
 #include <pthread.h>
 
+#include <algorithm>
 #include <random>
 
 namespace processhub {
@@ -11,6 +13,8 @@ namespace {
 
 /// Of the flags only "sampled" has a meaning yet. What the others will mean is not said by passing them on.
 constexpr std::uint8_t kSampled = 1;
+constexpr std::uint8_t kMarked = 0x80;  // only within the cluster: str() and parse() drop it
+constexpr std::size_t kMarkSize = 4;
 
 thread_local Trace present{};
 
@@ -68,7 +72,22 @@ Trace Trace::next() const {
   Trace out = *this;
   out.span = {};
   fill(out.span);
+  if ((flags & kMarked) != 0) std::copy_n(span.begin(), kMarkSize, out.span.begin());
   return out;
+}
+
+Trace with_new_mark(const Trace& trace) {
+  auto out = trace ? trace : Trace::start();
+  out.span = {};
+  fill(out.span);
+  out.flags |= kMarked;
+  return out;
+}
+
+std::string mark_of(const Trace& trace) {
+  if ((trace.flags & kMarked) == 0) return {};
+  return std::string(trace.id.begin(), trace.id.end())
+      .append(trace.span.begin(), trace.span.begin() + kMarkSize);
 }
 
 Result<Trace> Trace::parse(std::string_view text) {

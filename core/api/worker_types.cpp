@@ -44,6 +44,10 @@ const HandlerEntry* WorkerClass::find(std::string_view message) const {
 
 WorkerTypes& WorkerTypes::add(WorkerClass worker_class) {
   std::stable_sort(worker_class.handlers.begin(), worker_class.handlers.end(), by_name);
+  for (auto& handler : worker_class.handlers) {
+    handler.exclusive = handler.exclusive && handler.answers_later;  // any other handler is alone anyway
+    handler.run_inline = handler.run_inline && !handler.exclusive;
+  }
   auto mistake = mistake_in(worker_class);
   if (mistake.empty() && classes_.contains(worker_class.type)) {
     mistake = "worker type '" + worker_class.type + "' is registered twice";
@@ -65,6 +69,7 @@ std::shared_ptr<const WorkerClass> WorkerTypes::find(std::string_view type) cons
 std::vector<std::string> WorkerTypes::doubts() const {
   std::vector<std::string> out;
   std::map<std::string_view, std::set<std::string_view>> types_of;  // by name of the message
+  std::map<std::string_view, std::string_view> incomplete;
   for (const auto& [name, worker_class] : classes_) {
     if (!worker_class->has_handlers) {
       out.push_back(
@@ -73,6 +78,13 @@ std::vector<std::string> WorkerTypes::doubts() const {
     }
     for (const auto& handler : worker_class->handlers)
       if (!handler.type.empty()) types_of[handler.name].insert(handler.type);
+    for (const auto& type : worker_class->incomplete_types) incomplete.emplace(type.name, type.fields);
+  }
+  for (const auto& [name, fields] : incomplete) {
+    out.push_back(
+        std::string(name) + " has a member that its list of fields (" + std::string(fields) +
+        ") omits, so it is neither sent nor saved; if that is meant, name it in PROCESSHUB_OMITTED, or "
+        "PROCESSHUB_ADAPT_OMITTED for an adapted type");
   }
   for (const auto& [message, types] : types_of) {
     if (types.size() < 2) continue;

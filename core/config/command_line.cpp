@@ -7,6 +7,7 @@
 #include "core/config/environment.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/option_table.hpp"
+#include "core/config/plugin_options.hpp"
 
 namespace processhub::config {
 namespace {
@@ -22,6 +23,7 @@ AllowedKeys flags() {
     (option.repeatable() ? keys.repeatable : keys.single).emplace_back(option.name);
   }
   for (const auto& kind : strategy_kinds()) keys.single.push_back(std::string(kind.name) + ".*");
+  keys.single.push_back(std::string(kPluginPrefix) + "*");
   // Behind hub.ID. stands any of the above; a list may come several times.
   keys.repeatable.push_back(std::string(kHubPrefix) + "*");
   return keys;

@@ -82,6 +82,18 @@ std::string describe_hub(const HubConfig& hub, bool one_of_several) {
   return out;
 }
 
+std::string describe_plugin_options(const NodeConfig& node) {
+  std::map<std::string, std::string> sections;
+  for (const auto& [name, value] : node.plugin_options) {
+    const auto dot = name.rfind('.');
+    sections[name.substr(0, dot)] += lines_of(name.substr(dot + 1), {value}, Reading::foreign);
+  }
+  std::string out;
+  for (const auto& [plugin, lines] : sections)
+    out.append("[plugin.").append(plugin).append("]\n").append(lines).append("\n");
+  return out;
+}
+
 std::string describe_node(const NodeConfig& node) {
   std::string out =
       described("this node's name, unique in the cluster; default: host name, process id and a number",
@@ -96,7 +108,7 @@ std::string describe_node(const NodeConfig& node) {
   out += described("file to which hubd logs instead of standard error; SIGHUP reopens it", "path",
                    lines_of(config::kLogFile, node.log_file.empty() ? Values{} : Values{node.log_file}));
   for (const auto& hub : node.hubs) out += describe_hub(hub, node.hubs.size() > 1);
-  return out;
+  return out + describe_plugin_options(node);
 }
 
 std::string describe_child_section() {
@@ -153,6 +165,8 @@ std::string NodeConfig::describe_options() {
          std::string(kFlags) + describe_node(defaults) +
          "# [distribution], [redundancy], [migration], [synchronization], [partition_tolerance]\n"
          "# Options of the chosen strategy, also --distribution.key=value and so on.\n\n" +
+         "# [plugin.NAME]\n"
+         "# Options of the plugin libNAME.so, also --plugin.NAME.key=value.\n\n" +
          describe_child_section() + describe_hook_section();
 }
 

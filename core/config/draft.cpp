@@ -3,9 +3,11 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
 #include "core/config/forms/written_value.hpp"
 #include "core/config/option_table.hpp"
+#include "core/config/plugin_options.hpp"
 
 namespace processhub::config {
 namespace {
@@ -58,6 +60,10 @@ Result<void> check_distinct_hubs(const NodeDraft& node) {
   return {};
 }
 
+std::optional<PluginKey> plugin_key_of(const NodeDraft& node, const Setting& setting) {
+  return find_plugin_key(node.plugins, std::string_view(setting.key).substr(kPluginPrefix.size()));
+}
+
 /// What others get to see of the process.
 Result<void> set_outlet(NodeDraft& node, const Setting& setting) {
   if (setting.key == kLogJson) {
@@ -80,7 +86,8 @@ Result<void> set_outlet(NodeDraft& node, const Setting& setting) {
 }  // namespace
 
 bool is_node_key(std::string_view key) {
-  return key == kName || key == kPlugin || key == kMetrics || key == kLogJson || key == kLogFile;
+  return key == kName || key == kPlugin || key == kMetrics || key == kLogJson || key == kLogFile ||
+         key.starts_with(kPluginPrefix);
 }
 
 Result<void> apply_settings(HubDraft& hub, const std::vector<Setting>& settings) {
@@ -114,6 +121,8 @@ Result<void> apply_node_settings(NodeDraft& node, const std::vector<Setting>& se
     if (setting.key == kName) {
       node.name = setting.value;
       node.name_where = setting.where;
+    } else if (setting.key.starts_with(kPluginPrefix)) {
+      node.plugin_options.push_back(setting);
     } else if (setting.key != kPlugin) {
       if (auto ok = set_outlet(node, setting); !ok)
         return {ok.error().code, setting.where + ": " + ok.error().message};
@@ -141,6 +150,15 @@ Result<NodeConfig> finish(NodeDraft node) {
     if (const auto problem = find_problem(hub.config)) return located(node, hub, *problem);
     out.hubs.push_back(std::move(hub.config));
   }
+  for (const auto& setting : node.plugin_options) {
+    const auto found = plugin_key_of(node, setting);
+    if (!found) {
+      return {ErrorCode::invalid,
+              setting.where + ": " + setting.key +
+                  " names no plugin that is loaded; there are: " + listed(node.plugins, plugin_name, "none")};
+    }
+    out.plugin_options[found->plugin + '.' + found->key] = setting.value;
+  }
   out.name = std::move(node.name);
   out.plugins = std::move(node.plugins);
   out.metrics = std::move(node.metrics);
@@ -159,8 +177,14 @@ std::string line_of(const std::string& where) { return where.substr(0, where.rfi
 Places::Places(const NodeDraft& node) {
   auto& own = hubs_[""];
   if (!node.metrics.empty()) own[std::string(kMetrics)] = line_of(node.metrics_where);
-  for (std::size_t i = 0; i < node.plugins.size(); ++i)
-    own["plugin '" + node.plugins[i] + "'"] = line_of(node.plugin_where[i]);
+  for (std::size_t i = 0; i < node.plugins.size(); ++i) {
+    const auto subject = "plugin '" + node.plugins[i] + "'";
+    own[subject] = line_of(node.plugin_where[i]);
+    for (const auto& setting : node.plugin_options)
+      if (const auto found = plugin_key_of(node, setting);
+          found && found->plugin == plugin_name(node.plugins[i]))
+        own[subject + '.' + found->key] = line_of(setting.where);
+  }
   for (const auto& hub : node.hubs) {
     auto& places = hubs_[hub.config.hub_id];
     for (const auto& [option, where] : hub.where) places[option] = line_of(where.front());
@@ -180,9 +204,10 @@ std::string Places::of(const std::string& hub_id, const std::string& error) cons
   const auto kind = subject.substr(0, subject.find(' '));
   auto place = hub->second.find(subject);
   if (place == hub->second.end()) place = hub->second.find(kind);
-  for (auto at = hub->second.lower_bound(kind + "."); at != hub->second.end(); ++at) {
-    if (!at->first.starts_with(kind + ".")) break;
-    const auto option = at->first.substr(kind.size() + 1);
+  const auto options = (kind == kPlugin ? subject : kind) + ".";
+  for (auto at = hub->second.lower_bound(options); at != hub->second.end(); ++at) {
+    if (!at->first.starts_with(options)) break;
+    const auto option = at->first.substr(options.size());
     const bool first = text.starts_with(option + " ") || text.starts_with(option + ":");
     if (first || text.find("'" + option + "'") != std::string::npos) place = at;
   }

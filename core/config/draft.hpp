@@ -28,6 +28,7 @@ struct NodeDraft {
   std::string name_where{};
   std::vector<std::string> plugins{};
   std::vector<std::string> plugin_where{};  ///< beside plugins
+  std::vector<Setting> plugin_options{};    ///< keys are "plugin.…"; a later one overrides an earlier one
   std::string metrics{};
   std::string metrics_where{};
   bool log_json = false;

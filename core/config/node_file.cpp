@@ -1,6 +1,6 @@
 // Sections of a file become the draft of a node. The forms are in docs and API: top level, [hub], [hub.ID],
 // [hub.ID.KIND], [hub.ID.child.CHILD], [hub.ID.children.PREFIX], [hub.ID.hook.HOOK], and without "hub.ID." in
-// a file with one hub.
+// a file with one hub. [plugin.NAME] belongs to the node.
 #include <algorithm>
 #include <map>
 #include <utility>
@@ -12,17 +12,18 @@
 #include "core/config/forms/values.hpp"
 #include "core/config/hook_options.hpp"
 #include "core/config/option_table.hpp"
+#include "core/config/plugin_options.hpp"
 
 namespace processhub::config {
 namespace {
 
-enum class Part : std::uint8_t { top, hub_id, hub, strategy, child, children, hook };
+enum class Part : std::uint8_t { top, hub_id, hub, strategy, child, children, hook, plugin };
 
 /// What a section's name means.
 struct Place {
   Part part = Part::top;
   std::string hub{};   ///< empty: the only hub
-  std::string name{};  ///< kind of strategy, id of a child or hook, or prefix
+  std::string name{};  ///< kind of strategy, id of a child or hook, prefix, or name of a plugin
 };
 
 /// "hub.orders" -> {"hub", "orders"}; without a dot the second is empty.
@@ -35,8 +36,9 @@ std::pair<std::string, std::string> split_at_dot(const std::string& text) {
 Error unknown_section(const std::string& where) {
   return {ErrorCode::invalid,
           where +
-              ": unknown section; expected hub, hub.ID, or child.ID, children.PREFIX, hook.ID, distribution, "
-              "redundancy, migration, synchronization, partition_tolerance, each also behind hub.ID."};
+              ": unknown section; expected hub, hub.ID, plugin.NAME, or child.ID, children.PREFIX, hook.ID, "
+              "distribution, redundancy, migration, synchronization, partition_tolerance, each also behind "
+              "hub.ID."};
 }
 
 /// A place inside one hub.
@@ -71,6 +73,11 @@ Result<Place> place_of(const std::string& where, const std::string& name) {
   if (name.empty()) return Place{};
   if (name == "hub") return Place{Part::hub_id, "", ""};
   const auto [head, rest] = split_at_dot(name);
+  if (head == kPlugin) {
+    if (rest.empty())
+      return {ErrorCode::invalid, where + ": expected the plugin's name, as in [plugin.bank] for libbank.so"};
+    return Place{Part::plugin, "", rest};
+  }
   if (head != "hub") return inner_place(where, "", name);
   const auto [id, inner] = split_at_dot(rest);
   if (id.empty()) return unknown_section(where);
@@ -144,7 +151,7 @@ class FileReader {
 
   /// A file has either one nameless hub or named ones, never a mixture.
   Result<void> check_form(const std::string& where, const Place& place) const {
-    if (place.part == Part::top) return {};
+    if (place.part == Part::top || place.part == Part::plugin) return {};
     if (!place.hub.empty()) {
       if (is_declared(place.hub)) return {};
       return {ErrorCode::invalid, where + ": there is no section [hub." + place.hub + "]"};
@@ -183,6 +190,8 @@ class FileReader {
         return read_children(section, place);
       case Part::hook:
         return read_hook(section, place);
+      case Part::plugin:
+        return read_plugin(section, place);
     }
     return {};
   }
@@ -235,6 +244,14 @@ class FileReader {
     if (!settings) return settings.error();
     for (auto& setting : *settings) setting.key = place.name + "." + setting.key;
     return apply_settings(hub_of(place), *settings);
+  }
+
+  /// Its keys are checked when the plugin has registered.
+  Result<void> read_plugin(const IniSection& section, const Place& place) {
+    auto settings = parse_section(file_, section, {.single = {"*"}, .reading = Reading::foreign});
+    if (!settings) return settings.error();
+    for (auto& setting : *settings) setting.key = std::string(kPluginPrefix) + place.name + "." + setting.key;
+    return apply_node_settings(draft_, *settings);
   }
 
   Result<void> read_child(const IniSection& section, const Place& place) {

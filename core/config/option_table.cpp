@@ -70,6 +70,8 @@ const std::array kHubOptions{
            1},
     Option{"max_concurrent_moves", &H::max_concurrent_moves, Unit::count,
            "how many children may be moving to one node at a time", 1},
+    Option{"max_move_delay", &H::max_move_delay, Unit::duration,
+           "how long a worker's may_move can defer a planned move; 0s: not at all"},
     Option{"spec_copies", &H::spec_copies, Unit::count,
            "how many other nodes must confirm a start or stop; all, if there are fewer"},
 
@@ -83,6 +85,10 @@ const std::array kHubOptions{
 
     Option{"pool_threads", &H::pool_threads, Unit::count,
            "threads for pooled workers; 0: one per core, at least 2"},
+    Option{"blocking_threads", &H::blocking_threads, Unit::count,
+           "threads for ctx().blocking; they are started as they are needed", 1},
+    Option{"blocking_queue", &H::blocking_queue, Unit::count,
+           "how many blocking functions may wait for a thread before workers get overloaded"},
     Option{"mailbox_limit", &H::mailbox_limit, Unit::count, "how many messages may wait in one mailbox", 1},
     Option{"mailbox_bytes", &H::mailbox_bytes, Unit::bytes,
            "how many bytes may wait in one mailbox; an empty mailbox accepts a message of "

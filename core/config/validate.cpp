@@ -124,9 +124,13 @@ Found times(const HubConfig& c) {
 }
 
 Found threads(const HubConfig& c) {
-  if (c.pool_threads <= kMostThreads) return {};
-  return problem("pool_threads",
-                 expected("at most " + std::to_string(kMostThreads), std::to_string(c.pool_threads)).message);
+  for (const auto& [option, count] :
+       {std::pair("pool_threads", c.pool_threads), std::pair("blocking_threads", c.blocking_threads)}) {
+    if (count > kMostThreads)
+      return problem(option,
+                     expected("at most " + std::to_string(kMostThreads), std::to_string(count)).message);
+  }
+  return {};
 }
 
 /// Children of a file that would each wait for the other.

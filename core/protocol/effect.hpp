@@ -85,7 +85,12 @@ struct SetRole {
 struct FreezeWorker {
   std::uint64_t serial = 0;
   bool save = true;
-  bool hold = false;  ///< meanwhile it takes answers to calls of its own, but no messages
+  bool hold = false;       ///< meanwhile it takes answers to calls of its own, but no messages
+  bool may_defer = false;  ///< it is frozen only if its may_move() is true
+};
+/// Answered by event::MoveConsent, unless the worker is busy until the question is repeated.
+struct AskToMove {
+  std::uint64_t serial = 0;
 };
 /// The worker gets the state of another instance, as a turn of its own: of one that has lost against it; or,
 /// the passive instance of a durable child, a record of the active one.
@@ -218,7 +223,8 @@ using Effect =
           effect::DirectWay, effect::CloseGates, effect::OpenGates, effect::MeasureLoad, effect::AskStore,
           effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
           effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
-          effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard>;
+          effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard,
+          effect::AskToMove>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

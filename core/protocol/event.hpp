@@ -203,6 +203,7 @@ struct UnsubscribeTopic {
 // -- workers; `serial` is the one of StartWorker
 struct WorkerUp {
   std::uint64_t serial = 0;
+  bool may_defer_moves = false;  ///< it is to be asked before a planned move
 };
 /// The answer to SetRole.
 struct RoleTaken {
@@ -218,6 +219,12 @@ struct WorkerFrozen {
   Bytes state{};
   std::string why{};
   std::vector<PostedMessage> leftovers{};  ///< what it had not begun
+  bool deferred = false;                   ///< it goes on because its may_move() is false
+};
+/// The answer to AskToMove.
+struct MoveConsent {
+  std::uint64_t serial = 0;
+  bool given = false;
 };
 /// It is built and has its state; it does nothing before ResumeWorker.
 struct WorkerPrepared {
@@ -284,7 +291,8 @@ using EventWith =
           event::Broadcast, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
           event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
           event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
-          event::AdminAnswered, event::ClientChange, event::CrashReported, event::Submitted<Requests>...>;
+          event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
+          event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

@@ -147,12 +147,17 @@ struct Activity {
   bool saving = false;                         ///< in save_state, to be frozen
   /// Set before the worker is stopping; its turn reads it.
   std::atomic<protocol::effect::Teardown> teardown{};
+  std::atomic<bool> exclusive{false};  ///< an exclusive handler has not answered yet; its turns read it
+  MailQueue overtaking{};              ///< meanwhile: what runs although the inbox is held back
 
   TurnState turn{};
 
+  bool is_exclusive() const { return exclusive.load(std::memory_order_relaxed); }
+  /// What the next turn takes.
+  MailQueue& due() { return is_exclusive() ? overtaking : inbox; }
   /// Between two turns: nothing is lost if another worker gets this activity.
   bool is_over() {
-    return turn.has_answered_all() && inbox.empty() && !first_state && !turn.ending &&
+    return turn.has_answered_all() && inbox.empty() && !is_exclusive() && !first_state && !turn.ending &&
            stop_deadline == SteadyTime{} &&
            teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }

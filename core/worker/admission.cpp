@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/base/mutation.hpp"
+#include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/worker_engine.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -107,10 +108,22 @@ MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& 
   return dropped;
 }
 
+/// An exclusive handler waits, so only a probe is due. Releases the lock.
+void Admission::hold_back(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message) {
+  const bool is_probe = is_cycle_probe(message, *cell->worker_class());
+  auto& activity = *cell->activity();
+  (is_probe ? activity.overtaking : activity.inbox).push_back(shard->stock.take(message));
+  shard->note_mail(*cell);
+  if (is_probe && cell->state == CellState::idle) return engine_.queue(shard, cell);
+  shard.unlock();
+}
+
 /// Releases the lock.
 void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message,
                       EffectsLeft& left) {
   auto& inbox = cell->activity_from(shard->activities).inbox;
+  if (cell->activity()->is_exclusive()) [[unlikely]]
+    return hold_back(shard, cell, message);
   if (const auto* handler = inline_handler(*cell, message)) {
     if (const auto now = engine_.executor().now(); engine_.gate().may_run(now)) {
       cell->state = CellState::running;

@@ -37,6 +37,7 @@ class Admission {
   bool full(const WorkerCell& cell, const protocol::PostedMessage& message) const;
   bool may_wait(const WorkerCell& cell, Path path) const;
   MailQueue make_room(WorkerCell& cell, const protocol::PostedMessage& message) const;
+  void hold_back(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message);
   void admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message,
              EffectsLeft& left);
 

@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "core/api/trace_mark.hpp"
+#include "core/worker/cell_link.hpp"
+#include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/worker_engine.hpp"
 #include "core/worker/worker_hub.hpp"
 
@@ -52,14 +55,29 @@ void CellContext::call_raw(std::string_view to, std::string_view message, Bytes 
                            const CallOptions& options, std::function<void(Result<Bytes>)> then) {
   if (given_up()) return;
   const auto& given = options.trace ? options.trace : present_trace();
-  const TraceScope scope(given || !is_asked_to_freeze() ? given : Trace::start());
-  const auto call = [this, number = expect_answer(std::move(then))](WorkerEvents& node, std::string_view id,
-                                                                    std::string_view name, Bytes&& bytes,
-                                                                    const CallOptions& how) {
+  auto* exclusive = own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;
+  if (exclusive == nullptr || !exclusive->in_handler() || options.to.which() != To::Which::active) {
+    const TraceScope scope(given || !is_asked_to_freeze() ? given : Trace::start());
+    send_call(to, message, std::move(body), options, std::move(then));
+    return;
+  }
+  auto traced = options;  // the mark identifies the call in a cycle
+  traced.trace = with_new_mark(given);
+  const TraceScope scope(traced.trace);
+  exclusive->note_call(send_call(to, message, std::move(body), traced, std::move(then)), to, message,
+                       traced.trace);
+}
+
+std::uint64_t CellContext::send_call(std::string_view to, std::string_view message, Bytes&& body,
+                                     const CallOptions& options, std::function<void(Result<Bytes>)>&& then) {
+  const auto number = expect_answer(std::move(then));
+  const auto call = [this, number](WorkerEvents& node, std::string_view id, std::string_view name,
+                                   Bytes&& bytes, const CallOptions& how) {
     if (auto done = answer_to(number))
       node.call_from_worker(id, name, std::move(bytes), how, std::move(done));
   };
   send(call, to, message, std::move(body), options);
+  return number;
 }
 
 std::function<void(Result<Bytes>)> CellContext::answer_to(std::uint64_t continuation) const {
@@ -88,6 +106,32 @@ std::string CellContext::describe() const {
 CellContext::Own& CellContext::own() {
   if (!own_) own_ = std::make_unique<Own>();
   return *own_;
+}
+
+CellContext::Rare::~Rare() {
+  if (link) link->end();  // one that a destructor has made
+}
+
+CellContext::Rare& CellContext::rare() {
+  if (!own().rare) own().rare = std::make_unique<Rare>();
+  return *own().rare;
+}
+
+std::shared_ptr<processhub::detail::WorkerLink> CellContext::link() {
+  if (!rare().link) rare().link = std::make_shared<CellLink>(static_cast<WorkerCell&>(*this));
+  return rare().link;
+}
+
+ExclusiveHandlers& CellContext::exclusive_handlers() {
+  if (!rare().exclusive)
+    rare().exclusive = std::make_unique<ExclusiveHandlers>(static_cast<WorkerCell&>(*this));
+  return *rare().exclusive;
+}
+
+/// Each handle, operation and posted function shares the link.
+bool CellContext::has_callbacks() const {
+  return own_ && (!own_->timers.empty() || !own_->monitors.empty() ||
+                  (own_->rare && own_->rare->link.use_count() > 1));
 }
 
 TimerId CellContext::add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,

@@ -20,6 +20,8 @@
 
 namespace processhub::runtime {
 
+class ExclusiveHandlers;
+
 class CellContext : public WorkerContext {
  public:
   CellContext(SetupPtr setup, const protocol::effect::StartWorker& start);
@@ -54,6 +56,7 @@ class CellContext : public WorkerContext {
   void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
                   Bytes body) override;
   void forget_reminder(std::string_view name) override;
+  std::shared_ptr<processhub::detail::WorkerLink> link() override;
 
   // -- any thread
   WorkerEngine& engine() const { return *setup_->engine; }
@@ -94,7 +97,11 @@ class CellContext : public WorkerContext {
   void run_continuation(CallAnswered& answered);
   void run_monitor(const MonitorNews& news);
 
-  bool has_open_calls() const { return own_ && !own_->calls.empty(); }
+  bool has_open_call() const { return own_ && !own_->calls.empty(); }
+  bool has_open_call(std::uint64_t continuation) const { return own_ && own_->calls.contains(continuation); }
+  ExclusiveHandlers& exclusive_handlers();
+  /// Null: the object has never used other threads.
+  CellLink* existing_link() const { return own_ && own_->rare ? own_->rare->link.get() : nullptr; }
   /// While it waits to be moved, a worker takes only the messages that its own open calls have caused. Each
   /// of those calls carries a trace for that.
   bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
@@ -112,7 +119,8 @@ class CellContext : public WorkerContext {
     return setup_->altered && *setup_->altered ? **setup_->altered : *spec_->spec.kind;
   }
   virtual bool is_asked_to_freeze() const = 0;
-  bool has_timers_or_monitors() const { return own_ && !(own_->timers.empty() && own_->monitors.empty()); }
+  /// Timers, monitors, handles or operations.
+  bool has_callbacks() const;
   /// Timers, continuations and monitors end with the object.
   void drop_callbacks();
   SteadyTime steady_now() const;
@@ -131,6 +139,12 @@ class CellContext : public WorkerContext {
     Trace trace{};                                            ///< of the handler that made the call
     const std::string* message = running_code.place.message;  ///< as in Timer
   };
+  /// What even fewer have than Own.
+  struct Rare {
+    ~Rare();
+    std::shared_ptr<CellLink> link{};
+    std::unique_ptr<ExclusiveHandlers> exclusive;
+  };
   /// What few workers have.
   struct Own {
     std::map<TimerId, Timer> timers{};
@@ -139,11 +153,16 @@ class CellContext : public WorkerContext {
     std::uint64_t last_id = 0;
     std::shared_ptr<const TopicMessage> topic{};
     std::unique_ptr<HubAccess> hub{};
+    std::unique_ptr<Rare> rare{};
   };
 
   void unheard(const Error& error) override;
   EventPort& port() const;
   Own& own();
+  Rare& rare();
+  /// Returns the number of the continuation.
+  std::uint64_t send_call(std::string_view to, std::string_view message, Bytes&& body,
+                          const CallOptions& options, std::function<void(Result<Bytes>)>&& then);
   TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
                     std::function<void()> action);
   MonitorId add_monitor(std::function<void(const ChildNews&)> then);

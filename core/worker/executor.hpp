@@ -6,6 +6,7 @@
 #include <chrono>
 #include <compare>
 #include <cstdint>
+#include <functional>
 #include <utility>
 
 #include "core/base/clock.hpp"
@@ -25,6 +26,7 @@ enum OwnTimer : std::uint64_t {
   kStopCheck = 1ULL << 63,  ///< its shutdown_timeout has passed
   kIdleCheck,               ///< it may have been idle for passivate_after
   kStoreTimer,              ///< a reminder or a save is due; also while it is passivated
+  kExclusiveCheck,          ///< an exclusive handler may have waited long
 };
 
 struct WorkerTimer {
@@ -62,6 +64,9 @@ class WorkerExecutor : public WorkerClock {
   /// Calls WorkerEngine::on_timer() when the timer is due, unless it is disarmed first.
   virtual void arm(const WorkerTimer& timer) = 0;
   virtual void disarm(const WorkerTimer& timer) = 0;
+  /// Runs `work` later, where it may block, and then destroys it. False: there is no thread for it, and it is
+  /// destroyed at once.
+  virtual bool run_blocking(std::function<void()> work) = 0;
 
   // The rest concerns threads, and is optional.
 

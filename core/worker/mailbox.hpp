@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <utility>
 #include <variant>
@@ -44,16 +45,31 @@ struct MonitorNews {
   std::shared_ptr<const ChildNews> news{};
 };
 
+class CellLink;
+
+/// A function from another thread.
+struct Posted {
+  std::shared_ptr<CellLink> link{};  ///< of the object that it is for; null: any object of the cell
+  std::function<void()> action{};
+  bool by_handle = false;  ///< it counts towards the limit of WorkerHandle::post
+};
+
 /// What is not a message.
-using InnerWork = std::variant<TimerFired, CallAnswered, RoleChange, StateToMerge, MonitorNews>;
+using InnerWork = std::variant<TimerFired, CallAnswered, RoleChange, StateToMerge, MonitorNews, Posted>;
 
 struct MailItem {
-  std::variant<TimerFired, protocol::PostedMessage, CallAnswered, RoleChange, StateToMerge, MonitorNews>
+  std::variant<TimerFired, protocol::PostedMessage, CallAnswered, RoleChange, StateToMerge, MonitorNews,
+               Posted>
       work{};
   std::unique_ptr<MailItem> next{};
   const char* next_body = nullptr;  ///< to be prefetched with it, and never read
 
   bool is_message() const { return std::holds_alternative<protocol::PostedMessage>(work); }
+  /// It runs although an exclusive handler waits. Roles and merges keep their place among the messages.
+  bool overtakes() const {
+    return !is_message() && !std::holds_alternative<RoleChange>(work) &&
+           !std::holds_alternative<StateToMerge>(work);
+  }
 };
 
 /// What a message takes, in units of 64 bytes, which fit into a small number.
@@ -115,6 +131,22 @@ class MailQueue {
       if (!(*slot)->is_message()) return unlink(*slot, before);
     }
     return nullptr;
+  }
+  /// Walks only as far as the last item that is no message.
+  MailQueue take_overtaking() {
+    MailQueue taken;
+    MailItem* before = nullptr;
+    auto* slot = &head_;
+    for (auto left = size_ - messages_; left > 0;) {
+      left -= (*slot)->is_message() ? 0 : 1;
+      if ((*slot)->overtakes()) {
+        taken.push_back(unlink(*slot, before));
+      } else {
+        before = slot->get();
+        slot = &before->next;
+      }
+    }
+    return taken;
   }
   template <class Wanted>
   std::unique_ptr<MailItem> pop_message_if(Wanted wanted) {

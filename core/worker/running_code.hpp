@@ -6,9 +6,11 @@
 #include <utility>
 
 #include "core/protocol/wire/spec_record.hpp"
+#include "processhub/export.hpp"
 
 namespace processhub::runtime {
 
+class CellContext;
 class CrashSite;
 
 /// A kind of entry into a worker's code.
@@ -20,11 +22,14 @@ struct CodePlace {
 struct RunningCode {
   const CrashSite* site = nullptr;  ///< of the worker's node; null: no turn, or `crash_handler` is off
   const protocol::SpecRecord* child = nullptr;
+  CellContext* turn = nullptr;  ///< the worker whose turn this is; null in its blocking work
   CodePlace place{};
   const std::string* raw_message = nullptr;  ///< for a handler that takes messages of any name
 };
 
-inline constinit thread_local RunningCode running_code{};
+/// Exported, so that a program has only one: the test kit's library contains a second copy of this folder,
+/// and the order of linking decides whose functions the program calls.
+PROCESSHUB_API inline constinit thread_local RunningCode running_code{};
 /// This thread has a signal stack, and is watched for exit().
 inline constinit thread_local bool thread_is_prepared_for_crashes = false;
 

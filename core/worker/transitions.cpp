@@ -14,7 +14,7 @@ WorkerTable::Locked lock_shard_of(const WorkerCell& cell) {
 void load_batch(WorkerCell& cell) {
   auto& activity = *cell.activity();
   activity.large_batch = cell.engine().admission().half_full(activity.inbox);
-  activity.turn.load_batch(std::exchange(activity.inbox, {}));
+  activity.turn.load_batch(std::exchange(activity.due(), {}));
 }
 
 void begin_running(const WorkerTable::Locked& shard, WorkerCell& cell, const Runner& runner) {
@@ -26,6 +26,7 @@ void begin_running(const WorkerTable::Locked& shard, WorkerCell& cell, const Run
 /// The batch and the mailbox behind it. The worker has no runner afterwards.
 MailQueue take_all_mail(Activity& activity) {
   auto mail = activity.turn.unload_batch();
+  mail.append(std::exchange(activity.overtaking, {}));
   mail.append(std::exchange(activity.inbox, {}));
   activity.runner = nullptr;
   return mail;
@@ -70,7 +71,7 @@ bool claim_turn_to_end(WorkerCell& cell, const Runner& runner) {
 bool take_more_mail(WorkerCell& cell, MailQueue& used) {
   const auto shard = lock_shard_of(cell);
   // A cancelled freeze ends the hold, and the batch may still have the messages that were held back.
-  if (cell.activity()->inbox.empty() || cell.freeze.hold || cell.turn().messages() > 0) return false;
+  if (cell.activity()->due().empty() || cell.freeze.hold || cell.turn().messages() > 0) return false;
   shard->stock.put(used);
   load_batch(cell);
   shard->wake_waiting_senders();
@@ -85,15 +86,15 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   auto shard = lock_shard_of(*cell);
   PH_CHECK(cell->state == CellState::running);
   auto& activity = *cell->activity();
-  auto& inbox = activity.inbox;
+  auto& mail = activity.due();
   const Runner* runner = std::exchange(activity.runner, nullptr);
   activity.large_batch = false;
-  if (runner != nullptr) inbox.prepend(activity.turn.unload_batch());  // an inline turn has none
+  if (runner != nullptr) mail.prepend(activity.turn.unload_batch());  // an inline turn has none
   shard->stock.put(used);
   shard->wake_waiting_senders();
   // The order may have come since the turn checked.
   const bool freezes = cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());
-  const bool has_mail = cell->freeze.hold ? cell->takes_while_held(inbox) : !inbox.empty();
+  const bool has_mail = cell->freeze.hold ? cell->takes_while_held() : !mail.empty();
   const bool is_due = (durable != nullptr && durable->has_tasks()) ||
                       (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes));
   cell->state = is_due ? CellState::queued : CellState::idle;
@@ -102,6 +103,36 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   shard.unlock();
   if (runner != nullptr) return executor.schedule_again(cell, *runner);
   executor.schedule(cell);
+}
+
+// -- exclusive handlers
+
+void begin_exclusive(WorkerCell& cell) {
+  const auto shard = lock_shard_of(cell);
+  if (cell.gone()) return;  // its thread was given up
+  auto& activity = *cell.activity();
+  PH_CHECK(cell.state == CellState::running && !activity.is_exclusive());
+  activity.inbox.prepend(activity.turn.unload_batch());
+  activity.overtaking = activity.inbox.take_overtaking();
+  activity.exclusive = true;
+}
+
+void end_exclusive(const CellPtr& cell) {
+  auto shard = lock_shard_of(*cell);
+  if (cell->gone() || cell->engine().closing()) return;
+  auto& activity = *cell->activity();
+  activity.exclusive = false;
+  activity.inbox.prepend(std::exchange(activity.overtaking, {}));
+  if (cell->state == CellState::idle) cell->engine().queue(shard, cell);
+}
+
+std::unique_ptr<MailItem> take_held_call(WorkerCell& cell, const std::function<bool(const Trace&)>& wanted) {
+  const auto shard = lock_shard_of(cell);
+  auto call = cell.activity()->inbox.pop_message_if([&](const protocol::PostedMessage& message) {
+    return message.trace && wants_answer(message) && wanted(*message.trace);
+  });
+  shard->wake_waiting_senders();
+  return call;
 }
 
 // -- start and move
@@ -114,7 +145,9 @@ void mark_up(WorkerCell& cell) {
     cell.direct = !cell.stopping;
   }
   if (cell.passivation() != nullptr) mark_activated(cell);
-  cell.engine().notify(protocol::event::WorkerUp{cell.serial()});
+  const auto may_defer = cell.worker_class()->may_defer_moves;
+  cell.engine().notify(
+      protocol::event::WorkerUp{cell.serial(), may_defer != nullptr && may_defer(cell.worker())});
 }
 
 bool park_prepared(WorkerCell& cell) {

@@ -4,6 +4,8 @@
 //   queued -> running -> idle | queued | frozen | gone        idle, frozen -> queued
 #pragma once
 
+#include <functional>
+#include <memory>
 #include <string>
 #include <vector>
 
@@ -22,6 +24,15 @@ bool claim_turn_to_end(WorkerCell& cell, const Runner& runner);
 bool take_more_mail(WorkerCell& cell, MailQueue& used);
 /// Ends the turn. The worker is idle then, or scheduled again if something waits.
 void release_turn(const CellPtr& cell, MailQueue used);
+
+// -- exclusive handlers
+
+/// In a turn, before the handler runs: messages stay in the mailbox from now on.
+void begin_exclusive(WorkerCell& cell);
+/// Any thread.
+void end_exclusive(const CellPtr& cell);
+/// Takes the first call with such a trace out of the mailbox; null if there is none. Walks the mailbox.
+std::unique_ptr<MailItem> take_held_call(WorkerCell& cell, const std::function<bool(const Trace&)>& wanted);
 
 // -- start and move
 

@@ -3,6 +3,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/worker/cell_link.hpp"
+
 namespace processhub::runtime {
 
 void intrusive_ptr_add_ref(const WorkerCell* cell) { cell->owners_.fetch_add(1, std::memory_order_relaxed); }
@@ -40,8 +42,10 @@ void WorkerCell::leak_object() {
   leaked->next = all.exchange(leaked);
 }
 
-bool WorkerCell::takes_while_held(const MailQueue& queue) const {
-  return queue.has_inner() || (has_open_calls() && queue.has_message([this](const auto& message) {
+bool WorkerCell::takes_while_held() const {
+  const auto& queue = activity_->due();
+  if (activity_->is_exclusive()) return !queue.empty();
+  return queue.has_inner() || (has_open_call() && queue.has_message([this](const auto& message) {
            return is_caused_by_own_call(message);
          }));
 }
@@ -55,10 +59,17 @@ void WorkerCell::construct() {
 
 bool WorkerCell::free_to_freeze() {
   if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
-  if (expects_answers() || merges_waiting.load() > 0) return false;
-  // The stop that follows waits for the store.
-  if (durable_ && freeze.how == Freeze::without_state) return !durable_->has_unanswered_calls();
-  return !turn().owes_answers();
+  // The stop that follows a freeze without state waits for the store.
+  const auto owes_answers = [this] {
+    return durable_ && freeze.how == Freeze::without_state ? durable_->has_unanswered_calls()
+                                                           : turn().owes_answers();
+  };
+  const bool free =
+      !expects_answers() && merges_waiting.load() == 0 && !activity_->is_exclusive() && !owes_answers();
+  auto* link = existing_link();
+  if (link == nullptr) return free;
+  link->set_closed_for_freeze(free && is_asked_to_freeze());
+  return free && !link->has_posts();
 }
 
 bool WorkerCell::free_to_passivate() {
@@ -67,8 +78,8 @@ bool WorkerCell::free_to_passivate() {
 
 std::unique_ptr<MailItem> WorkerCell::next_item() {
   return turn().next_item(given_up_, [this](MailQueue& batch) {
-    if (!freeze.hold.load(std::memory_order_relaxed)) return batch.pop_front();
-    if (batch.has_inner() || !has_open_calls()) return batch.pop_inner();
+    if (!freeze.hold.load(std::memory_order_relaxed) || activity_->is_exclusive()) return batch.pop_front();
+    if (batch.has_inner() || !has_open_call()) return batch.pop_inner();
     return batch.pop_message_if([this](const auto& message) { return is_caused_by_own_call(message); });
   });
 }

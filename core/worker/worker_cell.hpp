@@ -25,10 +25,13 @@ enum class CellState : std::uint8_t {
 
 /// What the core asked for, until it is done or cancelled.
 enum class Freeze : std::uint8_t { no, with_state, without_state };
+/// When the worker's may_move() is called.
+enum class MoveQuestion : std::uint8_t { none, now, before_the_freeze };
 struct FreezeOrder {
   std::atomic<Freeze> how{Freeze::no};
   std::atomic<bool> hold{false};  ///< takes no messages while it waits to be frozen
   std::atomic<bool> was_cancelled{false};
+  std::atomic<MoveQuestion> question{MoveQuestion::none};
 };
 
 /// How far its start has come.
@@ -71,12 +74,12 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   void construct();
   /// The object is never destroyed, and keeps this cell as its context.
   void leak_object();
-  /// It expects no answer and owes none.
+  /// It expects no answer, owes none, and no posted function waits. From then on a freeze refuses new ones.
   bool free_to_freeze();
   /// Nothing but its state would be lost with its object.
   bool free_to_passivate();
-  /// While it holds back messages for a freeze: the queue has an item that it takes all the same.
-  bool takes_while_held(const MailQueue& queue) const;
+  /// While it holds back messages for a freeze: an item waits that it takes all the same.
+  bool takes_while_held() const;
   const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
   void end_with(protocol::WorkerExit exit, std::string why);
   /// Of a worker that is stopping.
@@ -100,7 +103,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
     return *activity_;
   }
   /// An idle worker returns its activity, if that is over.
-  void rest(ActivityStock& stock) {
+  [[gnu::always_inline]] void rest(ActivityStock& stock) {
     if (activity_->is_over()) stock.put(std::move(activity_));
   }
   void stop_for(StopReason reason) {
@@ -129,6 +132,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool is_asked_to_freeze() const override {
     return freeze.how.load(std::memory_order_relaxed) != Freeze::no;
   }
+  bool holds_messages_back() const override { return activity_ && activity_->is_exclusive(); }
   /// By finish() or stop_self(). In on_stop it has been decided how the activation ends.
   bool may_end() const { return !follows() && !(durable_ && durable_->closed()); }
 

@@ -108,6 +108,10 @@ void WorkerContext::remind_raw(std::string_view, std::chrono::system_clock::time
 
 void WorkerContext::forget_reminder(std::string_view) {}
 
+std::shared_ptr<detail::WorkerLink> WorkerContext::link() {
+  throw std::logic_error("processhub: this context has no other threads");
+}
+
 HubAccess& WorkerContext::hub() { throw std::logic_error("processhub: this context has no hub"); }
 
 }  // namespace processhub

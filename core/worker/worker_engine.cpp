@@ -13,8 +13,9 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
                            std::unique_ptr<WorkerExecutor> executor)
     : options_(std::move(options)),
       hub_id_(config.hub_id),
-      limits_{config.max_state, config.max_message_size, std::max(1U, config.turn_batch), config.inline_limit,
-              config.shutdown_timeout},
+      limits_{config.max_state,        config.max_message_size, std::max(1U, config.turn_batch),
+              config.inline_limit,     config.shutdown_timeout, config.mailbox_limit,
+              config.blocking_threads, config.blocking_queue},
       executor_(std::move(executor)),
       port_(events),
       admission_(*this, config) {}
@@ -119,7 +120,16 @@ void WorkerEngine::freeze(const protocol::effect::FreezeWorker& order) {
   auto& cell = **found;
   cell.freeze.how = order.save ? Freeze::with_state : Freeze::without_state;
   cell.freeze.hold = order.hold;
+  cell.freeze.question = order.may_defer ? MoveQuestion::before_the_freeze : MoveQuestion::none;
   if (cell.state == CellState::idle) queue(shard, *found);
+}
+
+void WorkerEngine::ask_to_move(std::uint64_t serial) {
+  auto shard = table_.lock(serial);
+  const auto* found = shard->find(serial);
+  if (found == nullptr || (*found)->freeze.how != Freeze::no) return;
+  (*found)->freeze.question = MoveQuestion::now;
+  if ((*found)->state == CellState::idle) queue(shard, *found);
 }
 
 void WorkerEngine::cancel_freeze(std::uint64_t serial) {
@@ -156,12 +166,19 @@ void WorkerEngine::close_gates() {
 
 // -- what is no message
 
-void WorkerEngine::enqueue(const CellPtr& cell, InnerWork work) {
+bool WorkerEngine::enqueue(const CellPtr& cell, InnerWork&& work) {
   auto shard = table_.lock(cell->serial());
-  if (cell->gone() || closing()) return;
+  if (cell->gone() || closing()) return false;
+  enqueue(shard, cell, std::move(work));
+  return true;
+}
+
+void WorkerEngine::enqueue(WorkerTable::Locked& shard, const CellPtr& cell, InnerWork&& work) {
   auto item = shard->stock.take();
   std::visit([&](auto& one) { item->work = std::move(one); }, work);
-  cell->activity_from(shard->activities).inbox.push_back(std::move(item));
+  auto& activity = cell->activity_from(shard->activities);
+  (activity.is_exclusive() && item->overtakes() ? activity.overtaking : activity.inbox)
+      .push_back(std::move(item));
   if (cell->state == CellState::idle) queue(shard, cell);
 }
 

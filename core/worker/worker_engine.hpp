@@ -39,6 +39,9 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     std::uint32_t turn_batch = 1;
     Duration inline_limit{};
     Duration shutdown_timeout{};
+    std::uint32_t mailbox_limit = 0;
+    std::uint32_t blocking_threads = 0;
+    std::uint32_t blocking_queue = 0;
   };
 
   WorkerEngine(const HubConfig& config, Options options, WorkerEvents& events,
@@ -50,6 +53,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void set_role(const protocol::effect::SetRole& change);
   void freeze(const protocol::effect::FreezeWorker& order);
   void cancel_freeze(std::uint64_t serial);
+  void ask_to_move(std::uint64_t serial);
   void resume(const protocol::effect::ResumeWorker& resume);
   void merge(const protocol::effect::MergeState& merge);
   /// False, and the message is untouched: the worker is frozen or has ended.
@@ -106,7 +110,12 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     shard.unlock();
     executor_->schedule(std::move(cell));
   }
-  void enqueue(const CellPtr& cell, InnerWork work);
+  /// False, and `work` is untouched: the worker has ended.
+  bool enqueue(const CellPtr& cell, InnerWork&& work);
+  /// The same with the shard locked; it releases the lock if it schedules a turn.
+  void enqueue(WorkerTable::Locked& shard, const CellPtr& cell, InnerWork&& work);
+  /// Of all workers: the blocking functions that run or wait.
+  std::atomic<std::uint64_t>& blocking_jobs() { return blocking_jobs_; }
   void notify(protocol::Event&& event) {
     port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });
   }
@@ -136,6 +145,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   Admission admission_;
   HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
   std::atomic<bool> closing_{false};
+  std::atomic<std::uint64_t> blocking_jobs_{0};
   std::atomic<std::thread::id> loop_thread_{};
 };
 

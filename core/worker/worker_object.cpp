@@ -8,6 +8,7 @@
 
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
+#include "core/worker/cell_link.hpp"
 #include "core/worker/worker_engine.hpp"
 
 namespace processhub {
@@ -155,7 +156,7 @@ void WorkerObject::save_record() {
   durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
   const auto reminder = durable_->reminders().next();
-  if (!reminder) return;
+  if (!reminder || holds_messages_back()) return;
   using std::chrono::microseconds;
   constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
   wake_by(steady_now() +
@@ -179,7 +180,7 @@ void WorkerObject::disarm_store_timer() {
 
 bool WorkerObject::run_reminders(const DurableReminders::Handle& handle) {
   disarm_store_timer();
-  return durable_->reminders().run_due(wall_clock(), handle);
+  return durable_->reminders().run_due(wall_clock(), handle, [this] { return holds_messages_back(); });
 }
 
 void WorkerObject::destroy() {
@@ -203,6 +204,15 @@ void WorkerObject::passivate(Bytes state) {
 
 void WorkerObject::drop_object() {
   const InPlace destroying({protocol::kInDestructor, nullptr});
+  if (auto* link = existing_link(); link != nullptr && link->end()) {
+    engine().report(protocol::LogLevel::info,
+                    describe() +
+                        " has ended; its object is destroyed when its blocking functions and the "
+                        "awaitables of other libraries have returned");
+    const auto kept = link->shared_from_this();
+    drop_callbacks();
+    return kept->keep(std::move(worker_));
+  }
   if (worker_) end_tasks(*worker_);
   worker_.reset();
   drop_callbacks();

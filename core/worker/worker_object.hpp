@@ -55,6 +55,8 @@ class WorkerObject : public CellContext {
   void passivate(Bytes state);
   /// Destroys the object, with its timers and continuations.
   void destroy();
+  /// Destroys an earlier object that was pinned when it ended; see CellLink.
+  static void destroy_late(std::unique_ptr<Worker> object) { end_tasks(*object); }
 
   /// A move has waited in vain: the next one does not wait for the coroutines that are spawned by now.
   void stop_awaiting_spawned();
@@ -74,14 +76,13 @@ class WorkerObject : public CellContext {
   void note_crash(const std::string& why) { durable_->on_crash(wall_clock(), why); }
 
  protected:
+  virtual bool holds_messages_back() const = 0;
   std::unique_ptr<Worker> release_object() { return std::move(worker_); }
   bool expects_answers() const {
-    return has_open_calls() || (tasks() != nullptr && !tasks()->only_background());
+    return has_open_call() || (tasks() != nullptr && !tasks()->only_background());
   }
-  /// A timer, a monitor or a coroutine would be lost with the object.
-  bool has_background_work() const {
-    return has_timers_or_monitors() || (tasks() != nullptr && tasks()->size() != 0);
-  }
+  /// A timer, a monitor, a handle or a coroutine would be lost with the object.
+  bool has_background_work() const { return has_callbacks() || (tasks() != nullptr && tasks()->size() != 0); }
 
  private:
   processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }

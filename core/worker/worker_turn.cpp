@@ -1,10 +1,13 @@
 #include "core/worker/worker_turn.hpp"
 
+#include <functional>
 #include <optional>
 #include <utility>
 
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
+#include "core/worker/cell_link.hpp"
+#include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/transitions.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"
@@ -15,7 +18,7 @@ thread_local int depth_of_turns = 0;
 }  // namespace
 
 namespace detail {
-bool inside_worker() { return depth_of_turns > 0; }
+bool inside_worker() { return runtime::running_code.turn != nullptr; }
 }  // namespace detail
 
 namespace runtime {
@@ -29,8 +32,8 @@ constexpr std::uint32_t kLookAtClockEvery =
 /// Turns nest: an inline handler may run inside another worker's turn.
 class TurnScope {
  public:
-  TurnScope(WorkerEngine& engine, const WorkerCell& cell)
-      : outer_(std::exchange(running_code, {engine.options().crash_site.get(), &cell.spec_record()})) {
+  TurnScope(WorkerEngine& engine, WorkerCell& cell)
+      : outer_(std::exchange(running_code, {engine.options().crash_site.get(), &cell.spec_record(), &cell})) {
     ++depth_of_turns;
     if (running_code.site != nullptr && !thread_is_prepared_for_crashes) [[unlikely]]
       engine.executor().prepare_thread();
@@ -170,6 +173,7 @@ WorkerTurn::Step WorkerTurn::run_batch() {
 bool WorkerTurn::run_item(MailItem& item) {
   const auto* fired = std::get_if<TimerFired>(&item.work);
   if (fired != nullptr && fired->id == kStoreTimer) return run_reminders();
+  if (fired != nullptr && fired->id == kExclusiveCheck) return cell_->exclusive_handlers().check(), true;
   if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;
@@ -192,6 +196,8 @@ bool WorkerTurn::run_item(MailItem& item) {
   }
   if (const auto* news = std::get_if<MonitorNews>(&item.work))
     return guarded({"a monitor"}, [&] { cell_->run_monitor(*news); });
+  if (auto* posted = std::get_if<Posted>(&item.work))
+    return guarded({"a posted function"}, [&] { CellLink::run(*posted); });
   return guarded({"a timer"}, [&] { cell_->run_timer(fired->id); });
 }
 
@@ -213,16 +219,29 @@ void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
                    cell_->describe() + " handles " + message.message + ", trace " + message.trace->str());
 }
 
+/// False: the message is a probe, or nobody takes it, and it has been dealt with.
+bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
+  if (is_cycle_probe(message, *cell_->worker_class())) {
+    if (cell_->activity()->is_exclusive()) cell_->exclusive_handlers().on_probe(message.body);
+    return false;
+  }
+  if (cell_->worker_class()->raw != nullptr) return true;
+  engine_.discard(*cell_, message,
+                  {ErrorCode::no_such_message,
+                   cell_->describe() + " has no handler for '" + shortened(message.message) + "'; it has: " +
+                       listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name))});
+  return false;
+}
+
 /// In user code. `known`: the handler, if the caller has looked it up.
 bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
-  const HandlerFn invoke = handler ? handler->invoke : cell_->worker_class()->raw;
-  if (!invoke) {
-    engine_.discard(*cell_, message,
-                    {ErrorCode::no_such_message,
-                     cell_->describe() + " has no handler for '" + shortened(message.message) + "'"});
-    return true;
-  }
+  if (handler == nullptr && !is_for_raw_handler(message)) return true;
+  const auto invoke = [&](Worker& worker, Delivery& delivery) {
+    if (handler == nullptr) return cell_->worker_class()->raw(worker, delivery);
+    if (!handler->exclusive) return handler->invoke(worker, delivery);
+    cell_->exclusive_handlers().run(*handler, message, delivery);
+  };
   note_handled(message);
   auto* const durable = cell_->durable();
   const bool reads = handler != nullptr && handler->reads;

@@ -58,6 +58,7 @@ class WorkerTurn {
   TurnEnd run_steps();
   Step start_worker();
   Step begin_worker();
+  std::optional<bool> may_move();
   TurnEnd freeze();
   TurnEnd passivate();
   Step activate();
@@ -71,6 +72,7 @@ class WorkerTurn {
   template <class F>
   bool handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke);
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
+  bool is_for_raw_handler(protocol::PostedMessage& message);
   void note_handled(const protocol::PostedMessage& message);
   void judge_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;

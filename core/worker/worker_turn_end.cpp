@@ -58,6 +58,13 @@ TurnEnd WorkerTurn::finish_turn() {
     return end_activation(*ending, ending->exit != protocol::WorkerExit::crashed);
   }
   if (stopping) return end_activation({protocol::WorkerExit::stopped, {}}, true);
+  if (auto asked = MoveQuestion::now;
+      cell_->freeze.question.load(std::memory_order_relaxed) == asked &&
+      cell_->freeze.question.compare_exchange_strong(asked, MoveQuestion::none)) {
+    const auto consents = may_move();
+    if (!consents) return come_back_late();
+    engine_.notify(protocol::event::MoveConsent{cell_->serial(), *consents});
+  }
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return freeze();
   if (take_passivation_order(*cell_) && items_ == 0 && cell_->free_to_passivate()) return passivate();
@@ -65,11 +72,25 @@ TurnEnd WorkerTurn::finish_turn() {
   return TurnEnd::again;
 }
 
+/// Nothing: the thread was given up. A worker that is passivated, or throws, does not defer.
+std::optional<bool> WorkerTurn::may_move() {
+  bool consents = true;
+  if (!cell_->constructed()) return consents;
+  const auto step = user_code("may_move", [&] { consents = cell_->worker().may_move(); });
+  if (step == Step::crashed)
+    engine_.report(protocol::LogLevel::warn, cell_->describe() + ": may_move threw: " + why_);
+  return step == Step::given_up ? std::nullopt : std::optional(consents);
+}
+
 /// What save_state throws is no crash: the worker goes on.
 TurnEnd WorkerTurn::freeze() {
+  // It has handled messages since it consented.
+  const auto consents = cell_->freeze.question == MoveQuestion::before_the_freeze ? may_move() : true;
+  if (!consents) return come_back_late();
   const auto* save = &cell_->worker_class()->save;
   protocol::event::WorkerFrozen frozen{cell_->serial(), true, false, false, {}, {}, {}};
-  const bool wanted = begin_saving(*cell_);
+  if (!*consents) frozen = {.serial = cell_->serial(), .why = "its may_move() is false", .deferred = true};
+  const bool wanted = begin_saving(*cell_) && *consents;
   if (wanted && cell_->passivated()) {
     frozen.state = *cell_->passivation()->state;
     frozen.has_state = frozen.frozen = true;

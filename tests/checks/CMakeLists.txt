@@ -59,19 +59,9 @@ set_tests_properties(
   PROPERTIES LABELS checks TIMEOUT 60)
 
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
-function(ph_compiler_says mistake text)
-  add_test(NAME checks/compiler_says_${mistake}
-    COMMAND "${CMAKE_CXX_COMPILER}" -std=c++20 -DMSGPACK_NO_BOOST "-I${include_root}" -fsyntax-only -D${mistake}
-      "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.cpp")
-  set_tests_properties(checks/compiler_says_${mistake} PROPERTIES LABELS checks TIMEOUT 60 PASS_REGULAR_EXPRESSION "${text}")
-endfunction()
-ph_compiler_says(STATE_IS_PRIVATE "state.. and save_state.. of a worker class must be public")
-ph_compiler_says(FIELDS_FORGOTTEN "a type that is sent .T. needs PROCESSHUB_FIELDS")
-ph_compiler_says(FIELD_IS_UNKNOWN "a type that is sent .T. needs PROCESSHUB_FIELDS")
-ph_compiler_says(FIELD_IS_POINTER "a field is a pointer, which means nothing to another process")
-ph_compiler_says(FIELD_IS_REFERENCE "A reference has none, and means nothing to another process")
-ph_compiler_says(ENUM_HAS_NO_TYPE "an enum that is sent needs a type")
-ph_compiler_says(RENAMED_TO_NOTHING "ph_renamed: `is` must be the name of a field")
+add_test(NAME checks/compile_errors_name_their_cause
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
+set_tests_properties(checks/compile_errors_name_their_cause PROPERTIES LABELS checks TIMEOUT 600)
 
 function(ph_linker_says flag text)
   string(MAKE_C_IDENTIFIER "${flag}" name)
@@ -87,6 +77,11 @@ if(NOT PROCESSHUB_SANITIZE)
 endif()
 
 file(GLOB_RECURSE headers CONFIGURE_DEPENDS RELATIVE "${include_root}" "${include_root}/processhub/*.hpp")
+find_path(ph_protobuf_header_dir google/protobuf/message.h)
+mark_as_advanced(ph_protobuf_header_dir)
+if(NOT ph_protobuf_header_dir)
+  list(REMOVE_ITEM headers processhub/protobuf.hpp)
+endif()
 set(units "")
 foreach(header IN LISTS headers)
   string(MAKE_C_IDENTIFIER "${header}" unit)

@@ -1,55 +1,125 @@
-// Slips in a worker class that the compiler tells of in one clear line; each is a test of its own.
-#include <processhub/processhub.hpp>
-
+// Common mistakes in a worker class, each behind a macro. mistakes.py checks what the compiler says about
+// them.
+#include <processhub/message.hpp>
+#include <processhub/worker.hpp>
 #include <vector>
+
+#ifdef FIELD_IS_JSON
+#include <nlohmann/json.hpp>
+#elif defined(FIELD_IS_UUID)
+#include <boost/uuid/uuid.hpp>
+#endif
 
 namespace mistakes {
 
 struct Part {
   int value = 0;
 };
+struct Money {
+  explicit Money(int amount) : cents(amount) {}
+  int cents;
+  PROCESSHUB_FIELDS(cents)
+};
 enum Colour { red, green };
+struct Bank {};
+
+}  // namespace mistakes
+
+#ifdef CODEC_IS_HALF
+template <>
+struct processhub::Codec<mistakes::Part> {
+  static int encode(const mistakes::Part& part) { return part.value; }
+};
+#endif
+
+namespace mistakes {
 
 struct Count {
   int value = 0;
 #ifdef FIELD_IS_POINTER
   int* other = nullptr;
-  PROCESSHUB_FIELDS(value, other)
 #elif defined(FIELD_IS_REFERENCE)
   int& other;
-  PROCESSHUB_FIELDS(value, other)
-#elif defined(FIELD_IS_UNKNOWN)
-  std::vector<Part> parts{};
-  PROCESSHUB_FIELDS(value, parts)
+#elif defined(FIELD_IS_UNKNOWN) || defined(CODEC_IS_HALF)
+  std::vector<Part> other{};
+#elif defined(FIELD_IS_JSON)
+  nlohmann::json other{};
+#elif defined(FIELD_IS_UUID)
+  boost::uuids::uuid other{};
+#elif defined(FIELD_HAS_NO_DEFAULT)
+  Money other;
+#elif defined(ELEMENT_HAS_NO_DEFAULT)
+  std::vector<Money> other{};
 #elif defined(ENUM_HAS_NO_TYPE)
-  Colour colour{};
-  PROCESSHUB_FIELDS(value, colour)
-#elif defined(RENAMED_TO_NOTHING)
-  static constexpr processhub::Renamed ph_renamed[] = {{.was = "old", .is = "valeu"}};
-  PROCESSHUB_FIELDS(value)
+  Colour other{};
 #else
+  int other = 0;
+#endif
+#ifdef RENAMED_TO_NOTHING
+  static constexpr processhub::Renamed ph_renamed[] = {{.was = "old", .is = "valeu"}};
+#endif
 #ifndef FIELDS_FORGOTTEN
-  PROCESSHUB_FIELDS(value)
+  PROCESSHUB_FIELDS(value, other)
 #endif
-#endif
+};
+
+struct Get {
+  using ph_answer = long;
+  PROCESSHUB_FIELDS()
 };
 
 class Counter : public processhub::Worker {
  public:
-  static void handlers(processhub::Handlers<Counter>& h) { h.on<&Counter::add>(); }
+#ifdef ARGS_FORGOTTEN
+  explicit Counter(const Count& first) : total_(first.value) {}
+#elif defined(FACTORY_FORGOTTEN)
+  using Args = Count;
+  Counter(const Args&, Bank&) {}
+#elif defined(ARGS_HAVE_NO_DEFAULT)
+  using Args = Money;
+  explicit Counter(const Args&) {}
+#endif
+  static void handlers(processhub::Handlers<Counter>& h) { h.on<&Counter::get>().on<&Counter::add>(); }
 #ifdef STATE_IS_PRIVATE
  private:
 #endif
-  Count& state() { return count_; }
+  long& state() { return total_; }
 
  private:
+#ifdef MESSAGE_HAS_NO_DEFAULT
+  void add(const Money&) {}
+#elif defined(HANDLER_HAS_TWO_MESSAGES)
+  void add(const Count&, const Count&) {}
+#else
   Count add(const Count& m) {
-    count_.value += m.value;
-    return count_;
+    total_ += m.value;
+    return m;
   }
-  Count count_{};
+#endif
+#ifdef HANDLER_IS_OVERLOADED
+  void add(const Get&) {}
+#endif
+#ifdef HANDLER_ANSWERS_OTHERWISE
+  double get(const Get&) { return 0; }
+#else
+  long get(const Get&) {
+#ifdef CALLER_ASKS_OTHERWISE
+    ctx().call<double>("other", Get{});
+#elif defined(ANSWER_IS_UNKNOWN)
+    ctx().call("other", Count{});
+#endif
+    return total_;
+  }
+#endif
+  long total_ = 0;
 };
 
-void add_to(processhub::WorkerTypes& types) { types.add<Counter>("counter"); }
+void add_to(processhub::WorkerTypes& types) {
+#ifdef FACTORY_RETURNS_A_VALUE
+  types.add<Counter>("counter", [] { return Counter(); });
+#else
+  types.add<Counter>("counter");
+#endif
+}
 
 }  // namespace mistakes

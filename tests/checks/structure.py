@@ -62,7 +62,11 @@ LAYERS = [
 THIRD_PARTY = [
     (r'boost/pool/', ['core/base/pooled_memory'], 'Boost.Pool only in pooled_memory.hpp'),
     (r'boost/smart_ptr/', ['core/base/counted'], 'Boost.SmartPtr only in counted.hpp'),
-    (r'boost/(?!pool/|smart_ptr/)', ['core/config/', 'tools/'], 'Boost only in core/config and tools'),
+    (r'boost/(asio|beast)', [INTERFACE + 'asio.hpp', 'examples/devices/'],
+     'Asio and Beast only in the optional asio.hpp and its example'),
+    (r'google/protobuf/', [INTERFACE + 'protobuf.hpp'], 'protobuf only in the optional protobuf.hpp'),
+    (r'boost/(?!pool/|smart_ptr/|asio|beast)', ['core/config/', 'tools/'],
+     'Boost only in core/config and tools'),
     (r'zmq(_addon)?\.hp?p?$', ['transport/zmq/', 'tools/hub-bench/', 'tools/peers/'],
      'ZeroMQ only in transport/zmq, tools/hub-bench and tools/peers'),
     (r'sqlite3\.h$', ['core/store/sqlite/', 'tools/hub-bench/'],

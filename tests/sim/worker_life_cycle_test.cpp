@@ -50,7 +50,8 @@ class Transcript final : public WorkerEvents {
     if (holds_alternative<WorkerUp>(event)) add("up");
     if (holds_alternative<WorkerPrepared>(event)) add("prepared");
     if (const auto* frozen = get_if<WorkerFrozen>(&event))
-      add("frozen " + frozen->state + names_of(frozen->leftovers));
+      add(frozen->deferred ? "deferred" : "frozen " + frozen->state + names_of(frozen->leftovers));
+    if (const auto* consent = get_if<MoveConsent>(&event)) add(consent->given ? "may move" : "defers");
     if (const auto* down = get_if<WorkerDown>(&event))
       add((down->exit == protocol::WorkerExit::crashed ? "crashed" : "down") + names_of(down->leftovers));
   }
@@ -82,6 +83,7 @@ class Recorder final : public Worker {
  public:
   static void handlers(Handlers<Recorder>& h) { h.on_raw<&Recorder::handle>(); }
   void on_stop(StopReason reason) override { note("on_stop " + std::string(to_string(reason))); }
+  bool may_move() const override { return !seen_.ends_with("busy"); }
   Bytes save_state() const { return seen_; }
   void load_state(std::string_view state) { seen_ = state; }
 
@@ -216,6 +218,22 @@ void moves_with_its_state() {
 }
 
 template <class Driver>
+void defers_a_move_after_its_consent() {
+  Node<Driver> node;
+  node.start();
+  node.engine->ask_to_move(1);
+  node.expect({"may move"});
+  node.post("busy", 1);
+  node.expect({"1: busy"});
+  node.engine->freeze({.serial = 1, .may_defer = true});
+  node.expect({"deferred"});
+  node.engine->ask_to_move(1);
+  node.expect({"defers"});
+  node.engine->freeze({.serial = 1});
+  node.expect({"frozen busy"});
+}
+
+template <class Driver>
 void passivates_and_keeps_its_state() {
   Node<Driver> node;
   node.start({.state = std::make_shared<const Bytes>("x")}, {.passivate_after = 10ms});
@@ -243,6 +261,7 @@ void run_suite() {
   SUBCASE("order, timers, calls and a stop") { handles_in_order_and_stops<Driver>(); }
   SUBCASE("a crash") { crashes_and_returns_its_mail<Driver>(); }
   SUBCASE("a move") { moves_with_its_state<Driver>(); }
+  SUBCASE("a deferred move") { defers_a_move_after_its_consent<Driver>(); }
   SUBCASE("passivation") { passivates_and_keeps_its_state<Driver>(); }
   SUBCASE("mailbox_bytes") { limits_its_mailbox<Driver>(); }
 }

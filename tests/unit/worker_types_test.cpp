@@ -129,4 +129,33 @@ TEST_CASE("doubts: no handlers(), and two messages of one name") {
   CHECK(doubts[1].find("other::Add") != std::string::npos);
 }
 
+namespace {
+
+struct Limit {
+  int most = 1;
+  PROCESSHUB_FIELDS(most)
+};
+struct Payer : processhub::Worker {
+  Payer(int& account, int limit) : bank(account), most(limit) {}
+  static void handlers(processhub::Handlers<Payer>&) {}
+  int& bank;
+  int most;
+};
+
+}  // namespace
+
+TEST_CASE("worker types: a factory gets the child's args, and may own what cannot be copied") {
+  processhub::WorkerTypes types;
+  types.add<Payer>("payer", [bank = std::make_unique<int>(7)](const Limit& limit) {
+    return std::make_unique<Payer>(*bank, limit.most);
+  });
+  const auto type = types.find("payer");
+  const auto payer = type->make(processhub::encode(Limit{5}));
+  CHECK(static_cast<Payer&>(*payer).bank == 7);
+  CHECK(static_cast<Payer&>(*payer).most == 5);
+  CHECK(static_cast<Payer&>(*type->make({})).most == 1);
+  CHECK_FALSE(type->check_args(processhub::encode(std::string("much"))));
+  CHECK_FALSE(type->may_defer_moves(*payer));
+}
+
 }  // namespace worker_types_test

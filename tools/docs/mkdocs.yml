@@ -45,6 +45,7 @@ nav:
       - operations/install.md
       - For programmers:
           - guide/writing-a-worker.md
+          - guide/dependencies-and-io.md
           - guide/embedding.md
           - guide/durable-children.md
           - guide/changing-messages.md

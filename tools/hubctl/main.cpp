@@ -66,7 +66,8 @@ void complain_of(const Json& answer, bool json) {
   std::string line;
   bool any = false;
   for (; std::getline(in, line); any = true) complain("", line);
-  if (!any) complain(text_field(answer, "code"), text_field(answer, "error"));
+  const auto reason = answer.contains("reason") ? text_field(answer, "reason") + ": " : "";
+  if (!any) complain(text_field(answer, "code"), reason + text_field(answer, "error"));
 }
 
 int show(const Json& answer, bool said_no, const Command& command, const Verb& verb) {

@@ -192,7 +192,7 @@ Result<void> verify(const NodeConfig& config, const config::Places& places) {
   return {};
 }
 
-Result<void> rehearse(const NodeConfig& config, const config::Places& places) {
+Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config::Places& places) {
   if (auto ok = verify(config, places); !ok) return as_mistake(ok.error());
   const auto loaded = prepare(config, places);
   if (!loaded) return as_mistake(loaded.error());
@@ -203,7 +203,8 @@ Result<void> rehearse(const NodeConfig& config, const config::Places& places) {
   }
   if (auto ok = check_ports(config); !ok) return of_node(places, ok.error());
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
-  return check_stores(config, places);
+  if (auto ok = check_stores(config, places); !ok) return ok.error();
+  return loaded->types.doubts();
 }
 
 Result<std::string> compare(const NodeConfig& config, const std::string& address) {

@@ -15,7 +15,8 @@ Result<void> verify(const NodeConfig& config, const config::Places& places);
 /// The same, and whether hubs can listen on these addresses of this machine: each does for a moment, on a
 /// free port and with nothing that a cluster would notice. Their stores are read, and not changed. A mistake
 /// is `invalid`; a store that is away is none.
-Result<void> rehearse(const NodeConfig& config, const config::Places& places);
+/// Returns what a start would warn of in the plugins' worker types.
+Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config::Places& places);
 /// What is allowed, and probably not meant. A line for each.
 std::vector<std::string> warnings_about(const NodeConfig& config, const char* const* environment);
 /// A line for each. They are no mistakes: the node may be running.

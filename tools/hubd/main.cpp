@@ -99,11 +99,13 @@ int run(const NodeConfig& config, const config::Places& places, hubd::Signals& s
 }
 
 int check(const NodeConfig& config, const config::Places& places, const std::string& cluster) {
-  if (auto usable = hubd::rehearse(config, places); !usable) return complain(usable.error());
+  const auto doubts = hubd::rehearse(config, places);
+  if (!doubts) return complain(doubts.error());
   const auto same = cluster.empty() ? Result(std::string()) : hubd::compare(config, cluster);
   if (!same) return complain(same.error());
   for (const auto& line : hubd::warnings_about(config, environ))
     std::fprintf(stderr, "hubd: %s\n", line.c_str());
+  for (const auto& line : *doubts) std::fprintf(stderr, "hubd: %s\n", line.c_str());
   for (const auto& line : hubd::ports_in_use(config)) std::fprintf(stderr, "hubd: %s\n", line.c_str());
   std::puts("no mistake was found");
   if (!same->empty()) std::puts(same->c_str());

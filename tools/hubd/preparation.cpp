@@ -3,6 +3,7 @@
 #include <filesystem>
 
 #include "core/base/text/strings.hpp"
+#include "core/config/plugin_options.hpp"
 #include "core/runtime/operate/plugin_loader.hpp"
 #include "processhub/plugin.hpp"
 
@@ -10,8 +11,9 @@ namespace processhub::hubd {
 namespace {
 
 Result<void> load_plugins(const NodeConfig& config, Loaded& loaded) {
-  PluginRegistry registry{loaded.types, loaded.strategies, loaded.hooks};
   for (const auto& path : config.plugins) {
+    PluginRegistry registry{loaded.types, loaded.strategies, loaded.hooks,
+                            config::options_of_plugin(config, path)};
     auto ok = runtime::load_plugin(path, registry);
     if (ok) continue;
     std::error_code error;

@@ -41,6 +41,7 @@ CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_d
          'stopped', 'unknown', 'worker_crashed', 'no_reply', 'no_such_message', 'would_block', 'start_failed',
          'rolled_back', 'refused', 'system', 'discarded']
 
+_END_OF_REASON = ':\x1f '
 _call = struct.Struct('<BBBBIIQQ')
 _reply_token = struct.Struct('<2xQ')
 _number = struct.Struct('<QQQB')
@@ -48,14 +49,16 @@ _number = struct.Struct('<QQQB')
 
 class Error(Exception):
     """Why a request failed. `code` is the name of an error code; `answer` is what a start or stop that was done in
-    part said. `answered`: it is what the child's handler answered."""
+    part said. `answered`: it is what the child's handler answered. `reason`: that handler's own code, or ''."""
 
-    def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False) -> None:
-        super().__init__(f'{code}: {text}')
+    def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False,
+                 reason: str = '') -> None:
+        super().__init__(f'{code}: {reason}: {text}' if reason else f'{code}: {text}')
         self.code, self.text, self.answer, self.answered = code, text, answer, answered
+        self.reason = reason
 
     def __reduce__(self) -> Any:
-        return type(self), (self.code, self.text, self.answer, self.answered)
+        return type(self), (self.code, self.text, self.answer, self.answered, self.reason)
 
     @property
     def delivered(self) -> str:
@@ -105,7 +108,10 @@ def _call_result(reply: bytes, died: set[int]) -> bytes:
         return reply[size:]
     if size > 10:
         died.add(struct.unpack_from('<Q', reply, 10)[0])
-    raise Error(_code_name(code & 127), reply[size:].decode(errors='replace'), answered=code > 127)
+    reason, text = '', reply[size:].decode(errors='replace')
+    if code > 127 and _END_OF_REASON in text:
+        reason, text = text.split(_END_OF_REASON, 1)
+    raise Error(_code_name(code & 127), text, answered=code > 127, reason=reason)
 
 
 def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_store: bool) -> None:

@@ -101,6 +101,7 @@ class Asked {
  public:
   /// Result<T>; for a start or stop StartResult or StopResult itself.
   using Answer = typename detail::AskedState<T>::Answer;
+  using ph_resumes_in_turn = void;
 
   explicit Asked(std::shared_ptr<detail::AskedState<T>> state) : state_(std::move(state)) {}
 

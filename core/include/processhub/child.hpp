@@ -159,6 +159,11 @@ struct StartOptions {
   bool ensure = false;
 };
 
+namespace detail {
+/// For default arguments: inside co_await, g++ 12 destroys the members of a `StartOptions{}` twice.
+inline StartOptions default_start_options() { return {}; }
+}  // namespace detail
+
 /// What the options say of a child that its spec leaves open.
 PROCESSHUB_API void apply(const StartOptions& options, ChildSpec& spec);
 

@@ -61,23 +61,25 @@ class PROCESSHUB_API Client {
   Client& operator=(Client&&) noexcept;
   ~Client();
 
-  template <class R, class M>
-  Future<R> call(std::string_view id, const M& message, ms timeout = kPatience) {
+  template <class R = detail::DeducedAnswer, class M>
+  Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message, ms timeout = kPatience) {
     return call<R>(id, message, CallOptions{timeout});
   }
-  template <class R, class M>
-  Future<R> call(std::string_view id, const M& message, const CallOptions& options) {
-    auto answered = std::make_shared<detail::TypedCall<R>>();
+  template <class R = detail::DeducedAnswer, class M>
+  Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message, const CallOptions& options) {
+    using Answer = detail::AnswerTo<R, M>;
+    auto answered = std::make_shared<detail::TypedCall<Answer>>();
     call_then(id, message_name<M>(), encode(message), options, false, answered);
-    return Future<R>(std::move(answered));
+    return Future<Answer>(std::move(answered));
   }
   /// Asks every instance that runs, as the asked node knows them.
-  template <class R, class M>
-  Future<InstanceAnswers<R>> call_all(std::string_view id, const M& message,
-                                      const CallOptions& options = {}) {
+  template <class R = detail::DeducedAnswer, class M>
+  Future<InstanceAnswers<detail::AnswerTo<R, M>>> call_all(std::string_view id, const M& message,
+                                                           const CallOptions& options = {}) {
+    using Answer = detail::AnswerTo<R, M>;
     const auto child = lookup(id, options.timeout).get();
-    if (!child) return Future<InstanceAnswers<R>>(child.error());
-    return detail::call_each<R>(id, child->instances, [&](To to) {
+    if (!child) return Future<InstanceAnswers<Answer>>(child.error());
+    return detail::call_each<Answer>(id, child->instances, [&](To to) {
       auto one = options;
       one.to = to;
       return call<R>(id, message, one);
@@ -134,16 +136,18 @@ class PROCESSHUB_API Client {
   Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body);
   Result<void> broadcast_raw(std::string_view tag, std::string_view message, Bytes body);
 
-  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options = {});
-  Future<StartResult> start_child(ChildSpec spec, StartOptions options = {});
+  Future<StartResult> start_children(std::vector<ChildSpec> specs,
+                                     StartOptions options = detail::default_start_options());
+  Future<StartResult> start_child(ChildSpec spec, StartOptions options = detail::default_start_options());
   Future<StopResult> stop_children(std::vector<std::string> ids, StopOptions options = {});
   Future<StopResult> stop_child(std::string id, StopOptions options = {});
   Future<StopResult> stop_by_prefix(std::string prefix, StopOptions options = {});
   Future<StopResult> stop_by_tag(std::string tag, StopOptions options = {});
   Future<StopResult> stop_children_of(std::string parent, StopOptions options = {});
   /// As Hub::ensure_children.
-  Future<StartResult> ensure_children(std::vector<ChildSpec> specs, StartOptions options = {});
-  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = {});
+  Future<StartResult> ensure_children(std::vector<ChildSpec> specs,
+                                      StartOptions options = detail::default_start_options());
+  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = detail::default_start_options());
   Future<void> migrate(std::string id, std::string node, ms timeout = ms(10'000));
   Future<void> update_metadata(std::string id, const Metadata& metadata, ms timeout = kPatience);
   /// The asked node's cluster and the one behind this address become one, as with Hub::join.

@@ -123,6 +123,9 @@ struct HubConfig {
   bool crash_handler = true;   ///< a worker that crashes this process is reported, and is not started again
   std::string crash_file{};  ///< keeps quarantined children and quorum votes across restarts; empty: `store`
                              ///< does
+  std::uint32_t blocking_threads = 16;   ///< for ctx().blocking; started as they are needed
+  std::uint32_t blocking_queue = 1'024;  ///< functions that may wait for one of them
+  ms max_move_delay{600'000};            ///< how long Worker::may_move can defer a move
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
@@ -140,6 +143,7 @@ struct NodeConfig {
   bool log_json = false;  ///< of hubd: a log line is a JSON object
   std::vector<HubConfig> hubs{};
   std::string log_file{};  ///< of hubd: where log lines go; empty: standard error
+  std::map<std::string, std::string> plugin_options{};  ///< by "NAME.KEY", from the sections [plugin.NAME]
 
   PROCESSHUB_API static Result<NodeConfig> from_file(const std::string& path);
   /// A file (may be empty) and command-line flags, which win. Flags have the form --key=value or --key value.

@@ -35,7 +35,7 @@ struct AreFlat {
 };
 
 template <class T>
-concept Flat = HasFields<T> && decltype(std::declval<T&>().ph_fields()(AreFlat{}))::value;
+concept Flat = HasFields<T> && decltype(fields_of(std::declval<T&>())(AreFlat{}))::value;
 
 class FlatReader {
  public:
@@ -47,7 +47,7 @@ class FlatReader {
     const auto all = [this](auto&... field) {
       return tag() == kArray + sizeof...(field) && (get(field) && ...);
     };
-    return value.ph_fields()(all) && left_.empty();
+    return fields_of(value)(all) && left_.empty();
   }
 
  private:

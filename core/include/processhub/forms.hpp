@@ -7,12 +7,14 @@
 #include <cstdint>
 #include <functional>
 #include <msgpack.hpp>
+#include <stdexcept>
 #include <string_view>
 #include <tuple>
 #include <type_traits>
 #include <utility>
 #include <variant>
 
+#include "processhub/detail/contents.hpp"
 #include "processhub/export.hpp"
 #include "processhub/payload.hpp"
 
@@ -74,6 +76,10 @@ struct Form<std::monostate> {
 /// The pair that a variant travels as: which alternative, and its value. Throws for one of a newer program.
 PROCESSHUB_API const msgpack::object* alternative(const msgpack::object& from, std::size_t known);
 
+/// For types that have a JSON form of their own. Both throw what is wrong.
+PROCESSHUB_API Bytes msgpack_of_json(std::string_view json);
+PROCESSHUB_API std::string json_of_msgpack(const msgpack::object& value);
+
 template <class... A>
 struct Form<std::variant<A...>> {
   static void put(auto& out, const std::variant<A...>& value) {
@@ -96,7 +102,7 @@ struct Form<std::variant<A...>> {
 };
 
 template <class T>
-concept HasForm = requires(const msgpack::object& from, T& value) {
+concept HasForm = HasCodec<T> || requires(const msgpack::object& from, T& value) {
   Form<T>::take(from, value);
 };
 
@@ -104,6 +110,14 @@ concept HasForm = requires(const msgpack::object& from, T& value) {
 
 template <class... T>
 constexpr bool all_travel();
+
+/// The containers that msgpack knows. Other classes have a value_type too, such as JSON values and UUIDs.
+template <class T>
+constexpr bool is_known_container() {
+  constexpr auto name = full_type_name<T>();
+  return (kIsStandard<T> && !name.starts_with("std::filesystem::")) || name.starts_with("msgpack::") ||
+         name.starts_with("boost::optional<") || name.starts_with("boost::basic_string_");
+}
 
 /// What a container, a pair or the like is made of; undefined for what is none.
 template <class T>
@@ -114,8 +128,7 @@ struct Parts<T> {
   static constexpr bool travel() { return all_travel<std::remove_all_extents_t<T>>(); }
 };
 template <class T>
-requires requires { typename T::value_type; }
-struct Parts<T> {
+requires(requires { typename T::value_type; } && is_known_container<T>()) struct Parts<T> {
   static constexpr bool travel() {
     if constexpr (requires { typename T::mapped_type; })
       return all_travel<typename T::key_type, typename T::mapped_type>();
@@ -125,7 +138,8 @@ struct Parts<T> {
 };
 template <class T>
 requires(
-    requires { typename T::element_type; } && !requires { typename T::value_type; })  // a smart pointer
+    requires { typename T::element_type; } && !requires { typename T::value_type; } &&
+    kIsStandard<T>)  // a smart pointer
     struct Parts<T> {
   static constexpr bool travel() { return all_travel<typename T::element_type>(); }
 };
@@ -169,11 +183,13 @@ constexpr bool travels() {
   constexpr bool is_numbered = !std::is_enum_v<T> || has_wire_form<T>();
   static_assert(is_numbered, "an enum that is sent needs a type: enum class Kind, or enum Kind : int");
   constexpr bool is_known = !std::is_class_v<T> || has_wire_form<T>();
-  static_assert(is_known, "a type that is sent (T) needs PROCESSHUB_FIELDS(its fields) or MSGPACK_DEFINE");
+  static_assert(is_known,
+                "a type that is sent (T) needs PROCESSHUB_FIELDS(its fields); if you cannot edit it, "
+                "PROCESSHUB_ADAPT or a processhub::Codec");
   if constexpr (!is_value || !is_numbered || !is_known)
     return false;
-  else if constexpr (HasFields<T> || !HasParts<T>)  // fields are looked at where they are written and read
-    return true;
+  else if constexpr (HasFields<T> || HasCodec<T> || !HasParts<T>)
+    return true;  // fields are looked at where they are written and read
   else
     return Parts<T>::travel();
 }
@@ -183,14 +199,90 @@ constexpr bool all_travel() {
 }
 
 template <class T>
-constexpr bool can_be_read() {
-  constexpr bool has_default = requires { T{}; };
-  static_assert(
-      has_default,
-      "a field has no default value: give it one. A reference has none, and means nothing to another "
-      "process: send a value");
-  return has_default && travels<T>();
+concept HasDefault = requires {
+  T{};
+};
+
+template <class T>
+constexpr bool can_be_made() {
+  static_assert(HasDefault<T>,
+                "a type that is received (T) needs a default constructor, and each field a default value. A "
+                "reference has none, and means nothing to another process: send a value");
+  return HasDefault<T>;
 }
+
+/// A container makes an element before it reads it. A pair, tuple or array is read in place.
+template <class T>
+constexpr bool elements_can_be_made() {
+  if constexpr (HasCodec<T>) {
+    return true;
+  } else {
+    return []<class... E>(TypeList<E...>) {
+      constexpr bool in_place = std::is_array_v<T> || requires { std::tuple_size<T>::value; };
+      [[maybe_unused]] const auto one = []<class U>(TypeList<U>) {
+        if constexpr (!in_place && (HasFields<U> || HasCodec<U>))
+          return can_be_made<U>();
+        else
+          return elements_can_be_made<U>();
+      };
+      return (one(TypeList<E>()) && ...);
+    }(ElementsOf<T>());
+  }
+}
+
+template <class T>
+constexpr bool can_be_read() {
+  if constexpr (can_be_made<T>())
+    return travels<T>() && elements_can_be_made<T>();
+  else
+    return false;
+}
+
+/// Checks a user's Codec and calls it.
+template <class T>
+struct CodecForm {
+  static constexpr bool kEncodes = requires(const T& value) { processhub::Codec<T>::encode(value); };
+  static decltype(auto) encode(const T& value) {
+    if constexpr (kEncodes)
+      return processhub::Codec<T>::encode(value);
+    else
+      return 0;
+  }
+  using Sent = std::remove_cvref_t<decltype(encode(std::declval<const T&>()))>;
+  static constexpr bool is_whole() {
+    constexpr bool whole = kEncodes && requires(Sent sent) { processhub::Codec<T>::decode(std::move(sent)); };
+    static_assert(whole,
+                  "a Codec<T> needs two public functions: static R encode(const T&) and static T decode(R)");
+    return whole;
+  }
+
+  static void put(auto& out, const T& value) {
+    if constexpr (is_whole() && travels<Sent>()) out.pack(encode(value));
+  }
+  /// Throws what is wrong.
+  static T decode(const msgpack::object& from) {
+    if constexpr (is_whole() && can_be_read<Sent>()) {
+      Sent sent{};
+      from.convert(sent);
+      return unwrapped(processhub::Codec<T>::decode(std::move(sent)));
+    } else {
+      __builtin_unreachable();  // a static_assert has failed
+    }
+  }
+  static void take(const msgpack::object& from, T& value) { value = decode(from); }
+
+ private:
+  static T unwrapped(T value) { return value; }
+  template <class U>
+  static T unwrapped(Result<U> result) {
+    if (!result) throw std::invalid_argument(result.error().message);
+    return std::move(*result);
+  }
+};
+
+/// A Codec takes precedence, for example to send an enum by name.
+template <class T>
+using FormOf = std::conditional_t<HasCodec<T>, CodecForm<T>, Form<T>>;
 }  // namespace processhub::detail
 
 namespace msgpack {
@@ -203,7 +295,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   struct pack<T> {
     template <class Stream>
     msgpack::packer<Stream>& operator()(msgpack::packer<Stream>& out, const T& value) const {
-      processhub::detail::Form<T>::put(out, value);
+      processhub::detail::FormOf<T>::put(out, value);
       return out;
     }
   };
@@ -211,7 +303,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   requires processhub::detail::HasForm<T>
   struct convert<T> {
     const msgpack::object& operator()(const msgpack::object& from, T& value) const {
-      processhub::detail::Form<T>::take(from, value);
+      processhub::detail::FormOf<T>::take(from, value);
       return from;
     }
   };

@@ -1,9 +1,11 @@
 // Future<T>: the answer to a request. Copyable; all copies see the one answer. Any thread.
-// Inside a worker get() answers `would_block` at once unless the answer is there: use then() or ctx().call.
+// Inside a worker get() answers `would_block` at once unless the answer is there: use co_await or ctx().call.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <condition_variable>
+#include <coroutine>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -51,6 +53,35 @@ struct FutureState {
     ready.notify_all();
     return true;
   }
+};
+
+/// Resumes a coroutine of the program on the thread that completes the future.
+template <class T>
+class FutureAwait {
+ public:
+  explicit FutureAwait(std::shared_ptr<FutureState<T>> state) : state_(std::move(state)) {}
+  FutureAwait(FutureAwait&&) noexcept = default;
+  FutureAwait& operator=(FutureAwait&&) = delete;
+  ~FutureAwait() {
+    if (waiting_) waiting_->store(nullptr);  // the coroutine may be destroyed while it waits
+  }
+
+  bool await_ready() const noexcept { return false; }
+  bool await_suspend(std::coroutine_handle<> waiting) {
+    const auto state = state_;  // this object may be gone as soon as the lock is released
+    const std::lock_guard lock(state->mutex);
+    if (state->value) return false;
+    waiting_ = std::make_shared<std::atomic<void*>>(waiting.address());
+    state->callbacks.push_back([slot = waiting_](const Result<T>&) {
+      if (void* address = slot->exchange(nullptr)) std::coroutine_handle<>::from_address(address).resume();
+    });
+    return true;
+  }
+  Result<T> await_resume() const { return *state_->value; }
+
+ private:
+  std::shared_ptr<FutureState<T>> state_;
+  std::shared_ptr<std::atomic<void*>> waiting_{};
 };
 
 /// Where the answer of a call goes.
@@ -107,6 +138,9 @@ class Future {
     lock.unlock();
     callback(*state_->value);
   }
+  /// Yields the Result<T>. A worker's Task continues as a turn of the worker, any other coroutine on the
+  /// hub's callback pool. For Boost.Asio see <processhub/asio.hpp>.
+  detail::FutureAwait<T> operator co_await() const { return detail::FutureAwait<T>(state_); }
 
  private:
   template <class U>

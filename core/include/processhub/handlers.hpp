@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "processhub/detail/contents.hpp"
+#include "processhub/detail/omitted_members.hpp"
 #include "processhub/task.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -34,13 +35,28 @@ struct HandlerEntry {
   bool reads = false;       ///< it is const: it changes nothing
   bool is_coroutine = false;
   Result<void> (*check)(std::string_view body) = nullptr;  ///< whether the body fits; null: not known
+  bool answers_later = false;                              ///< it is a coroutine, or takes a Reply
+  bool exclusive = false;                                  ///< other messages wait until it has answered
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
 struct InlineHandler {};
 inline constexpr InlineHandler run_inline{};
 
+/// Marks a handler during which the worker takes no other message, until the handler has answered.
+struct ExclusiveHandler {};
+inline constexpr ExclusiveHandler exclusive{};
+
 namespace detail {
+/// The mark of a handler, or none.
+struct HandlerMark {
+  HandlerMark() = default;
+  HandlerMark(InlineHandler) : run_inline(true) {}    // NOLINT(google-explicit-constructor)
+  HandlerMark(ExclusiveHandler) : exclusive(true) {}  // NOLINT(google-explicit-constructor)
+  bool run_inline = false;
+  bool exclusive = false;
+};
+
 /// The result of a cast is not encoded.
 template <class R>
 void answer(Delivery& d, const R& result) {
@@ -61,19 +77,23 @@ inline void refuse(Delivery& d, const Error& why) {
   d.refused = why;
 }
 
+enum class HandlerKind : unsigned char { returning, replying, coroutine };
+
 /// Answers with what the handler returns.
-template <class W, class R, class M, auto Method>
+template <class W, class R, class Param, auto Method>
 struct ReturningHandler {
-  using Message = M;
+  using Message = std::remove_cvref_t<Param>;
+  using Answer = R;
+  static constexpr HandlerKind kKind = HandlerKind::returning;
   static void invoke(Worker& worker, Delivery& d) {
-    auto message = decode<M>(d.body);
+    auto message = decode<Message>(d.body);
     if (!message) return refuse(d, message.error());
     auto& self = static_cast<W&>(worker);
     if constexpr (std::is_void_v<R>) {
-      (self.*Method)(*message);
+      (self.*Method)(std::forward<Param>(*message));
       answer(d, Result<void>());
     } else {
-      answer(d, (self.*Method)(*message));
+      answer(d, (self.*Method)(std::forward<Param>(*message)));
     }
   }
 };
@@ -91,89 +111,104 @@ Result<M> decode_for_later(Delivery& d, std::shared_ptr<ReplyHolder>& holder) {
 }
 
 /// The handler answers itself, later.
-template <class W, class R, class M, auto Method>
+template <class W, class R, class Param, auto Method>
 struct ReplyingHandler {
-  using Message = M;
+  using Message = std::remove_cvref_t<Param>;
+  using Answer = R;
+  static constexpr HandlerKind kKind = HandlerKind::replying;
   static void invoke(Worker& worker, Delivery& d) {
     std::shared_ptr<ReplyHolder> holder;
-    auto message = decode_for_later<M>(d, holder);
+    auto message = decode_for_later<Message>(d, holder);
     if (!message) return;
-    (static_cast<W&>(worker).*Method)(*message, Reply<R>(std::move(holder)));
+    (static_cast<W&>(worker).*Method)(std::forward<Param>(*message), Reply<R>(std::move(holder)));
   }
 };
 
 /// Runs the handler's coroutine to its end, then answers. The message lives here as long as that takes.
-template <class R, auto Method, class W, class M>
+template <class R, class Param, auto Method, class W, class M>
 RootTask answer_with_task(TaskSet&, W& self, M message, std::shared_ptr<ReplyHolder> holder) {
   if constexpr (std::is_void_v<R>) {
-    co_await (self.*Method)(message);
+    co_await (self.*Method)(std::forward<Param>(message));
     holder->finish(answer_of(Result<void>(), holder->named()));
   } else {
-    const auto result = co_await (self.*Method)(message);
+    const auto result = co_await (self.*Method)(std::forward<Param>(message));
     holder->finish(answer_of(result, holder->named()));
   }
 }
 
 /// The handler is a coroutine.
-template <class W, class R, class M, auto Method>
+template <class W, class R, class Param, auto Method>
 struct TaskHandler {
-  using Message = M;
+  using Message = std::remove_cvref_t<Param>;
+  using Answer = R;
+  static constexpr HandlerKind kKind = HandlerKind::coroutine;
   static void invoke(Worker& worker, Delivery& d) {
     std::shared_ptr<ReplyHolder> holder;
-    auto message = decode_for_later<M>(d, holder);
+    auto message = decode_for_later<Message>(d, holder);
     if (!message) return;
     auto& self = static_cast<W&>(worker);
-    answer_with_task<R, Method>(TaskAccess::tasks_of(worker), self, std::move(*message), std::move(holder))
+    answer_with_task<R, Param, Method>(TaskAccess::tasks_of(worker), self, std::move(*message),
+                                       std::move(holder))
         .place->handle.resume();
   }
 };
 
-/// What a handler's signature asks for; none of these: it is no handler.
+/// The handler for a signature; no `Handler`: it is none.
+template <class W, auto Method, class R, class... Param>
+struct HandlerFor {};
+template <class W, auto Method, class R, class Param>
+struct HandlerFor<W, Method, R, Param> {
+  using Handler = ReturningHandler<W, R, Param, Method>;
+};
+template <class W, auto Method, class R, class Param>
+struct HandlerFor<W, Method, Task<R>, Param> {
+  using Handler = TaskHandler<W, R, Param, Method>;
+};
+template <class W, auto Method, class R, class Param>
+struct HandlerFor<W, Method, void, Param, Reply<R>> {
+  using Handler = ReplyingHandler<W, R, Param, Method>;
+};
+template <class W, auto Method, class R, class Param>
+struct HandlerFor<W, Method, void, Param, const Reply<R>&> : HandlerFor<W, Method, void, Param, Reply<R>> {};
+
 template <class F, auto Method>
-struct SignatureOf : std::false_type {};
-template <class W, class R, class M, auto Method>
-struct SignatureOf<R (W::*)(const M&), Method> : std::true_type {
-  using Handler = ReturningHandler<W, R, M, Method>;
+struct SignatureOf {};
+template <class W, class R, class... Param, bool kNoexcept, auto Method>
+struct SignatureOf<R (W::*)(Param...) noexcept(kNoexcept), Method> : HandlerFor<W, Method, R, Param...> {
+  static constexpr bool kConst = false;
 };
-template <class W, class R, class M, auto Method>
-struct SignatureOf<R (W::*)(const M&) const, Method> : std::true_type {
-  using Handler = ReturningHandler<W, R, M, Method>;
-  static constexpr bool kReads = true;
-};
-template <class W, class R, class M, auto Method>
-struct SignatureOf<void (W::*)(const M&, Reply<R>), Method> : std::true_type {
-  using Handler = ReplyingHandler<W, R, M, Method>;
+template <class W, class R, class... Param, bool kNoexcept, auto Method>
+struct SignatureOf<R (W::*)(Param...) const noexcept(kNoexcept), Method>
+    : HandlerFor<W, Method, R, Param...> {
+  static constexpr bool kConst = true;
 };
 
-template <class W, class R, class M, auto Method>
-struct SignatureOf<Task<R> (W::*)(const M&), Method> : std::true_type {
-  using Handler = TaskHandler<W, R, M, Method>;
-  static constexpr bool kIsCoroutine = true;
-};
-template <class W, class R, class M, auto Method>
-struct SignatureOf<Task<R> (W::*)(M), Method> : std::true_type {
-  using Handler = TaskHandler<W, R, M, Method>;
-  static constexpr bool kIsCoroutine = true;
-};
-
-template <auto Method>
-struct MethodHandler {
-  using Signature = SignatureOf<decltype(Method), Method>;
-  static_assert(
-      Signature::value,
-      "a handler is R f(const M&), Result<R> f(const M&), void f(const M&), void f(const M&, Reply<R>) or a "
-      "coroutine Task<R> f(const M&)");
-  // Its functions are registered, not one of this template: with a method alone as argument, g++ 12 takes
-  // those of classes of one name in two anonymous namespaces for the same.
-  using Handler = typename Signature::Handler;
+/// True also if the message declares no answer.
+template <class Handler>
+constexpr bool answers_as_declared() {
   using Message = typename Handler::Message;
-  static constexpr bool kReads = requires { Signature::kReads; };
-  static constexpr bool kIsCoroutine = requires { Signature::kIsCoroutine; };
+  if constexpr (requires { typename DeclaredAnswer<Message>::Type; })
+    return std::is_same_v<typename ValueOf<std::remove_cvref_t<typename Handler::Answer>>::Type,
+                          AnswerTo<DeducedAnswer, Message>>;
+  else
+    return true;
+}
+
+/// Accepts any member function. For the name of several, no type is deduced, and the default gives the error.
+struct SingleFunction {
+  struct Overloaded {};
+  template <class F>
+  struct Check {
+    static_assert(!std::is_same_v<F, Overloaded>,
+                  "a handler is overloaded: give each handler a name of its own");
+  };
+  template <class F = Overloaded, auto = sizeof(Check<F>)>
+  constexpr SingleFunction(F) {}  // NOLINT(google-explicit-constructor): it is a template argument
 };
 
-template <class W, Result<Bytes> (W::*Method)(std::string_view, std::string_view)>
+template <class W, auto Method>
 void invoke_raw(Worker& worker, Delivery& d) {
-  auto result = (static_cast<W&>(worker).*Method)(d.message, d.body);
+  Result<Bytes> result = (static_cast<W&>(worker).*Method)(d.message, d.body);
   if (auto sink = std::exchange(d.reply, nullptr)) sink->finish(std::move(result));
 }
 }  // namespace detail
@@ -182,15 +217,30 @@ void invoke_raw(Worker& worker, Delivery& d) {
 template <class W>
 class Handlers {
  public:
-  /// `R f(const M&)`, `Result<R> f(const M&)`, `void f(const M&)`, `void f(const M&, Reply<R>)`, or a
-  /// coroutine `Task<R> f(const M&)`, where R may be void or Result<...>; its message lives until it ends.
+  /// `R f(const M&)`, `void f(const M&, Reply<R>)` or a coroutine `Task<R> f(const M&)`, whose message lives
+  /// until it ends. R may be void or a Result, M may be taken by value, and f may be const or noexcept.
+  /// `mark`: run_inline or exclusive.
   template <auto Method>
-  Handlers& on() {
-    return add<Method>(false);
+  Handlers& on(detail::HandlerMark mark = {}) {
+    using Signature = detail::SignatureOf<decltype(Method), Method>;
+    constexpr bool is_handler = requires { typename Signature::Handler; };
+    static_assert(is_handler,
+                  "a handler is R f(const M&), Result<R> f(const M&), void f(const M&), void f(const M&, "
+                  "Reply<R>) or a coroutine Task<R> f(const M&)");
+    // The functions of Handler are registered, not one of this template: with a method alone as argument,
+    // g++ 12 takes those of classes of one name in two anonymous namespaces for the same.
+    if constexpr (is_handler) add<typename Signature::Handler>(mark, Signature::kConst);
+    return *this;
   }
-  template <auto Method>
-  Handlers& on(InlineHandler) {
-    return add<Method>(true);
+  /// Never called: it only names the mistake of an overloaded handler.
+  template <detail::SingleFunction Method, class Never = void,
+            std::enable_if_t<!std::is_void_v<Never>, int> = 0>
+  void on(detail::HandlerMark = {});
+  /// Makes every handler of the class exclusive, whether it is registered before or after.
+  Handlers& all(ExclusiveHandler) {
+    all_exclusive_ = true;
+    for (auto& entry : entries) entry.exclusive = true;
+    return *this;
   }
   /// `Result<Bytes> f(std::string_view message, std::string_view body)`: everything no other handler takes.
   template <auto Method>
@@ -203,16 +253,24 @@ class Handlers {
   HandlerFn raw() const { return raw_; }
 
  private:
-  template <auto Method>
-  Handlers& add(bool run_inline) {
-    using Handler = detail::MethodHandler<Method>;
+  friend class WorkerTypes;
+
+  template <class Handler>
+  void add(detail::HandlerMark mark, bool is_const) {
     using Message = typename Handler::Message;
-    entries.push_back({std::string(message_name<Message>()), &Handler::Handler::invoke, run_inline,
-                       detail::full_type_name<Message>(), Handler::kReads, Handler::kIsCoroutine,
-                       &detail::check_as<Message>});
-    return *this;
+    using enum detail::HandlerKind;
+    static_assert(detail::answers_as_declared<Handler>(),
+                  "a handler answers with another type than the ph_answer of its message");
+    entries.push_back({std::string(message_name<Message>()), &Handler::invoke, mark.run_inline,
+                       detail::full_type_name<Message>(), is_const && Handler::kKind == returning,
+                       Handler::kKind == coroutine, &detail::check_as<Message>, Handler::kKind != returning,
+                       mark.exclusive || all_exclusive_});
+    incomplete_.inspect<Message>();
+    incomplete_.inspect<typename detail::ValueOf<std::remove_cvref_t<typename Handler::Answer>>::Type>();
   }
   HandlerFn raw_ = nullptr;
+  bool all_exclusive_ = false;
+  detail::IncompleteTypes incomplete_{};
 };
 
 }  // namespace processhub

@@ -100,8 +100,9 @@ class PROCESSHUB_API Hub {
   /// True once this node has exchanged snapshots with its seeds, or found itself alone.
   bool wait_joined(std::chrono::milliseconds timeout) const;
 
-  Future<StartResult> start_children(std::vector<ChildSpec> specs, StartOptions options = {});
-  Future<StartResult> start_child(ChildSpec spec, StartOptions options = {});
+  Future<StartResult> start_children(std::vector<ChildSpec> specs,
+                                     StartOptions options = detail::default_start_options());
+  Future<StartResult> start_child(ChildSpec spec, StartOptions options = detail::default_start_options());
   Future<StopResult> stop_children(std::vector<std::string> ids, StopOptions options = {});
   Future<StopResult> stop_child(std::string id, StopOptions options = {});
   Future<StopResult> stop_by_prefix(std::string prefix, StopOptions options = {});
@@ -110,8 +111,9 @@ class PROCESSHUB_API Hub {
   Future<StopResult> stop_children_of(std::string parent, StopOptions options = {});
   /// "They run", whoever started them: starts what does not live, and waits for what does. An error, which
   /// names the child, unless all of them run.
-  Future<StartResult> ensure_children(std::vector<ChildSpec> specs, StartOptions options = {});
-  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = {});
+  Future<StartResult> ensure_children(std::vector<ChildSpec> specs,
+                                      StartOptions options = detail::default_start_options());
+  Future<StartResult> ensure_child(ChildSpec spec, StartOptions options = detail::default_start_options());
   /// Moves a child to the node of this name; done when it runs there. The wish stays with the child as long
   /// as that node may own it; after that the distribution decides again.
   Future<void> migrate(std::string id, std::string node,
@@ -163,26 +165,28 @@ class PROCESSHUB_API Hub {
   Result<void> cast_all(std::string_view id, const M& message) {
     return cast(id, message, To::all);
   }
-  template <class R, class M>
-  Future<R> call(std::string_view id, const M& message,
-                 std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
+  template <class R = detail::DeducedAnswer, class M>
+  Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message,
+                                      std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
     return call<R>(id, message, CallOptions{timeout});
   }
   /// Asks every instance that runs. An error: there is no such child, or none runs.
-  template <class R, class M>
-  Future<InstanceAnswers<R>> call_all(std::string_view id, const M& message,
-                                      const CallOptions& options = {}) {
-    return detail::call_each<R>(id, instances(id), [&](To to) {
+  template <class R = detail::DeducedAnswer, class M>
+  Future<InstanceAnswers<detail::AnswerTo<R, M>>> call_all(std::string_view id, const M& message,
+                                                           const CallOptions& options = {}) {
+    using Answer = detail::AnswerTo<R, M>;
+    return detail::call_each<Answer>(id, instances(id), [&](To to) {
       auto one = options;
       one.to = to;
       return call<R>(id, message, one);
     });
   }
-  template <class R, class M>
-  Future<R> call(std::string_view id, const M& message, const CallOptions& options) {
-    auto answered = std::make_shared<detail::TypedCall<R>>();
+  template <class R = detail::DeducedAnswer, class M>
+  Future<detail::AnswerTo<R, M>> call(std::string_view id, const M& message, const CallOptions& options) {
+    using Answer = detail::AnswerTo<R, M>;
+    auto answered = std::make_shared<detail::TypedCall<Answer>>();
     call_then(id, message_name<M>(), encode(message), options, answered);
-    return Future<R>(std::move(answered));
+    return Future<Answer>(std::move(answered));
   }
   /// To every child with the tag, each once. Errors only if the command queue is full.
   template <class M>

@@ -21,6 +21,7 @@
 #include <variant>
 #include <vector>
 
+#include "processhub/adapt.hpp"
 #include "processhub/detail/named_forms.hpp"
 #include "processhub/export.hpp"
 #include "processhub/flat_reader.hpp"
@@ -79,7 +80,9 @@ class PROCESSHUB_API Unpacked {
 /// What a field takes, as a person would say it; empty for what is no simple value.
 template <class F>
 constexpr std::string_view expected_kind() {
-  if constexpr (std::is_same_v<F, bool>) {
+  if constexpr (HasCodec<F>) {
+    return expected_kind<typename CodecForm<F>::Sent>();
+  } else if constexpr (std::is_same_v<F, bool>) {
     return "true or false";
   } else if constexpr (std::is_integral_v<F>) {
     return std::is_signed_v<F> ? "a whole number" : "a whole number of 0 or more";
@@ -103,7 +106,7 @@ constexpr std::string_view expected_kind() {
 /// `name` is only called when the value does not fit.
 template <class F, class Name>
 void convert_field(const msgpack::object& from, F& field, Name name) {
-  if constexpr (travels<F>()) {
+  if constexpr (travels<F>() && elements_can_be_made<F>()) {
     try {
       from.convert(field);
     } catch (const std::exception& e) {
@@ -129,7 +132,7 @@ template <class T>
 constexpr bool renames_fields() {
   if constexpr (requires { T::ph_renamed; }) {
     for (const Renamed& field : T::ph_renamed)
-      if (!has_field(T::ph_field_names(), field.is)) return false;
+      if (!has_field(field_names<T>(), field.is)) return false;
   }
   return true;
 }
@@ -145,7 +148,7 @@ constexpr std::string_view present_name(std::string_view name) {
 }
 
 template <class T>
-concept ReadFlat = HasFields<T> && can_be_read<T>() && Flat<T> && ReadByFields<T>;
+concept ReadFlat = HasFields<T> && HasDefault<T> && Flat<T> && ReadByFields<T>;
 
 /// Which element of a labelled array is for this field; labels.size if none is. An unknown name in the
 /// field's own place is the field's earlier name.
@@ -155,8 +158,8 @@ std::uint32_t labelled_place(const msgpack::object_array& labels, std::uint32_t 
     return present_name<T>({labels.ptr[at].via.str.ptr, labels.ptr[at].via.str.size});
   };
   for (std::uint32_t at = 0; at < labels.size; ++at)
-    if (name_at(at) == field_name(T::ph_field_names(), field)) return at;
-  return field < labels.size && !has_field(T::ph_field_names(), name_at(field)) ? field : labels.size;
+    if (name_at(at) == field_name(field_names<T>(), field)) return at;
+  return field < labels.size && !has_field(field_names<T>(), name_at(field)) ? field : labels.size;
 }
 }  // namespace detail
 
@@ -169,6 +172,8 @@ Result<T> decode(std::string_view bytes) {
     const detail::Unpacked unpacked(bytes);
     if constexpr (std::is_void_v<T>) {
       return {};
+    } else if constexpr (detail::HasCodec<T>) {
+      return detail::CodecForm<T>::decode(unpacked.get());
     } else if constexpr (detail::can_be_read<T>()) {
       T value{};
       unpacked.get().convert(value);
@@ -198,7 +203,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
   struct pack<T, std::enable_if_t<processhub::detail::HasFields<T>>> {
     template <class Stream>
     msgpack::packer<Stream>& operator()(msgpack::packer<Stream>& out, const T& value) const {
-      value.ph_fields()([&](const auto&... field) {
+      processhub::detail::fields_of(value)([&](const auto&... field) {
         out.pack_array(static_cast<std::uint32_t>(sizeof...(field)));
         [[maybe_unused]] auto put = [&](const auto& f) {
           if constexpr (processhub::detail::travels<std::remove_cvref_t<decltype(f)>>()) out.pack(f);
@@ -229,13 +234,14 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
       const auto& all = from.via.array;
       const bool ends_in_map = all.size != 0 && all.ptr[all.size - 1].type == msgpack::type::MAP;
       const auto* labels = ends_in_map ? processhub::detail::labels_of(from) : nullptr;
-      value.ph_fields()([&](auto&... field) {
+      processhub::detail::fields_of(value)([&](auto&... field) {
         [[maybe_unused]] std::uint32_t i = 0;
         [[maybe_unused]] auto take = [&](auto& f) {
           const auto at = labels != nullptr ? processhub::detail::labelled_place<T>(*labels, i) : i;
           if (at < (labels != nullptr ? labels->size : all.size))
-            processhub::detail::convert_field(
-                all.ptr[at], f, [i] { return processhub::detail::field_name(T::ph_field_names(), i); });
+            processhub::detail::convert_field(all.ptr[at], f, [i] {
+              return processhub::detail::field_name(processhub::detail::field_names<T>(), i);
+            });
           ++i;
         };
         (take(field), ...);
@@ -243,7 +249,7 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
     }
     static void from_map(const msgpack::object& from, T& value) {
       static_assert(processhub::detail::renames_fields<T>(), "ph_renamed: `is` must be the name of a field");
-      int missing = value.ph_fields()([](const auto&... field) {
+      int missing = processhub::detail::fields_of(value)([](const auto&... field) {
         return (0 + ... + (processhub::detail::kIsRemoved<std::remove_cvref_t<decltype(field)>> ? 0 : 1));
       });
       std::optional<std::string_view> unknown;
@@ -257,7 +263,8 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
         else if (!unknown)
           unknown = key;
       }
-      if (unknown) processhub::detail::meet_unknown(*unknown, T::ph_field_names(), missing > 0);
+      if (unknown)
+        processhub::detail::meet_unknown(*unknown, processhub::detail::field_names<T>(), missing > 0);
     }
     static std::string_view name_of(const msgpack::object_kv& pair) {
       return {pair.key.via.str.ptr, pair.key.via.str.size};
@@ -278,9 +285,9 @@ MSGPACK_API_VERSION_NAMESPACE(MSGPACK_DEFAULT_API_NS) {
       bool found = false;
       std::size_t i = 0;
       const auto name = processhub::detail::present_name<T>(key);
-      value.ph_fields()([&](auto&... field) {
+      processhub::detail::fields_of(value)([&](auto&... field) {
         [[maybe_unused]] auto take = [&](auto& f) {
-          if (!found && processhub::detail::field_name(T::ph_field_names(), i) == name) {
+          if (!found && processhub::detail::field_name(processhub::detail::field_names<T>(), i) == name) {
             processhub::detail::convert_field(from, f, [key] { return key; });
             found = true;
           }

@@ -28,6 +28,13 @@
     return [&](auto&& use) -> decltype(auto) { return use(__VA_ARGS__); };    \
   }
 
+/// Beside PROCESSHUB_FIELDS: the members that are not sent on purpose. A node warns of any other member that
+/// the list of fields omits.
+#define PROCESSHUB_OMITTED(...)                                            \
+  auto ph_omitted() const {                                                \
+    return [&](auto&& use) -> decltype(auto) { return use(__VA_ARGS__); }; \
+  }
+
 /// Inside a namespace, before its messages: PROCESSHUB_NAMESPACE(bank). A Deposit travels as bank.deposit
 /// then, and no other Deposit is taken for it. Each header of the namespace may say it.
 #define PROCESSHUB_NAMESPACE(...)                                                  \
@@ -42,12 +49,60 @@ namespace processhub {
 /// An encoded payload (msgpack unless the user sends raw bytes).
 using Bytes = std::string;
 
+/// Specialize it to send a T as another type R. Declare it before T is first sent or handled.
+///
+///   static R encode(const T&);
+///   static T decode(const R&);  // or Result<T>; an error or an exception refuses the message
+template <class T>
+struct Codec;
+
 namespace detail {
 
 template <class T>
-concept HasFields = requires(T& t) {
+concept HasCodec = requires {
+  sizeof(processhub::Codec<T>);
+};
+
+template <class T>
+struct Adapted;  ///< defined by PROCESSHUB_ADAPT
+
+template <class T>
+concept HasOwnFields = requires(T& t) {
   { T::ph_field_names() } -> std::convertible_to<std::string_view>;
   t.ph_fields();
+};
+template <class T>
+concept IsAdapted = requires {
+  sizeof(Adapted<T>);
+};
+template <class T>
+concept HasFields = !HasCodec<T> && (HasOwnFields<T> || IsAdapted<T>);
+
+/// "a, b, c"
+template <class T>
+constexpr std::string_view field_names() {
+  if constexpr (IsAdapted<T>)
+    return Adapted<T>::kNames;
+  else
+    return T::ph_field_names();
+}
+
+/// Like value.ph_fields(), also for adapted types.
+template <class T>
+auto fields_of(T& value) {
+  if constexpr (IsAdapted<std::remove_const_t<T>>)
+    return Adapted<std::remove_const_t<T>>::fields(value);
+  else
+    return value.ph_fields();
+}
+
+/// Has a `Type` if M declares its answer, with `using ph_answer` or PROCESSHUB_ANSWER.
+template <class M>
+struct DeclaredAnswer {};
+template <class M>
+requires requires { typename M::ph_answer; }
+struct DeclaredAnswer<M> {
+  using Type = typename M::ph_answer;
 };
 
 /// The i-th name of "a, b, c".

@@ -17,6 +17,7 @@
 #include "processhub/export.hpp"
 #include "processhub/hooks.hpp"
 #include "processhub/message.hpp"
+#include "processhub/plugin_options.hpp"
 #include "processhub/strategy_catalog.hpp"
 #include "processhub/worker.hpp"
 
@@ -27,6 +28,7 @@ struct PluginRegistry {
   WorkerTypes& types;
   StrategyCatalog& strategies;
   HookFunctions& hooks;
+  PluginOptions options{};
 };
 
 using RegisterPlugin = void (*)(PluginRegistry& registry);
@@ -46,7 +48,7 @@ struct PluginLayout {
 };
 
 inline constexpr std::uint64_t kPluginMagic = 0x50485F504C554731;  ///< "PH_PLUG1"
-inline constexpr std::uint32_t kPluginAbi = 10;  ///< grows when PluginInfo or the meaning of a call changes
+inline constexpr std::uint32_t kPluginAbi = 11;  ///< grows when PluginInfo or the meaning of a call changes
 inline constexpr char kPluginVersion[] =
     "0.2.0";  ///< of this library; before 1.0 a minor version may change the interface
 

@@ -1,6 +1,7 @@
 // The one include of a program that uses ProcessHub.
 #pragma once
 
+#include "processhub/adapt.hpp"
 #include "processhub/asked.hpp"
 #include "processhub/caller.hpp"
 #include "processhub/child.hpp"
@@ -14,7 +15,9 @@
 #include "processhub/ids.hpp"
 #include "processhub/message.hpp"
 #include "processhub/metrics.hpp"
+#include "processhub/operation.hpp"
 #include "processhub/payload.hpp"
+#include "processhub/reply.hpp"
 #include "processhub/result.hpp"
 #include "processhub/status.hpp"
 #include "processhub/strategy_catalog.hpp"

@@ -41,11 +41,11 @@ enum class ErrorCode : std::uint8_t {
   unknown = 10,
   /// The handler threw an exception.
   worker_crashed = 11,
-  /// The handler dropped its Reply, or the answer has another type or could not be sent.
+  /// A Reply or a completion callback was dropped, or the answer has another type or could not be sent.
   no_reply = 12,
   /// The worker has no handler for this message, or the fields do not fit.
   no_such_message = 13,
-  /// A worker tried to wait for a Future.
+  /// A worker tried to wait for a Future, or the call closes a cycle of exclusive handlers.
   would_block = 14,
   /// The constructor or on_start threw, the type is unknown, or the child is quarantined.
   start_failed = 15,
@@ -76,7 +76,13 @@ struct Error {
   /// It is what the handler of a call answered, whatever the code may mean elsewhere: the message was
   /// handled.
   bool answered = false;
+  /// The application's own code, such as "overdrawn". Empty in the library's errors.
+  std::string reason{};
 
+  /// An error for a handler to answer with.
+  static Error of(std::string reason, std::string message, ErrorCode code = ErrorCode::invalid) {
+    return {code, std::move(message), false, std::move(reason)};
+  }
   const char* c_str() const { return message.c_str(); }
   friend bool operator==(const Error&, const Error&) = default;
 };

@@ -1,15 +1,20 @@
-// Coroutines inside a worker: a handler that returns Task<R> may co_await ctx().call<R>(...),
-// ctx().sleep(...) and other tasks. It blocks nobody, and other messages are handled while it waits. Each
-// part of it between two waits is a turn of the worker, or the rest of one. When the worker stops, or
-// crashes, what still waits is destroyed, with the destructors of its locals, before the worker is.
+// Coroutines inside a worker. A handler that returns Task<R> may co_await calls, sleeps, operations, futures,
+// other tasks, and the awaitables of other libraries. It blocks no thread, and each part of it between two
+// waits runs in a turn of the worker. When the worker stops or crashes, the coroutines that still wait are
+// destroyed, with the destructors of their locals, before the worker is.
 #pragma once
 
 #include <coroutine>
 #include <cstddef>
 #include <exception>
 #include <optional>
+#include <stdexcept>
 #include <utility>
 #include <vector>
+
+#include "processhub/detail/foreign_await.hpp"
+#include "processhub/fwd.hpp"
+#include "processhub/operation.hpp"
 
 namespace processhub {
 
@@ -82,6 +87,15 @@ struct RootTask {
   TaskSet::Place* place = nullptr;
 };
 
+/// A future needs no relay: its answer is not written into the coroutine's frame.
+template <class T>
+WorkerOperation<T> as_operation(const Future<T>& future) {
+  auto* link = current_worker_link();
+  if (link == nullptr) throw std::logic_error("processhub: a Task can await a Future only inside a worker");
+  return start_completion<T>(
+      *link, [&](WorkerCompletion<T> done) { future.then(std::move(done)); }, std::nullopt);
+}
+
 /// What a Task's promise does whatever its type.
 struct TaskPromiseBase {
   struct Final {
@@ -95,6 +109,15 @@ struct TaskPromiseBase {
   std::suspend_always initial_suspend() const noexcept { return {}; }
   Final final_suspend() const noexcept { return {}; }
   void unhandled_exception() { thrown = std::current_exception(); }
+  template <class A>
+  decltype(auto) await_transform(A&& awaitable) const {
+    if constexpr (requires { as_operation(awaitable); })
+      return as_operation(awaitable);
+    else if constexpr (ForeignAwaitable<A>)
+      return ForeignAwait<A>(std::forward<A>(awaitable));
+    else
+      return std::forward<A>(awaitable);
+  }
   void rethrow() const {
     if (thrown) std::rethrow_exception(thrown);
   }
@@ -131,6 +154,7 @@ template <class T = void>
 class [[nodiscard]] Task {
  public:
   using promise_type = detail::TaskPromise<T>;
+  using ph_resumes_in_turn = void;
 
   Task(std::coroutine_handle<promise_type> handle) : handle_(handle) {}  // NOLINT: made by its promise
   Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}

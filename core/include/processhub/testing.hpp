@@ -143,16 +143,18 @@ class PROCESSHUB_API Cluster {
   Result<StartResult> ensure(std::string_view node, std::vector<ChildSpec> specs, StartOptions options = {});
   /// The clusters of both nodes become one.
   Result<void> join(std::string_view node, std::string_view other);
-  template <class R, class M>
-  Result<R> call(std::string_view node, std::string_view id, const M& message,
-                 std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
+  template <class R = detail::DeducedAnswer, class M>
+  Result<detail::AnswerTo<R, M>> call(std::string_view node, std::string_view id, const M& message,
+                                      std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
     return call<R>(node, id, message, CallOptions{timeout});
   }
-  template <class R, class M>
-  Result<R> call(std::string_view node, std::string_view id, const M& message, const CallOptions& options) {
+  template <class R = detail::DeducedAnswer, class M>
+  Result<detail::AnswerTo<R, M>> call(std::string_view node, std::string_view id, const M& message,
+                                      const CallOptions& options) {
+    using Value = detail::AnswerTo<R, M>;
     const auto pending = begin_call<R>(node, id, message, options);
     wait([&pending] { return pending.ready(); }, in_range(options.timeout));
-    return pending.ready() ? pending.result() : Result<R>(unanswered("call", node));
+    return pending.ready() ? pending.result() : Result<Value>(unanswered("call", node));
   }
 
   // -- the same without a step; the answer comes while time is stepped
@@ -161,18 +163,19 @@ class PROCESSHUB_API Cluster {
   Pending<StopResult> begin_stop(std::string_view node, std::vector<std::string> ids,
                                  StopOptions options = {});
   Pending<bool> begin_leave(std::string_view node);  ///< true when it has left
-  template <class R, class M>
-  Pending<R> begin_call(std::string_view node, std::string_view id, const M& message,
-                        std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
+  template <class R = detail::DeducedAnswer, class M>
+  Pending<detail::AnswerTo<R, M>> begin_call(std::string_view node, std::string_view id, const M& message,
+                                             std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
     return begin_call<R>(node, id, message, CallOptions{timeout});
   }
-  template <class R, class M>
-  Pending<R> begin_call(std::string_view node, std::string_view id, const M& message,
-                        const CallOptions& options) {
-    Pending<R> pending;
+  template <class R = detail::DeducedAnswer, class M>
+  Pending<detail::AnswerTo<R, M>> begin_call(std::string_view node, std::string_view id, const M& message,
+                                             const CallOptions& options) {
+    using Value = detail::AnswerTo<R, M>;
+    Pending<Value> pending;
     begin_call_raw(node, id, message_name<M>(), encode(message), options,
                    [answer = pending.answer_](Result<Bytes> bytes) {
-                     answer->emplace(detail::decode_answer<R>(bytes));
+                     answer->emplace(detail::decode_answer<Value>(bytes));
                    });
     return pending;
   }

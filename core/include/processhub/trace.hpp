@@ -23,7 +23,7 @@ namespace processhub {
 struct PROCESSHUB_API Trace {
   std::array<std::uint8_t, 16> id{};   ///< of the whole request; all zero: no trace
   std::array<std::uint8_t, 8> span{};  ///< of the caller, within it
-  std::uint8_t flags = 1;              ///< 1: sampled
+  std::uint8_t flags = 1;              ///< 1: sampled; the other bits are the library's
 
   explicit operator bool() const {
     const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);  // asked for each message

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <type_traits>
+#include <typeinfo>
 #include <utility>
 #include <vector>
 
@@ -34,6 +35,8 @@ struct WorkerClass {
   /// known.
   std::function<Result<void>(const Bytes& args)> check_args{};
   std::function<Result<void>(std::string_view state, detail::UnknownName)> check_state{};
+  bool (*may_defer_moves)(const Worker&) = nullptr;        ///< it may override may_move; null: no
+  std::vector<detail::IncompleteType> incomplete_types{};  ///< among its messages, answers, args and state
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -66,59 +69,97 @@ template <class W>
 requires std::is_final_v<W>  // nothing can be derived from it to find out
 struct MembersProbe<W> : KnownMembers {
 };
+
+/// The args of a class that takes none.
+struct NoArgs {};
+
+/// W::Args, or else the parameter of its factory.
+template <class W, class Factory>
+constexpr auto args_of() {
+  if constexpr (requires { typename W::Args; }) {
+    return std::type_identity<typename W::Args>();
+  } else if constexpr (!std::is_invocable_v<const Factory&> &&
+                       requires(Factory f) { std::function(std::move(f)); }) {
+    return []<class R, class First, class... More>(std::function<R(First, More...)>*) {
+      return std::type_identity<std::remove_cvref_t<First>>();
+    }(static_cast<decltype(std::function(std::declval<Factory>()))*>(nullptr));
+  } else {
+    return std::type_identity<NoArgs>();
+  }
+}
+
+/// The factory of a class that has none.
+template <class W>
+struct Construct {
+  std::unique_ptr<W> operator()() const requires(!requires { typename W::Args; }) {
+    constexpr bool can = std::is_default_constructible_v<W>;
+    static_assert(can,
+                  "a worker class has no public default constructor: add `using Args = ...;` for the child's "
+                  "args, or register a factory, types.add<W>(name, [] { return std::make_unique<W>(...); })");
+    if constexpr (can) return std::make_unique<W>();
+    return nullptr;
+  }
+  template <class Args>
+  requires requires { typename W::Args; }
+  std::unique_ptr<W> operator()(Args args) const {
+    constexpr bool can = std::is_constructible_v<W, Args>;
+    static_assert(
+        can,
+        "a worker class with `using Args` has no public constructor that takes only them: add one, or "
+        "register a factory, types.add<W>(name, [](const Args& args) { return ...; })");
+    if constexpr (can) return std::make_unique<W>(std::move(args));
+    return nullptr;
+  }
+};
+
+/// A factory may also return an object of a class that is derived from W.
+template <class W>
+bool may_override_may_move([[maybe_unused]] const Worker& worker) {
+  constexpr bool inherits = requires {
+    requires std::is_same_v<decltype(&W::may_move), decltype(&Worker::may_move)>;
+  };
+#ifdef __cpp_rtti
+  return !inherits || typeid(worker) != typeid(W);
+#else
+  return !inherits;
+#endif
+}
+
+template <class Factory, class W, class... Args>
+inline constexpr bool kMakes = std::is_invocable_r_v<std::unique_ptr<W>, const Factory&, Args...>;
 }  // namespace detail
 
 /// The worker classes of a program, by the name used in ChildSpec::type. Build it, then hand it to
 /// Hub::start.
 class PROCESSHUB_API WorkerTypes {
  public:
+  /// Workers are constructed from their `Args` if the class declares that type, else without arguments.
   template <class W>
   WorkerTypes& add(std::string type) {
-    static_assert(std::derived_from<W, Worker>, "a worker class derives from processhub::Worker");
-    Handlers<W> handlers;
-    constexpr bool callable = requires { W::handlers(handlers); };
-    static_assert(
-        callable || requires { &detail::MembersProbe<W>::handlers; },
-        "handlers() of a worker class must be public: static void handlers(processhub::Handlers<Class>&)");
-    if constexpr (callable) W::handlers(handlers);
-    check_state<W>();
+    return add<W>(std::move(type), detail::Construct<W>());
+  }
+  /// Workers come from `factory()` or `factory(const Args&)`, which returns a std::unique_ptr<W>. It is
+  /// called for each activation, on several threads at once. What it refers to must outlive the hub.
+  template <class W, class Factory>
+  WorkerTypes& add(std::string type, Factory factory) {
+    constexpr bool is_worker = std::derived_from<W, Worker>;
+    static_assert(is_worker, "a worker class derives from processhub::Worker");
     WorkerClass c;
-    c.type = std::move(type);
-    c.handlers = std::move(handlers.entries);
-    c.has_handlers = callable;
-    c.raw = handlers.raw();
-    c.make = [](const Bytes& args) { return make<W>(args); };
-    if constexpr (requires { typename W::Args; })
-      c.check_args = [](const Bytes& args) {
-        return args.empty() ? Result<void>() : detail::check_as<typename W::Args>(args);
-      };
-    if constexpr (requires(W & w, std::string_view s) {
-                    Bytes(w.save_state());
-                    w.load_state(s);
-                  }) {
-      c.save = [](Worker& w) { return Bytes(static_cast<W&>(w).save_state()); };
-      c.load = [](Worker& w, std::string_view s) { static_cast<W&>(w).load_state(s); };
-      if constexpr (requires(W & w, std::string_view s) { w.merge_state(s); })
-        c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(s); };
-    } else if constexpr (requires(W & w) { w.state(); }) {
-      using State = std::decay_t<decltype(std::declval<W&>().state())>;
-      c.save = [](Worker& w) { return detail::StateAccess::complete(w, encode(static_cast<W&>(w).state())); };
-      c.record = [](Worker& w) {
-        return detail::StateAccess::complete(w, encode_named(static_cast<W&>(w).state()));
-      };
-      c.load = [](Worker& w, std::string_view s) {
-        auto& state = static_cast<W&>(w).state();
-        auto kept = detail::borrows_bytes<State, false>() ? std::make_unique<const Bytes>(s) : nullptr;
-        state = read_state<State>(kept ? *kept : s);
-        const bool named = detail::StateAccess::has_names(s);
-        detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state), std::move(kept));
-      };
-      c.check_state = [](std::string_view s, detail::UnknownName unknown) {
-        const detail::ReadsState reading(unknown);
-        return detail::check_as<State>(s);
-      };
-      if constexpr (requires(W & w, const State& other) { w.merge_state(other); })
-        c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(read_state<State>(s)); };
+    if constexpr (is_worker) {
+      Handlers<W> handlers;
+      constexpr bool callable = requires { W::handlers(handlers); };
+      static_assert(
+          callable || requires { &detail::MembersProbe<W>::handlers; },
+          "handlers() of a worker class must be public: static void handlers(processhub::Handlers<Class>&)");
+      if constexpr (callable) W::handlers(handlers);
+      c.type = std::move(type);
+      c.handlers = std::move(handlers.entries);
+      c.has_handlers = callable;
+      c.raw = handlers.raw();
+      c.may_defer_moves = &detail::may_override_may_move<W>;
+      set_factory<W>(c, std::move(factory), handlers.incomplete_);
+      set_state<W>(c, handlers.incomplete_);
+      c.incomplete_types = handlers.incomplete_.take();
     }
     return add(std::move(c));
   }
@@ -169,15 +210,62 @@ class PROCESSHUB_API WorkerTypes {
     return std::move(*state);
   }
   template <class W>
-  static std::unique_ptr<Worker> make(const Bytes& args) {
-    if constexpr (requires { typename W::Args; }) {
-      using Args = typename W::Args;
-      if (args.empty()) return std::make_unique<W>(Args{});
-      auto decoded = decode<Args>(args);
-      if (!decoded) throw std::invalid_argument("args: " + decoded.error().message);
-      return std::make_unique<W>(std::move(*decoded));
-    } else {
-      return std::make_unique<W>();
+  static void set_state(WorkerClass& c, [[maybe_unused]] detail::IncompleteTypes& incomplete) {
+    check_state<W>();
+    if constexpr (requires(W & w, std::string_view s) {
+                    Bytes(w.save_state());
+                    w.load_state(s);
+                  }) {
+      c.save = [](Worker& w) { return Bytes(static_cast<W&>(w).save_state()); };
+      c.load = [](Worker& w, std::string_view s) { static_cast<W&>(w).load_state(s); };
+      if constexpr (requires(W & w, std::string_view s) { w.merge_state(s); })
+        c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(s); };
+    } else if constexpr (requires(W & w) { w.state(); }) {
+      using State = std::decay_t<decltype(std::declval<W&>().state())>;
+      incomplete.inspect<State>();
+      c.save = [](Worker& w) { return detail::StateAccess::complete(w, encode(static_cast<W&>(w).state())); };
+      c.record = [](Worker& w) {
+        return detail::StateAccess::complete(w, encode_named(static_cast<W&>(w).state()));
+      };
+      c.load = [](Worker& w, std::string_view s) {
+        auto& state = static_cast<W&>(w).state();
+        auto kept = detail::borrows_bytes<State, false>() ? std::make_unique<const Bytes>(s) : nullptr;
+        state = read_state<State>(kept ? *kept : s);
+        const bool named = detail::StateAccess::has_names(s);
+        detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state), std::move(kept));
+      };
+      c.check_state = [](std::string_view s, detail::UnknownName unknown) {
+        const detail::ReadsState reading(unknown);
+        return detail::check_as<State>(s);
+      };
+      if constexpr (requires(W & w, const State& other) { w.merge_state(other); })
+        c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(read_state<State>(s)); };
+    }
+  }
+  template <class Args>
+  static Args read_args(const Bytes& bytes) {
+    if constexpr (requires { Args{}; })
+      if (bytes.empty()) return Args{};
+    auto args = decode<Args>(bytes);
+    if (!args) throw std::invalid_argument("args: " + args.error().message);
+    return std::move(*args);
+  }
+  template <class W, class Factory>
+  static void set_factory(WorkerClass& c, Factory factory,
+                          [[maybe_unused]] detail::IncompleteTypes& incomplete) {
+    using Args = typename decltype(detail::args_of<W, Factory>())::type;
+    constexpr bool takes_args = !std::is_same_v<Args, detail::NoArgs> && detail::kMakes<Factory, W, Args>;
+    static_assert(takes_args || detail::kMakes<Factory, W>,
+                  "a factory takes nothing or const Args&, returns std::unique_ptr<W>, and is not mutable");
+    auto shared = std::make_shared<const Factory>(std::move(factory));  // it may be impossible to copy
+    if constexpr (takes_args) {
+      incomplete.inspect<Args>();
+      c.make = [shared](const Bytes& args) -> std::unique_ptr<W> { return (*shared)(read_args<Args>(args)); };
+      c.check_args = [](const Bytes& args) {
+        return args.empty() ? Result<void>() : detail::check_as<Args>(args);
+      };
+    } else if constexpr (detail::kMakes<Factory, W>) {
+      c.make = [shared](const Bytes&) -> std::unique_ptr<W> { return (*shared)(); };
     }
   }
   std::map<std::string, std::shared_ptr<const WorkerClass>, std::less<>> classes_{};

@@ -22,7 +22,9 @@
 #include "processhub/detail/answer.hpp"
 #include "processhub/hub_access.hpp"
 #include "processhub/ids.hpp"
+#include "processhub/operation.hpp"
 #include "processhub/payload.hpp"
+#include "processhub/reply.hpp"
 #include "processhub/result.hpp"
 #include "processhub/task.hpp"
 #include "processhub/topic.hpp"
@@ -31,75 +33,6 @@
 namespace processhub {
 
 class WorkerContext;
-
-/// What tells a handler where its answer goes. Implemented by the runtime; users meet it as Reply<R>.
-class ReplySink {
- public:
-  virtual ~ReplySink() = default;
-  virtual void finish(Result<Bytes> answer) = 0;  ///< once; any thread
-};
-
-namespace detail {
-template <class T>
-struct IsResult : std::false_type {};
-template <class T>
-struct IsResult<Result<T>> : std::true_type {};
-
-inline Error as_answer(Error error) {
-  error.answered = true;
-  return error;
-}
-
-/// What a handler came to, as its caller gets it; `named`: with field names.
-template <class R>
-Result<Bytes> answer_of(const R& value, bool named) {
-  if constexpr (!IsResult<R>::value) {
-    return named ? encode_named_answer(value) : encode(value);
-  } else if (!value) {
-    return as_answer(value.error());
-  } else if constexpr (std::is_void_v<typename R::value_type>) {
-    return Bytes("\xc0", 1);  // msgpack nil
-  } else {
-    return answer_of(*value, named);
-  }
-}
-
-/// Ends the call `no_reply` when the last copy goes without an answer.
-class ReplyHolder {
- public:
-  ReplyHolder(std::shared_ptr<ReplySink> sink, bool named) : sink_(std::move(sink)), named_(named) {}
-  ReplyHolder(const ReplyHolder&) = delete;
-  ReplyHolder& operator=(const ReplyHolder&) = delete;
-  ~ReplyHolder() {
-    if (sink_) sink_->finish({ErrorCode::no_reply, "the handler dropped its Reply"});
-  }
-  bool named() const { return named_; }
-  /// A copy that lives as long as this holder.
-  std::string_view keep(std::string_view body) { return *(body_ = std::make_unique<const Bytes>(body)); }
-  std::shared_ptr<ReplySink> release() { return std::move(sink_); }
-  void finish(Result<Bytes> answer) {
-    if (auto sink = std::exchange(sink_, nullptr)) sink->finish(std::move(answer));
-  }
-
- private:
-  std::shared_ptr<ReplySink> sink_;
-  std::unique_ptr<const Bytes> body_{};
-  bool named_;
-};
-}  // namespace detail
-
-/// A delayed answer. Copy it into a continuation; the first call answers, later ones do nothing. Use on the
-/// worker's turns.
-template <class R>
-class Reply {
- public:
-  explicit Reply(std::shared_ptr<detail::ReplyHolder> holder) : holder_(std::move(holder)) {}
-  void operator()(const R& value) const { holder_->finish(detail::answer_of(value, holder_->named())); }
-  void fail(Error error) const { holder_->finish(detail::as_answer(std::move(error))); }
-
- private:
-  std::shared_ptr<detail::ReplyHolder> holder_;
-};
 
 using TimerId = std::uint64_t;
 using MonitorId = std::uint64_t;
@@ -142,6 +75,8 @@ class PROCESSHUB_API Worker {
   virtual void on_stop(StopReason) {}
   /// The role changed after the start.
   virtual void on_role(Role) {}
+  /// False defers a planned move, for up to max_move_delay. Asked a few times a second while a move waits.
+  virtual bool may_move() const { return true; }
 
  protected:
   /// There from load_state and on_start on; in the constructor it throws std::logic_error.
@@ -205,40 +140,45 @@ class PROCESSHUB_API WorkerContext {
     broadcast_raw(tag, message_name<M>(), encode(message));
   }
   /// Asks another child; `then` runs as a turn of this worker, exactly once, unless the worker stops first.
-  template <class R, class M, class F>
+  template <class R = detail::DeducedAnswer, class M, class F>
   void call(std::string_view to, const M& message, std::chrono::milliseconds timeout, F then) {
     call<R>(to, message, CallOptions{timeout}, std::move(then));
   }
-  template <class R, class M, class F>
+  template <class R = detail::DeducedAnswer, class M, class F>
   void call(std::string_view to, const M& message, const CallOptions& options, F then) {
-    call_raw(
-        to, message_name<M>(), encode(message), options,
-        [then = std::move(then)](Result<Bytes> answer) mutable { then(detail::decode_answer<R>(answer)); });
+    using Answer = detail::AnswerTo<R, M>;
+    call_raw(to, message_name<M>(), encode(message), options,
+             [then = std::move(then)](Result<Bytes> answer) mutable {
+               then(detail::decode_answer<Answer>(answer));
+             });
   }
   /// The same to be awaited, `Result<Total> total = co_await ctx().call<Total>("c2", Get{});`, or to be kept:
   /// many are asked at once by a vector of Asked<Total>.
-  template <class R, class M>
-  Asked<R> call(std::string_view to, M&& message,
-                std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
+  template <class R = detail::DeducedAnswer, class M>
+  Asked<detail::AnswerTo<R, M>> call(std::string_view to, M&& message,
+                                     std::chrono::milliseconds timeout = std::chrono::seconds(5)) {
     return call<R>(to, std::forward<M>(message), CallOptions{timeout});
   }
-  template <class R, class M>
-  Asked<R> call(std::string_view to, M&& message, const CallOptions& options) {
+  template <class R = detail::DeducedAnswer, class M>
+  Asked<detail::AnswerTo<R, M>> call(std::string_view to, M&& message, const CallOptions& options) {
+    using Answer = detail::AnswerTo<R, M>;
     static_assert(detail::kMayBeAwaitedUnnamed<M>,
                   "g++ 12 destroys temporaries like this one twice inside co_await: give the message a name, "
                   "`const Take take{...}; co_await ctx().call<R>(to, take)`");
     using Message = std::remove_cvref_t<M>;
-    const auto state = std::make_shared<detail::AskedState<R>>(*this);
+    const auto state = std::make_shared<detail::AskedState<Answer>>(*this);
     call_raw(to, message_name<Message>(), encode<Message>(message), options,
-             [state](Result<Bytes> answer) { state->finish(detail::decode_answer<R>(answer)); });
-    return Asked<R>(state);
+             [state](Result<Bytes> answer) { state->finish(detail::decode_answer<Answer>(answer)); });
+    return Asked<Answer>(state);
   }
   /// Asks every instance that runs. An error: none does.
-  template <class R, class M>
-  Asked<InstanceAnswers<R>> call_all(std::string_view to, M&& message, CallOptions options = {}) {
-    using State = detail::AskedState<InstanceAnswers<R>>;
+  template <class R = detail::DeducedAnswer, class M>
+  Asked<InstanceAnswers<detail::AnswerTo<R, M>>> call_all(std::string_view to, M&& message,
+                                                          CallOptions options = {}) {
+    using Answer = detail::AnswerTo<R, M>;
+    using State = detail::AskedState<InstanceAnswers<Answer>>;
     const auto state = std::make_shared<State>(*this);
-    const auto answers = std::make_shared<InstanceAnswers<R>>();
+    const auto answers = std::make_shared<InstanceAnswers<Answer>>();
     const auto open = std::make_shared<std::size_t>(0);
     const auto child = lookup(to);
     for (const auto& instance : child ? child->instances : std::vector<Instance>())
@@ -248,15 +188,38 @@ class PROCESSHUB_API WorkerContext {
     if (answers->empty()) state->finish(no_instance(to));
     for (std::size_t i = 0; i < answers->size(); ++i) {
       options.to = To::node((*answers)[i].node.name());
-      call<R>(to, message, options).then([=](const Result<R>& answer) {
+      call<R>(to, message, options).then([=](const Result<Answer>& answer) {
         (*answers)[i].answer = answer;
         if (--*open == 0) state->finish(std::move(*answers));
       });
     }
-    return Asked<InstanceAnswers<R>>(state);
+    return Asked<InstanceAnswers<Answer>>(state);
   }
   /// `co_await ctx().sleep(20ms);`
   detail::SleepAwait sleep(std::chrono::milliseconds delay);
+
+  /// Runs `work()` on the hub's pool for blocking work. Awaiting yields a Result of what it returns, or
+  /// `overloaded` if the pool is full, and throws what it throws. The worker object and its coroutines are
+  /// not destroyed before `work` returns.
+  template <class Work>
+  auto blocking(Work&& work) {
+    static_assert(
+        detail::kMayBeAwaitedUnnamed<Work>,
+        "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
+        "the lambda a name, `auto get = [url] {...}; co_await ctx().blocking(get)`");
+    return detail::start_blocking(*link(), std::forward<Work>(work));
+  }
+  /// Calls `start(WorkerCompletion<T> done)` at once. Awaiting yields what any thread passes to `done`;
+  /// `no_reply` if `done` is dropped, `timeout`, or `overloaded` if mailbox_limit operations are open.
+  template <class T = void, class Start>
+  WorkerOperation<T> completion(Start&& start,
+                                std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    static_assert(detail::kMayBeAwaitedUnnamed<Start>,
+                  "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference");
+    return detail::start_completion<T>(*link(), std::forward<Start>(start), timeout);
+  }
+  /// For other threads, to run functions as turns of this worker.
+  WorkerHandle handle() { return WorkerHandle(link()); }
 
   /// Runs `action` as a turn of this worker, once after `delay` or every `period`; ends with the worker.
   virtual TimerId after(std::chrono::milliseconds delay, std::function<void()> action) = 0;
@@ -391,6 +354,8 @@ class PROCESSHUB_API WorkerContext {
   friend void detail::report_unheard(WorkerContext& context, const Error& error);
   /// A request failed, and nobody looked at its answer.
   virtual void unheard(const Error&) {}
+  /// Throws std::logic_error where there is no hub.
+  virtual std::shared_ptr<detail::WorkerLink> link();
   static void attach(Worker& worker, WorkerContext* context) { worker.context_ = context; }
   /// The coroutines of the worker that wait for something; null: it never had one.
   static detail::TaskSet* tasks_of(const Worker& worker) { return worker.tasks_.get(); }
@@ -426,6 +391,8 @@ struct TaskAccess {
 
 class [[nodiscard]] SleepAwait {
  public:
+  using ph_resumes_in_turn = void;
+
   SleepAwait(WorkerContext& context, std::chrono::milliseconds delay) : context_(context), delay_(delay) {}
   bool await_ready() const noexcept { return false; }
   void await_suspend(std::coroutine_handle<> waiting) {

@@ -223,6 +223,7 @@ void Supervisor::on(const event::WorkerUp& up) {
   if (known == nullptr || known->state != LocalState::starting) return;
   auto& child = *known;
   child.state = LocalState::running;
+  child.may_defer_moves = up.may_defer_moves;
   write_row(child, InstanceState::running);
   events_.on_running(child);
 }

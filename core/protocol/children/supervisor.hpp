@@ -44,13 +44,15 @@ struct LocalChild {
   Role role = Role::active;
   LocalState state = LocalState::starting;
   StopReason stop_reason = StopReason::user;
-  bool unseen = false;         ///< a first start: no row until it runs
-  bool only_prepared = false;  ///< nobody else knows of it
-  bool renewed = false;        ///< it stops to start again
-  bool demoting = false;       ///< its worker was told, and has not taken the role yet
-  bool ended = false;          ///< by itself, and for good: what belongs to it ends first
-  bool resting = false;        ///< of a durable one: it stops as soon as it has nothing open
-  bool start_failed = false;   ///< its last worker did not come up
+  bool unseen = false;           ///< a first start: no row until it runs
+  bool only_prepared = false;    ///< nobody else knows of it
+  bool renewed = false;          ///< it stops to start again
+  bool demoting = false;         ///< its worker was told, and has not taken the role yet
+  bool ended = false;            ///< by itself, and for good: what belongs to it ends first
+  bool resting = false;          ///< for a move: it stops as soon as it has nothing open
+  bool start_failed = false;     ///< its last worker did not come up
+  bool may_defer_moves = false;  ///< its worker is asked before a planned move
+  bool consented = false;        ///< to the move that begins; the worker is asked again when it freezes
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
@@ -86,7 +88,7 @@ class SupervisorEvents {
   /// A frozen one goes on here.
   virtual void on_thawed(const LocalChild& child) = 0;
   /// It has not come to rest for stop_at_rest(), and goes on.
-  virtual void on_restless(const LocalChild& child) = 0;
+  virtual void on_restless(const LocalChild& child, const std::string& why) = 0;
   virtual void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) = 0;
   virtual void on_prepared(const LocalChild& child) = 0;
   virtual void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) = 0;
@@ -111,8 +113,8 @@ class Supervisor {
 
   void start(const Child& child, std::uint64_t epoch, Role role, StartReason reason, bool unseen);
   void stop(const Uid& uid, StopReason reason, effect::Teardown teardown = effect::Teardown::full);
-  /// For the move of a durable child: it stops when it has no open call and no suspended handler. If that
-  /// takes too long it stops all the same, unless `patient`.
+  /// For the move of a durable child, or of one that has consented: it stops when it has no open call and no
+  /// suspended handler. If that takes too long it stops all the same, unless `patient` or it has consented.
   void stop_at_rest(const Uid& uid, bool patient);
   /// Its first start here goes on with this.
   void bring(const Uid& uid, event::Brought brought) { brought_[uid] = std::move(brought); }
@@ -136,7 +138,7 @@ class Supervisor {
 
   // -- a move with the state (handover.hpp)
   void freeze(const LocalChild& child, bool save, bool hold) {
-    ctx_.emit(effect::FreezeWorker{child.serial, save, hold});
+    ctx_.emit(effect::FreezeWorker{child.serial, save, hold, child.consented});
   }
   void cancel_freeze(const LocalChild& child) { ctx_.emit(effect::CancelFreeze{child.serial}); }
   /// A frozen one goes on, under a higher epoch if one is given.

@@ -15,11 +15,11 @@ constexpr Duration kServesOn = std::chrono::milliseconds(1'500);
 
 void Supervisor::stop_at_rest(const Uid& uid, bool patient) {
   auto* child = find(uid);
-  if (child == nullptr || !child->saves() || child->state != LocalState::running)
+  if (child == nullptr || !(child->saves() || child->consented) || child->state != LocalState::running)
     return stop(uid, StopReason::move);
   if (std::exchange(child->resting, true)) return;
   freeze(*child, false, false);
-  rests_.emplace(ctx_.now + kServesOn, Rest{child->serial, patient});
+  rests_.emplace(ctx_.now + kServesOn, Rest{child->serial, patient || child->consented});
 }
 
 void Supervisor::go_on_resting(Rest rest) {
@@ -42,9 +42,12 @@ void Supervisor::go_on_resting(Rest rest) {
 void Supervisor::on(event::WorkerFrozen& frozen) {
   auto* child = running_as(frozen.serial);
   if (child == nullptr) return;
+  child->consented = false;
   if (child->resting && child->state == LocalState::running) {
     child->resting = false;
-    if (!frozen.frozen) return events_.on_restless(*child);
+    if (frozen.deferred)
+      std::erase_if(rests_, [&](const auto& rest) { return rest.second.serial == frozen.serial; });
+    if (!frozen.frozen) return events_.on_restless(*child, frozen.why);
     stop(child->uid, StopReason::move);
   }
   if (!frozen.frozen) {

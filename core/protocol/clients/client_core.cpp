@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
 
@@ -216,7 +217,7 @@ void ClientCore::on_call_reply(LinkId id, CallReply reply) {
   if (!call) return;
   if (call->drain) return on_drain_reply(std::move(*call), reply.code);
   if (reply.code != ErrorCode{})
-    return fail(*call, Error{reply.code, std::move(reply.body), reply.answered}, reply.at);
+    return fail(*call, error_from_text(reply.code, std::move(reply.body), reply.answered), reply.at);
   if (auto* way = ways_.find(call->child); way != nullptr && way->link == id)
     way->answered = std::max(way->answered, call->number);
   if (reply.at) follow(id, *call, reply.at);

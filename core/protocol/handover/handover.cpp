@@ -132,14 +132,15 @@ Duration Handover::patience(const LocalChild& local, NodeId to) const {
 
 void Handover::on_freeze_failed(const LocalChild& local, const event::WorkerFrozen& answer) {
   const auto* out = outgoing(local.uid);
+  // The move has become a merge since, which cannot be deferred.
+  if (out != nullptr && out->merging && answer.deferred) return supervisor_.freeze(local, true, true);
   if (out != nullptr && out->merging) {
     ctx_.note(LogPart::moves, LogLevel::warn, "ends without being merged (" + answer.why + ")",
               local.spec->spec.id);
     return supervisor_.stop(local.uid, StopReason::conflict);
   }
-  if (!answer.busy || plan_.cold_if_refused) return refuse(local, answer.why);
-  ctx_.note(LogPart::moves, LogLevel::info, "moves later, it waits for answers of its own",
-            local.spec->spec.id);
+  if (!answer.deferred && (!answer.busy || plan_.cold_if_refused)) return refuse(local, answer.why);
+  ctx_.note(LogPart::moves, LogLevel::info, "moves later, " + answer.why, local.spec->spec.id);
   undo(local.uid, answer.why);
 }
 

@@ -95,9 +95,8 @@ void ChildWiring::on_failed(const LocalChild& child, const std::string& why) {
   mark_failed(child.uid, child.spec->spec.id, why, child.durable() && child.start_failed);
 }
 
-void ChildWiring::on_restless(const LocalChild& child) {
-  hub_.ctx.note(LogPart::moves, LogLevel::info, "moves later, it waits for answers of its own",
-                child.spec->spec.id);
+void ChildWiring::on_restless(const LocalChild& child, const std::string& why) {
+  hub_.ctx.note(LogPart::moves, LogLevel::info, "moves later, " + why, child.spec->spec.id);
   if (auto* known = hub_.registry.find(child.uid)) hub_.placement.enqueue(*known);
 }
 

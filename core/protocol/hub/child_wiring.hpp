@@ -54,7 +54,7 @@ class ChildWiring final : public ChildEvents {
     hub_.handover.on_frozen(child, frozen);
   }
   void on_thawed(const LocalChild& child) override { hub_.topics.on_worker_up(child.serial); }
-  void on_restless(const LocalChild& child) override;
+  void on_restless(const LocalChild& child, const std::string& why) override;
   void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) override {
     hub_.handover.on_freeze_failed(child, answer);
   }

@@ -64,6 +64,7 @@ class Dispatcher {
     if (e.frozen) hub_.topics.on_worker_frozen(e.serial, e.leftovers);
     hub_.supervisor.on(e);
   }
+  void on(event::MoveConsent& e) { hub_.placement.on(e); }
   void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
   void on(event::WorkerDown& e) {
     hub_.topics.on_worker_down(e.serial, e.leftovers);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/error_text.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -63,7 +65,7 @@ CallReply reply_of(Token token, Result<Bytes>&& answer) {
   } else {
     const auto& error = answer.error();
     reply.code = error.code;
-    reply.body = error.message;
+    reply.body = error_text(error);
     reply.answered = error.answered;
   }
   return reply;
@@ -71,7 +73,7 @@ CallReply reply_of(Token token, Result<Bytes>&& answer) {
 
 Result<Bytes> answer_of(CallReply&& reply) {
   if (reply.code == ErrorCode{}) return std::move(reply.body);
-  return Error{reply.code, std::move(reply.body), reply.answered};
+  return error_from_text(reply.code, std::move(reply.body), reply.answered);
 }
 
 void give_up_answer(CallReply& reply, std::uint64_t max_message_size, const char* why_else) {

@@ -27,11 +27,12 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
       events_(events),
       roles_(context, membership, supervisor, handover, strategies),
       moves_(context, links),
+      deferrals_(context),
       reservations_(context, registry, links, membership, *this),
       rebalancer_(context, registry, membership, registry_sync, balancer, owners),
       search_(context, registry, owners, rebalancer_),
       facts_(context, registry, links, membership, registry_sync, supervisor, quorum, handover, owners,
-             roles_, reservations_, search_, events) {
+             roles_, reservations_, search_, deferrals_, events) {
   supervisor_.tell_roles(roles_.strategy().signals());
   supervisor_.tell_saves(!roles_.strategy().singleton());
 }
@@ -143,8 +144,8 @@ void Placement::tick() {
   moves_.expire([&](NodeId node) { return membership_.is_up(node); });
   // Only some, in turn: to judge a million ten times a second would leave no time for what they wait for.
   queue_.end_wait(5 * kSlice);
+  ask_for_next(kSlice);  // before the moves that have just timed out, or deferred ones would keep all places
   judge_due(kSlice);
-  ask_for_next(kSlice);
   if (moves_.size() > 0 || waiting() > 0) queue_.wake(ctx_.now);
 }
 

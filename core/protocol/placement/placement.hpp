@@ -47,10 +47,14 @@ class Placement final : private ReservationEvents {
   /// A move from here came to nothing.
   void on_stays(const Uid& uid) { news_.stays(uid); }
   /// Its worker on this node is gone; `live`: the child is not.
-  void on_ended(const Uid& uid, const std::string& id, bool live) { news_.ended(uid, id, live); }
+  void on_ended(const Uid& uid, const std::string& id, bool live) {
+    deferrals_.forget(uid);
+    news_.ended(uid, id, live);
+  }
   void on(NodeId from, const Reserve& reserve);
   void on(NodeId from, const ReserveReply& reply) { reservations_.on(from, reply); }
   void on(NodeId from, const MoveRequest& request);
+  void on(const event::MoveConsent& answer);
 
   /// Every child is judged again.
   void reconsider_all();
@@ -102,6 +106,7 @@ class Placement final : private ReservationEvents {
   void ask_for(Child& child, NodeId from);
 
   // -- moves
+  bool is_deferred(LocalChild& local, NodeId to);
   void end_move(const Uid& uid);
   void ask_for_next(std::size_t most = 1);
   bool may_answer_early() const { return !early_.empty() && facts_.knows_owners(); }
@@ -129,6 +134,7 @@ class Placement final : private ReservationEvents {
   PlacementEvents& events_;
   InstanceRoles roles_;
   MoveTracker moves_;
+  MoveDeferrals deferrals_;
   Reservations reservations_;
   Rebalancer rebalancer_;
   MoveNews news_{};

@@ -26,7 +26,7 @@ RunningFacts PlacementFacts::running(const Child& child, const LocalChild& local
                 : membership_.is_up(origin) ? RunningFacts::there
                                             : RunningFacts::gone;
   }
-  f.leaving = membership_.status() == MemberStatus::leaving && !keeps_without_heir_;
+  f.leaving = exits();
   f.newcomer_expected = f.leaving && !f.has_owners && membership_.newcomer_expected();
   if (roles_.replicated(child) && f.has_owners) f.replica = replica(child, local);
   return f;
@@ -220,6 +220,7 @@ bool PlacementFacts::still_here(const Child& child, NodeId to) const {
 
 std::string PlacementFacts::why_waiting(const Child& child) const {
   const bool belongs_here = child.has_owner(ctx_.self());
+  if (auto deferred = deferrals_.describe(child.uid); !deferred.empty()) return deferred;
   if (const auto* local = supervisor_.find(child.uid)) return handover_.why_stuck(*local, belongs_here);
   if (!belongs_here) return {};
   if (child.value->quarantined()) return "it is quarantined until it is restarted or stopped";

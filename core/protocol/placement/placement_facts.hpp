@@ -14,6 +14,7 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/instance_roles.hpp"
 #include "core/protocol/placement/instances.hpp"
+#include "core/protocol/placement/move_deferrals.hpp"
 #include "core/protocol/placement/next_step.hpp"
 #include "core/protocol/placement/owner_search.hpp"
 #include "core/protocol/placement/owners/owner_selector.hpp"
@@ -47,7 +48,8 @@ class PlacementFacts {
   PlacementFacts(Context& context, Registry& registry, const Links& links, Membership& membership,
                  RegistrySync& registry_sync, Supervisor& supervisor, const Quorum& quorum,
                  Handover& handover, const OwnerSelector& owners, const InstanceRoles& roles,
-                 const Reservations& reservations, const OwnerSearch& search, const PlacementEvents& events)
+                 const Reservations& reservations, const OwnerSearch& search, const MoveDeferrals& deferrals,
+                 const PlacementEvents& events)
       : ctx_(context),
         registry_(registry),
         links_(links),
@@ -60,6 +62,7 @@ class PlacementFacts {
         roles_(roles),
         reservations_(reservations),
         search_(search),
+        deferrals_(deferrals),
         events_(events) {}
 
   // -- switches; see the functions of Placement that set them
@@ -72,6 +75,8 @@ class PlacementFacts {
 
   // -- the cluster
   bool knows_owners() const { return !search_.running() && membership_.agreed(); }
+  /// This node is leaving, and not merely drained.
+  bool exits() const { return membership_.status() == MemberStatus::leaving && !keeps_without_heir_; }
   /// The view is agreed, every table is current, and no unreachable node may still run a child.
   bool settled() const;
 
@@ -117,6 +122,7 @@ class PlacementFacts {
   const InstanceRoles& roles_;
   const Reservations& reservations_;
   const OwnerSearch& search_;
+  const MoveDeferrals& deferrals_;
   const PlacementEvents& events_;
   bool active_ = true;
   bool moves_held_ = false;

@@ -41,6 +41,10 @@ void Placement::evaluate(Child& child) {
 Step Placement::judge(const Child& child, LocalChild& local) {
   if (local.state == LocalState::prepared) return next_step(facts_.prepared(child, local));
   if (local.ended) return {};
+  if (deferrals_.contains(child.uid) && std::ranges::none_of(child.owners(), [&](NodeId owner) {
+        return owner != ctx_.self() && facts_.is_wanted_by(child, owner);
+      }))
+    deferrals_.forget(child.uid);
   const bool arrives = local.state == LocalState::starting || roles_.predecessor(child) != nullptr;
   if (!arrives) end_move(child.uid);
   if (local.state == LocalState::stopping) return {};
@@ -192,6 +196,20 @@ void Placement::answer_early(std::size_t budget) {
   }
 }
 
+void Placement::on(const event::MoveConsent& answer) {
+  const auto* local = supervisor_.find_serial(answer.serial);
+  if (local == nullptr) return;
+  if (const auto to = deferrals_.on_answer(*local, answer.given))
+    on(to, MoveRequest{{{local->uid, local->epoch}}});
+}
+
+/// A move that has begun is not asked about again.
+bool Placement::is_deferred(LocalChild& local, NodeId to) {
+  if (!local.may_defer_moves || local.state != LocalState::running || handover_.goes_to(local.uid))
+    return false;
+  return !deferrals_.lets_go(local, to);
+}
+
 void Placement::on(NodeId from, const MoveRequest& request) {
   if (!facts_.active()) return;  // asked again while it is still wanted
   if (!facts_.knows_owners()) {
@@ -199,6 +217,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
       if (registry_.find(item.uid) != nullptr) early_.keep(from, item);
     return;
   }
+  deferrals_.set_exiting(facts_.exits());
   std::vector<std::string> ids;
   std::vector<Uid> going;
   for (const auto& item : request.items) {
@@ -210,6 +229,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
       continue;
     }
     if (local->state == LocalState::stopping || local->ended || local->resting) continue;
+    if (is_deferred(*local, from)) continue;
     // One that starts may have come with a state a moment ago: it is asked for again when it runs.
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||

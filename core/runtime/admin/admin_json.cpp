@@ -86,7 +86,10 @@ void AdminArgs::done() const {
 }
 
 Json to_json(const Error& error) {
-  return {{"code", std::string(to_string(error.code))}, {"error", shortened(error.message, kLongestError)}};
+  Json out = {{"code", std::string(to_string(error.code))},
+              {"error", shortened(error.message, kLongestError)}};
+  if (!error.reason.empty()) out["reason"] = shortened(error.reason, kLongestError);
+  return out;
 }
 
 Error first_cause(const std::vector<Error>& errors) {

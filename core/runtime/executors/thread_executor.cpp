@@ -77,6 +77,7 @@ WorkerHost::WorkerHost(const HubConfig& config, WorkerEngine::Options options, W
 ThreadExecutor::ThreadExecutor(const HubConfig& config)
     : pool_(config.pool_threads > 0 ? config.pool_threads
                                     : std::max(2U, std::thread::hardware_concurrency())),
+      blocking_(config.blocking_threads),
       lanes_(pool_.threads()) {}
 
 void ThreadExecutor::run(WorkerEngine& engine) {
@@ -325,6 +326,7 @@ void ThreadExecutor::shut_down() {
   timers_.stop();
   if (!roster_.join_until(Clock::now() + engine_->limits().shutdown_timeout)) leave_stuck_behind();
   while (!engine_->drop_all()) std::this_thread::sleep_for(kTurnEnds);
+  blocking_.close(Clock::now() + engine_->limits().shutdown_timeout);
   pool_.clear();
   engine_->port().close();
 }

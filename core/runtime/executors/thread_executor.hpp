@@ -15,6 +15,7 @@
 #include "core/base/mutex.hpp"
 #include "core/base/thread_roster.hpp"
 #include "core/runtime/executors/backlog.hpp"
+#include "core/runtime/executors/blocking_pool.hpp"
 #include "core/runtime/executors/stuck_watch.hpp"
 #include "core/runtime/executors/worker_pool.hpp"
 #include "core/runtime/executors/worker_timers.hpp"
@@ -43,6 +44,9 @@ class ThreadExecutor final : public WorkerExecutor {
   void schedule_again(CellPtr cell, const Runner& runner) override;
   void arm(const WorkerTimer& timer) override { timers_.arm(timer); }
   void disarm(const WorkerTimer& timer) override { timers_.disarm(timer); }
+  bool run_blocking(std::function<void()> work) override {
+    return blocking_.post(std::move(work), engine_->shared_from_this());
+  }
   bool let_mail_gather(const WorkerCell& cell, const Runner& runner) override;
   void on_mail_piling_up() override { pool_.rescue_own(); }
   void abandon(const Runner& runner) override;
@@ -75,6 +79,7 @@ class ThreadExecutor final : public WorkerExecutor {
 
   WorkerEngine* engine_ = nullptr;
   WorkerPool pool_;
+  BlockingPool blocking_;
   WorkerTimers timers_{};
   ThreadRoster roster_{};
 

@@ -32,6 +32,7 @@ struct EffectPerformer::Now {
   }
   bool operator()(effect::SetRole& e) const { return to.host_->set_role(e), true; }
   bool operator()(effect::FreezeWorker& e) const { return to.host_->freeze(e), true; }
+  bool operator()(effect::AskToMove& e) const { return to.host_->ask_to_move(e.serial), true; }
   bool operator()(effect::MergeState& e) const { return to.host_->merge(e), true; }
   bool operator()(effect::CancelFreeze& e) const { return to.host_->cancel_freeze(e.serial), true; }
   bool operator()(effect::ResumeWorker& e) const { return to.host_->resume(e), true; }

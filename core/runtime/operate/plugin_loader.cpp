@@ -55,13 +55,15 @@ Result<void> run_registration(const PluginInfo& info, PluginRegistry& registry) 
   const std::string before = registry.types.error();
   try {
     info.register_plugin(registry);
+  } catch (const PluginOptions::Mistake& mistake) {
+    return {ErrorCode::invalid, mistake.what()};
   } catch (const std::exception& e) {
     return {ErrorCode::invalid, std::string("its register function threw: ") + e.what()};
   } catch (...) {
     return {ErrorCode::invalid, "its register function threw"};
   }
   if (registry.types.error() != before) return {ErrorCode::invalid, registry.types.error()};
-  return {};
+  return registry.options.check_all_known();
 }
 
 }  // namespace

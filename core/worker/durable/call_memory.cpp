@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/error_text.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::runtime {
@@ -68,7 +69,7 @@ void CallMemory::expire(Time now) {
 Result<Bytes> CallMemory::answer_to(const protocol::CallNumber& call) const {
   const auto& known = callers_.at(call.caller).calls.at(call.number);
   if (known.code == ErrorCode{}) return known.body;
-  return Error{known.code, known.body, true};
+  return error_from_text(known.code, known.body, true);
 }
 
 void CallMemory::answer(const protocol::CallNumber& call, const Result<Bytes>& answer) {
@@ -78,7 +79,7 @@ void CallMemory::answer(const protocol::CallNumber& call, const Result<Bytes>& a
   if (known == caller->second.calls.end()) return;  // its caller waits no more, or it is forgotten
   bytes_ -= known->second.body.size();
   known->second = {Seen::answered, answer ? ErrorCode{} : answer.error().code,
-                   answer ? *answer : answer.error().message, known->second.deadline};
+                   answer ? *answer : error_text(answer.error()), known->second.deadline};
   bytes_ += known->second.body.size();
 }
 

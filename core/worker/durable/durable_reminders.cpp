@@ -31,8 +31,10 @@ void DurableReminders::forget(const std::string& name) {
 }
 
 /// A handler may cancel or postpone the reminders behind its own.
-bool DurableReminders::run_due(std::uint64_t now, const Handle& handle) {
+bool DurableReminders::run_due(std::uint64_t now, const Handle& handle,
+                               const std::function<bool()>& held_back) {
   for (const auto& key : book_.due(now)) {
+    if (held_back()) break;
     has_successor_ = book_.has_successor(key);
     const auto* reminder = book_.begin(key);
     if (reminder == nullptr) continue;

@@ -30,8 +30,9 @@ class DurableReminders {
   void forget(const std::string& name);
   /// By the wall clock, in µs.
   std::optional<std::uint64_t> next() const { return book_.next(); }
-  /// Runs those that are due, the earliest first, until a handler throws; false then.
-  bool run_due(std::uint64_t now, const Handle& handle);
+  /// Runs those that are due, the earliest first, until a handler throws; false then. The rest stay due once
+  /// `held_back()` is true.
+  bool run_due(std::uint64_t now, const Handle& handle, const std::function<bool()>& held_back);
   /// For a handler that is a coroutine: its reminder ends when this is answered. Null: the message in the
   /// handler is no reminder.
   std::shared_ptr<ReplySink> prolong();

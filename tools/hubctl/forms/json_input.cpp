@@ -34,7 +34,9 @@ Result<Json> parse_json(std::string_view text, std::string_view what, int levels
 Json call_failure(const Error& error) {
   const auto said = delivered(error);
   const auto* word = said == Delivered::no ? "no" : said == Delivered::yes ? "yes" : "unknown";
-  return {{"code", to_string(error.code)}, {"error", error.message}, {"delivered", word}};
+  Json failure = {{"code", to_string(error.code)}, {"error", error.message}, {"delivered", word}};
+  if (!error.reason.empty()) failure["reason"] = error.reason;
+  return failure;
 }
 
 std::string to_line(const Json& value) { return json_line(value); }

@@ -25,7 +25,8 @@ inline constexpr int kMostLevelsOfArgs = kMostLevels - 4;
 /// `what` names the text in the error ("--args", "specs.jsonl:3").
 Result<Json> parse_json(std::string_view text, std::string_view what, int levels = kMostLevels);
 
-/// {"code", "error", "delivered"}; the last is "no", "yes" or "unknown", as in the Python client.
+/// {"code", "error", "delivered"}; the last is "no", "yes" or "unknown", as in the Python client. Also
+/// "reason", if the handler gave one.
 Json call_failure(const Error& error);
 
 /// One line, always valid UTF-8: bytes that are no text are replaced.

@@ -44,7 +44,8 @@ Result<Json> run_drain(const Command& command, const LookOptions& options, const
     progress(done, std::to_string(left) + " children left on " + node);
     if (Clock::now() >= deadline) {
       return {ErrorCode::timeout,
-              std::to_string(left) + " children are still on " + node + "; it goes on giving them away"};
+              std::to_string(left) + " children are still on " + node +
+                  "; it goes on giving them away. Workers may defer that: see zmq-monitor explain ID"};
     }
     std::this_thread::sleep_for(kLookAgain);
     auto now = children_at(*endpoint, options);

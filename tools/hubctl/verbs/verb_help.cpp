@@ -58,7 +58,9 @@ constexpr std::array kHelp{
     Help{kChildren, "apply",
          "Restarts static children whose section has changed, and stops those that no file declares "
          "any more. Lists them and asks for confirmation."},
-    Help{kMessages, "call", "With --json, a failure has the field delivered: no, yes or unknown."},
+    Help{kMessages, "call",
+         "With --json, a failure has the field delivered (no, yes or unknown), and reason if the handler "
+         "gave one."},
     Help{kMessages, "cast",
          "An unknown id is an error. What happens to the message after it was sent is not reported."},
     Help{kDurable, "export",

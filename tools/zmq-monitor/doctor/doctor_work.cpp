@@ -85,7 +85,8 @@ void check_backlog(const NodeLook& node, const NodeLook& before, const Examinati
           "child '" + child + "' is behind: a message that comes now waits for " + number(seconds) + " s" +
               (in_vain ? ", and calls time out" : ""),
           "its worker is too slow for what it is sent: see zmq-monitor explain " + as_argument(child) +
-              ", split its work, or slow the senders");
+              ", split its work, or slow the senders; the node's log names an exclusive handler that does "
+              "not answer");
 }
 
 void check_mailboxes(const NodeLook& node, Findings& out) {

@@ -174,6 +174,9 @@ struct EventText {
     return fmt::format("worker {} frozen with {} bytes, left {}", e.serial, e.state.size(),
                        e.leftovers.size());
   }
+  std::string operator()(const event::MoveConsent& e) {
+    return fmt::format("worker {} {}", e.serial, e.given ? "may move" : "defers its move");
+  }
   std::string operator()(const event::WorkerPrepared& e) {
     return fmt::format("worker {} prepared", e.serial);
   }
@@ -232,6 +235,9 @@ struct EffectText {
   std::string operator()(const effect::MergeState& e) {
     if (e.revision != 0) return fmt::format("worker {} follows revision {}", e.serial, e.revision);
     return fmt::format("merge into worker {} the {} bytes of {}", e.serial, e.state->size(), e.loser.str());
+  }
+  std::string operator()(const effect::AskToMove& e) {
+    return fmt::format("ask worker {} to move", e.serial);
   }
   std::string operator()(const effect::CancelFreeze& e) {
     return fmt::format("cancel freeze of worker {}", e.serial);

@@ -37,6 +37,8 @@ void each_option(Options& faults, Visit visit) {
   visit("worker_crash", faults.worker.crash);
   visit("worker_hang", faults.worker.hang);
   visit("worker_hang_max", faults.worker.hang_max);
+  visit("worker_blocking_min", faults.worker.blocking_min);
+  visit("worker_blocking_max", faults.worker.blocking_max);
   visit("worker_passivate_after", faults.worker.passivate_after);
   visit("clock_drift", faults.clock_drift);
   visit("store_delay_max", faults.store.delay_max);

@@ -20,6 +20,8 @@ struct WorkerFaults {
   double crash = 0;          ///< a handled message ends in an exception
   double hang = 0;           ///< a handled message takes up to hang_max
   Duration hang_max{3'000'000};
+  Duration blocking_min{1'000};  ///< one function of ctx().blocking
+  Duration blocking_max{10'000};
   Duration passivate_after{};  ///< of the simulator's own counters; zero: never
 };
 

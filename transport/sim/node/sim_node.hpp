@@ -144,6 +144,7 @@ class SimNode final {
   void carry_out(protocol::effect::StopWorker& e) { workers_->stop(e); }
   void carry_out(protocol::effect::SetRole& e) { workers_->set_role(e); }
   void carry_out(protocol::effect::FreezeWorker& e) { workers_->engine().freeze(e); }
+  void carry_out(protocol::effect::AskToMove& e) { workers_->ask_to_move(e.serial); }
   void carry_out(protocol::effect::CancelFreeze& e) { workers_->cancel_freeze(e.serial); }
   void carry_out(protocol::effect::MergeState& e) { workers_->engine().merge(e); }
   void carry_out(protocol::effect::ResumeWorker& e) { workers_->resume(e); }

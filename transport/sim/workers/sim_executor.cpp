@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/worker/cell_link.hpp"
 #include "core/worker/transitions.hpp"
 
 namespace processhub::sim {
@@ -19,6 +20,8 @@ void rebuild(WorkerCell& cell) {
   if (durable == nullptr || !has_mail || !cell.begun.up || !cell.constructed() || cell.stopping) return;
   const runtime::DurableLife::Turn turn(durable);
   if (!durable->safe() || cell.ending() != nullptr || !cell.free_to_freeze()) return;
+  // A handle or an operation refers to the object.
+  if (auto* link = cell.existing_link(); link != nullptr && link->weak_from_this().use_count() > 1) return;
   try {
     cell.passivate(cell.record());
   } catch (...) {  // the next save crashes the worker, and reports why
@@ -46,6 +49,18 @@ void SimExecutor::arm(const runtime::WorkerTimer& timer) {
   tasks_.after(std::max(delay, Duration(0)), [this, timer] {
     if (timers_.erase(timer) != 0) engine_->on_timer(timer);
   });
+}
+
+/// The work runs at the end of the time that it seems to take.
+bool SimExecutor::run_blocking(std::function<void()> work) {
+  if (engine_->closing()) return false;
+  blocking_.emplace(++last_blocking_, std::move(work));
+  const auto& faults = options_.faults;
+  tasks_.after(options_.rng.between(faults.blocking_min, std::max(faults.blocking_min, faults.blocking_max)),
+               [this, number = last_blocking_] {
+                 if (const auto due = blocking_.extract(number)) due.mapped()();
+               });
+  return true;
 }
 
 void SimExecutor::take_turn(std::uint64_t serial) {
@@ -113,6 +128,7 @@ void SimExecutor::kill() {
   const bool all_dropped = engine_->drop_all();
   PH_CHECK(all_dropped);
   for (auto& [serial, turn] : std::exchange(suspended_, {})) turn.resume();
+  std::exchange(blocking_, {}).clear();
   tasks_.clear();
   timers_.clear();
 }

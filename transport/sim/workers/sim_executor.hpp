@@ -47,6 +47,7 @@ class SimExecutor final : public runtime::WorkerExecutor {
   void schedule(runtime::CellPtr cell) override;
   void arm(const runtime::WorkerTimer& timer) override;
   void disarm(const runtime::WorkerTimer& timer) override { timers_.erase(timer); }
+  bool run_blocking(std::function<void()> work) override;
 
  private:
   bool is(const runtime::WorkerCell& cell, std::string_view type) const;
@@ -60,7 +61,9 @@ class SimExecutor final : public runtime::WorkerExecutor {
   ProcessTasks tasks_{options_.scheduler, options_.rng};
   runtime::Runner runner_{};
   std::set<runtime::WorkerTimer> timers_{};
-  std::map<std::uint64_t, runtime::WorkerTurn> suspended_{};  ///< by serial
+  std::map<std::uint64_t, runtime::WorkerTurn> suspended_{};   ///< by serial
+  std::map<std::uint64_t, std::function<void()>> blocking_{};  ///< work that has not run, by number
+  std::uint64_t last_blocking_ = 0;
 };
 
 }  // namespace processhub::sim

@@ -27,7 +27,7 @@ protocol::SpecPtr with_passivation(const protocol::SpecRecord& record, Duration 
 }
 
 TracePtr trace_of_sender() {
-  return present_trace() ? std::make_shared<const processhub::Trace>(present_trace()) : nullptr;
+  return present_trace() ? std::make_shared<const processhub::Trace>(present_trace().next()) : nullptr;
 }
 
 }  // namespace

@@ -71,6 +71,7 @@ class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort
   void start(protocol::effect::StartWorker start);
   void stop(const protocol::effect::StopWorker& stop);
   void set_role(const protocol::effect::SetRole& change);
+  void ask_to_move(std::uint64_t serial) { engine_->ask_to_move(serial); }
   void cancel_freeze(std::uint64_t serial);
   void resume(const protocol::effect::ResumeWorker& resume);
   void post(protocol::effect::Post post);

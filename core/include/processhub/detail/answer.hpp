@@ -1,4 +1,4 @@
-// Turns the bytes of a call's answer into its Result<R>. For the headers that make calls.
+// The type of a call's answer, and how its bytes become a Result. For the headers that make calls.
 #pragma once
 
 #include <type_traits>
@@ -9,6 +9,37 @@
 #include "processhub/result.hpp"
 
 namespace processhub::detail {
+
+/// The default for R in call<R>().
+struct DeducedAnswer {};
+
+template <class T>
+struct ValueOf {
+  using Type = T;
+};
+template <class T>
+struct ValueOf<Result<T>> {
+  using Type = T;
+};
+
+template <class R, class M>
+struct CheckedAnswer {
+  static_assert(
+      !std::is_same_v<R, DeducedAnswer>,
+      "the type of the answer is unknown: add `using ph_answer = R;` to the message, or write call<R>");
+  using Type = std::conditional_t<std::is_same_v<R, DeducedAnswer>, int, R>;  // int: no further errors
+};
+template <class R, class M>
+requires requires { typename DeclaredAnswer<M>::Type; }
+struct CheckedAnswer<R, M> {
+  using Type = typename ValueOf<typename DeclaredAnswer<M>::Type>::Type;
+  static_assert(std::is_same_v<R, DeducedAnswer> || std::is_same_v<R, Type>,
+                "call<R> asks for another type than the message's ph_answer: leave out <R>");
+};
+
+/// What call<R>(id, M) is answered with.
+template <class R, class M>
+using AnswerTo = typename CheckedAnswer<R, std::remove_cvref_t<M>>::Type;
 
 struct ResultAccess {
   /// The result owns a copy of the bytes, which the string_views of its value point into.

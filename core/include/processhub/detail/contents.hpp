@@ -22,6 +22,9 @@ struct ListTypes {
 };
 
 template <class T>
+using FieldTypes = decltype(fields_of(std::declval<T&>())(ListTypes()));
+
+template <class T>
 inline constexpr bool kIsStandard = full_type_name<T>().starts_with("std::");
 
 /// The elements of an array, or the arguments of a template of the standard library.
@@ -36,10 +39,10 @@ requires kIsStandard<Template<T...>>
 struct ElementsOf<Template<T...>> : TypeList<std::remove_cv_t<T>...> {
 };
 
-/// It is, or contains, a struct with PROCESSHUB_FIELDS.
+/// It is, or contains, a struct with PROCESSHUB_FIELDS, or a type whose Codec may turn it into one.
 template <class T>
 constexpr bool contains_fields() {
-  if constexpr (HasFields<T>)
+  if constexpr (HasFields<T> || HasCodec<T>)
     return true;
   else
     return []<class... E>(TypeList<E...>) { return (contains_fields<E>() || ...); }(ElementsOf<T>());
@@ -53,14 +56,15 @@ constexpr bool borrows_bytes() {
   if constexpr (std::is_same_v<T, std::string_view> || std::is_pointer_v<T> ||
                 full_type_name<T>().starts_with("std::span<")) {
     return true;
-  } else if constexpr (kDepth == kDeepest || (std::is_class_v<T> && !HasFields<T> && !kIsStandard<T>)) {
+  } else if constexpr (kDepth == kDeepest || HasCodec<T> ||
+                       (std::is_class_v<T> && !HasFields<T> && !kIsStandard<T>)) {
     return kUnknown;
   } else {
     const auto any = []<class... E>(TypeList<E...>) {
       return (borrows_bytes<E, kUnknown, kDepth + 1>() || ...);
     };
     if constexpr (HasFields<T>)
-      return any(decltype(std::declval<T&>().ph_fields()(ListTypes()))());
+      return any(FieldTypes<T>());
     else
       return any(ElementsOf<T>());
   }

@@ -87,7 +87,7 @@ inline void pack_text(NamedPacker& out, std::string_view text) {
 template <class T, class F>
 void each_name(std::size_t index, const F&, const auto& use) {
   if constexpr (!kIsRemoved<F>) {
-    const auto name = field_name(T::ph_field_names(), index);
+    const auto name = field_name(field_names<T>(), index);
     use(name);
     if constexpr (requires { T::ph_renamed; }) {
       for (const Renamed& field : T::ph_renamed)
@@ -120,7 +120,7 @@ void pack_fields_labelled(NamedPacker& out, const F&... field) {
     (pack_named<Naming::labelled>(out, field), ...);
     pack_text(out.pack_map(1), kFieldsLabel);
     out.pack_array(kCount);
-    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, field_name(T::ph_field_names(), i));
+    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, field_name(field_names<T>(), i));
   }
 }
 
@@ -151,7 +151,11 @@ void pack_container(NamedPacker& out, const T& value) {
 template <Naming kHow, class T>
 void pack_named(NamedPacker& out, const T& value) {
   constexpr bool kOfAnswers = kHow == Naming::of_answers;
-  if constexpr (!HasFields<T>) {
+  if constexpr (HasCodec<T>) {
+    pack_named<kHow>(out, CodecForm<T>::encode(value));
+  } else if constexpr (kOfAnswers && requires { Form<T>::put_named(out, value); }) {
+    Form<T>::put_named(out, value);
+  } else if constexpr (!HasFields<T>) {
     if constexpr (contains_fields<T>() && (!kOfAnswers || kNamedInAnswers<T>))
       pack_container<kHow>(out, value);
     else
@@ -159,9 +163,9 @@ void pack_named(NamedPacker& out, const T& value) {
   } else if constexpr (!kOfAnswers && !ReadByFields<T>) {
     out.pack(value);
   } else if constexpr (kHow == Naming::labelled) {
-    value.ph_fields()([&](const auto&... field) { pack_fields_labelled<T>(out, field...); });
+    fields_of(value)([&](const auto&... field) { pack_fields_labelled<T>(out, field...); });
   } else {
-    value.ph_fields()([&](const auto&... field) { pack_fields_as_map<kHow, T>(out, field...); });
+    fields_of(value)([&](const auto&... field) { pack_fields_as_map<kHow, T>(out, field...); });
   }
 }
 

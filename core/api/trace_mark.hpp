@@ -1,0 +1,16 @@
+// A mark in a trace, which identifies one call and all that this call causes. Trace::next() gives each hop a
+// new span, but keeps the first half of a marked one.
+#pragma once
+
+#include <string>
+
+#include "processhub/trace.hpp"
+
+namespace processhub {
+
+/// The same request with a new mark, or a new request if `trace` is none.
+Trace with_new_mark(const Trace& trace);
+/// Empty if it has none.
+std::string mark_of(const Trace& trace);
+
+}  // namespace processhub

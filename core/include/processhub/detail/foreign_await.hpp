@@ -1,0 +1,124 @@
+// ForeignAwait: makes another library's awaitable resume a Task as a turn of its worker. The awaitable is not
+// given the Task's handle, but that of a relay, which any thread may resume. Belongs to task.hpp.
+#pragma once
+
+#include <atomic>
+#include <coroutine>
+#include <type_traits>
+#include <utility>
+
+#include "processhub/detail/worker_link.hpp"
+
+namespace processhub::detail {
+
+/// The awaiter that co_await would use.
+template <class A>
+decltype(auto) awaiter_of(A&& awaitable) {
+  if constexpr (requires { std::forward<A>(awaitable).operator co_await(); })
+    return std::forward<A>(awaitable).operator co_await();
+  else if constexpr (requires { operator co_await(std::forward<A>(awaitable)); })
+    return operator co_await(std::forward<A>(awaitable));
+  else
+    return (awaitable);
+}
+
+template <class A>
+concept ResumesInTurn = requires {
+  typename std::remove_cvref_t<A>::ph_resumes_in_turn;
+};
+
+template <class A>
+inline constexpr bool kIsNeverResumed = std::is_same_v<std::remove_cvref_t<A>, std::suspend_always>;
+
+template <class A>
+concept ForeignAwaitable =
+    !ResumesInTurn<A> && !kIsNeverResumed<A> && requires(A && awaitable, std::coroutine_handle<> handle) {
+  awaiter_of(std::forward<A>(awaitable)).await_suspend(handle);
+};
+
+/// It begins like a coroutine's frame, with the two functions that a std::coroutine_handle calls. So does the
+/// frame of std::noop_coroutine. A real coroutine would cost an allocation, and g++ 12 and clang 14 may touch
+/// its frame after another thread has destroyed it.
+class Relay {
+ public:
+  explicit Relay(std::atomic<ResumedIn>& of_type) : of_type_(&of_type) {}
+  Relay(const Relay&) = delete;
+  Relay& operator=(const Relay&) = delete;
+  ~Relay() {
+    if (!wait_) return;
+    wait_->waiting = nullptr;
+    wait_->abandon();
+  }
+
+  /// The handle for the awaitable. Outside of a worker there are no turns, and it is `waiting` itself.
+  std::coroutine_handle<> begin(std::coroutine_handle<> waiting) {
+    auto* link = current_worker_link();
+    if (link == nullptr) return waiting;
+    wait_ = link->begin_foreign(*of_type_);
+    wait_->waiting = waiting;
+    return std::coroutine_handle<>::from_address(this);
+  }
+
+  /// While it lives, the awaitable's await_suspend runs. An operation that ends at once says nothing about
+  /// where the others of its type end.
+  class Suspending {
+   public:
+    explicit Suspending(const Relay& relay) : outer_(std::exchange(suspending_, &relay)) {}
+    Suspending(const Suspending&) = delete;
+    Suspending& operator=(const Suspending&) = delete;
+    ~Suspending() { suspending_ = outer_; }
+
+   private:
+    const Relay* outer_;
+  };
+
+ private:
+  static void resume(Relay* relay) {
+    if (const auto waiting = relay->arrive()) waiting.resume();
+  }
+  static void destroy(Relay* relay) { WaitPtr(relay->wait_)->abandon(); }
+
+  /// Returns the coroutine if it may continue on this thread.
+  std::coroutine_handle<> arrive() {
+    const auto wait = wait_;  // this object may be gone once the wait has ended
+    if (!wait->in_turn()) {
+      of_type_->store(ResumedIn::other_threads);
+      wait->finish();
+      return nullptr;
+    }
+    if (auto unknown = ResumedIn::nothing_yet; suspending_ != this)
+      of_type_->compare_exchange_strong(unknown, ResumedIn::own_turns);
+    wait->abandon();
+    return wait->waiting;
+  }
+
+  static inline constinit thread_local const Relay* suspending_ = nullptr;
+
+  [[maybe_unused]] void (*resume_)(Relay*) = &resume;
+  [[maybe_unused]] void (*destroy_)(Relay*) = &destroy;
+  std::atomic<ResumedIn>* of_type_;
+  WaitPtr wait_{};
+};
+
+template <class A>
+inline std::atomic<ResumedIn> resumptions_of{ResumedIn::nothing_yet};
+
+/// Refers to the awaitable, which lives as long as the co_await expression.
+template <class A>
+class ForeignAwait {
+ public:
+  explicit ForeignAwait(A&& awaitable) : awaiter_(awaiter_of(std::forward<A>(awaitable))) {}
+
+  bool await_ready() { return static_cast<bool>(awaiter_.await_ready()); }
+  auto await_suspend(std::coroutine_handle<> waiting) {
+    const Relay::Suspending suspending(relay_);
+    return awaiter_.await_suspend(relay_.begin(waiting));
+  }
+  decltype(auto) await_resume() { return awaiter_.await_resume(); }
+
+ private:
+  Relay relay_{resumptions_of<std::remove_cvref_t<A>>};  // first, because the awaiter's destructor may cancel
+  decltype(awaiter_of(std::declval<A>())) awaiter_;
+};
+
+}  // namespace processhub::detail

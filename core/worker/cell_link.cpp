@@ -1,0 +1,260 @@
+#include "core/worker/cell_link.hpp"
+
+#include <string>
+#include <utility>
+
+#include "core/base/dying.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub {
+
+detail::WorkerLink* detail::current_worker_link() {
+  return runtime::running_code.turn != nullptr ? runtime::running_code.turn->link().get() : nullptr;
+}
+
+namespace runtime {
+
+namespace {
+
+using processhub::detail::ResumedIn;
+
+constinit const std::atomic<ResumedIn> kBlockingWork{ResumedIn::other_threads};
+constinit const std::atomic<ResumedIn> kHandOver{ResumedIn::other_threads};  // from end() to keep()
+
+/// A worker's code outside of its turns, for crash reports.
+class OutsideOfTurns {
+ public:
+  OutsideOfTurns(const WorkerCell& cell, CodePlace place)
+      : outer_(std::exchange(
+            running_code, {cell.engine().options().crash_site.get(), &cell.spec_record(), nullptr, place})) {
+    halt_if_dying();
+    if (running_code.site != nullptr && !thread_is_prepared_for_crashes)
+      cell.engine().executor().prepare_thread();
+  }
+  OutsideOfTurns(const OutsideOfTurns&) = delete;
+  OutsideOfTurns& operator=(const OutsideOfTurns&) = delete;
+  ~OutsideOfTurns() { running_code = outer_; }
+
+ private:
+  const RunningCode outer_;
+};
+
+/// An object that is no longer pinned. Its destructor may use ctx(), so the cell lives as long.
+struct Remains {
+  Remains(CellPtr of, std::unique_ptr<Worker> kept) : cell(std::move(of)), object(std::move(kept)) {}
+  Remains(const Remains&) = delete;
+  Remains& operator=(const Remains&) = delete;
+  ~Remains() {
+    const OutsideOfTurns destroying(*cell, {protocol::kInDestructor});
+    cell->destroy_late(std::move(object));
+  }
+  const CellPtr cell;
+  std::unique_ptr<Worker> object;
+};
+
+/// Not on the calling thread while the hub runs: it may belong to a library that the destructor shuts down.
+void destroy_elsewhere(const CellPtr& cell, std::unique_ptr<Worker> object) {
+  InnerWork work = Posted{nullptr, [remains = std::make_shared<Remains>(cell, std::move(object))] {}};
+  auto& engine = cell->engine();
+  // NOLINTNEXTLINE(bugprone-use-after-move): enqueue() takes it only if it succeeds
+  if (!engine.enqueue(cell, std::move(work)))
+    engine.executor().run_blocking(std::move(std::get<Posted>(work).action));
+}
+
+}  // namespace
+
+class CellLink::PendingWait final : public processhub::detail::Wait,
+                                    public std::enable_shared_from_this<PendingWait> {
+ public:
+  /// `pin`: null for a completion.
+  PendingWait(std::shared_ptr<CellLink> link, PinKind pin) : link_(std::move(link)), pin_(pin) {
+    if (pin_ != nullptr) link_->pin(pin_);
+    if (pin_ == nullptr) ++link_->completions_;
+  }
+  PendingWait(const PendingWait&) = delete;
+  PendingWait& operator=(const PendingWait&) = delete;
+  ~PendingWait() override {
+    if (!over_) release();
+  }
+
+  void finish() override {
+    if (over_.exchange(true)) return;
+    auto self = shared_from_this();  // the coroutine may let go of it before this returns
+    if (const auto cell = link_->live_cell())
+      cell->engine().enqueue(cell, Posted{link_, [self] { self->resume(); }});
+    release();
+  }
+  void abandon() override {
+    if (!over_.exchange(true)) release();
+  }
+  bool in_turn() const override { return running_code.turn == link_->owner_ && !link_->ended(); }
+
+  void time_out_after(std::chrono::milliseconds timeout) {
+    timer_ = link_->owner_->after(timeout, [weak = weak_from_this()] {
+      const auto self = weak.lock();
+      if (!self || self->over_.exchange(true)) return;
+      self->release();
+      self->timed_out = true;
+      self->resume();
+    });
+  }
+
+ private:
+  void release() {
+    if (pin_ != nullptr) link_->unpin(pin_);
+    if (pin_ == nullptr) --link_->completions_;
+  }
+  void resume() {
+    finished = true;
+    if (timer_ != 0) link_->owner_->cancel(timer_);
+    const TraceScope scope(trace_);
+    const InPlace continuing({"a continuation", message_});
+    if (const auto coroutine = std::exchange(waiting, nullptr)) coroutine.resume();
+  }
+
+  const std::shared_ptr<CellLink> link_;
+  const PinKind pin_;
+  const Trace trace_ = present_trace();
+  const std::string* const message_ = running_code.place.message;  ///< whose handler began it
+  TimerId timer_ = 0;
+  std::atomic<bool> over_{false};
+};
+
+/// Counts against the pool's limit, and pins the object, until its function has been destroyed.
+class CellLink::BlockingJob {
+ public:
+  BlockingJob(CellLink& link, std::function<void()> work)
+      : link_(link.shared_from_this()),
+        cell_(link.owner_),
+        wait_(std::make_shared<PendingWait>(link_, &kBlockingWork)),
+        work_(std::move(work)) {}
+  BlockingJob(const BlockingJob&) = delete;
+  BlockingJob& operator=(const BlockingJob&) = delete;
+  ~BlockingJob() {
+    work_ = nullptr;
+    --cell_->engine().blocking_jobs();
+    ran_ ? wait_->finish() : wait_->abandon();
+  }
+
+  WaitPtr wait() const { return wait_; }
+  void run() {
+    if (link_->ended() || cell_->engine().closing()) return;  // nobody waits for it any more
+    const OutsideOfTurns blocking(*cell_, {"a blocking function", message_});
+    const TraceScope scope(trace_);
+    work_();
+    ran_ = true;
+  }
+
+ private:
+  const std::shared_ptr<CellLink> link_;
+  const CellPtr cell_;
+  const WaitPtr wait_;
+  const Trace trace_ = present_trace();
+  const std::string* const message_ = running_code.place.message;
+  std::function<void()> work_;
+  bool ran_ = false;
+};
+
+CellLink::CellLink(WorkerCell& cell)
+    : ended_(!cell.engine().find(cell.serial())), owner_(&cell), cell_(ended_ ? nullptr : &cell) {}
+
+CellPtr CellLink::live_cell() const {
+  const LockGuard lock(mutex_);
+  return ended() ? nullptr : cell_;
+}
+
+// -- posted functions
+
+/// It counts first and checks then, and a freeze closes first and checks then, so one of them sees the other.
+bool CellLink::post(std::function<void()> action) {
+  const auto cell = live_cell();
+  if (!cell) return false;
+  auto& engine = cell->engine();
+  InnerWork work = Posted{shared_from_this(), std::move(action), true};
+  auto shard = engine.table().lock(cell->serial());
+  if (cell->gone() || cell->stopping || engine.closing()) return false;
+  const bool freezing = cell->freeze.how != Freeze::no || cell->state == CellState::frozen;
+  if (!freezing) closed_for_freeze_ = false;
+  if (++posts_ > engine.limits().mailbox_limit || closed_for_freeze_ || cell->state == CellState::frozen) {
+    --posts_;
+    return false;
+  }
+  engine.enqueue(shard, cell, std::move(work));
+  return true;
+}
+
+void CellLink::run(Posted& posted) {
+  if (posted.by_handle) --posted.link->posts_;
+  if (!posted.link || !posted.link->ended()) posted.action();
+}
+
+// -- operations
+
+Result<CellLink::WaitPtr> CellLink::begin_completion(std::optional<std::chrono::milliseconds> timeout) {
+  if (const auto most = owner_->engine().limits().mailbox_limit; completions_ >= most)
+    return {ErrorCode::overloaded,
+            "too many operations are open (mailbox_limit is " + std::to_string(most) + ")"};
+  auto wait = std::make_shared<PendingWait>(shared_from_this(), nullptr);
+  if (timeout) wait->time_out_after(*timeout);
+  return WaitPtr(std::move(wait));
+}
+
+CellLink::WaitPtr CellLink::begin_foreign(const std::atomic<ResumedIn>& of_type) {
+  return std::make_shared<PendingWait>(shared_from_this(), &of_type);
+}
+
+Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
+  auto& engine = owner_->engine();
+  const auto& limits = engine.limits();
+  if (++engine.blocking_jobs() > std::uint64_t{limits.blocking_threads} + limits.blocking_queue) {
+    --engine.blocking_jobs();
+    return {ErrorCode::overloaded, "the pool for blocking work is full (blocking_threads is " +
+                                       std::to_string(limits.blocking_threads) + ", blocking_queue " +
+                                       std::to_string(limits.blocking_queue) + ")"};
+  }
+  auto job = std::make_shared<BlockingJob>(*this, std::move(work));
+  auto wait = job->wait();
+  if (engine.executor().run_blocking([job = std::move(job)] { job->run(); })) return wait;
+  return {ErrorCode::system, "there is no thread for blocking work"};
+}
+
+// -- the end of the object
+
+void CellLink::pin(PinKind kind) {
+  const LockGuard lock(mutex_);
+  if (!ended()) ++pins_[kind];
+}
+
+void CellLink::unpin(PinKind kind) {
+  UniqueLock lock(mutex_);
+  if (const auto found = pins_.find(kind); found != pins_.end() && --found->second == 0) pins_.erase(found);
+  if (!pins_.empty() || !kept_) return;
+  auto object = std::move(kept_);
+  const auto cell = std::exchange(cell_, nullptr);
+  lock.unlock();
+  destroy_elsewhere(cell, std::move(object));
+}
+
+/// An awaitable of the program's own, which only this worker's turns resume, can never be resumed again.
+bool CellLink::end() {
+  const LockGuard lock(mutex_);
+  if (ended_.exchange(true)) return false;
+  std::erase_if(pins_, [](const auto& pin) { return pin.first->load() == ResumedIn::own_turns; });
+  if (pins_.empty()) {
+    cell_ = nullptr;  // not the last owner: the caller has one
+    return false;
+  }
+  pins_[&kHandOver] = 1;
+  return true;
+}
+
+void CellLink::keep(std::unique_ptr<Worker> object) {
+  {
+    const LockGuard lock(mutex_);
+    kept_ = std::move(object);
+  }
+  unpin(&kHandOver);
+}
+
+}  // namespace runtime
+}  // namespace processhub

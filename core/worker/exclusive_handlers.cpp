@@ -1,0 +1,149 @@
+#include "core/worker/exclusive_handlers.hpp"
+
+#include <algorithm>
+#include <atomic>
+#include <memory>
+#include <utility>
+
+#include "core/api/trace_mark.hpp"
+#include "core/worker/transitions.hpp"
+#include "processhub/message.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr std::chrono::milliseconds kFirstProbe{100};  // after the handler began
+constexpr std::chrono::milliseconds kSlowestProbes{1'000};
+constexpr std::chrono::seconds kLongWait{5};  // the default timeout of the calls that wait behind it
+
+/// The answer of an exclusive handler releases the mailbox. A cast has one for that purpose alone.
+class ExclusiveReply final : public ReplySink {
+ public:
+  ExclusiveReply(CellPtr cell, std::shared_ptr<ReplySink> caller)
+      : cell_(std::move(cell)), caller_(std::move(caller)) {}
+
+  void finish(Result<Bytes> answer) override {
+    if (done_.exchange(true)) return;
+    if (caller_) {
+      caller_->finish(std::move(answer));
+    } else if (!answer && !answer.error().answered && answer.error().code == ErrorCode::no_such_message) {
+      refused = answer.error();
+      was_refused = true;
+    }
+    end_exclusive(cell_);
+  }
+
+  /// The payload of a cast does not fit.
+  std::atomic<bool> was_refused{false};
+  Error refused{};
+
+ private:
+  const CellPtr cell_;
+  const std::shared_ptr<ReplySink> caller_;
+  std::atomic<bool> done_{false};
+};
+
+}  // namespace
+
+void ExclusiveHandlers::run(const HandlerEntry& handler, const protocol::PostedMessage& message,
+                            Delivery& delivery) {
+  handler_ = &handler;
+  mark_ = message.trace ? mark_of(*message.trace) : std::string();
+  began_ = cell_.engine().executor().steady_now();
+  first_round_ = round_ + 1;
+  calls_.clear();
+  passed_.clear();
+  reported_ = false;
+  begin_exclusive(cell_);
+  const auto reply = std::make_shared<ExclusiveReply>(CellPtr(&cell_), std::move(delivery.reply));
+  delivery.reply = reply;
+  handler.invoke(cell_.worker(), delivery);
+  if (reply->was_refused) delivery.refused = reply->refused;
+  if (is_open() && !check_armed_) arm_check(began_ + kFirstProbe);
+}
+
+void ExclusiveHandlers::note_call(std::uint64_t continuation, std::string_view to, std::string_view message,
+                                  const Trace& trace) {
+  calls_[mark_of(trace)] = {std::string(to), std::string(message), continuation};
+}
+
+void ExclusiveHandlers::arm_check(SteadyTime due) {
+  check_armed_ = true;
+  cell_.engine().executor().arm({due, cell_.serial(), kExclusiveCheck});
+}
+
+void ExclusiveHandlers::forget_answered_calls() {
+  std::erase_if(calls_, [this](const auto& call) { return !cell_.has_open_call(call.second.continuation); });
+}
+
+/// The pauses grow with the wait, because most long waits are no cycles.
+void ExclusiveHandlers::check() {
+  check_armed_ = false;
+  forget_answered_calls();
+  if (!is_open()) return;
+  const auto now = cell_.engine().executor().steady_now();
+  const auto waited = now - began_;
+  if (waited < kFirstProbe) return arm_check(began_ + kFirstProbe);
+  arm_check(now + std::min<SteadyTime::duration>(waited, kSlowestProbes));
+  if (waited >= kLongWait && !std::exchange(reported_, true)) {
+    cell_.engine().report(protocol::LogLevel::warn, cell_.describe() + ": the exclusive handler '" +
+                                                        handler_->name + "' has not answered for " +
+                                                        std::to_string(kLongWait.count()) +
+                                                        " s, and holds all other messages back");
+  }
+  if (calls_.empty()) return;
+  refuse_calls_back();
+  send_probes({{{cell_.id(), handler_->name}}, ++round_});
+}
+
+/// Handlers that are not exclusive pass the mark on, so a call that comes back through them
+/// needs no probe.
+void ExclusiveHandlers::refuse_calls_back() {
+  const auto is_own = [this](const Trace& trace) { return calls_.contains(mark_of(trace)); };
+  while (const auto held = take_held_call(cell_, is_own)) {
+    const auto& call = calls_.at(mark_of(*std::get<protocol::PostedMessage>(held->work).trace));
+    std::vector<CycleHop> path{{cell_.id(), handler_->name}};
+    if (call.to != cell_.id()) path.push_back({call.to, call.message});
+    refuse(*held, describe_cycle(path));
+  }
+}
+
+void ExclusiveHandlers::send_probes(CycleProbe probe) {
+  for (const auto& [mark, call] : calls_) {
+    if (call.to == cell_.id()) continue;
+    probe.message = call.message;
+    probe.mark = mark;
+    cell_.cast_raw(call.to, kCycleProbe, encode(probe));
+  }
+}
+
+void ExclusiveHandlers::on_probe(std::string_view body) {
+  auto probe = decode<CycleProbe>(body);
+  if (!probe || !is_open() || round_ < first_round_) return;  // the last: this handler has not waited long
+  const CycleHop self{cell_.id(), handler_->name, probe->mark != mark_};
+  // A reentrant handler may have begun the call before, and then it ends without the mailbox.
+  const auto* called = cell_.worker_class()->find(probe->message);
+  const bool may_have_begun = called != nullptr && called->answers_later && !called->exclusive;
+  forget_answered_calls();
+  const auto step = calls_.empty() ? ProbeStep::drop : next_step(*probe, self);
+  if (step == ProbeStep::refuse_call && probe->round >= first_round_) {
+    if (const auto held =
+            take_held_call(cell_, [&](const Trace& trace) { return mark_of(trace) == probe->mark; }))
+      refuse(*held, describe_cycle(probe->path));
+  } else if (step == ProbeStep::pass_on && !may_have_begun &&
+             std::exchange(passed_[probe->path.front().child], probe->round) != probe->round) {
+    probe->path.push_back(self);
+    send_probes(std::move(*probe));
+  }
+}
+
+void ExclusiveHandlers::refuse(MailItem& call, const std::string& cycle) {
+  auto& message = std::get<protocol::PostedMessage>(call.work);
+  const auto text = "call cycle with exclusive handlers: " + cycle;
+  cell_.engine().report(protocol::LogLevel::warn,
+                        cell_.describe() + " refuses '" + message.message + "': " + text);
+  cell_.engine().discard(cell_, message, {ErrorCode::would_block, text});
+}
+
+}  // namespace processhub::runtime

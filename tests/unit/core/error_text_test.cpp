@@ -1,0 +1,24 @@
+#include "core/api/error_text.hpp"
+
+#include <doctest/doctest.h>
+
+namespace error_text_test {
+
+using namespace processhub;
+
+TEST_CASE("error text: reason and message come back as they were, whatever the message contains") {
+  for (const auto* reason : {"", "overdrawn", "a: b"}) {
+    for (const auto* message : {"", "too low", "x: y", "x:\x1f y", ":\x1f "}) {
+      const Error error{ErrorCode::invalid, message, true, reason};
+      CHECK(error_from_text(error.code, error_text(error), true) == error);
+    }
+  }
+}
+
+TEST_CASE("error text: a program without reasons reads the message unchanged, or behind the reason") {
+  CHECK(error_text({ErrorCode::invalid, "too low", true}) == "too low");
+  CHECK(error_text({ErrorCode::invalid, "too low", true, "overdrawn"}) == "overdrawn:\x1f too low");
+  CHECK(error_from_text(ErrorCode::timeout, "x:\x1f y", false).reason.empty());
+}
+
+}  // namespace error_text_test
