@@ -89,6 +89,7 @@ if(PROCESSHUB_SANITIZE STREQUAL "address")
 elseif(PROCESSHUB_SANITIZE STREQUAL "thread")
   add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
   add_link_options(-fsanitize=thread)
+  set(ph_asio_options $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)  # Asio's fences only add to what its mutexes order
 elseif(PROCESSHUB_SANITIZE)
   message(FATAL_ERROR "PROCESSHUB_SANITIZE is '${PROCESSHUB_SANITIZE}': use address, thread or nothing")
 endif()

@@ -84,6 +84,11 @@ Trace with_new_mark(const Trace& trace) {
   return out;
 }
 
+Trace without_mark(Trace trace) {
+  trace.flags &= static_cast<std::uint8_t>(~kMarked);
+  return trace;
+}
+
 std::string mark_of(const Trace& trace) {
   if ((trace.flags & kMarked) == 0) return {};
   return std::string(trace.id.begin(), trace.id.end())

@@ -1,5 +1,5 @@
-// A mark in a trace, which identifies one call and all that this call causes. Trace::next() gives each hop a
-// new span, but keeps the first half of a marked one.
+// A mark in a trace, which identifies one call and the calls that its handler makes. Trace::next() gives each
+// hop a new span, but keeps the first half of a marked one.
 #pragma once
 
 #include <string>
@@ -10,6 +10,7 @@ namespace processhub {
 
 /// The same request with a new mark, or a new request if `trace` is none.
 Trace with_new_mark(const Trace& trace);
+Trace without_mark(Trace trace);
 /// Empty if it has none.
 std::string mark_of(const Trace& trace);
 

@@ -97,8 +97,7 @@ void ExclusiveHandlers::check() {
   send_probes({{{cell_.id(), handler_->name}}, ++round_});
 }
 
-/// Handlers that are not exclusive pass the mark on, so a call that comes back through them
-/// needs no probe.
+/// Handlers that are not exclusive pass the mark on, so a call that comes back through them needs no probe.
 void ExclusiveHandlers::refuse_calls_back() {
   const auto is_own = [this](const Trace& trace) { return calls_.contains(mark_of(trace)); };
   while (const auto held = take_held_call(cell_, is_own)) {

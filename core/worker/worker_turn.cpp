@@ -4,6 +4,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/api/trace_mark.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/worker/cell_link.hpp"
@@ -48,6 +49,12 @@ class TurnScope {
  private:
   const RunningCode outer_;
 };
+
+/// Nobody waits for a cast, so what its handler calls is no part of a call cycle.
+Trace trace_in_handler(const protocol::PostedMessage& message) {
+  if (!message.trace) return {};
+  return wants_answer(message) ? *message.trace : without_mark(*message.trace);
+}
 
 }  // namespace
 
@@ -251,7 +258,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   }
   // An inline handler runs in the middle of somebody else's.
   std::optional<TraceScope> scope;
-  if (message.trace || present_trace()) scope.emplace(message.trace ? *message.trace : Trace{});
+  if (message.trace || present_trace()) scope.emplace(trace_in_handler(message));
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
   const CodePlace here{place, handler ? &handler->name : nullptr};
   const auto run = [&](auto&& code) {

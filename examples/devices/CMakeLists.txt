@@ -14,6 +14,8 @@ target_link_libraries(example_devices_proto PUBLIC protobuf::libprotobuf)
 add_library(example_devices_parts STATIC device.cpp http_client.cpp server.cpp)
 target_link_libraries(example_devices_parts
   PUBLIC processhub::processhub example_devices_proto Boost::headers Threads::Threads PRIVATE ph_build_options)
+# g++ 12 misreads the operator new of Asio's coroutines.
+target_compile_options(example_devices_parts PUBLIC ${ph_asio_options} $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 
 add_executable(example_devices main.cpp)
 target_link_libraries(example_devices PRIVATE ph_build_options example_devices_parts)

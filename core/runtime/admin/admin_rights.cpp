@@ -90,7 +90,7 @@ void mask(Json& json, const std::vector<std::string>& names) {
   std::size_t at = 0;
   for (auto& [key, value] : json.items()) {
     const auto name = json.is_object() ? Json(key) : at < labels.size() ? labels[at++] : Json();
-    if (std::find(names.begin(), names.end(), name) != names.end())
+    if (name.is_string() && std::ranges::count(names, name.get_ref<const std::string&>()) != 0)
       value = kMasked;
     else
       mask(value, names);

@@ -30,6 +30,12 @@ struct Relay {
   int wait_ms = 0;
   PROCESSHUB_FIELDS(next, wait_ms)
 };
+/// "r" casts itself a Relay, which calls "a", and answers much later.
+struct Notify {
+  using ph_answer = void;
+  bool through_r = true;
+  PROCESSHUB_FIELDS(through_r)
+};
 struct Hold {
   PROCESSHUB_FIELDS()
 };
@@ -46,7 +52,7 @@ struct Account : ph::Worker {
     h.template on<&Account::withdraw>().template on<&Account::get>(ph::run_inline);
     if (kExclusive) h.all(ph::exclusive);
     h.template on<&Account::relay>().template on<&Account::hold>().template on<&Account::remind>();
-    h.template on<&Account::fail>();
+    h.template on<&Account::fail>().template on<&Account::notify>();
   }
   int& state() { return balance; }
   ph::Task<ph::Result<int>> withdraw(Withdraw m) {
@@ -61,6 +67,11 @@ struct Account : ph::Worker {
     if (m.next.empty()) co_return {};
     const Relay rest{{m.next.begin() + 1, m.next.end()}, m.wait_ms};
     co_return co_await ctx().call(m.next.front(), rest, 30s);
+  }
+  ph::Task<> notify(Notify m) {
+    if (m.through_r) co_return static_cast<void>(co_await ctx().call("r", Notify{false}));
+    ctx().cast("r", Relay{{"a"}});
+    co_await ctx().sleep(2s);
   }
   void hold(const Hold&, ph::Reply<void> reply) { held.push_back(std::move(reply)); }
   void remind(const Remind&) {
@@ -199,6 +210,13 @@ TEST_CASE("exclusive: a long chain of waits is no cycle") {
                           w.cluster.begin_call("n1", "c", Relay{{"r", "d"}, 700}, 30s)};
   w.await_all(calls);
   for (const auto& call : calls) CHECK(call.result());
+}
+
+TEST_CASE("exclusive: a call back that a cast has caused is no cycle") {
+  World w;
+  REQUIRE(w.cluster.call("n1", "a", Notify{}));
+  w.cluster.run_for(1s);
+  CHECK(w.cluster.worker<Exclusive>("a")->relayed == 1);
 }
 
 TEST_CASE("exclusive: no withdrawal is lost or granted twice while nodes join and leave on a bad network") {

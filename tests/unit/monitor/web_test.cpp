@@ -110,7 +110,8 @@ TEST_CASE("web: on loopback the page is there for addresses and its names, and n
   CHECK(status_of(get(port, "/", {"Host: monitor.example"})) == 200);
   CHECK(status_of(get(port, "/", {"Host: evil.example"})) == 421);
   CHECK(status_of(get(port, "/events", {"Host: evil.example"})) == 421);
-  CHECK(status_of(get(port, "/", {"Host: 127.0.0.1", "Host: evil.example"})) == 421);
+  const auto two_hosts = status_of(get(port, "/", {"Host: 127.0.0.1", "Host: evil.example"}));
+  CHECK((two_hosts == 421 || two_hosts == 400));  // a newer libmicrohttpd refuses it itself
   CHECK(status_of(get(port, "/api/children", {"Sec-Fetch-Site: cross-site"})) == 403);
   CHECK(body_of(get(port, "/api/children?q=a%20b&node=n")).find(R"({"asked":{"node":"n","q":"a b"}})") !=
         std::string::npos);
