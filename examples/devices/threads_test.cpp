@@ -4,8 +4,9 @@
 #include <doctest/doctest.h>
 
 #include <atomic>
+#include <condition_variable>
 #include <future>
-#include <semaphore>
+#include <mutex>
 #include <thread>
 #include <vector>
 
@@ -43,9 +44,20 @@ asio::awaitable<void> serve_offsets(tcp::acceptor acceptor) {
 }
 
 struct Tally {
+  void note_receipt() {
+    const std::lock_guard lock(mutex);
+    ++receipts;
+    changed.notify_one();
+  }
+  bool await_next_receipt() {
+    std::unique_lock lock(mutex);
+    return changed.wait_for(lock, 20s, [this, before = receipts] { return receipts > before; });
+  }
   std::atomic<bool> enough{false};
   std::atomic<int> wrong{0};
-  std::counting_semaphore<> receipts{0};
+  std::mutex mutex{};
+  std::condition_variable changed{};
+  int receipts = 0;
 };
 
 /// Sends readings until there are enough, and then until one is accepted.
@@ -60,7 +72,7 @@ asio::awaitable<void> run_device(tcp::socket socket, tcp::endpoint server, std::
     co_await read_frame(socket, receipt);
     if (receipt.has_status() && receipt.status().celsius() != reading.celsius() + 0.5) ++tally.wrong;
     last = tally.enough && receipt.has_status();
-    tally.receipts.release();
+    tally.note_receipt();
   }
 }
 
@@ -99,8 +111,7 @@ TEST_CASE("devices get correct answers while their children are stopped and move
   int stopped = 0;
   int moved = 0;
   for (int round = 0; round < kRounds; ++round) {
-    while (tally.receipts.try_acquire()) continue;  // so that each round waits for a new receipt
-    CHECK(tally.receipts.try_acquire_for(20s));
+    CHECK(tally.await_next_receipt());
     const auto id = "d" + std::to_string(round % kDevices);
     const auto child = a.lookup(id);
     if (!child || child->instances.empty()) continue;

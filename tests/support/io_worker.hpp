@@ -3,12 +3,12 @@
 #pragma once
 
 #include <atomic>
+#include <condition_variable>
 #include <coroutine>
 #include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
-#include <semaphore>
 #include <stdexcept>
 #include <string>
 
@@ -36,6 +36,17 @@ class Outside {
     open_.pop_front();
     return first;
   }
+  /// Returns once unblock() has been called.
+  void block() {
+    ++blocked;
+    std::unique_lock lock(mutex_);
+    changed_.wait(lock, [this] { return unblocked_; });
+  }
+  void unblock() {
+    const std::lock_guard lock(mutex_);
+    unblocked_ = true;
+    changed_.notify_all();
+  }
   ph::WorkerHandle handle() {
     const std::lock_guard lock(mutex_);
     return handle_;
@@ -46,12 +57,13 @@ class Outside {
   }
 
   std::atomic<int> objects{0};  ///< workers that exist
-  std::atomic<int> blocked{0};  ///< functions that have begun to wait for `unblock`
-  std::counting_semaphore<> unblock{0};
+  std::atomic<int> blocked{0};  ///< functions that have called block()
   ph::Promise<std::string> promise{};
 
  private:
   std::mutex mutex_{};
+  std::condition_variable changed_{};
+  bool unblocked_ = false;
   std::deque<Callback> open_{};
   ph::WorkerHandle handle_{};
 };
@@ -124,8 +136,7 @@ class IoWorker : public ph::Worker {
             [&] { return buffer.substr(0, ph::detail::inside_worker() ? 0 : 3); });
       case Way::waiting_blocking:
         co_return co_await ctx().blocking([&] {
-          ++outside_.blocked;
-          outside_.unblock.acquire();
+          outside_.block();
           return buffer = name_;
         });
       case Way::throwing:

@@ -49,7 +49,8 @@ _number = struct.Struct('<QQQB')
 
 class Error(Exception):
     """Why a request failed. `code` is the name of an error code; `answer` is what a start or stop that was done in
-    part said. `answered`: it is what the child's handler answered. `reason`: that handler's own code, or ''."""
+    part said. `answered`: it is what the child's handler answered.
+    `reason`: that handler's own code, or ''."""
 
     def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False,
                  reason: str = '') -> None:

@@ -70,7 +70,7 @@ TEST_CASE_FIXTURE(Tellers, "reason: hubctl and Python show the handler's own cod
   const auto plain =
       live::run_hubctl({"--connect", cluster.endpoint("a"), "call", "ta", "withdraw", "[101]"});
   CHECK_MESSAGE(has(plain.err, "overdrawn: the balance is too low"), plain.err);
-  const auto python = live::run_program({"/usr/bin/python3", "-B", "-c", R"(
+  const std::string script = R"(
 import sys
 sys.path.insert(0, sys.argv[1])
 import processhub
@@ -78,8 +78,10 @@ try:
     processhub.Client(sys.argv[2]).call('tb', 'withdraw', {'amount': 101})
 except processhub.Error as error:
     print(error.code, error.reason, error.text, sep='|')
-)",
-                                         PH_SOURCE_DIR "/tools/python", cluster.endpoint("a")});
+)";
+  const std::string modules = PH_SOURCE_DIR "/tools/python";
+  const auto python =
+      live::run_program({"/usr/bin/python3", "-B", "-c", script, modules, cluster.endpoint("a")});
   CHECK_MESSAGE(python.out == "invalid|overdrawn|the balance is too low\n", python.err);
 }
 

@@ -31,7 +31,7 @@ struct Node {
     return call;
   }
   void end(Way way) {
-    way == Way::waiting_blocking ? outside.unblock.release() : outside.take()(std::string(200, 'x'));
+    way == Way::waiting_blocking ? outside.unblock() : outside.take()(std::string(200, 'x'));
   }
   Outside outside;
   std::optional<Hub> hub{};
@@ -120,7 +120,7 @@ TEST_CASE("other threads: no more functions block than blocking_threads, and the
   for (auto& call : calls) call = node.hub->call("w", Fetch{Way::waiting_blocking}, 20s);
   CHECK(calls.back().get().error().code == ErrorCode::overloaded);
   CHECK(eventually([&] { return node.outside.blocked == 3; }));
-  node.outside.unblock.release(5);
+  node.outside.unblock();
   for (std::size_t i = 0; i < 5; ++i) CHECK(calls[i].get());
 }
 
