@@ -56,16 +56,14 @@ void CellContext::call_raw(std::string_view to, std::string_view message, Bytes 
   if (given_up()) return;
   const auto& given = options.trace ? options.trace : present_trace();
   auto* exclusive = own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;
-  if (exclusive == nullptr || !exclusive->in_handler() || options.to.which() != To::Which::active) {
-    const TraceScope scope(given || !is_asked_to_freeze() ? given : Trace::start());
-    send_call(to, message, std::move(body), options, std::move(then));
-    return;
-  }
-  auto traced = options;  // the mark identifies the call in a cycle
-  traced.trace = with_new_mark(given);
-  const TraceScope scope(traced.trace);
-  exclusive->note_call(send_call(to, message, std::move(body), traced, std::move(then)), to, message,
-                       traced.trace);
+  // The mark identifies the call in a cycle.
+  const bool marked =
+      exclusive != nullptr && exclusive->in_handler() && options.to.which() == To::Which::active;
+  const bool needs_trace = !given && is_asked_to_freeze();
+  const auto trace = marked ? with_new_mark(given) : needs_trace ? Trace::start() : given;
+  const TraceScope scope(trace);
+  const auto number = send_call(to, message, std::move(body), options, std::move(then));
+  if (marked) exclusive->note_call(number, to, message, trace);
 }
 
 std::uint64_t CellContext::send_call(std::string_view to, std::string_view message, Bytes&& body,

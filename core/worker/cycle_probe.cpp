@@ -18,8 +18,7 @@ ProbeStep next_step(const CycleProbe& probe, const CycleHop& self) {
 
 std::string describe_cycle(const std::vector<CycleHop>& path) {
   std::string text;
-  for (const auto& hop : path)
-    text += hop.child + (hop.handler.empty() ? "" : " (" + hop.handler + ")") + " -> ";
+  for (const auto& hop : path) text += hop.child + " (" + hop.handler + ") -> ";
   return text + path.front().child;
 }
 
