@@ -88,7 +88,7 @@ struct FreezeWorker {
   bool hold = false;       ///< meanwhile it takes answers to calls of its own, but no messages
   bool may_defer = false;  ///< it is frozen only if its may_move() is true
 };
-/// Answered by event::MoveConsent, unless the worker is busy until the question is repeated.
+/// Answered by event::MoveConsent at the end of a turn. A freeze replaces the question.
 struct AskToMove {
   std::uint64_t serial = 0;
 };

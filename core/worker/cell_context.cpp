@@ -62,12 +62,6 @@ void CellContext::call_raw(std::string_view to, std::string_view message, Bytes 
   const bool needs_trace = !given && is_asked_to_freeze();
   const auto trace = marked ? with_new_mark(given) : needs_trace ? Trace::start() : given;
   const TraceScope scope(trace);
-  const auto number = send_call(to, message, std::move(body), options, std::move(then));
-  if (marked) exclusive->note_call(number, to, message, trace);
-}
-
-std::uint64_t CellContext::send_call(std::string_view to, std::string_view message, Bytes&& body,
-                                     const CallOptions& options, std::function<void(Result<Bytes>)>&& then) {
   const auto number = expect_answer(std::move(then));
   const auto call = [this, number](WorkerEvents& node, std::string_view id, std::string_view name,
                                    Bytes&& bytes, const CallOptions& how) {
@@ -75,7 +69,7 @@ std::uint64_t CellContext::send_call(std::string_view to, std::string_view messa
       node.call_from_worker(id, name, std::move(bytes), how, std::move(done));
   };
   send(call, to, message, std::move(body), options);
-  return number;
+  if (marked) exclusive->note_call(number, to, message, trace);
 }
 
 std::function<void(Result<Bytes>)> CellContext::answer_to(std::uint64_t continuation) const {

@@ -160,9 +160,6 @@ class CellContext : public WorkerContext {
   EventPort& port() const;
   Own& own();
   Rare& rare();
-  /// Returns the number of the continuation.
-  std::uint64_t send_call(std::string_view to, std::string_view message, Bytes&& body,
-                          const CallOptions& options, std::function<void(Result<Bytes>)>&& then);
   TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
                     std::function<void()> action);
   MonitorId add_monitor(std::function<void(const ChildNews&)> then);

@@ -92,11 +92,13 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   if (runner != nullptr) mail.prepend(activity.turn.unload_batch());  // an inline turn has none
   shard->stock.put(used);
   shard->wake_waiting_senders();
-  // The order may have come since the turn checked.
+  // The order or the question may have come since the turn checked.
   const bool freezes = cell->freeze.how != Freeze::no && (rests || cell->free_to_freeze());
+  const bool is_asked = cell->freeze.question.load(std::memory_order_relaxed) == MoveQuestion::now;
   const bool has_mail = cell->freeze.hold ? cell->takes_while_held() : !mail.empty();
-  const bool is_due = (durable != nullptr && durable->has_tasks()) ||
-                      (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes));
+  const bool is_due =
+      (durable != nullptr && durable->has_tasks()) ||
+      (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes || is_asked));
   cell->state = is_due ? CellState::queued : CellState::idle;
   if (auto* passivation = cell->passivation()) passivation->last_used = executor.steady_now();
   if (!is_due) return cell->rest(shard->activities);

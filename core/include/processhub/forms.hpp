@@ -111,13 +111,35 @@ concept HasForm = HasCodec<T> || requires(const msgpack::object& from, T& value)
 template <class... T>
 constexpr bool all_travel();
 
-/// The containers that msgpack knows. Other classes have a value_type too, such as JSON values and UUIDs.
+/// It has a value_type, but is no container template: a JSON value, a UUID, a path.
 template <class T>
-constexpr bool is_known_container() {
-  constexpr auto name = full_type_name<T>();
-  return (kIsStandard<T> && !name.starts_with("std::filesystem::")) || name.starts_with("msgpack::") ||
-         name.starts_with("boost::optional<") || name.starts_with("boost::basic_string_");
+concept SeemsContainer = requires {
+  typename T::value_type;
 }
+&&(std::is_same_v<typename T::value_type, T> || !full_type_name<T>().ends_with('>'));
+
+}  // namespace processhub::detail
+
+/// An adaptor in msgpack::v1 looks like msgpack's general one. This one marks the absence of any.
+template <processhub::detail::SeemsContainer T>
+requires(!requires(const T& value, msgpack::packer<processhub::Bytes>& out) {
+  value.msgpack_pack(out);
+}) struct msgpack::v1::adaptor::pack<T> {
+  using Missing = void;
+  template <class Stream>
+  msgpack::packer<Stream>& operator()(msgpack::packer<Stream>& out, const T&) const {
+    static_assert(sizeof(Stream) == 0, "msgpack has no adaptor for this type");
+    return out;
+  }
+};
+
+namespace processhub::detail {
+
+template <class T>
+concept IsContainer = requires {
+  typename T::value_type;
+}
+&&!std::is_same_v<typename T::value_type, T> && !requires { typename msgpack::adaptor::pack<T>::Missing; };
 
 /// What a container, a pair or the like is made of; undefined for what is none.
 template <class T>
@@ -128,7 +150,8 @@ struct Parts<T> {
   static constexpr bool travel() { return all_travel<std::remove_all_extents_t<T>>(); }
 };
 template <class T>
-requires(requires { typename T::value_type; } && is_known_container<T>()) struct Parts<T> {
+requires IsContainer<T>
+struct Parts<T> {
   static constexpr bool travel() {
     if constexpr (requires { typename T::mapped_type; })
       return all_travel<typename T::key_type, typename T::mapped_type>();
@@ -138,8 +161,7 @@ requires(requires { typename T::value_type; } && is_known_container<T>()) struct
 };
 template <class T>
 requires(
-    requires { typename T::element_type; } && !requires { typename T::value_type; } &&
-    kIsStandard<T>)  // a smart pointer
+    requires { typename T::element_type; } && !requires { typename T::value_type; })  // a smart pointer
     struct Parts<T> {
   static constexpr bool travel() { return all_travel<typename T::element_type>(); }
 };

@@ -6,6 +6,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "processhub/detail/answer.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 
@@ -33,7 +34,7 @@ inline Error as_answer(Error error) {
 template <class R>
 Result<Bytes> answer_of(const R& value, bool named) {
   if constexpr (!IsResult<R>::value) {
-    return named ? encode_named_answer(value) : encode(value);
+    return ResultAccess::of([&] { return named ? encode_named_answer(value) : encode(value); });
   } else if (!value) {
     return as_answer(value.error());
   } else if constexpr (std::is_void_v<typename R::value_type>) {

@@ -134,6 +134,9 @@ class Result {
  private:
   friend struct detail::ResultAccess;
 
+  template <class Maker>
+  Result(std::in_place_t, Maker maker) : state_(std::in_place_index<0>, maker) {}
+
   T& checked() {
     if (!ok()) throw_failure();
     return *std::get_if<0>(&state_);

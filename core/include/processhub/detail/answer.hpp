@@ -42,6 +42,17 @@ template <class R, class M>
 using AnswerTo = typename CheckedAnswer<R, std::remove_cvref_t<M>>::Type;
 
 struct ResultAccess {
+  /// What make() returns is built in place, which saves a move for each answer.
+  template <class Make>
+  static auto of(const Make& make) {
+    using T = decltype(make());
+    struct Maker {
+      const Make& make;
+      operator T() const { return make(); }  // NOLINT(google-explicit-constructor)
+    };
+    return Result<T>(std::in_place, Maker{make});
+  }
+
   /// The result owns a copy of the bytes, which the string_views of its value point into.
   template <class R>
   static Result<R> decode_keeping(const Bytes& bytes) {
