@@ -98,7 +98,8 @@ endif()
 # the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
-       "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
+       "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
+       "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
   set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
@@ -157,7 +158,7 @@ endforeach()
 
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
-        example_quickstart plugin_ledger example_ledger plugin_customers faulty_node)
+        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank faulty_node)
   if(TARGET live_tests AND TARGET ${program})
     add_dependencies(live_tests ${program})
   endif()

@@ -52,6 +52,7 @@ Result<void> check_limits(const ChildSpec& spec) {
   }
   if (spec.passivate_after && spec.passivate_after->count() <= 0)
     return {ErrorCode::invalid, "passivate_after must be above 0"};
+  if (spec.entity) return {ErrorCode::invalid, "an entity is not started: a message activates it"};
   if (spec.durable && spec.restart == Restart::temporary)
     return {ErrorCode::invalid, "a temporary child cannot be durable: it ends with its node"};
   if (spec.durable && !is_utf8(spec.id))

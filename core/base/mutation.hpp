@@ -57,6 +57,12 @@ enum class Mutation : std::uint8_t {
   mail_jumps_the_queue,       ///< a new message is put before those that wait in the mailbox
   handles_mail_twice,         ///< a turn runs the handler of a cast twice
   passivates_without_state,   ///< a passivated worker is recreated from its args
+  late_batches_count,         ///< the store takes a late copy of a request for an entity
+  ignores_leases,             ///< an entity is activated although another node holds it
+  ends_leases_again,          ///< both sides of a network partition keep ending the leases of the other
+  never_polls,                ///< a message whose doorbell is lost waits for ever
+  keeps_taken_messages,       ///< a save leaves the messages that it has handled in the inbox
+  sends_twice,                ///< the retry of a send is stored again
 };
 
 #ifdef PROCESSHUB_MUTATIONS

@@ -8,6 +8,7 @@
 
 #include "core/config/child_options.hpp"
 #include "core/config/draft.hpp"
+#include "core/config/entity_options.hpp"
 #include "core/config/forms/written_value.hpp"
 #include "core/config/hook_options.hpp"
 #include "core/config/option_table.hpp"
@@ -62,6 +63,13 @@ std::string describe_child(const ChildSpec& spec, const std::string& prefix) {
   return out + "\n";
 }
 
+std::string describe_entity(const EntityChoice& entity, const std::string& prefix) {
+  std::string out = "[" + prefix + "entity." + entity.type + "]\n";
+  for (const auto& option : config::entity_options())
+    if (const auto value = option.get(entity); !value.empty()) out += lines_of(option.name, {value});
+  return out + "\n";
+}
+
 std::string describe_hook(const HookChoice& hook, const std::string& prefix) {
   return "[" + prefix + "hook." + hook.id + "]\n" + lines_of(config::kHookFunction, {hook.function}) +
          lines_of(config::kHookEvent, hook.events) +
@@ -78,6 +86,7 @@ std::string describe_hub(const HubConfig& hub, bool one_of_several) {
     out += "[hub]\n" + describe_option(*config::find_hub_option(config::kHubId), hub, "id");
   out += describe_strategies(hub, prefix);
   for (const auto& child : hub.static_children) out += describe_child(child, prefix);
+  for (const auto& entity : hub.entities) out += describe_entity(entity, prefix);
   for (const auto& hook : hub.hooks) out += describe_hook(hook, prefix);
   return out;
 }
@@ -118,6 +127,13 @@ std::string describe_child_section() {
   out += described("one entry of the metadata of the child", "text", lines_of("metadata.NAME", {}));
   out += described("only in [children.PREFIX]: the number of children, named PREFIX-0, PREFIX-1, ...",
                    "count", lines_of(config::kCount, {}));
+  return out;
+}
+
+std::string describe_entity_section() {
+  std::string out = "# [entity.TYPE]  a message to TYPE/KEY activates a worker of this type\n";
+  for (const auto& option : config::entity_options())
+    out += described(option.help, option.unit, lines_of(option.name, {}));
   return out;
 }
 
@@ -167,7 +183,7 @@ std::string NodeConfig::describe_options() {
          "# Options of the chosen strategy, also --distribution.key=value and so on.\n\n" +
          "# [plugin.NAME]\n"
          "# Options of the plugin libNAME.so, also --plugin.NAME.key=value.\n\n" +
-         describe_child_section() + describe_hook_section();
+         describe_child_section() + describe_entity_section() + describe_hook_section();
 }
 
 std::string config::describe(const NodeConfig& node) {

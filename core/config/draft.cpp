@@ -190,6 +190,8 @@ Places::Places(const NodeDraft& node) {
     for (const auto& [option, where] : hub.where) places[option] = line_of(where.front());
     for (std::size_t i = 0; i < hub.hook_where.size(); ++i)
       places["hook '" + hub.config.hooks[i].id + "'"] = line_of(hub.hook_where[i]);
+    for (std::size_t i = 0; i < hub.entity_where.size(); ++i)
+      places["entity '" + hub.config.entities[i].type + "'"] = line_of(hub.entity_where[i]);
     for (std::size_t i = 0; i < hub.child_where.size(); ++i)
       places["child '" + hub.config.static_children[i].id + "'"] = line_of(hub.child_where[i]);
   }

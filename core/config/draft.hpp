@@ -20,6 +20,7 @@ struct HubDraft {
   std::map<std::string, std::vector<std::string>, std::less<>> where{};  ///< by option, one per value
   std::vector<std::string> child_where{};                                ///< beside config.static_children
   std::vector<std::string> hook_where{};                                 ///< beside config.hooks
+  std::vector<std::string> entity_where{};                               ///< beside config.entities
 };
 
 struct NodeDraft {

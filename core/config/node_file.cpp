@@ -7,6 +7,7 @@
 
 #include "core/config/child_options.hpp"
 #include "core/config/draft.hpp"
+#include "core/config/entity_options.hpp"
 #include "core/config/forms/ini_file.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
@@ -17,7 +18,7 @@
 namespace processhub::config {
 namespace {
 
-enum class Part : std::uint8_t { top, hub_id, hub, strategy, child, children, hook, plugin };
+enum class Part : std::uint8_t { top, hub_id, hub, strategy, child, children, hook, entity, plugin };
 
 /// What a section's name means.
 struct Place {
@@ -37,7 +38,8 @@ Error unknown_section(const std::string& where) {
   return {ErrorCode::invalid,
           where +
               ": unknown section; expected hub, hub.ID, plugin.NAME, or child.ID, children.PREFIX, hook.ID, "
-              "distribution, redundancy, migration, synchronization, partition_tolerance, each also behind "
+              "entity.TYPE, distribution, redundancy, migration, synchronization, partition_tolerance, each "
+              "also behind "
               "hub.ID."};
 }
 
@@ -52,6 +54,10 @@ Result<Place> inner_place(const std::string& where, const std::string& hub, cons
   if (kind == "hook") {
     if (rest.empty()) return {ErrorCode::invalid, where + ": expected an id after 'hook.'"};
     return Place{Part::hook, hub, rest};
+  }
+  if (kind == "entity") {
+    if (rest.empty()) return {ErrorCode::invalid, where + ": expected a worker type after 'entity.'"};
+    return Place{Part::entity, hub, rest};
   }
   return unknown_section(where);
 }
@@ -190,6 +196,8 @@ class FileReader {
         return read_children(section, place);
       case Part::hook:
         return read_hook(section, place);
+      case Part::entity:
+        return read_entity(section, place);
       case Part::plugin:
         return read_plugin(section, place);
     }
@@ -275,6 +283,16 @@ class FileReader {
       spec.id += "-" + std::to_string(i);
       add_child(hub_of(place), std::move(spec), file_.where(section));
     }
+    return {};
+  }
+
+  Result<void> read_entity(const IniSection& section, const Place& place) {
+    const auto settings = parse_section(file_, section, entity_keys());
+    if (!settings) return settings.error();
+    auto entity = make_entity(place.name, *settings);
+    if (!entity) return entity.error();
+    hub_of(place).config.entities.push_back(std::move(*entity));
+    hub_of(place).entity_where.push_back(file_.where(section));
     return {};
   }
 

@@ -10,6 +10,7 @@
 #include "core/base/text/log_levels.hpp"
 #include "core/protocol/event.hpp"
 #include "core/protocol/wire/spec_record.hpp"
+#include "core/protocol/wire/type_offers.hpp"
 #include "processhub/hooks.hpp"
 
 namespace processhub::protocol {
@@ -61,6 +62,8 @@ struct StartWorker {
   bool keep_state = false;  ///< which its class cannot read here: it waits with it, and does nothing
   std::shared_ptr<const Bytes> stored_spec{};  ///< of a durable one: to be claimed with
   bool tells_saves = false;  ///< of a durable one, by event::StoreAnswered: it may have passive instances
+  bool reentrant = true;     ///< false: all its handlers are exclusive
+  std::uint64_t lease = 0;   ///< of a durable entity
 };
 /// What of a worker's own code runs when it stops. Code that has crashed another node must not.
 enum class Teardown : std::uint8_t {
@@ -207,6 +210,7 @@ struct AdminQuery {
   std::vector<ConnectionInfo> connections{};
   PrincipalPtr who{};
   Time deadline = kNever;  ///< its client waits no longer
+  EntityTypes entity_types{};
 };
 /// This node must not live on (a newer life of its name exists, or the cluster refused it). Stop everything,
 /// report `why`.

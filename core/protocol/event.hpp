@@ -239,6 +239,7 @@ struct WorkerDown {
   store::Outcome outcome = store::Outcome::done;  ///< displaced: why …
   Generation latest{};                            ///< … and by whom, if it is outdated
   bool in_retry = false;  ///< crashed: in the retry of a reminder, which does not count towards max_restarts
+  bool undone = false;    ///< crashed: only to undo the handler of a sent message; that is no restart
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

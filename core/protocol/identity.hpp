@@ -30,6 +30,9 @@ struct Identity {
   /// The crash marks and this node's votes, as they were stored when it started. None: it has no place for
   /// notes.
   std::optional<store::Notes> notes{};
+  EntityDeclarations entities{};
+  /// Call numbers follow the wall clock. This is the time of the start, if the incarnation is not.
+  Duration started_at{};
 };
 
 }  // namespace processhub::protocol

@@ -5,7 +5,9 @@
 #include <array>
 #include <cstddef>
 #include <cstdint>
+#include <optional>
 
+#include "core/store/store.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
 
@@ -63,6 +65,8 @@ struct Gauges {
   std::uint64_t unheard = 0;         ///< nodes whose publications do not arrive by themselves
   std::uint64_t quarantined = 0;     ///< active crash marks
   std::uint64_t statics_differ = 0;  ///< static children that run otherwise than the files say
+  std::uint64_t entities_active = 0;
+  std::optional<store::Totals> stored{};  ///< of the whole store; none without format 2
 };
 
 struct Meters {
@@ -78,6 +82,7 @@ struct Meters {
   std::uint64_t moves_undone = 0;    ///< this node kept what it was to hand over
   std::uint64_t displaced = 0;       ///< durable children here that the store let another node go on with
   std::uint64_t native_crashes = 0;  ///< crash marks that this node has learnt of since it started
+  std::uint64_t activations = 0;     ///< of entities on this node
   std::uint64_t members_up = 0;
   std::uint64_t members_down = 0;
   std::uint64_t members_left = 0;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/protocol/wire/crash_mark.hpp"
+#include "core/store/store.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
 #include "processhub/transport.hpp"
@@ -143,7 +144,17 @@ struct TroubledChildren {
   std::string lacks{};     ///< the worker type of one of them
 };
 
+struct EntityReport {
+  std::uint64_t active = 0;  ///< on this node
+  std::uint32_t store_format = 0;
+  std::optional<store::Totals> stored{};
+  // The members that have a store.
+  std::vector<NodeId> know_format_2{};
+  std::vector<NodeId> lack_format_2{};
+};
+
 struct Report {
+  EntityReport entities{};
   TroubledChildren troubled{};  ///< for `inspect` only
   std::vector<MoveInfo> moves{};
   MoveTotals move_totals{};

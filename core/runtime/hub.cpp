@@ -1,12 +1,13 @@
 // Hub's members: each hands over to Hub::Impl or to the current node.
-#include "processhub/hub.hpp"
-
 #include <utility>
 
 #include "core/api/outcomes.hpp"
+#include "core/api/sending.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/hub_impl.hpp"
 #include "core/runtime/hub_parts.hpp"
+#include "processhub/hub.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub {
 
@@ -127,6 +128,13 @@ void Hub::call_then(std::string_view id, std::string_view message, Bytes body, c
   if (!options.trace) return call();
   const TraceScope scope(options.trace);
   call();
+}
+Future<void> Hub::send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options) {
+  const auto envelope = envelope_of(message, std::move(body), options);
+  if (const auto good = check_send(id, envelope); !good) return Future<void>(good.error());
+  const auto stored = std::make_shared<detail::TypedCall<void>>();
+  call_then(id, kSendMessage, encode(envelope), {.timeout = options.timeout}, stored);
+  return Future<void>(stored);
 }
 Result<void> Hub::cast_raw(std::string_view id, std::string_view message, Bytes body) {
   return impl_->listener().cast(id, message, std::move(body));

@@ -54,11 +54,22 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (config.name.empty()) config.name = default_name();
   if (auto valid = config.validate(); !valid) return valid.error();
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
+  const auto entities = declared_entities(parts.types, config);
+  if (!entities) return entities.error();
   const runtime::SignalsBlocked for_our_threads;
   auto hooks = parts.hook_functions.make(config);
   if (!hooks) return hooks.error();
   auto impl = std::make_unique<Impl>(config, std::move(parts));
   for (const auto& doubt : impl->types_->doubts()) impl->log_.warn(LogPart::workers, doubt);
+  for (const auto& [type, options] : *entities) {
+    const bool is_meant_durable =
+        options.durable || impl->types_->find(type)->entity.value_or(options).durable;
+    if (is_meant_durable && (!options.durable || config.store.empty()))
+      impl->log_.warn(LogPart::workers, "the entity type '" + type + "' is durable, but " +
+                                            (options.durable ? "this node has no store (option store)"
+                                                             : "its section says durable = false") +
+                                            ": each activation starts from nothing");
+  }
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
   auto node = impl->make_node(std::move(config));

@@ -5,7 +5,7 @@
 #include <functional>
 #include <utility>
 
-#include "core/base/hash.hpp"
+#include "core/api/sending.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
@@ -35,13 +35,6 @@ std::string pub_address(const HubConfig& config) {
   if (!config.pub_listen.empty()) return config.pub_listen;
   if (config.listen.rfind("tcp://", 0) == 0) return config.listen.substr(0, config.listen.rfind(':')) + ":0";
   return config.listen + ".pub";
-}
-
-std::vector<std::uint64_t> offered_types(const WorkerTypes& types, const std::string& store) {
-  auto out = protocol::store_offers(store);
-  for (const auto& name : types.names()) out.push_back(hash64(name));
-  std::sort(out.begin(), out.end());
-  return out;
 }
 
 /// What the present thread calls next carries this: the present trace, told by a new caller.
@@ -176,15 +169,17 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
 
 HubLoop::World HubNode::world(Network network, StrategySet strategies) {
   const auto store_id = store() != nullptr ? store()->id() : std::string();
+  const auto entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
   protocol::Identity identity{id_,
                               network.told.router,
                               network.told.publisher,
                               random_number(),
-                              offered_types(*shared_.types, store_id),
+                              protocol::offers_of(*shared_.types, entities, store_id),
                               store_id,
                               {},
                               shared_.parts.make_strategies,
-                              storage_.notes_at_start};
+                              storage_.notes_at_start,
+                              entities};
   return {config_,
           std::make_unique<protocol::HubCore>(std::move(identity), config_, std::move(strategies)),
           std::move(network.transport),
@@ -258,8 +253,8 @@ Result<void> HubNode::push(Command& command, bool always, std::size_t bytes) {
 void HubNode::ask(protocol::Token token, Event event, Answer answer) {
   if (auto* life = DurableLife::current()) {
     const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
-    return life->hold([this, token, held](Event&& later) { ask(token, std::move(later), held->take()); },
-                      std::move(event));
+    return life->hold_request(
+        [this, token, held](Event&& later) { ask(token, std::move(later), held->take()); }, std::move(event));
   }
   Command command{std::move(event), token, std::move(answer), LoopTraffic::kNone};
   if (auto pushed = push(command, false); !pushed) {
@@ -347,7 +342,7 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
                                                To to) {
       call({id, message, std::move(body), timeout, named, retry, to}, std::get<CallAnswer>(held->take()));
     };
-    return life->hold(later, request.id, request.message, std::move(request.body), request.to);
+    return life->hold_request(later, request.id, request.message, std::move(request.body), request.to);
   }
   auto trace = trace_of_call();
   note_queued("call", request.id, request.message, request.body, trace);
@@ -367,7 +362,8 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
 /// False: it goes through the loop, as does all that may have to be sent again.
 bool HubNode::call_here(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace,
                         CallAnswer& answer) {
-  if (request.retry || request.to.which() != To::Which::active) return false;
+  if (request.retry || request.to.which() != To::Which::active || request.message == kSendMessage)
+    return false;
   const auto to = direct_target(request.id, hash, LoopTraffic::bucket_of(hash));
   if (!to.ref) return false;
   return to.durable ? call_durable(to.ref.serial, request, trace, answer)
@@ -419,7 +415,7 @@ void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
 
 /// Workers are not told what they send in vain.
 void HubNode::note_lost(std::string_view to, std::string_view message, const Result<void>& sent) {
-  if (sent) return;
+  if (sent || message == kDoorbell) return;
   ++dead_letters_;
   shared_.hooks.emit(hook::DeadLetter{std::string(to), std::string(message), sent.error().message});
 }

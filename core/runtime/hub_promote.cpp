@@ -41,7 +41,7 @@ event::StartChildren brought_by(const runtime::HubNode& before, const runtime::L
   start.options.ensure = true;  // durable ones come back from the store by themselves
   start.brought = std::make_shared<std::map<std::string, event::Brought>>();
   for (auto& child : before.registry().list()) {
-    if (has_ended(child, legacy)) continue;
+    if (child.spec.entity || has_ended(child, legacy)) continue;
     auto& brought = (*start.brought)[child.spec.id];
     for (const auto& instance : child.instances) {
       brought.restarts = instance.generation.restarts;

@@ -25,6 +25,8 @@ Subject subject_of(const Request& request) {
         if constexpr (requires { r.heir; }) subject.heir = r.heir;
         if constexpr (requires { r.id; }) subject.name = r.id;
         if constexpr (requires { r.name; }) subject.name = r.name;
+        if constexpr (requires { r.by; }) subject = {r.by.uid, {}, r.by.id};
+        if constexpr (requires { r.message->receiver; }) subject.name = "to " + r.message->receiver;
         return subject;
       },
       request);

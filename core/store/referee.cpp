@@ -1,11 +1,18 @@
 #include "core/store/referee.hpp"
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
+
+#include "core/store/transactions.hpp"
 
 namespace processhub::store {
 
 Answer Referee::judge(const Request& request, Time now) {
+  now_ = std::max<std::uint64_t>(static_cast<std::uint64_t>(now.count()), 1);
+  if (needs_format_2(request))
+    return format_ < 2 ? Answer{.outcome = Outcome::conflict} : Transactions(*this, now_).judge(request);
+  if (const auto* upgrade = std::get_if<Upgrade>(&request)) return judge(*upgrade);
   if (const auto* look = std::get_if<Look>(&request)) return judge(*look, now);
   if (const auto* save = std::get_if<Save>(&request)) return judge(*save);
   if (const auto* claim = std::get_if<Claim>(&request)) return judge(*claim);
@@ -28,6 +35,7 @@ Answer Referee::judge(const Claim& claim) {
   Answer answer;
   auto at = rows_.find(claim.uid);
   if (at == rows_.end()) {
+    if (is_purged(claim.uid)) return {.outcome = Outcome::erased};
     if (!living_.try_emplace(claim.id, claim.uid).second) {
       answer.outcome = Outcome::taken;
       return answer;
@@ -74,8 +82,10 @@ Answer Referee::judge(const Erase& erase) {
   auto& row = at->second;
   if (row.erased) return {};
   if (!unknown) living_.erase(row.id);
+  if (!unknown) drop_entry_set(row.id, false);
   row.record = nullptr;
   row.erased = true;
+  row.erased_at = now_;
   touch(erase.uid, row);
   return {};
 }
@@ -113,6 +123,7 @@ Answer Referee::judge(const Reset& reset) {
   }
   row.generation = {row.generation.epoch + 1, 0, {}};
   row.record = nullptr;
+  drop_entry_set(row.id, false);
   touch(living->second, row);
   return answer;
 }
@@ -132,6 +143,7 @@ Answer Referee::judge(const Renew& renew) {
   heir.record = std::exchange(row.record, nullptr);
   living_[row.id] = renew.heir;
   row.erased = true;
+  row.erased_at = now_;
   touch(renew.uid, row);
   touch(renew.heir, heir);
   return answer;
@@ -155,7 +167,8 @@ Answer Referee::judge(const PutNote& put) {
 Answer Referee::judge(const Look& look, Time now) {
   heard_[look.node] = now;
   std::erase_if(heard_, [&](const auto& node) { return now - node.second > kAlive; });
-  Answer answer;
+  Answer answer{.format = format_};
+  if (look.counts && format_ >= 2) answer.totals = Transactions(*this, now_).totals();
   for (const auto& [node, at] : heard_) answer.alive.push_back(node);
   answer.upto = look.since;
   for (auto at = changes_.upper_bound(look.since); at != changes_.end(); ++at) {
@@ -168,6 +181,55 @@ Answer Referee::judge(const Look& look, Time now) {
     answer.upto = at->first;
   }
   return answer;
+}
+
+Answer Referee::judge(const Upgrade& upgrade) {
+  Answer answer;
+  for (const auto& [node, at] : heard_)
+    if (node && format_ < kLatestFormat && std::ranges::count(upgrade.ready, node) == 0 &&
+        Time(now_) - at <= kAlive)
+      answer.alive.push_back(node);
+  if (!answer.alive.empty()) answer.outcome = Outcome::taken;
+  if (answer.alive.empty()) format_ = kLatestFormat;
+  return answer;
+}
+
+std::optional<Tables::ChildHead> Referee::child(const Uid& uid) {
+  const auto row = rows_.find(uid);
+  if (row == rows_.end() || row->second.erased) return std::nullopt;
+  return ChildHead{row->second.generation, row->second.revision};
+}
+
+void Referee::save_child(const Uid& uid, std::uint64_t revision, const std::shared_ptr<const Bytes>& record) {
+  rows_.at(uid).revision = revision;
+  rows_.at(uid).record = record;
+}
+
+/// It has no row, and a later child of its origin has been purged: so has this one, or it never ran.
+bool Referee::is_purged(const Uid& uid) const {
+  const auto origin = purged_.find(uid.origin);
+  return origin != purged_.end() && uid.counter <= origin->second;
+}
+
+/// The last change stays, because SQLite goes on counting from it.
+std::uint64_t Referee::purge_tombstones(std::uint64_t erased_by) {
+  std::uint64_t count = 0;
+  std::erase_if(changes_, [&](const auto& change) {
+    const auto uid = change.second;
+    const auto& row = rows_.at(uid);
+    if (row.erased_at == 0 || row.erased_at > erased_by || change.first == last_change_ ||
+        count == kPurgeSlice)
+      return false;
+    ++count;
+    purged_[uid.origin] = std::max(purged_[uid.origin], uid.counter);
+    rows_.erase(uid);
+    return true;
+  });
+  return count;
+}
+
+void Referee::keep_tombstone(const Uid& uid) {
+  if (const auto row = rows_.find(uid); row != rows_.end()) row->second.erased_at = 0;
 }
 
 }  // namespace processhub::store

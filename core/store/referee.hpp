@@ -6,19 +6,24 @@
 #include <functional>
 #include <map>
 #include <string>
+#include <vector>
 
+#include "core/store/memory_tables.hpp"
 #include "core/store/store.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::store {
 
-class Referee {
+class Referee final : public MemoryTables {
  public:
   /// A node that has not asked for so long is taken to be gone.
   static constexpr Duration kAlive = std::chrono::seconds(5);
   static constexpr std::size_t kRowsOfALook = 1'000;
 
+  explicit Referee(std::uint32_t format = kLatestFormat) : format_(format) {}
+
   Answer judge(const Request& request, Time now);
+  std::uint32_t format() const { return format_; }
 
   struct Held {
     std::string id{};
@@ -29,6 +34,7 @@ class Referee {
     std::uint64_t saved = 0;
     std::uint64_t changed = 0;
     bool erased = false;
+    std::uint64_t erased_at = 0;  ///< 0: its tombstone is kept
   };
   const std::map<Uid, Held>& rows() const { return rows_; }
 
@@ -43,7 +49,18 @@ class Referee {
   Answer judge(const Renew& renew);
   Answer judge(const ReadNotes& read) const;
   Answer judge(const PutNote& put);
+  Answer judge(const Upgrade& upgrade);
   void touch(const Uid& uid, Held& row);
+  bool is_purged(const Uid& uid) const;
+
+  // -- Tables
+  std::optional<ChildHead> child(const Uid& uid) override;
+  void save_child(const Uid& uid, std::uint64_t revision,
+                  const std::shared_ptr<const Bytes>& record) override;
+  bool has_living_child(const std::string& id) override { return living_.contains(id); }
+  void add_child(const Claim& claim) override { judge(claim); }
+  std::uint64_t purge_tombstones(std::uint64_t erased_by) override;
+  void keep_tombstone(const Uid& uid) override;
 
   std::map<Uid, Held> rows_{};
   std::map<std::string, Uid> living_{};
@@ -51,6 +68,9 @@ class Referee {
   std::uint64_t last_change_ = 0;
   std::map<NodeId, Time> heard_{};
   Notes notes_{};
+  std::map<NodeId, std::uint64_t> purged_{};  ///< by origin: the highest counter of a purged uid
+  std::uint32_t format_;
+  std::uint64_t now_ = 1;
 };
 
 }  // namespace processhub::store

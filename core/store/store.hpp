@@ -16,8 +16,10 @@
 #include <variant>
 #include <vector>
 
+#include "core/store/format_2.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
+#include "processhub/result.hpp"
 
 namespace processhub::store {
 
@@ -58,6 +60,7 @@ struct Erase {
 struct Look {
   std::uint64_t since = 0;
   NodeId node{};
+  bool counts = false;  ///< the answer has totals, if the store has format 2
 };
 
 /// The living children from this id on, with their records: some of them, in order.
@@ -104,7 +107,28 @@ struct PutNote {
   std::optional<std::string> expected{};  ///< none: replace whatever is there
 };
 
-using Request = std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote>;
+using Request =
+    std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote,  // format 1
+                 Commit, Activate, Release, KeepLease, ReadInbox, ReadEntries, Send, Postpone, FindReceivers,
+                 FindDue, Purge, KeepTombstone, ListEntities, ListMessages, ListEntries, Resolve, Import,
+                 Upgrade>;
+
+/// A store of format 1 answers it with `conflict`.
+inline bool needs_format_2(const Request& request) {
+  constexpr std::size_t kOfFormat1 = 10;
+  static_assert(std::is_same_v<std::variant_alternative_t<kOfFormat1, Request>, Commit>);
+  return request.index() >= kOfFormat1 && !std::holds_alternative<Upgrade>(request);
+}
+
+/// Whoever sends a batch calls this for each request before each attempt, with a higher number.
+inline void stamp(Request& request, std::uint64_t batch) {
+  if (!needs_format_2(request)) return;
+  std::visit(
+      [batch](auto& one) {
+        if constexpr (requires { one.by; }) one.by.batch = batch;
+      },
+      request);
+}
 
 inline bool is_about_notes(const Request& request) {
   return std::holds_alternative<ReadNotes>(request) || std::holds_alternative<PutNote>(request);
@@ -116,6 +140,8 @@ enum class Outcome : std::uint8_t {
   erased,    ///< it was removed
   taken,     ///< another child of that id lives
   unknown,   ///< of a reset: there is none of that id
+  conflict,  ///< the store has lost what the request builds on
+  full,
 };
 
 struct Row {
@@ -152,6 +178,15 @@ struct Answer {
   Notes notes{};
   std::chrono::microseconds slowest{};  ///< of a look: the longest batch since the one before
   std::vector<Refused> refused{};       ///< of a look
+  std::uint32_t format = 0;             ///< of a look
+  // See format_2.hpp.
+  std::optional<Totals> totals{};
+  std::uint64_t number = 0;
+  std::vector<std::string> ids{};
+  std::vector<Lease> leases{};
+  std::vector<Message> messages{};
+  std::vector<TableEntry> entries{};
+  std::shared_ptr<const EntrySet> entry_set{};  ///< null: there is no further one
 };
 
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.
@@ -179,6 +214,14 @@ class Store {
   /// False: ReadNotes and PutNote must not be asked, for example because the database role may not write
   /// notes.
   virtual bool keeps_notes() const { return false; }
+  /// As last seen. Any thread.
+  virtual std::uint32_t format() const { return 1; }
+  /// Reads with Read or a List request from one snapshot, on the calling thread. A `snapshot` of 0 begins one
+  /// and is set. A snapshot ends after an error, or when it has been idle for a minute.
+  virtual Result<Answer> read_snapshot(std::uint64_t& /*snapshot*/, const Request& /*request*/) {
+    return {ErrorCode::invalid, "this store has no snapshots"};
+  }
+  virtual void end_snapshot(std::uint64_t /*snapshot*/) {}
   /// Why it does not answer now; empty: nothing is wrong. Any thread.
   virtual std::string trouble() const { return {}; }
   /// Any thread.

@@ -14,11 +14,21 @@ using std::chrono::steady_clock;
 constexpr milliseconds kPause{50};  // before a batch is said again; doubles
 constexpr milliseconds kLongestPause{1'000};
 
+std::size_t bytes_of(const Changes& changes) {
+  auto bytes = changes.record->size();
+  for (const auto& entry : changes.entries)
+    bytes += entry.key.size() + (entry.value ? entry.value->size() : 0);
+  for (const auto& message : changes.sent) bytes += message.receiver.size() + message.body.size();
+  return bytes;
+}
+
 std::size_t bytes_of(const Request& request) {
   return std::visit(
       [](const auto& r) -> std::size_t {
         if constexpr (requires { r.record; }) return r.record ? r.record->size() : 0;
         if constexpr (requires { r.spec; }) return r.spec ? r.spec->size() : 0;
+        if constexpr (requires { r.changes; }) return bytes_of(*r.changes);
+        if constexpr (requires { r.message->body; }) return r.message->body.size();
         return 0;
       },
       request);
@@ -65,6 +75,24 @@ void StoreThread::close() {
 std::string StoreThread::trouble() const {
   const LockGuard lock(mutex_);
   return trouble_;
+}
+
+Result<Answer> StoreThread::read_snapshot(std::uint64_t& snapshot, const Request& request) try {
+  auto open = snapshots_.take(snapshot);
+  if (!open && snapshot != 0) return {ErrorCode::timeout, "the snapshot has ended: it was idle for a minute"};
+  if (!open && snapshots_.full())
+    return {ErrorCode::overloaded,
+            std::to_string(OpenSnapshots::kMost) + " exports run at this node already"};
+  if (!open) {
+    auto opened = backend_->open_snapshot();
+    if (!opened) return opened.error();
+    open = std::move(*opened);
+  }
+  auto answer = open->read(request);
+  snapshot = snapshots_.put(snapshot, std::move(open));
+  return answer;
+} catch (const std::exception& e) {
+  return {ErrorCode::system, std::string("the snapshot cannot be read: ") + e.what()};
 }
 
 StoreLoad StoreThread::load() const {
@@ -131,6 +159,8 @@ std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Re
   for (auto pause = kPause;; pause = std::min(2 * pause, kLongestPause)) {
     halt_if_dying();
     disarm_late_resets(batch);
+    ++attempts_;
+    for (auto& request : batch) stamp(request, attempts_);
     auto answers = backend_->carry_out(batch);
     if (answers) note({});
     if (answers || (answers.error().code == ErrorCode::refused && !is_poll)) return answers;
@@ -148,6 +178,7 @@ void StoreThread::on_done(Batch& batch, std::vector<Answer>& answers, Clock::tim
     if (!std::holds_alternative<Look>(batch.requests[i])) continue;
     answers[i].slowest = std::chrono::duration_cast<std::chrono::microseconds>(std::exchange(slowest_, {}));
     answers[i].refused = parked_.lasting(now);
+    snapshots_.end_idle(now);
   }
   const LockGuard lock(mutex_);
   under_way_ = 0;

@@ -19,6 +19,7 @@
 #include "core/base/mutex.hpp"
 #include "core/store/parked_requests.hpp"
 #include "core/store/referee.hpp"
+#include "core/store/snapshots.hpp"
 #include "core/store/store.hpp"
 #include "processhub/result.hpp"
 
@@ -63,6 +64,12 @@ class Backend {
   virtual std::string id() const = 0;
   /// See Store::keeps_notes(). Any thread.
   virtual bool keeps_notes() const { return false; }
+  /// As last seen. Any thread.
+  virtual std::uint32_t format() const { return 1; }
+  /// On a connection of its own. Any thread.
+  virtual Result<std::unique_ptr<Snapshot>> open_snapshot() const {
+    return {ErrorCode::invalid, "this store has no snapshots"};
+  }
   /// Any thread: carry_out() returns soon, with an error, from now on.
   virtual void interrupt() {}
 };
@@ -81,6 +88,9 @@ class StoreThread final : public Store {
   void close() override;
   std::string id() const override { return id_; }
   bool keeps_notes() const override { return backend_->keeps_notes(); }
+  std::uint32_t format() const override { return backend_->format(); }
+  Result<Answer> read_snapshot(std::uint64_t& snapshot, const Request& request) override;
+  void end_snapshot(std::uint64_t snapshot) override { snapshots_.take(snapshot); }
   std::string trouble() const override;
   StoreLoad load() const override;
 
@@ -115,7 +125,9 @@ class StoreThread final : public Store {
   /// About when the first of those without an answer came.
   std::chrono::steady_clock::time_point since_ PH_GUARDED_BY(mutex_){};
   bool closing_ PH_GUARDED_BY(mutex_) = false;
+  OpenSnapshots snapshots_{};
   // Of the thread alone.
+  std::uint64_t attempts_ = 0;
   ParkedRequests parked_{};
   std::size_t most_ = kBatch;  ///< requests in the next batch
   Clock::time_point began_{};  ///< of the last attempt

@@ -23,7 +23,9 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
       !cell.begun.up || cell.passivated() || !cell.inlines.allowed())
     return nullptr;
   const auto* handler = cell.worker_class()->find(message.message);
-  return handler != nullptr && handler->run_inline && turn_depth() < kMaxInlineDepth ? handler : nullptr;
+  if (handler == nullptr || !handler->run_inline || (handler->answers_later && cell.is_exclusive(*handler)))
+    return nullptr;
+  return turn_depth() < kMaxInlineDepth ? handler : nullptr;
 }
 
 void reverse(MailQueue& queue) {

@@ -6,6 +6,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/protocol/event.hpp"
 #include "core/worker/durable/open_reply.hpp"
 #include "core/worker/event_port.hpp"
@@ -40,5 +41,9 @@ inline bool wants_answer(const protocol::PostedMessage& message) { return messag
 
 /// Answers a message that no handler will see.
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);
+
+inline bool is_doorbell(const protocol::PostedMessage& message) {
+  return message.message == kDoorbell && !wants_answer(message);
+}
 
 }  // namespace processhub::runtime

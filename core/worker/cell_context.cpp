@@ -68,7 +68,7 @@ void CellContext::call_raw(std::string_view to, std::string_view message, Bytes 
     if (auto done = answer_to(number))
       node.call_from_worker(id, name, std::move(bytes), how, std::move(done));
   };
-  send(call, to, message, std::move(body), options);
+  send<true>(call, to, message, std::move(body), options);
   if (marked) exclusive->note_call(number, to, message, trace);
 }
 

@@ -78,14 +78,15 @@ class CellContext : public WorkerContext {
     if (!given_up()) port().call(use);
   }
   /// Everything that the worker sends passes here. Calls deliver(WorkerEvents&, args...) now or, for a
-  /// durable worker, when its state has been saved.
-  template <class Deliver, class... Args>
+  /// durable worker, when its state has been saved. `kIsRequest`: see DurableLife::hold_request().
+  template <bool kIsRequest = false, class Deliver, class... Args>
   void send(Deliver deliver, Args&&... args) {
     const auto pass_on = [this, deliver = std::move(deliver)](auto&&... given) {
       this->with_node([&](WorkerEvents& node) { deliver(node, std::forward<decltype(given)>(given)...); });
     };
-    if (durable_) return durable_->hold(pass_on, std::forward<Args>(args)...);
-    pass_on(std::forward<Args>(args)...);
+    if (!durable_) return pass_on(std::forward<Args>(args)...);
+    if constexpr (kIsRequest) return durable_->hold_request(pass_on, std::forward<Args>(args)...);
+    durable_->hold(pass_on, std::forward<Args>(args)...);
   }
   /// Keeps a continuation, which must run or be destroyed in this worker's turns. Returns its number.
   std::uint64_t expect_answer(std::function<void(Result<Bytes>)> then);

@@ -37,12 +37,15 @@ struct CellSetup : CountsOwners<CellSetup> {
       : has_inline_handlers(type != nullptr &&
                             std::ranges::any_of(type->handlers, &HandlerEntry::run_inline)),
         dedicated(kind.executor == Executor::dedicated),
+        entity(kind.entity),
         engine(std::move(of)),
         worker_class(type),
         passivation{kind.passivate_after.value_or(std::chrono::milliseconds(0))} {}
 
   const bool has_inline_handlers;
   const bool dedicated;
+  const bool entity;
+  bool all_exclusive = false;           ///< set before its first turn
   std::atomic<bool> has_thread{false};  ///< `executor_data` is set, and the thread runs
   const std::shared_ptr<WorkerEngine> engine;
   const WorkerClass* const worker_class;               ///< null: unknown type

@@ -123,7 +123,7 @@ void ExclusiveHandlers::on_probe(std::string_view body) {
   const CycleHop self{cell_.id(), handler_->name, probe->mark != mark_};
   // A reentrant handler may have begun the call before, and then it ends without the mailbox.
   const auto* called = cell_.worker_class()->find(probe->message);
-  const bool may_have_begun = called != nullptr && called->answers_later && !called->exclusive;
+  const bool may_have_begun = called != nullptr && called->answers_later && !cell_.is_exclusive(*called);
   forget_answered_calls();
   const auto step = calls_.empty() ? ProbeStep::drop : next_step(*probe, self);
   if (step == ProbeStep::refuse_call && probe->round >= first_round_) {

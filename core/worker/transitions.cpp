@@ -315,7 +315,7 @@ void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::Posted
   protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), std::move(again),
                                    cell.begun.state_refused};
   const auto* durable = cell.durable();
-  down.in_retry = durable != nullptr && durable->crashed_in_retry();
+  if (durable != nullptr) durable->describe_crash(down);
   if (ending.exit == protocol::WorkerExit::displaced) {
     PH_CHECK(durable != nullptr && durable->refusal() != nullptr);
     down.outcome = durable->refusal()->outcome;

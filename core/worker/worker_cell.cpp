@@ -73,7 +73,17 @@ bool WorkerCell::free_to_freeze() {
 }
 
 bool WorkerCell::free_to_passivate() {
+  const auto* transactions = durable_ ? durable_->existing_transactions() : nullptr;
+  // A child would keep its tables in memory all the same, and write them all again.
+  if (transactions != nullptr &&
+      (!transactions->inbox.is_idle() || (worker_class()->has_table && !setup().entity)))
+    return false;
   return free_to_freeze() && !has_background_work() && (!durable_ || durable_->safe());
+}
+
+bool WorkerCell::takes_sent_messages() const {
+  return constructed() && begun.up && !stopping && ending() == nullptr && !holds_messages_back() &&
+         !is_asked_to_freeze() && !durable_->full();
 }
 
 std::unique_ptr<MailItem> WorkerCell::next_item() {

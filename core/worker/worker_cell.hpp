@@ -82,6 +82,9 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool takes_while_held() const;
   const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
   void end_with(protocol::WorkerExit exit, std::string why);
+  bool is_exclusive(const HandlerEntry& handler) const { return handler.exclusive || setup().all_exclusive; }
+  /// It may begin with a message of its inbox.
+  bool takes_sent_messages() const;
   /// Of a worker that is stopping.
   protocol::effect::Teardown teardown() const { return activity_->teardown.load(); }
 

@@ -100,6 +100,11 @@ const Metadata& WorkerContext::metadata() const {
   return kNone;
 }
 
+// NOLINTNEXTLINE(performance-unnecessary-value-param): an override keeps it
+void WorkerContext::send_raw(std::string_view, std::string_view, Bytes, SendOptions) {
+  throw std::logic_error("processhub: this context has no store to send to");
+}
+
 void WorkerContext::remind_raw(std::string_view, std::chrono::system_clock::time_point, std::string_view,
                                Bytes) {  // NOLINT(performance-unnecessary-value-param): others keep it
   throw std::logic_error(

@@ -1,9 +1,11 @@
 #include "core/worker/worker_engine.hpp"
 
 #include <algorithm>
+#include <functional>
 #include <variant>
 
 #include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/running_code.hpp"
 #include "core/worker/transitions.hpp"
 #include "core/worker/worker_object.hpp"
 
@@ -13,11 +15,17 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
                            std::unique_ptr<WorkerExecutor> executor)
     : options_(std::move(options)),
       hub_id_(config.hub_id),
-      limits_{config.max_state,        config.max_message_size, std::max(1U, config.turn_batch),
-              config.inline_limit,     config.shutdown_timeout, config.mailbox_limit,
-              config.blocking_threads, config.blocking_queue},
+      limits_{config.max_message_size, std::max(1U, config.turn_batch),
+              config.inline_limit,     config.shutdown_timeout,
+              config.mailbox_limit,    config.blocking_threads,
+              config.blocking_queue},
       executor_(std::move(executor)),
       port_(events),
+      durable_limits_{config.max_state,
+                      options_.call_memory,
+                      {config.send_attempts, in_range(config.send_backoff),
+                       std::bind_front(&WorkerEngine::report_failed_send, this),
+                       [] { return running_code.place.message; }}},
       admission_(*this, config) {}
 
 // -- start
@@ -31,7 +39,7 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
     auto wake = [engine = weak_from_this(), serial = start.serial] {
       if (const auto alive = engine.lock()) alive->on_store_answered(serial);
     };
-    cell->make_durable(options_.store, start, std::move(wake), {limits_.max_state, options_.call_memory});
+    cell->make_durable(options_.store, start, std::move(wake), durable_limits_);
   }
   {
     const auto shard = table_.lock(start.serial);
@@ -51,7 +59,11 @@ SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, boo
   const auto& kind = *start.spec->spec.kind;
   const auto* worker_class = start.keep_state ? state_keeper().get() : options_.find_class(kind.type);
   const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, kind)); };
-  if (altered || kind.passivate_after || kind.executor == Executor::dedicated) return make();
+  if (altered || kind.passivate_after || kind.executor == Executor::dedicated) {
+    auto own = make();
+    own->all_exclusive = !start.reentrant;
+    return own;
+  }
   auto& shared = setups_[worker_class];
   if (!shared) shared = make();
   return shared;
@@ -196,11 +208,24 @@ void WorkerEngine::on_timer(const WorkerTimer& timer) {
 }
 
 void WorkerEngine::discard(const CellContext& worker, protocol::PostedMessage& message, Error why) {
+  if (is_doorbell(message)) return;
   if (why.code == ErrorCode::overloaded) counters_.mailbox_full(!wants_answer(message));
   if (wants_answer(message))
     return answer_now(port_, message, protocol::error_after_retry(message.number, std::move(why)));
   counters_.dead_letter();
   port_.call([&](WorkerEvents& node) { node.on_dead_letter(worker.id(), message.message, why.message); });
+}
+
+void WorkerEngine::report_failed_send(const store::Postpone& failed, const std::string& message) {
+  const auto what = "the sent message '" + message + "' (tag " + failed.message.tag + ")";
+  const auto attempts = std::to_string(failed.attempts);
+  report(failed.dead ? protocol::LogLevel::error : protocol::LogLevel::warn,
+         "child '" + failed.id + "': " + what +
+             (failed.dead ? " is a dead letter after attempt " : " is retried after attempt ") + attempts +
+             ": " + failed.error);
+  if (!failed.dead) return;
+  counters_.dead_letter();
+  port_.call([&](WorkerEvents& node) { node.on_dead_letter(failed.id, message, failed.error); });
 }
 
 void WorkerEngine::report(protocol::LogLevel level, std::string text) {

@@ -34,7 +34,6 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   };
   /// As the options of the same names say.
   struct Limits {
-    std::uint64_t max_state = 0;
     std::uint64_t max_message_size = 0;
     std::uint32_t turn_batch = 1;
     Duration inline_limit{};
@@ -126,6 +125,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
  private:
   SetupPtr setup_for(const protocol::effect::StartWorker& start, bool altered);
   void begin_altered(const CellPtr& cell, Result<ChildSpec> altered);
+  void report_failed_send(const store::Postpone& failed, const std::string& message);
   void first_turn(const CellPtr& cell);
   void on_store_answered(std::uint64_t serial);
   void reschedule(TurnGate::Cells cells) {
@@ -139,6 +139,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   const Limits limits_;
   const std::unique_ptr<WorkerExecutor> executor_;
   EventPort port_;
+  const DurableLife::Limits durable_limits_;
   WorkerCounters counters_{};
   TurnGate gate_{*executor_};
   WorkerTable table_{};

@@ -24,7 +24,7 @@ class WorkerHub final : public HubAccess {
     const auto answer = std::make_shared<std::optional<Answered>>();
     const auto number = context_.expect_answer(
         [answer, then = std::move(then)](const Result<Bytes>&) { then(std::move(**answer)); });
-    context_.send(
+    context_.send<true>(
         [&context = context_, answer, number](WorkerEvents& node, R&& request) {
           auto done = context.answer_to(number);
           if (!done) return;

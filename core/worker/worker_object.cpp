@@ -6,10 +6,12 @@
 #include <string_view>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/worker_engine.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub {
 namespace {
@@ -44,7 +46,7 @@ std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* wo
     throw std::runtime_error("worker type '" + spec.type + "' is not registered on node " +
                              std::string(node.name()));
   }
-  if ((spec.passivate_after || spec.durable) && !worker_class->save) {
+  if (((spec.passivate_after && !spec.entity) || spec.durable) && !worker_class->save) {
     const std::string what = spec.passivate_after ? "passivate_after" : "a durable child";
     throw std::runtime_error(what + " needs a state, and worker type '" + spec.type +
                              "' has neither state() nor save_state() and load_state()");
@@ -75,7 +77,11 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   if (!state || !worker_class()->load) return;
   state_refused = true;
   const InPlace loading("load_state");
-  worker_class()->load(*worker_, *state);
+  {
+    const processhub::detail::UsesTableStorage tables(stored_tables());
+    worker_class()->load(*worker_, *state);
+  }
+  if (auto* tables = stored_tables()) tables->forget_pages();
   state_refused = false;
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
   if (durable_ && worker_class()->check_state &&
@@ -129,8 +135,42 @@ void WorkerObject::catch_up() {
   worker_->on_start(StartReason::activation);
 }
 
+/// Null: tables are encoded with the rest of the state.
+StoredTables* WorkerObject::stored_tables() const {
+  return durable_ && worker_class()->has_table && !follows() ? &durable_->transactions().tables : nullptr;
+}
+
+void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
+  auto envelope = envelope_of(message, std::move(body), options);
+  if (const auto good = check_send(to, envelope); !good) throw std::invalid_argument(good.error().message);
+  const auto& store = engine().options().store;
+  if (!store) throw std::runtime_error(kSendNeedsStore);
+  if (store->format() < 2) throw std::runtime_error(std::string("send: ") + store::kNeedsFormat2);
+  if (follows()) return;
+  if (durable_)
+    return send_with_save(
+        {std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body), envelope.after_us});
+  const auto on_answer = [engine = engine().weak_from_this(), to = std::string(to),
+                          name = envelope.message](const Result<Bytes>& stored) {
+    const auto alive = stored ? nullptr : engine.lock();
+    if (!alive) return;
+    alive->counters().dead_letter();
+    alive->port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, stored.error().message); });
+  };
+  with_node([&](WorkerEvents& node) {
+    node.call_from_worker(to, kSendMessage, encode(envelope), {.timeout = std::chrono::hours(1)}, on_answer);
+  });
+}
+
+void WorkerObject::send_with_save(store::Message message) {
+  const auto to = message.receiver;
+  if (durable_->transactions().send(std::move(message))) cast_raw(to, kDoorbell, {});
+}
+
 Bytes WorkerObject::record() {
   const InPlace saving("state()");
+  std::optional<processhub::detail::UsesTableStorage> tables;
+  if (auto* stored = stored_tables()) tables.emplace(stored);
   return worker_class()->record ? worker_class()->record(*worker_) : worker_class()->save(*worker_);
 }
 
@@ -141,7 +181,8 @@ void WorkerObject::run(const std::function<void()>& code) {
 
 /// What throws is undone by a crash. An end for good is not: the handler that asked for it would run again.
 void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason> reason) {
-  const bool for_good = protocol::ends_child(exit, spec_record().spec.kind->restart);
+  const bool for_good = setup().entity ? exit == protocol::WorkerExit::stop_self
+                                       : protocol::ends_child(exit, spec_record().spec.kind->restart);
   if (for_good) durable_->end_child();
   if (!reason) return;
   try {
@@ -153,9 +194,16 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 }
 
 void WorkerObject::save_record() {
+  auto* const transactions = durable_->existing_transactions();
+  if (transactions != nullptr) transactions->now = wall_clock();
   durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
-  const auto reminder = durable_->reminders().next();
+  auto reminder = durable_->reminders().next();
+  if (transactions != nullptr && !durable_->closed()) {
+    auto& inbox = transactions->inbox;
+    if (inbox.begin_read()) inbox.read_page();
+    if (const auto retry = inbox.retry_at()) reminder = std::min(*retry, reminder.value_or(*retry));
+  }
   if (!reminder || holds_messages_back()) return;
   using std::chrono::microseconds;
   constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart

@@ -64,6 +64,9 @@ class WorkerObject : public CellContext {
   // -- a durable worker
   void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
                     std::function<void()> wake, const DurableLife::Limits& limits);
+  void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) override;
+  /// Adds the message to the next save, and rings its receiver afterwards.
+  void send_with_save(store::Message message);
   /// Its state as the store keeps it.
   Bytes record();
   /// At the end of a turn: saves what has changed, and arms the timer of the next reminder or save.
@@ -72,6 +75,8 @@ class WorkerObject : public CellContext {
   bool run_reminders(const DurableReminders::Handle& handle);
   /// The last code of the activation. `reason`: none if on_stop is left out.
   void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
+  /// In µs.
+  std::uint64_t wall_clock() const;
   /// Its code has thrown; see DurableLife::on_crash().
   void note_crash(const std::string& why) { durable_->on_crash(wall_clock(), why); }
 
@@ -86,7 +91,7 @@ class WorkerObject : public CellContext {
 
  private:
   processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }
-  std::uint64_t wall_clock() const;
+  StoredTables* stored_tables() const;
   void catch_up();
   void wake_by(SteadyTime due);
   void disarm_store_timer();

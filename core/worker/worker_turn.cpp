@@ -89,6 +89,9 @@ TurnEnd WorkerTurn::run_steps() {
     if (durable->refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
     if (durable->has_ended_child() && !cell_->begun.up)
       return end_activation({protocol::WorkerExit::stop_self, {}}, false);
+    const auto* transactions = durable->existing_transactions();
+    if (transactions != nullptr && transactions->is_loading() && !cell_->stopping)
+      return release_turn(cell_, {}), TurnEnd::again;
   }
   if (!cell_->begun.up && !cell_->stopping) {
     began_ = true;
@@ -102,6 +105,8 @@ TurnEnd WorkerTurn::run_steps() {
     began_ = true;
     step = activate();
   }
+  if (auto* durable = cell_->durable(); durable != nullptr && step == Step::done)
+    if (auto* transactions = durable->existing_transactions()) step = run_inbox(*transactions);
   if (step == Step::done && !cell_->passivated()) step = run_batch();
   if (step == Step::given_up) return come_back_late();
   if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
@@ -208,11 +213,6 @@ bool WorkerTurn::run_item(MailItem& item) {
   return guarded({"a timer"}, [&] { cell_->run_timer(fired->id); });
 }
 
-bool WorkerTurn::run_reminders() {
-  return cell_->run_reminders(
-      [this](protocol::PostedMessage& reminder) { return handle(reminder, nullptr, "a reminder"); });
-}
-
 /// Shows the message to whoever watches, and logs it if it has a trace.
 void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
   if (auto* tap = engine_.options().tap; tap != nullptr && !engine_.closing() && tap->open()) {
@@ -226,8 +226,12 @@ void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
                    cell_->describe() + " handles " + message.message + ", trace " + message.trace->str());
 }
 
-/// False: the message is a probe, or nobody takes it, and it has been dealt with.
+/// False: the message is a probe or a doorbell, or nobody takes it, and it has been dealt with.
 bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
+  if (is_doorbell(message)) {
+    if (cell_->durable() != nullptr && !cell_->follows()) cell_->durable()->transactions().inbox.ring();
+    return false;
+  }
   if (is_cycle_probe(message, *cell_->worker_class())) {
     if (cell_->activity()->is_exclusive()) cell_->exclusive_handlers().on_probe(message.body);
     return false;
@@ -243,10 +247,11 @@ bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
 /// In user code. `known`: the handler, if the caller has looked it up.
 bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
+  if (handler == nullptr) handler = stop_handler(message);
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
   const auto invoke = [&](Worker& worker, Delivery& delivery) {
     if (handler == nullptr) return cell_->worker_class()->raw(worker, delivery);
-    if (!handler->exclusive) return handler->invoke(worker, delivery);
+    if (!handler->answers_later || !cell_->is_exclusive(*handler)) return handler->invoke(worker, delivery);
     cell_->exclusive_handlers().run(*handler, message, delivery);
   };
   note_handled(message);

@@ -69,6 +69,11 @@ class WorkerTurn {
   void await_more();
   bool run_item(MailItem& item);
   bool run_reminders();
+  Step run_inbox(DurableTransactions& transactions);
+  bool take_without_handler(Inbox& inbox, store::Message& message);
+  Step handle_sent(Inbox& inbox, store::Message& sent, const HandlerEntry* handler);
+  void end_turn_of_inbox(DurableLife& durable, Inbox& inbox);
+  const HandlerEntry* stop_handler(const protocol::PostedMessage& message) const;
   template <class F>
   bool handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke);
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");

@@ -14,7 +14,13 @@ constexpr const char* kBeforeItsAnswer = " stopped before its handler had answer
 
 }  // namespace
 
-StopReason WorkerTurn::stop_reason() const { return cell_->stopping ? cell_->stop_reason : StopReason::user; }
+StopReason WorkerTurn::stop_reason() const {
+  if (cell_->stopping) return cell_->stop_reason;
+  const auto* ending = cell_->ending();
+  const bool is_dormant =
+      cell_->setup().entity && ending != nullptr && ending->exit == protocol::WorkerExit::finished;
+  return is_dormant ? StopReason::passivation : StopReason::user;
+}
 
 /// False: it was before.
 bool WorkerTurn::close(DurableLife& durable) {
@@ -25,10 +31,13 @@ bool WorkerTurn::close(DurableLife& durable) {
 
 /// What it is now goes to the store. An activation that is to end waits for that; nothing: it need not.
 std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool stopping) {
+  auto* const transactions = durable.existing_transactions();
+  if (transactions != nullptr) end_turn_of_inbox(durable, transactions->inbox);
   const auto* ending = cell_->ending();
   const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
   const bool ends = ending != nullptr || stopping;
-  bool saves = !crashed && cell_->begun.up && cell_->constructed();
+  const bool is_cut_short = ends && transactions != nullptr && transactions->inbox.is_open();
+  bool saves = !crashed && !is_cut_short && cell_->begun.up && cell_->constructed();
   if (saves) {
     const auto step = user_code("state()", [&] {
       if (ends && close(durable))
@@ -106,6 +115,7 @@ TurnEnd WorkerTurn::freeze() {
 
 /// What save_state throws is no crash here either: the worker stays active.
 TurnEnd WorkerTurn::passivate() {
+  if (cell_->setup().entity) return cell_->finish(), finish_turn();
   Bytes state;
   auto step = user_code("state()", [&] {
     if (cell_->durable() != nullptr) {  // what on_stop changes is kept, too
@@ -151,7 +161,9 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   }
   const bool crashed =
       ending.exit == protocol::WorkerExit::crashed || ending.exit == protocol::WorkerExit::start_failed;
-  if (crashed) engine_.counters().crash();
+  protocol::event::WorkerDown cause;
+  if (durable != nullptr) durable->describe_crash(cause);
+  if (crashed && !cause.undone) engine_.counters().crash();
   const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
                     cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
                     durable != nullptr && durable->is_last(ending.exit, stop_reason())};

@@ -112,6 +112,20 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: the store of {{ $labels.node }} takes over a second, and so do calls to durable children"
           action: "look at the load of its disk or server"
+      - alert: ProcessHubMessagesWait
+        expr: max by (hub) (processhub_sent_messages_oldest_seconds) > 300
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: a sent message has waited for over 5 minutes"
+          action: "zmq-monitor doctor names receivers that cannot take messages; hubctl messages lists all"
+      - alert: ProcessHubSentMessagesDead
+        expr: max by (hub) (processhub_sent_messages_dead) > 0
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: sent messages have failed every attempt, and are dead letters"
+          action: "hubctl messages --dead shows the errors; then hubctl messages retry TAG, or drop TAG"
       - alert: ProcessHubNotSettled
         expr: processhub_settled == 0
         for: 5m

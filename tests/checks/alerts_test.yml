@@ -200,6 +200,17 @@ tests:
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="ProcessHubStoreSlow"}', value: 1}]}
       - {expr: *firing, eval_time: 26m}
 
+  - name: a sent message waits from 0m to 10m, and is a dead letter from then until 15m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_sent_messages_oldest_seconds{hub="shop",node="a"}', values: '0+60x9 0x10'}
+      - {series: 'processhub_sent_messages_dead{hub="shop",node="a"}', values: '0x9 1x4 0x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubMessagesWait"}', value: 1}]}
+      - {expr: *firing, eval_time: 13m, exp_samples: [{labels: '{alertname="ProcessHubSentMessagesDead"}', value: 1}]}
+      - {expr: *firing, eval_time: 17m}
+
   - name: a node does not agree with the others until 10m
     interval: 15s
     input_series:

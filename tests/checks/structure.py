@@ -33,7 +33,7 @@ PROTOCOL_ROOT = 'core/protocol/*'  # the files directly in that folder: events, 
 # The layers of the protocol, lowest first.
 PROTOCOL = [f'core/protocol/{name}/' for name in [
     'wire', 'links', 'membership', 'quorum', 'registry', 'children', 'durable', 'handover', 'placement',
-    'requests', 'messaging', 'topics', 'clients', 'hub']]
+    'entities', 'requests', 'messaging', 'topics', 'clients', 'hub']]
 
 # Which folder may include what of this repository. <processhub/x.hpp> counts as core/include/processhub/x.hpp.
 # The first matching folder decides, so inner folders come first.
@@ -55,6 +55,7 @@ LAYERS = [
     ('transport/reporter/', ['core/', 'transport/assembly/']),
     ('examples/', [INTERFACE, '<own folder>']),
     ('tools/', ['core/', 'strategies/', 'transport/', 'tools/']),
+    ('tests/live/store/', ['core/', 'transport/', 'tests/', 'examples/bank/']),
     ('tests/', ['core/', 'strategies/', 'transport/', 'tools/', 'tests/']),
 ]
 

@@ -8,6 +8,7 @@ The Python client of OLD asks each node. The demo of OLD runs on new nodes, with
 The clients of NEW subscribe at an old node, and go on at the next one.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
+It upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
 """
 import collections
 import contextlib
@@ -150,8 +151,36 @@ def go_on_from_store(cluster, old, new):
     print('the new version goes on from what the old one has stored')
 
 
+def upgrade_store(cluster, old, new, store):
+    """The store is the old version's. It stays so, and can be rolled back to, until the operator says."""
+    a, b = cluster.endpoints['a'], cluster.endpoints['b']
+    cluster.start('a', old, '--store', store)
+    cluster.start('b', new, '--store', store)
+    check('a durable child', ask(old, a, ['start', 'u', '--type', 'counter', '--durable']))
+    check('an old node prevents it', 'a cannot read format 2' in run(new, b, 'store', 'upgrade').stderr)
+    check('send names the command', 'hubctl store upgrade' in run(new, b, 'send', 'u', 'add').stderr)
+    check('the old node goes on', ask(old, a, ['call', 'u', 'add', '{"by": 1}']) == {'total': 1})
+    check('both export alike', ask(new, a, ['export']) == ask(new, b, ['export']) == ask(old, b, ['export']))
+    before = ask(old, a, ['export'])
+    cluster.stop('a')
+    deadline = time.monotonic() + 30
+    while ask(new, b, ['store', 'upgrade']) != {'format': 2}:  # the store remembers the old node for a moment
+        check('the upgrade', time.monotonic() < deadline)
+        time.sleep(0.2)
+    states = [[(line['id'], line['state']) for line in lines] for lines in (before, ask(new, b, ['export']))]
+    check(f'all is there: {states}', states[0] == states[1])
+    check('send works', run(new, b, 'send', 'u', 'add', '{"by": 1}').returncode == 0)
+    while ask(old, b, ['call', 'u', 'get']) != {'total': 2}:
+        check('the sent message is handled', time.monotonic() < deadline)
+    cluster.stop('b')
+    started = subprocess.run([old / 'hubd', '--store', store], capture_output=True, text=True, timeout=60)
+    check(f'the old version refuses format 2: {started.stderr}', 'format' in started.stderr)
+    print(f'a store of the old version is upgraded: {store.split(":")[0]}')
+
+
 def open_each_format(cluster, new):
-    """Each file is the dump of a store with two counters; a third one was stopped."""
+    """Each file is the dump of a store with two counters; a third one was stopped.
+    From format 2 on it also has an entity with a table, and a sent message."""
     node = cluster.endpoints['a']
     for dump in sorted(Path(__file__).parent.glob('format-*.sql')):
         store = cluster.folder / f'{dump.stem}.db'
@@ -161,6 +190,10 @@ def open_each_format(cluster, new):
         totals = {child['id']: ask(new, node, ['call', child['id'], 'add', '{"by": 1}'])
                   for child in ask(new, node, ['list'])}
         check(f'{dump.name} has {totals}', totals == {'till': {'total': 8}, 'shelf': {'total': 1}})
+        if dump.stem != 'format-1':
+            _, _, entity, entry, message = ask(new, node, ['export'])
+            found = entity['entity'], entry['key'], entry['value'], message['to']
+            check(f'{dump.name} has {found}', found == ('shelf/1', 'jug', 4, 'nobody'))
         cluster.stop('a')
         print(f'the new version goes on from {dump.name}')
 
@@ -270,6 +303,9 @@ def main():
         run_old_demo(cluster.folder, old, new)
         open_each_format(cluster, new)
         go_on_from_store(cluster, old, new)
+        upgrade_store(cluster, old, new, f'sqlite:{cluster.folder}/store.db')
+        if 'PGPORT' in os.environ:
+            upgrade_store(cluster, old, new, 'postgresql://localhost')
         crash_beside_old_node(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)

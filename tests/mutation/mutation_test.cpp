@@ -13,6 +13,7 @@
 
 #include "core/base/mutation.hpp"
 #include "tests/support/seat_model.hpp"
+#include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 
@@ -109,11 +110,12 @@ std::string difference(const char* scenario, Mutation mutation) {
 }
 
 /// The first seed that breaks an invariant; 0: none does.
-std::uint64_t first_broken(Mutation mutation, std::uint64_t seeds, std::string& what) {
+std::uint64_t first_broken(Mutation mutation, std::uint64_t seeds, std::string& what,
+                           decltype(&run_swarm) play = run_swarm) {
   active_mutation = mutation;
   std::uint64_t found = 0;
   for (std::uint64_t seed = 1; seed <= seeds && found == 0; ++seed) {
-    const auto result = run_swarm(seed, {});
+    const auto result = play(seed, {}, {});
     if (!result.violation) continue;
     what = result.violation->invariant + ": " + result.violation->what;
     found = seed;
@@ -155,6 +157,18 @@ TEST_CASE("without a mutation this build is the product") {
 
 TEST_CASE("the swarm finds every bug that is put in, part 1 of 2") { find_all(0, 2); }
 TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(1, 2); }
+
+TEST_CASE("the bank finds every bug that is put into entities and sent messages") {
+  for (const auto mutation :
+       {Mutation::late_batches_count, Mutation::ignores_leases, Mutation::ends_leases_again,
+        Mutation::never_polls, Mutation::keeps_taken_messages, Mutation::sends_twice}) {
+    std::string what;
+    const auto seed = first_broken(mutation, 400, what, run_bank);
+    std::printf("%-28d seed %-13llu %s\n", static_cast<int>(mutation), static_cast<unsigned long long>(seed),
+                what.substr(0, 110).c_str());
+    CHECK(seed != 0);
+  }
+}
 
 TEST_CASE("the model of votes finds who proposes without asking for earlier ones") {
   const auto wrong = [] {

@@ -4,6 +4,7 @@
 #include <cstdlib>
 #include <string>
 
+#include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 
 namespace swarm_test {
@@ -33,6 +34,14 @@ void play_part(std::uint64_t part) {
   for (std::uint64_t seed = part; seed <= seed_count(); seed += kParts) play(seed, {});
 }
 
+void play_bank(std::uint64_t part) {
+  for (std::uint64_t seed = part; seed <= seed_count() / 5; seed += 2)
+    if (const auto broken = run_bank(seed, {}).violation)
+      FAIL_CHECK(broken->invariant << ": " << broken->what
+                                   << "\n  replay: build/release/hub-sim --bank --replay " << seed
+                                   << " --trace");
+}
+
 }  // namespace
 
 TEST_CASE("random lives of clusters keep the invariants, part 1 of 10") { play_part(1); }
@@ -45,6 +54,9 @@ TEST_CASE("random lives of clusters keep the invariants, part 7 of 10") { play_p
 TEST_CASE("random lives of clusters keep the invariants, part 8 of 10") { play_part(8); }
 TEST_CASE("random lives of clusters keep the invariants, part 9 of 10") { play_part(9); }
 TEST_CASE("random lives of clusters keep the invariants, part 10 of 10") { play_part(10); }
+
+TEST_CASE("a bank under faults loses no transfer, part 1 of 2") { play_bank(1); }
+TEST_CASE("a bank under faults loses no transfer, part 2 of 2") { play_bank(2); }
 
 TEST_CASE("one seed gives one history, event by event") {
   for (const std::uint64_t seed : {1, 2, 3, 4, 5}) {

@@ -30,6 +30,7 @@ nav:
       - tutorial/4-durable.md
       - tutorial/5-test.md
       - tutorial/6-upgrade.md
+      - tutorial/7-bank.md
   - Concepts:
       - concepts/index.md
       - concepts/life-cycle.md
@@ -48,6 +49,8 @@ nav:
           - guide/dependencies-and-io.md
           - guide/embedding.md
           - guide/durable-children.md
+          - guide/entities.md
+          - guide/sending.md
           - guide/changing-messages.md
           - guide/workers-that-run-others.md
           - guide/testing-your-workers.md
@@ -111,6 +114,7 @@ nav:
       - Children: internals/children.md
       - Messaging: internals/messaging.md
       - Durable children: internals/durable.md
+      - Entities: internals/entities.md
       - Runtime: internals/runtime.md
       - Crashes: internals/crashes.md
       - Simulator: internals/simulator.md

@@ -90,6 +90,7 @@ def hubctl(verbs: Facts, global_options: Facts) -> str:
 def options(listing: str) -> str:
     """From `hubd --print-config`: a comment with the meaning and unit, then the key and its default."""
     titles = {'# this node': 'Node', '[hub]': 'Section `[hub]`', '# [hook.ID]': 'Section `[hook.ID]`',
+              '# [entity.TYPE]': 'Section `[entity.TYPE]`',
               '# [child.ID]': 'Sections `[child.ID]` and `[children.PREFIX]`'}
     sections: dict[str, list[list[str]]] = {}
     lines = listing.splitlines()

@@ -9,6 +9,8 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "tools/hub-sim/bank/bank.hpp"
+
 namespace po = boost::program_options;
 
 namespace processhub::hub_sim {
@@ -83,7 +85,8 @@ po::options_description described() {
        "share of the seeds with a store and durable children")(
           "planned", po::bool_switch(),
           "planned changes only: members join, leave and restart, children move; nobody "
-          "crashes, and no call may fail")  //
+          "crashes, and no call may fail")                                                                  //
+      ("bank", po::bool_switch(), "a bank of entities and durable children that pay each other with send")  //
       ("fault", po::value<std::vector<std::string>>()->composing(),
        "NAME=VALUE, instead of what the seeds draw; can be repeated")                         //
       ("list-faults", "the names and usual values of all fault options")                      //
@@ -168,6 +171,11 @@ Arguments read_arguments(int argc, const char* const* argv) {
   out.swarm.stores = values["stores"].as<double>();
   if (!values["stores"].defaulted()) out.runner.replay_flags += fmt::format(" --stores {}", out.swarm.stores);
   if (out.swarm.planned) out.runner.replay_flags += " --planned";
+  if (values["bank"].as<bool>()) {
+    if (out.shrink || !out.runner.write_plan.empty()) throw std::invalid_argument("--bank has no plans");
+    out.runner.play_seed = sim::run_bank;
+    out.runner.replay_flags += " --bank";
+  }
   if (values.contains("fault")) {
     read_faults(values["fault"].as<std::vector<std::string>>(), out.swarm);
     for (const auto& [name, value] : out.swarm.faults)

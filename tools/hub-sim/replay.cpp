@@ -53,8 +53,8 @@ bool tell(const sim::SwarmResult& result, const std::string& command) {
 }  // namespace
 
 bool replay(std::uint64_t seed, const sim::SwarmOptions& swarm, const RunnerOptions& options) {
-  const auto result =
-      play_traced([&](const sim::Trace::Sink& sink) { return sim::run_swarm(seed, swarm, sink); }, options);
+  const auto result = play_traced(
+      [&](const sim::Trace::Sink& sink) { return options.play_seed(seed, swarm, sink); }, options);
   std::printf("seed %llu: %s\n", static_cast<unsigned long long>(seed), result.setup.c_str());
   write_plan(result.plan, fmt::format("seed {}: {}", seed, result.setup), options);
   return tell(result, fmt::format("--replay {} {}", seed, options.replay_flags));

@@ -83,9 +83,9 @@ class Runner {
   }
 
   void play(std::uint64_t seed) {
-    if (options_.hashes.empty()) return record(sim::run_swarm(seed, swarm_));
+    if (options_.hashes.empty()) return record(options_.play_seed(seed, swarm_, {}));
     sim::TraceTail tail(0);
-    const auto result = sim::run_swarm(seed, swarm_, [&](const std::string& line) { tail.add(line); });
+    const auto result = options_.play_seed(seed, swarm_, [&](const std::string& line) { tail.add(line); });
     record(result);
     const std::lock_guard lock(mutex_);
     hashes_[seed] = tail.hash();

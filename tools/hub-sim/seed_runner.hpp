@@ -30,6 +30,7 @@ class Summary {
 };
 
 struct RunnerOptions {
+  decltype(&sim::run_swarm) play_seed = sim::run_swarm;
   std::uint64_t first = 1;
   std::uint64_t count = 1'000;
   double minutes = 0;          ///< of real time; 0: no limit

@@ -128,6 +128,17 @@ int show_call(Client& client, const Question& call, const Command& command, cons
   return value ? show(*value, false, command, verb) : fail(value.error(), kSaidNo, command.json);
 }
 
+int show_send(Client& client, const Question& send, const Command& command, const Verb& verb) {
+  const auto& args = send.args;
+  const SendOptions options{std::chrono::milliseconds(args.at("after_ms").get<std::int64_t>()),
+                            command.timeout};
+  const auto stored = client
+                          .send_raw(args.at("id").get<std::string>(), args.at("message").get<std::string>(),
+                                    bytes_of(args.at("body")), options)
+                          .get();
+  return show(stored ? Json() : call_failure(stored.error()), !stored, command, verb);
+}
+
 /// False: the user thought better of it, or nobody can be asked.
 bool confirmed(const Command& command, const Verb& verb) {
   if (verb.asks == nullptr || command.has("yes")) return true;
@@ -282,6 +293,7 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   auto client = connect_to(command.endpoints, command.timeout, *security, request->of_node);
   if (!client) return fail(client.error(), kNobody, command.json);
   if (request->verb == "call") return show_call(*client, *request, command, verb);
+  if (request->verb == "send") return show_send(*client, *request, command, verb);
   if (command.has("tree") && !command.json) return show_tree(*client, *request, command, verb, *security);
   if (request->verb == "tag" || request->verb == "list")
     return show_list(*client, *request, command, verb, *security);

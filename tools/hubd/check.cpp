@@ -37,6 +37,7 @@ HubConfig silent(HubConfig hub) {
   hub.pub_listen = on_free_port(hub.pub_listen);
   hub.seeds.clear();
   hub.static_children.clear();
+  hub.entities.clear();
   hub.hooks.clear();
   hub.store.clear();
   hub.crash_file.clear();

@@ -1,4 +1,4 @@
-"""A client of a ProcessHub cluster: list, look up, start, stop, call, cast, publish and subscribe.
+"""A client of a ProcessHub cluster: list, look up, start, stop, call, cast, send, publish, subscribe.
 
     import processhub
     with processhub.Client(['tcp://127.0.0.1:7001', 'tcp://127.0.0.1:7101']) as client:
@@ -16,13 +16,13 @@ import re
 import secrets
 import struct
 import time
-from datetime import datetime, timedelta
 from typing import Any, Callable
 
 import msgpack
 import zmq
 
-from processhub_session import CONTROL, DATA, EPOCH, Broken, Route, Session, pack, unpack
+from processhub_session import CONTROL, DATA, Broken, Route, Session, envelope, pack, matches, unpack
+from processhub_session import to_datetime as to_datetime  # noqa: F401
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/reference/wire.md
 NAMED, SWEEP, NUMBERED = 1, 2, 64  # flags of a call
@@ -71,11 +71,6 @@ class Error(Exception):
 # What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node; `missed`: how many under
 # this topic were lost right before.
 TopicMessage = collections.namedtuple('TopicMessage', 'topic message body publisher number missed reliable')
-
-
-def to_datetime(nanoseconds: int) -> datetime:
-    """A received `std::chrono::system_clock::time_point` in UTC, rounded down to microseconds."""
-    return EPOCH + timedelta(microseconds=nanoseconds // 1000)
 
 
 def _code_name(number: int) -> str:
@@ -132,11 +127,6 @@ def _check_size(session: Session, body: bytes) -> None:
 
 def _refused(why: str) -> Error:
     return Error('refused', f'no node could be reached; nothing was sent ({why})')
-
-
-def _matches(pattern: str, topic: str) -> bool:
-    tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
-    return re.fullmatch(r'\.'.join(tokens), topic) is not None
 
 
 def _key(path: Any, name: str) -> bytes:
@@ -232,6 +222,12 @@ class Client:
         self._ask(DATA, timeout, lambda _: self._call(child, message, _pack_message(body), timeout), False)
         self._unanswered.add(child)
 
+    def send(self, child: str, message: str, body: Any = None, timeout: float = 5.0,
+             after: float = 0.0) -> None:
+        """Returns when the store has the message. A durable child or entity handles it exactly once, no
+        earlier than `after` seconds from now."""
+        self.call(child, 'ph.send', envelope(message, body, after), timeout)
+
     def broadcast(self, tag: str, message: str, body: Any = None, timeout: float = 5.0) -> None:
         """To every child with the tag, each once; in no order with other messages."""
         self.request('broadcast', timeout, tag=tag, message=message, body=_pack_message(body))
@@ -317,7 +313,7 @@ class Client:
 
     def _is_wanted_since(self, topic: str, then: float) -> bool:
         """What is published between two subscriptions is not missed."""
-        return any(since <= then and _matches(pattern, topic) for pattern, since in self._patterns.items())
+        return any(since <= then and matches(pattern, topic) for pattern, since in self._patterns.items())
 
     # -- the cluster
     def request(self, verb: str, timeout: float = 5.0, **arguments: Any) -> Any:

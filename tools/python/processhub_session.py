@@ -62,6 +62,21 @@ def unpack(data: bytes) -> Any:
     return msgpack.unpackb(data, raw=False, strict_map_key=False, unicode_errors='surrogateescape')
 
 
+def envelope(message: str, body: Any, after: float) -> list[Any]:
+    """The body of the call `ph.send`."""
+    return [message, pack({} if body is None else body), int(min(max(after, 0), 1e11) * 1e6), '']
+
+
+def to_datetime(nanoseconds: int) -> datetime:
+    """A received `std::chrono::system_clock::time_point` in UTC, rounded down to microseconds."""
+    return EPOCH + timedelta(microseconds=nanoseconds // 1000)
+
+
+def matches(pattern: str, topic: str) -> bool:
+    tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
+    return re.fullmatch(r'\.'.join(tokens), topic) is not None
+
+
 class Broken(Exception):
     """The connection ended; the text says why."""
 

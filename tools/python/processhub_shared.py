@@ -22,6 +22,7 @@ from typing import Any, AsyncIterator
 from processhub import CLOSED, NAMED, Error, TopicMessage
 from processhub_dispatch import Dispatcher, Lane, LazyClient
 from processhub_dispatch import Reply as Reply
+from processhub_session import envelope
 
 POLL = 0.5  # seconds after which a thread that waits for news sees that it should end
 
@@ -90,6 +91,10 @@ class SharedClient:
 
     def cast(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
         return self._calls.give(child, message, body, timeout, 0)
+
+    def send(self, child: str, message: str, body: Any = None, timeout: float = 5.0,
+             after: float = 0.0) -> Reply:
+        return self.call(child, 'ph.send', envelope(message, body, after), timeout)
 
     def broadcast(self, tag: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
         return self._cluster.give('broadcast', tag, message, body, timeout=timeout)

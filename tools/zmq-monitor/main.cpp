@@ -183,21 +183,24 @@ int run_replay(const Command& command, const LookOptions&) {
 }
 
 int run_doctor(const Command& command, const LookOptions& options) {
-  auto findings = find_out(options);
-  if (!findings) return fail(findings.error(), kNobody);
-  show(command, to_json(*findings), [&](std::ostream& out) { print_findings(out, *findings); });
-  return worst(*findings) == Severity::critical ? kFound : kDone;
+  const auto found = find_out(options);
+  if (!found) return fail(found.error(), kNobody);
+  show(command, to_json(found->findings), [&](std::ostream& out) {
+    print_findings(out, found->findings);
+    print_entities(out, found->entities);
+  });
+  return worst(found->findings) == Severity::critical ? kFound : kDone;
 }
 
 int run_check(const Command& command, const LookOptions& options) {
   if (!command.has("nagios")) return run_doctor(command, options);
-  auto findings = find_out(options);
-  if (!findings) {
-    std::cout << "PROCESSHUB UNKNOWN - " << shown_text(findings.error().message) << "\n";
+  const auto found = find_out(options);
+  if (!found) {
+    std::cout << "PROCESSHUB UNKNOWN - " << shown_text(found.error().message) << "\n";
     return kNagiosUnknown;
   }
-  print_nagios(std::cout, *findings);
-  return static_cast<int>(worst(*findings));
+  print_nagios(std::cout, found->findings);
+  return static_cast<int>(worst(found->findings));
 }
 
 int run_page(const Command& command, const LookOptions& options) {

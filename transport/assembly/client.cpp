@@ -1,14 +1,14 @@
 // Client's members: each makes a request of its arguments and gives it to the engine.
-#include "processhub/client.hpp"
-
 #include <algorithm>
 #include <utility>
 
 #include "core/api/outcomes.hpp"
+#include "core/api/sending.hpp"
 #include "core/base/clock.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/operate/signals.hpp"
+#include "processhub/client.hpp"
 #include "processhub/message.hpp"
 #include "transport/assembly/client_engine.hpp"
 #include "transport/assembly/client_json.hpp"
@@ -178,6 +178,15 @@ Future<Bytes> Client::call_raw(std::string_view id, std::string_view message, By
   const auto answered = std::make_shared<runtime::RawCall>();
   call_then(id, message, std::move(body), options, named, answered);
   return Future<Bytes>(answered);
+}
+
+Future<void> Client::send_raw(std::string_view id, std::string_view message, Bytes body,
+                              SendOptions options) {
+  const auto envelope = envelope_of(message, std::move(body), options);
+  if (const auto good = check_send(id, envelope); !good) return Future<void>(good.error());
+  const auto stored = std::make_shared<detail::TypedCall<void>>();
+  call_then(id, kSendMessage, encode(envelope), {.timeout = options.timeout}, false, stored);
+  return Future<void>(stored);
 }
 
 Result<void> Client::cast_raw(std::string_view id, std::string_view message, Bytes body) {

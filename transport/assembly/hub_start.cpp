@@ -1,6 +1,7 @@
 // Hub::start: the one place that puts core, the built-in strategies and ZeroMQ together.
 #include <utility>
 
+#include "core/api/entity_declarations.hpp"
 #include "core/runtime/hub_parts.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
@@ -56,6 +57,7 @@ Result<void> check_hub(const HubConfig& config, const WorkerTypes& types, const 
                        const HookFunctions& hooks) {
   if (auto valid = config.validate(); !valid) return valid;
   if (!types.error().empty()) return {ErrorCode::invalid, types.error()};
+  if (const auto entities = declared_entities(types, config); !entities) return entities.error();
   if (auto made = hooks.make(config); !made) return made.error();
   auto catalog = builtin_strategies();
   if (auto built = catalog.add(strategies).build(config); !built) return built.error();

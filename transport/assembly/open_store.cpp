@@ -11,16 +11,14 @@ namespace processhub::store {
 
 namespace {
 
-template <class T>
-using OfStore = Result<T>(const std::string& where, const std::string& hub_id);
-
-template <class T>
-Result<T> by_scheme(const std::string& where, const std::string& hub_id, OfStore<T>& sqlite,
-                    OfStore<T>& postgresql) {
+/// `more`: what both functions take after the place.
+template <class Function, class... More>
+auto by_scheme(const std::string& where, Function& sqlite, Function& postgresql, const More&... more)
+    -> decltype(sqlite(where, more...)) {
   constexpr std::string_view kSqlite = "sqlite:";
-  if (where.starts_with(kSqlite)) return sqlite(where.substr(kSqlite.size()), hub_id);
+  if (where.starts_with(kSqlite)) return sqlite(where.substr(kSqlite.size()), more...);
   if (where.starts_with("postgresql://") || where.starts_with("postgres://"))
-    return postgresql(where, hub_id);
+    return postgresql(where, more...);
   const auto cut = where.find_first_of(":=");  // a password may follow
   return {ErrorCode::invalid,
           "store: '" + (cut == std::string::npos ? where : where.substr(0, cut + 1) + "...") +
@@ -36,8 +34,9 @@ Error of_crash_file(const Error& of_store) {
 
 Result<std::shared_ptr<Store>> open_crash_file(const std::string& path, const std::string& hub_id,
                                                StoreThread::Report report) {
-  auto opened = open_store("sqlite:" + path, hub_id, std::move(report));
-  return opened ? opened : of_crash_file(opened.error());
+  auto backend = open_sqlite(path, hub_id, 1);  // it holds only notes
+  if (!backend) return of_crash_file(backend.error());
+  return std::shared_ptr<Store>(std::make_shared<StoreThread>(std::move(*backend), std::move(report)));
 }
 
 Result<void> check_crash_file(const std::string& path, const std::string& hub_id) {
@@ -46,12 +45,12 @@ Result<void> check_crash_file(const std::string& path, const std::string& hub_id
 }
 
 Result<std::string> check_store(const std::string& where, const std::string& hub_id) {
-  return by_scheme(where, hub_id, check_sqlite, check_postgresql);
+  return by_scheme(where, check_sqlite, check_postgresql, hub_id);
 }
 
 Result<std::shared_ptr<Store>> open_store(const std::string& where, const std::string& hub_id,
                                           StoreThread::Report report) {
-  auto backend = by_scheme(where, hub_id, open_sqlite, open_postgresql);
+  auto backend = by_scheme(where, open_sqlite, open_postgresql, hub_id, kLatestFormat);
   if (!backend) return backend.error();
   return std::shared_ptr<Store>(std::make_shared<StoreThread>(std::move(*backend), std::move(report)));
 }

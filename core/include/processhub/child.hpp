@@ -95,6 +95,7 @@ struct ChildSpec {
   /// Its state outlives all nodes: an answer leaves when the store has what is behind it, and each call is
   /// handled once. Needs HubConfig::store, and a class with a state.
   bool durable = false;
+  bool entity = false;  ///< set by the hub: it is the activation of an entity
 };
 
 struct Instance {

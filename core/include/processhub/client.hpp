@@ -98,6 +98,14 @@ class PROCESSHUB_API Client {
   Result<void> cast_all(std::string_view id, const M& message) {
     return cast(id, message, To::all);
   }
+  /// Stores the message for a durable child or entity, which handles it exactly once. Complete when the store
+  /// has it. Errors: invalid, overloaded (the inbox is full), refused (no store of format 2); after timeout
+  /// and unknown it may have been stored.
+  template <class M>
+  Future<void> send(std::string_view id, const M& message, SendOptions options = {}) {
+    return send_raw(id, message_name<M>(), detail::encode_labelled(message), options);
+  }
+  Future<void> send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options = {});
   /// To every child with the tag, each once; in no order with other messages. Errors: overloaded, stopped.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "processhub/child.hpp"
+#include "processhub/entity.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
@@ -126,6 +127,14 @@ struct HubConfig {
   std::uint32_t blocking_threads = 16;   ///< for ctx().blocking; started as they are needed
   std::uint32_t blocking_queue = 1'024;  ///< functions that may wait for one of them
   ms max_move_delay{600'000};            ///< how long Worker::may_move can defer a move
+
+  std::vector<EntityChoice> entities{};
+  std::uint32_t max_active_entities = 1'000'000;  ///< on this node
+  std::uint32_t activation_rate = 100'000;        ///< entities that this node activates in a second
+  std::uint32_t inbox_limit =
+      100'000;                      ///< sent messages for one receiver, before a program's send is refused
+  std::uint32_t send_attempts = 6;  ///< to handle a sent message, before it is a dead letter
+  ms send_backoff{1'000};           ///< before the second attempt; doubles, up to a minute
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

@@ -188,6 +188,14 @@ class PROCESSHUB_API Hub {
     call_then(id, message_name<M>(), encode(message), options, answered);
     return Future<Answer>(std::move(answered));
   }
+  /// Stores the message for a durable child or entity, which handles it exactly once. Complete when the store
+  /// has it. Errors: invalid, overloaded (the inbox is full), refused (no store of format 2); after timeout
+  /// and unknown it may have been stored.
+  template <class M>
+  Future<void> send(std::string_view id, const M& message, SendOptions options = {}) {
+    return send_raw(id, message_name<M>(), detail::encode_labelled(message), options);
+  }
+  Future<void> send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options = {});
   /// To every child with the tag, each once. Errors only if the command queue is full.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {

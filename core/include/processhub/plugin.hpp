@@ -19,6 +19,7 @@
 #include "processhub/message.hpp"
 #include "processhub/plugin_options.hpp"
 #include "processhub/strategy_catalog.hpp"
+#include "processhub/table.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub {

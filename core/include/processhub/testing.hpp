@@ -46,12 +46,20 @@ struct ClusterOptions {
   bool rebuild_workers = false;
 };
 
-/// A promise of the hub that was broken (I1 … I10, see docs/internals/testing.md): a bug of the hub, or of a
+/// A promise of the hub that was broken (see docs/internals/testing.md): a bug of the hub, or of a
 /// strategy.
 struct Violation {
   Time when{};
   std::string invariant{};
   std::string what{};
+};
+
+struct StoredMessage {
+  std::string receiver{};
+  std::string message{};  ///< its name
+  std::string tag{};
+  std::uint32_t attempts = 0;  ///< that have failed
+  std::string error{};         ///< of the last one
 };
 
 /// Fine, or what is wrong. Prints itself, so that CHECK(cluster.settle()) says why it failed.
@@ -192,6 +200,18 @@ class PROCESSHUB_API Cluster {
   Result<void> broadcast(std::string_view node, std::string_view tag, const M& message) {
     return broadcast_raw(node, tag, message_name<M>(), encode(message));
   }
+  /// As Hub::send: steps time until the store has the message.
+  template <class M>
+  Result<void> send(std::string_view node, std::string_view id, const M& message, SendOptions options = {}) {
+    const auto pending = begin_send(node, id, message, options);
+    wait([&pending] { return pending.ready(); }, in_range(options.timeout));
+    return pending.ready() ? pending.result() : Result<void>(unanswered("send", node));
+  }
+  template <class M>
+  Pending<void> begin_send(std::string_view node, std::string_view id, const M& message,
+                           SendOptions options = {}) {
+    return begin_send_raw(node, id, message_name<M>(), detail::encode_labelled(message), options);
+  }
   Result<Bytes> call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                          std::chrono::milliseconds timeout = std::chrono::seconds(5));
   Result<void> cast_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
@@ -228,6 +248,12 @@ class PROCESSHUB_API Cluster {
     return dynamic_cast<W*>(instance(id, node));
   }
 
+  /// The sent messages that the store has, or its dead letters. Those of one receiver are in order.
+  std::vector<StoredMessage> waiting_messages() const;
+  std::vector<StoredMessage> dead_letters() const;
+  /// Ids of the entities whose state the store has, sorted.
+  std::vector<std::string> stored_entities() const;
+
   // -- when something is wrong
   /// Fine unless a promise was broken so far, or a request is overdue.
   [[nodiscard]] Verdict check() const;
@@ -241,6 +267,8 @@ class PROCESSHUB_API Cluster {
   using Answer = std::function<void(Result<Bytes>)>;
   void begin_call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                       const CallOptions& options, Answer answer);
+  Pending<void> begin_send_raw(std::string_view node, std::string_view id, std::string_view message,
+                               Bytes body, SendOptions options);
   void wait(const std::function<bool()>& ready, Duration timeout);
   Error unanswered(std::string_view what, std::string_view node) const;
   Worker* instance(std::string_view id, std::string_view node) const;

@@ -6,6 +6,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -14,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/entity.hpp"
 #include "processhub/handlers.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -37,6 +39,8 @@ struct WorkerClass {
   std::function<Result<void>(std::string_view state, detail::UnknownName)> check_state{};
   bool (*may_defer_moves)(const Worker&) = nullptr;        ///< it may override may_move; null: no
   std::vector<detail::IncompleteType> incomplete_types{};  ///< among its messages, answers, args and state
+  std::optional<EntityOptions> entity{};                   ///< it is an entity type
+  bool has_table = false;                                  ///< in its state
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -142,6 +146,34 @@ class PROCESSHUB_API WorkerTypes {
   /// called for each activation, on several threads at once. What it refers to must outlive the hub.
   template <class W, class Factory>
   WorkerTypes& add(std::string type, Factory factory) {
+    return add(class_of<W>(std::move(type), std::move(factory)));
+  }
+  /// An entity type: a message to "TYPE/KEY" activates a worker of this class, which nobody has to start.
+  template <class W>
+  WorkerTypes& entity(std::string type, EntityOptions options = {}) {
+    return entity<W>(std::move(type), options, detail::Construct<W>());
+  }
+  /// The same with a factory, as for add().
+  template <class W, class Factory>
+  WorkerTypes& entity(std::string type, EntityOptions options, Factory factory) {
+    auto c = class_of<W>(std::move(type), std::move(factory));
+    c.entity = options;
+    return add(std::move(c));
+  }
+  /// Registers a class built by hand. A repeated type name or two handlers of one name make `error()`
+  /// non-empty.
+  WorkerTypes& add(WorkerClass worker_class);
+
+  std::shared_ptr<const WorkerClass> find(std::string_view type) const;
+  std::vector<std::string> names() const;
+  /// The first registration mistake; Hub::start refuses with it.
+  const std::string& error() const { return error_; }
+  /// What works, and is often not meant: one line each. Hub::start logs them.
+  std::vector<std::string> doubts() const;
+
+ private:
+  template <class W, class Factory>
+  static WorkerClass class_of(std::string type, Factory factory) {
     constexpr bool is_worker = std::derived_from<W, Worker>;
     static_assert(is_worker, "a worker class derives from processhub::Worker");
     WorkerClass c;
@@ -161,20 +193,8 @@ class PROCESSHUB_API WorkerTypes {
       set_state<W>(c, handlers.incomplete_);
       c.incomplete_types = handlers.incomplete_.take();
     }
-    return add(std::move(c));
+    return c;
   }
-  /// Registers a class built by hand. A repeated type name or two handlers of one name make `error()`
-  /// non-empty.
-  WorkerTypes& add(WorkerClass worker_class);
-
-  std::shared_ptr<const WorkerClass> find(std::string_view type) const;
-  std::vector<std::string> names() const;
-  /// The first registration mistake; Hub::start refuses with it.
-  const std::string& error() const { return error_; }
-  /// What works, and is often not meant: one line each. Hub::start logs them.
-  std::vector<std::string> doubts() const;
-
- private:
   /// Slips that would otherwise lose the state with the first move.
   template <class W>
   static constexpr void check_state() {
@@ -223,6 +243,7 @@ class PROCESSHUB_API WorkerTypes {
     } else if constexpr (requires(W & w) { w.state(); }) {
       using State = std::decay_t<decltype(std::declval<W&>().state())>;
       incomplete.inspect<State>();
+      c.has_table = detail::contains_table<State>();
       c.save = [](Worker& w) { return detail::StateAccess::complete(w, encode(static_cast<W&>(w).state())); };
       c.record = [](Worker& w) {
         return detail::StateAccess::complete(w, encode_named(static_cast<W&>(w).state()));

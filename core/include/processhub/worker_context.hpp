@@ -26,6 +26,7 @@
 #include "processhub/payload.hpp"
 #include "processhub/reply.hpp"
 #include "processhub/result.hpp"
+#include "processhub/send.hpp"
 #include "processhub/task.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/trace.hpp"
@@ -138,6 +139,13 @@ class PROCESSHUB_API WorkerContext {
   template <class M>
   void broadcast(std::string_view tag, const M& message) {
     broadcast_raw(tag, message_name<M>(), encode(message));
+  }
+  /// Stores the message for a durable child or entity, which handles it exactly once, in order. A durable
+  /// worker's message is saved together with its state. Throws if there is no store of format 2, and
+  /// std::invalid_argument for a bad id or a body over kMaxSentBody.
+  template <class M>
+  void send(std::string_view to, const M& message, SendOptions options = {}) {
+    send_raw(to, message_name<M>(), detail::encode_labelled(message), options);
   }
   /// Asks another child; `then` runs as a turn of this worker, exactly once, unless the worker stops first.
   template <class R = detail::DeducedAnswer, class M, class F>
@@ -334,8 +342,8 @@ class PROCESSHUB_API WorkerContext {
   /// This object began with the state that an earlier one left: in the store, or when it was passivated.
   virtual bool recovered() const { return false; }
   /// The same whenever the call that is being handled is handled again, as after the loss of a node: for
-  /// systems that do each thing once by its name. Empty outside of calls, and in children that are not
-  /// durable.
+  /// systems that do each thing once by its name. For a sent message it is its tag. Empty otherwise, and in
+  /// children that are not durable.
   virtual std::string call_id() const { return {}; }
   /// A message to itself, kept with the state: it comes once, also after all nodes were gone meanwhile. The
   /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable.
@@ -346,6 +354,7 @@ class PROCESSHUB_API WorkerContext {
   virtual void remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                           std::string_view message, Bytes body);
   virtual void forget_reminder(std::string_view name);
+  virtual void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options);
 
   /// What the members above ask. Throws std::logic_error where there is no hub.
   virtual HubAccess& hub();

@@ -106,6 +106,14 @@ bool Quarantine::release(const std::string& id) {
   return release_if(id, [](const CrashMark&) { return true; });
 }
 
+std::string Quarantine::why_held(const std::string& id, const ChildSpec& kind) const {
+  if (const auto found = by_child_.find(id); found != by_child_.end())
+    for (const auto node : found->second)
+      if (const auto& mark = marks_.at(node); !mark.released && mark.spec == spec_fingerprint(kind))
+        return failure_of(mark);
+  return {};
+}
+
 /// Only the starting node decides this: another node may still list an older child of the id.
 void Quarantine::on_spec_added(const Child& child) {
   if (by_child_.empty() || child.uid.origin != ctx_.self()) return;

@@ -48,6 +48,9 @@ class Quarantine {
   /// Releases the marks of this id, for all nodes. False: none was active.
   bool release(const std::string& id);
 
+  /// Why a child with this id and spec must not run; empty: it may.
+  std::string why_held(const std::string& id, const ChildSpec& kind) const;
+
   void on_session_up(NodeId peer);
   /// A member may have crashed, and its reporter may have reached only the store.
   void read_stored();

@@ -87,8 +87,12 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   start.prepare = child.only_prepared;
   start.state = std::move(state);
   start.keep_state = keep_state;
-  if (child.durable()) start.stored_spec = stored_spec(*child.spec);
-  start.tells_saves = tells_saves_;
+  if (child.is_entity()) {
+    events_.on_activating(start);
+  } else if (child.durable()) {
+    start.stored_spec = stored_spec(*child.spec);
+    start.tells_saves = tells_saves_;
+  }
   ctx_.emit(std::move(start));
 }
 
@@ -293,8 +297,13 @@ bool Supervisor::over_intensity(LocalChild& child) {
 }
 
 void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
-  ++ctx_.stats.worker_crashes;
   end_demotion(child);
+  if (down.undone) {
+    ++child.restarts;
+    write_row(child, InstanceState::restarting);
+    return launch(child, StartReason::restart);
+  }
+  ++ctx_.stats.worker_crashes;
   events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
@@ -343,9 +352,9 @@ void Supervisor::on(event::Undelivered& back) {
   const auto* child = registry_.find(back.child);
   std::vector<PostedMessage> messages;
   messages.push_back(std::move(back.message));
-  events_.on_undelivered(std::move(messages), child != nullptr && child->spec
-                                                  ? std::string(child->spec->spec.id)
-                                                  : back.child.str());
+  const auto id =
+      child != nullptr && child->spec ? child->spec->spec.id : ended_activations_.use(back.child, ctx_.now);
+  events_.on_undelivered(std::move(messages), id.empty() ? back.child.str() : id);
 }
 
 /// They come after what the worker had in its mailbox.
@@ -360,7 +369,13 @@ void Supervisor::on(event::WorkerDown& down) {
   auto* known = running_as(down.serial);
   if (known == nullptr) return;
   add_what_came_back(down);
-  auto& child = *known;
+  if (!known->is_entity()) return on_child_down(*known, down);
+  ended_activations_.use(known->uid, ctx_.now) = known->spec->spec.id;
+  events_.on_activation_down(*known, down);
+  forget(*known, std::move(down.leftovers));
+}
+
+void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
   if (child.only_prepared && child.state == LocalState::prepared)
     events_.on_prepare_failed(child, down.why, down.state_refused);
   // One that ended by itself just then has ended.
@@ -412,6 +427,7 @@ void Supervisor::on(event::WorkerDown& down) {
 }
 
 void Supervisor::tick() {
+  ended_activations_.expire(ctx_.now);
   while (!backoff_.empty() && backoff_.begin()->first.first <= ctx_.now) {
     auto* child = backoff_.begin()->second;
     PH_CHECK(child->state == LocalState::backoff &&

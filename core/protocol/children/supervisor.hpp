@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/containers.hpp"
+#include "core/base/recent_map.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
@@ -59,6 +60,7 @@ struct LocalChild {
 
   Generation generation(NodeId node) const { return {epoch, restarts, node}; }
   bool durable() const { return spec->spec.kind->durable; }
+  bool is_entity() const { return spec->spec.kind->entity; }
   /// It only reads what another instance has saved.
   bool follows() const { return role == Role::passive && durable(); }
   /// Its worker has claimed it, or is about to.
@@ -92,6 +94,10 @@ class SupervisorEvents {
   virtual void on_freeze_failed(const LocalChild& child, const event::WorkerFrozen& answer) = 0;
   virtual void on_prepared(const LocalChild& child) = 0;
   virtual void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) = 0;
+  /// The activation of an entity is about to start.
+  virtual void on_activating(effect::StartWorker& start) = 0;
+  /// Its worker has ended, for whatever reason. on_stopped() follows: an activation is never restarted.
+  virtual void on_activation_down(const LocalChild& child, const event::WorkerDown& down) = 0;
 };
 
 class Supervisor {
@@ -191,6 +197,7 @@ class Supervisor {
   void write_row(const LocalChild& child, InstanceState state);
   bool lives(const Uid& uid) const;
   void forget(LocalChild& child, std::vector<PostedMessage> leftovers);
+  void on_child_down(LocalChild& child, event::WorkerDown& down);
   void on_crash(LocalChild& child, const event::WorkerDown& down);
   bool over_intensity(LocalChild& child);
   void restart_in_place(LocalChild& child);
@@ -207,6 +214,8 @@ class Supervisor {
   std::map<std::pair<Time, Uid>, LocalChild*> backoff_{};
   std::map<std::uint64_t, std::vector<PostedMessage>> came_back_{};  ///< by serial, until its WorkerDown
   std::multimap<Time, Rest> rests_{};                                ///< by when their next step is due
+  /// The ids of activations that have ended: a message may still come back from one.
+  RecentMap<Uid, std::string, UidHash> ended_activations_{std::chrono::seconds(10)};
   std::uint64_t last_serial_ = 0;
   std::size_t prepared_ = 0;
   std::map<Uid, event::Brought> brought_{};

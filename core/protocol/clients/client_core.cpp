@@ -35,6 +35,7 @@ ClientCore::ClientCore(NodeId self, std::vector<std::string> nodes, ClientPort& 
 
 void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   now_ = now;
+  began_ = std::min(began_, now);
   if (!fresh.empty()) last_used_ = now;
   expire();
   look_at_silence();
@@ -121,7 +122,6 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
 
 void ClientCore::number(ClientRequest& request) {
   if (request.number) return;
-  if (began_ == Time{}) began_ = now_;
   request.number = numbers_.next(self_, now_ - began_);
 }
 

@@ -151,7 +151,7 @@ class ClientCore {
   std::multimap<Time, ClientRequest> later_{};  ///< calls that are sent again then
   std::uint64_t last_number_ = 0;
   CallNumbers numbers_{};
-  Time began_{};
+  Time began_ = kNever;  ///< its first turn
   ToldPatterns told_{};
   HeardTopics heard_{};
   bool subscribes_ = false;        ///< or has ever done so

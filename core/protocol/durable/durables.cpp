@@ -30,12 +30,19 @@ void Durables::list(std::vector<Concern>& out) const {
     out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
                    "the log of this node says what the store says; if nothing, look at its disk, its server, "
                    "its locks and its synchronous standbys"});
-  else if (slowest_ >= kSlow)
+  else if (slowest_.took >= kSlow)
     out.push_back({"store_slow", false,
-                   "the store took " + seconds_text(slowest_) +
+                   "the store took " + seconds_text(slowest_.took) +
                        " to answer, and so does every call that changes a durable child",
                    "look at the load of its disk or server"});
   if (!refused_.empty()) out.push_back(refusal());
+  if (ctx_.now < conflicts_.shown_until)
+    out.push_back(
+        {"store_went_back", true,
+         "the store has lost saves or messages of " + children_text(conflicts_.count) + ", last of '" +
+             conflicts_.last + "': they have restarted from what it has",
+         "after a restore or a failover to a standby that lagged, answered changes are lost: check them "
+         "against your own records"});
   if (risk_ != nullptr)
     out.push_back({"store_unsafe", false,
                    std::string("the store can lose what durable children have answered: ") + risk_,
@@ -48,6 +55,13 @@ void Durables::list(std::vector<Concern>& out) const {
          "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
              unreadable_.begin()->second + "'",
          "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
+}
+
+void Durables::note_conflict(const std::string& id) {
+  constexpr Duration kShown = std::chrono::minutes(10);
+  conflicts_ = {ctx_.now < conflicts_.shown_until ? conflicts_.count + 1 : 1, id, ctx_.now + kShown};
+  ctx_.note(LogPart::children, LogLevel::error,
+            "restarts from the store, which has lost its last save or a message that it had handled", id);
 }
 
 Concern Durables::refusal() const {
@@ -88,13 +102,13 @@ std::string Durables::silence() const {
 bool Durables::look_for(const std::string& id) {
   if (!knows_all()) return true;
   if (!vacancies_.seek(id)) return false;
-  if (asked_at_ == kNever) next_look_ = ctx_.now;
+  if (asked_at_ == kNever) next_.look = ctx_.now;
   return true;
 }
 
 void Durables::tick() {
   if (!on()) return;
-  if (ctx_.now >= next_look_) look();
+  if (ctx_.now >= next_.look) look();
   judge_reach();
   fence_reads();
   stopped_.expire(ctx_.now);
@@ -118,7 +132,7 @@ void Durables::judge_reach() {
 Time Durables::next_deadline() const {
   if (!on()) return kNever;
   if (fenced_upto_.value_or(kNoNumber) != kNoNumber) return ctx_.now;
-  auto next = next_look_;
+  auto next = next_.look;
   if (asked_at_ != kNever && reach_ != StoreReach::lost)
     next = std::min(next, is_silent() ? asked_at_ + ctx_.config.store_wait : asked_at_ + kPatience);
   return next;
@@ -126,10 +140,12 @@ Time Durables::next_deadline() const {
 
 /// Who runs nothing does not say that it lives: what it had is free.
 void Durables::look() {
-  next_look_ = kNever;  // until it is answered
+  next_.look = kNever;  // until it is answered
   asked_at_ = ctx_.now;
   vacancies_.on_look();
-  ctx_.emit(effect::AskStore{store::Look{since_, events_.runs_children() ? ctx_.self() : NodeId()}});
+  const bool counts = ctx_.now >= next_.count;
+  if (counts) next_.count = ctx_.now + kLookEvery;
+  ctx_.emit(effect::AskStore{store::Look{since_, events_.runs_children() ? ctx_.self() : NodeId(), counts}});
 }
 
 void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec) {
@@ -137,13 +153,13 @@ void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<cons
 }
 
 void Durables::on_removing(const Child& child) {
-  if (!on() || !child.durable()) return;
+  if (!on() || !child.durable() || child.is_entity()) return;
   erasing_.insert(child.uid);
   erase(child.uid, child.spec->spec.id, stored_spec(*child.spec));
 }
 
 void Durables::on_going(const Child& child) {
-  if (!on() || !child.durable()) return;
+  if (!on() || !child.durable() || child.is_entity()) return;
   vacancies_.add(child.spec->spec.id);
   if (!is_erasing(child.uid)) awaited_.add(child.spec, ctx_.now);
 }
@@ -201,9 +217,9 @@ void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
 void Durables::on_looked(const store::Answer& news) {
   constexpr Duration kSlowIsShown = std::chrono::seconds(5);
   const Duration took = std::max(ctx_.now - asked_at_, news.slowest);
-  if (took >= kSlow || ctx_.now - slowest_at_ > kSlowIsShown) {
-    slowest_ = took;
-    slowest_at_ = ctx_.now;
+  if (took >= kSlow || ctx_.now - slowest_.at > kSlowIsShown) {
+    slowest_.took = took;
+    slowest_.at = ctx_.now;
   }
   note_refused(news.refused);
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
@@ -214,8 +230,15 @@ void Durables::on_looked(const store::Answer& news) {
              "the store has restarted, failed over or been restored: durable children save again");
     since_ = 0;  // it may count from further back, and have children that were removed
     to_save_again_ = 0;
+    events_.on_store_rewound();
     return look();
   }
+  if (std::exchange(format_, news.format) == 1 && news.format > 1) {
+    ctx_.log(LogPart::children, LogLevel::info, "the store has format " + std::to_string(format_) + " now");
+    since_ = 0;  // for the tombstones that must be kept
+    return look();
+  }
+  if (news.totals) events_.on_store_counted(*news.totals);
   take(news);
   for (const auto& record : awaited_.take_overdue(ctx_.now)) {
     vacancies_.add(record->spec.id);
@@ -225,7 +248,7 @@ void Durables::on_looked(const store::Answer& news) {
   if (!news.more && !read_) note_read();
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
-  next_look_ = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
+  next_.look = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
   if (!news.more) events_.on_looked_for(vacancies_.close());
   if (news.more || to_save_again_ != kNoNumber) look();
 }
@@ -251,8 +274,9 @@ void Durables::take(const store::Answer& news) {
     if (row.erased) {
       if (lives) registry_.remove_spec(row.uid);
       awaited_.on_erased(row.uid);
-      if (const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row))
-        events_.on_stopped_before(record->spec.whole(), row.uid.origin);
+      const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row);
+      if (record && events_.on_stopped_before(record->spec.whole(), row.uid.origin) && format_ >= 2)
+        ctx_.emit(effect::AskStore{store::KeepTombstone{row.uid}});
     } else if (lives) {
       see_claim(*child, row.generation);
     } else if (registry_.seen().contains(row.uid)) {
@@ -318,13 +342,16 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
     case store::Outcome::taken:
       ctx_.note(LogPart::children, LogLevel::warn, "is not started, another durable child of its id lives",
                 id);
-      next_look_ = ctx_.now;  // and may not be known here
+      next_.look = ctx_.now;  // and may not be known here
       return registry_sync_.remove_spec(uid);
     case store::Outcome::outdated:
       if (auto* known = registry_.find(uid)) registry_.note_epoch(*known, down.latest.epoch);
       return note_displaced(uid, down.latest);
+    case store::Outcome::conflict:
+      return note_conflict(id);
     case store::Outcome::done:
     case store::Outcome::unknown:
+    case store::Outcome::full:
       return;
   }
 }

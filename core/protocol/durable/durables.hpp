@@ -32,7 +32,8 @@ class DurableEvents {
   /// The store has a change of metadata.
   virtual void on_edit_stored() = 0;
   /// A static child of this file was stopped by hand.
-  virtual void on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
+  /// False: no file of this node declares it.
+  virtual bool on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
   /// All that the store had before this node came is known.
   virtual void on_store_read() = 0;
   /// Somebody waits to hear whether these live.
@@ -40,6 +41,10 @@ class DurableEvents {
   /// Whether this node may run any child now, as far as the others allow it.
   virtual bool runs_children() const = 0;
   virtual void on_store_reach(StoreReach reach) = 0;
+  /// It has restarted, failed over or been restored, and may lack its last commits.
+  virtual void on_store_rewound() = 0;
+  /// About once a second, if it has format 2.
+  virtual void on_store_counted(const store::Totals& totals) = 0;
 };
 
 class Durables {
@@ -60,6 +65,10 @@ class Durables {
   bool look_for(const std::string& id);
   /// Of such an id, too. True: its child was removed, and the store may still have it.
   bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
+  /// Of the store; 0: not known.
+  std::uint32_t format() const { return format_; }
+  /// The store has refused a save of this child or entity, because it has lost an earlier one.
+  void note_conflict(const std::string& id);
   RecentStops& stopped() { return stopped_; }
   void list(std::vector<Concern>& out) const;
   /// What the store has kept waiting for long; empty: it answers.
@@ -121,13 +130,27 @@ class Durables {
   std::uint64_t since_ = 0;  ///< the last change that was read
   bool read_ = false;        ///< all that was there before this node came
   std::optional<std::uint64_t> server_{};
+  std::uint32_t format_ = 0;
+  struct Conflicts {
+    std::uint64_t count = 0;
+    std::string last{};
+    Time shown_until{};
+  };
+  Conflicts conflicts_{};
   std::uint32_t to_save_again_ = kNoNumber;  ///< where the supervisor goes on with that
   const char* risk_ = nullptr;
-  Time next_look_{};
-  Time asked_at_ = kNever;                      ///< what is not answered yet
-  Time steady_from_ = kNever;                   ///< the store has answered ever since
-  Duration slowest_{};                          ///< of its answers since …
-  Time slowest_at_{};                           ///< … then
+  struct Due {
+    Time look{};
+    Time count{};  ///< the next poll that asks for totals
+  };
+  Due next_{};
+  Time asked_at_ = kNever;     ///< what is not answered yet
+  Time steady_from_ = kNever;  ///< the store has answered ever since
+  struct Slowest {
+    Duration took{};
+    Time at{};
+  };
+  Slowest slowest_{};                           ///< of its recent answers
   std::optional<std::uint32_t> fenced_upto_{};  ///< as to_save_again_, during a silence
   std::vector<store::Refused> refused_{};
   RecentStops stopped_{on()};

@@ -21,7 +21,7 @@ std::optional<Census::Count> Census::work(bool once) {
   bool unmade = false;
   for (const auto end = std::min(registry_.slot_end(), next_ + kSlice); next_ < end; ++next_) {
     const auto* child = registry_.at(next_);
-    if (child == nullptr || !child->spec) continue;
+    if (child == nullptr || !child->spec || child->is_entity()) continue;
     note_instances(*child, once);
     const auto* kind = child->spec->spec.kind.get();
     if (std::exchange(last, kind) != kind) unmade = is_unmade(*kind);

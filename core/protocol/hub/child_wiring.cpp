@@ -45,6 +45,7 @@ NodeId ChildWiring::next_place(const Child& child) const {
 }
 
 void ChildWiring::on_running(const LocalChild& child) {
+  if (child.is_entity()) return hub_.activations.on_running(child);
   if (hub_.supervisor.is_prepared(child.uid)) return hub_.handover.on_prepared(child);  // as a successor
   if (child.unseen && child.restarts == 0)
     if (!child.spec->spec.kind->quiet)
@@ -56,7 +57,7 @@ void ChildWiring::on_running(const LocalChild& child) {
 void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage> leftovers) {
   auto* known = hub_.registry.find(child.uid);
   bool removed = known == nullptr || !known->spec;
-  if (removed && child.stop_reason == StopReason::user)
+  if (removed && child.stop_reason == StopReason::user && !child.is_entity())
     hub_.ctx.note(LogPart::children, LogLevel::info, "ended", child.spec->spec.id);
   hub_.handover.forget(child.uid);
   hub_.topics.on_gone(child.uid, removed ? NodeId() : next_place(*known));
@@ -68,12 +69,13 @@ void ChildWiring::on_stopped(const LocalChild& child, std::vector<PostedMessage>
   if (durable || child.stop_reason == StopReason::conflict)
     std::erase_if(leftovers, [](const PostedMessage& message) { return message.topic != nullptr; });
   if (leftovers.empty()) return;
-  const bool has_heir = durable && hub_.statics.is_wanted(child.spec->spec.id);
+  const bool has_heir = child.is_entity() || (durable && hub_.statics.is_wanted(child.spec->spec.id));
   hub_.calls.reroute(std::move(leftovers), child.spec->spec.id, removed && !has_heir);
 }
 
 void ChildWiring::on_undelivered(std::vector<PostedMessage> messages, const std::string& id) {
-  hub_.calls.reroute(std::move(messages), id, hub_.registry.winner(id) == nullptr);
+  const bool removed = hub_.registry.winner(id) == nullptr && !hub_.requests.is_entity(id);
+  hub_.calls.reroute(std::move(messages), id, removed);
 }
 
 void ChildWiring::on_start_failed(const LocalChild& child, const std::string& why) {

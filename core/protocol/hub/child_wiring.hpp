@@ -22,6 +22,7 @@ class ChildWiring final : public ChildEvents {
   void on_child_going(const Child& child) override {
     hub_.placement.on_child_going(child);
     hub_.durables.on_going(child);
+    if (child.is_entity()) hub_.calls.look_again(child.spec->spec.id);
   }
   // -- RegistrySyncEvents
   void on_spec_added(Child& child) override {
@@ -62,6 +63,13 @@ class ChildWiring final : public ChildEvents {
   void on_prepare_failed(const LocalChild& child, const std::string& why, bool state_refused) override {
     hub_.handover.on_prepare_failed(child, why, state_refused);
   }
+  void on_activating(effect::StartWorker& start) override { hub_.activations.on_activating(start); }
+  void on_activation_down(const LocalChild& child, const event::WorkerDown& down) override {
+    hub_.activations.on_down(child, down);
+  }
+  // -- ActivationEvents
+  Uid new_uid() override { return hub_.requests.new_uid(); }
+  void on_entity_ready(const std::string& id) override { hub_.calls.look_again(id); }
   // -- QuarantineEvents
   void on_quarantined(const Child& child, bool was_up) override;
   // -- HandoverEvents
@@ -90,8 +98,8 @@ class ChildWiring final : public ChildEvents {
   // -- DurableEvents
   void on_erased(const Uid& uid) override;
   void on_edit_stored() override { hub_.requests.on_acknowledged(); }
-  void on_stopped_before(const ChildSpec& spec, NodeId by) override {
-    hub_.statics.on_stopped_before(spec, by);
+  bool on_stopped_before(const ChildSpec& spec, NodeId by) override {
+    return hub_.statics.on_stopped_before(spec, by);
   }
   void on_store_read() override {
     hub_.own.settlement.note_change();
@@ -100,6 +108,11 @@ class ChildWiring final : public ChildEvents {
   void on_looked_for(const std::vector<std::string>& ids) override;
   bool runs_children() const override { return !hub_.quorum.lost(); }
   void on_store_reach(StoreReach reach) override { hub_.membership.set_store_reach(reach); }
+  void on_store_rewound() override { hub_.activations.on_store_rewound(); }
+  void on_store_counted(const store::Totals& totals) override {
+    hub_.activations.on_store_counted();
+    hub_.store_poll.on_counted(totals);
+  }
 
  private:
   NodeId next_place(const Child& child) const;

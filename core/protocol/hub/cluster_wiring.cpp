@@ -34,6 +34,7 @@ void ClusterWiring::on_member_up(NodeId node) {
   hub_.ctx.emit(effect::Subscribe{record.pub});
   hub_.registry_sync.on_member_up(node);
   hub_.quorum.on_member_up(node);
+  hub_.activations.leases().on_member_up(node);
   hub_.own.settlement.note_change();
   hub_.statics.look_again();
   hub_.own.redistribution.note_cause(node, true);
@@ -50,6 +51,7 @@ void ClusterWiring::on_member_gone(NodeId node, bool left) {
   hub_.registry_sync.on_member_gone(node);
   hub_.handover.on_member_gone(node);
   hub_.quorum.on_member_gone(node, left);
+  hub_.activations.leases().on_member_gone();
   hub_.placement.on_session_end(node);
   hub_.calls.on_session_end(node);
   if (left) hub_.topics.on_left(node);
@@ -115,12 +117,13 @@ void ClusterWiring::on_client_request(std::uint64_t client, const PrincipalPtr& 
   if (hub_.topics.on_client(client, request) || hub_.calls.on_client(client, request)) return;
   effect::AdminQuery query{client, request.request, std::move(request.verb), std::move(request.args), {}};
   query.who = who;
+  query.entity_types = hub_.placement.facts().partitions().types();
   if (request.deadline != Time{}) query.deadline = request.deadline;
   if (query.verb == "inspect") return hub_.own.census.ask(std::move(query));
   // "explain/ID": the core does not look into arguments.
   constexpr std::string_view kExplain = "explain/";
   const bool explains = query.verb.starts_with(kExplain);
-  if (explains || query.verb == "moves" || query.verb == "apply-files")
+  if (explains || query.verb == "moves" || query.verb == "apply-files" || query.verb == "store-upgrade")
     query.report = make_report(hub_, explains ? query.verb.substr(kExplain.size()) : std::string());
   hub_.ctx.emit(std::move(query));
 }

@@ -51,6 +51,8 @@ void Dispatcher::on(event::SubscribeTopic& e) {
 }
 
 void Dispatcher::on(event::RestartChild& e) {
+  if (hub_.requests.is_entity(e.id))
+    return hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.activations.restart(e.id)});
   const auto* child = hub_.registry.winner(e.id);
   if (child == nullptr || child->value->failed || !hub_.supervisor.restart(child->uid))
     return hub_.requests.on(std::move(e));
@@ -62,6 +64,16 @@ void Dispatcher::on(event::StoreAnswered& e) {
   if (const auto* read = std::get_if<store::Read>(&e.request)) return hub_.followers.on_read(*read, e.answer);
   if (std::holds_alternative<store::ReadNotes>(e.request)) return hub_.quarantine.on_read(e.answer.notes);
   if (const auto* put = std::get_if<store::PutNote>(&e.request)) return hub_.quorum.on_stored(*put, e.answer);
+  if (const auto* send = std::get_if<store::Send>(&e.request))
+    return hub_.calls.on_stored(*send, e.answer.outcome);
+  if (const auto* keep = std::get_if<store::KeepLease>(&e.request))
+    return hub_.activations.on(*keep, e.answer);
+  if (const auto* release = std::get_if<store::Release>(&e.request))
+    return e.answer.more ? hub_.calls.ring(release->by.id) : void();
+  if (const auto* find = std::get_if<store::FindReceivers>(&e.request))
+    return hub_.store_poll.on(*find, e.answer);
+  if (const auto* find = std::get_if<store::FindDue>(&e.request)) return hub_.store_poll.on(*find, e.answer);
+  if (std::holds_alternative<store::Purge>(e.request)) return hub_.store_poll.on_purged(e.answer);
   hub_.durables.on(e);
 }
 

@@ -20,6 +20,7 @@ void tick(Parts& hub) {
   hub.quorum.tick();
   hub.registry_sync.tick();
   hub.durables.tick();
+  hub.activations.tick();
   hub.supervisor.tick();
   hub.requests.tick();
   hub.restarts.expire(hub.durables.silence());
@@ -126,7 +127,7 @@ Time HubCore::next_deadline() const {
                    hub_.own.last_words.next_deadline(), hub_.own.announcer.next_deadline(),
                    hub_.own.purge.next_deadline(),      hub_.own.departure.next_deadline(),
                    hub_.ctx.tally.next_deadline(),      hub_.own.commands.next_deadline(),
-                   hub_.restarts.next_deadline()});
+                   hub_.restarts.next_deadline(),       hub_.activations.next_deadline()});
 }
 
 void HubCore::flush(Time now, Effects& fx) {

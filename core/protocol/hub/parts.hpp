@@ -11,6 +11,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/durable/durables.hpp"
 #include "core/protocol/durable/followers.hpp"
+#include "core/protocol/entities/activations.hpp"
 #include "core/protocol/handover/handover.hpp"
 #include "core/protocol/hub/announcer.hpp"
 #include "core/protocol/hub/census.hpp"
@@ -26,6 +27,7 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/membership/option_change.hpp"
 #include "core/protocol/messaging/call_router.hpp"
+#include "core/protocol/messaging/store_poll.hpp"
 #include "core/protocol/placement/owners/balancer.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/quorum/quorum.hpp"
@@ -56,7 +58,8 @@ class ChildEvents : public Registry::Listener,
                     public QuarantineEvents,
                     public HandoverEvents,
                     public PlacementEvents,
-                    public DurableEvents {};
+                    public DurableEvents,
+                    public ActivationEvents {};
 
 struct Parts {
   Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents& cluster, ChildEvents& children);
@@ -82,9 +85,11 @@ struct Parts {
   Placement placement;
   Durables durables;
   Followers followers;
+  Activations activations;
   // What users and workers ask for.
   Requests requests;
   CallRouter calls;
+  StorePoll store_poll;
   Topics topics;
   StaticChildren statics;
   Declarations declarations;

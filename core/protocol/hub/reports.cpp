@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/base/hash.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -49,6 +51,16 @@ std::vector<PeerInfo> report_peers(Parts& hub) {
   return out;
 }
 
+EntityReport report_entities(Parts& hub) {
+  EntityReport out{hub.activations.count(), hub.durables.format(), hub.store_poll.totals(), {hub.ctx.self()}};
+  for (const auto peer : hub.membership.up_peers()) {
+    const auto& types = hub.membership.members().at(peer).record.types;
+    if (offers_store(types))
+      (offers(types, hash64(kFormat2Offer)) ? out.know_format_2 : out.lack_format_2).push_back(peer);
+  }
+  return out;
+}
+
 }  // namespace
 
 ClusterSnapshot make_snapshot(Parts& hub) {
@@ -77,6 +89,8 @@ void measure(Parts& hub) {
   m.alone = hub.membership.is_lost();
   m.unheard = hub.hearing.unheard();
   m.quarantined = hub.quarantine.active_count();
+  m.entities_active = hub.activations.count();
+  m.stored = hub.store_poll.totals();
   m.statics_differ = hub.statics.changes().count();
 }
 
@@ -119,6 +133,8 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.quorum.list(out->concerns);
   out->crashes = hub.quarantine.active();
   hub.durables.list(out->concerns);
+  hub.store_poll.list(out->concerns);
+  out->entities = report_entities(hub);
   StaticChildren::list(out->file_changes, out->concerns);
   if (!child.empty()) out->child = report_child(hub, child);
   return out;

@@ -4,6 +4,8 @@
 #include <array>
 #include <string_view>
 
+#include "core/api/sending.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -104,7 +106,8 @@ bool ClientLinks::on_frame(const SessionHeader& header, std::string_view rest) {
 
 bool ClientLinks::may_send(Client& client, const CallRequest& call) {
   const std::array<std::string_view, 1> ids{call.id};
-  const auto no = refusal(client.who.get(), Right::call, "a message", ids);
+  const auto no = call.message == kStopEntity ? refusal(client.who.get(), Right::operate, "stop", ids)
+                                              : refusal(client.who.get(), Right::call, "a message", ids);
   if (!no) return true;
   note_refused(client, *no);
   if (call.token != 0)

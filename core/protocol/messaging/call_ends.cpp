@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
 namespace processhub::protocol {
@@ -24,6 +25,7 @@ void CallEnds::end_here(Token token, Result<Bytes>&& result) {
 
 void CallEnds::fail(const CallRequest& request, ErrorCode code, std::string text) {
   if (request.token == 0) {
+    if (request.message == kDoorbell) return;
     ctx_.count_dead_letter(code);
     ctx_.hook(hook::DeadLetter{request.id, request.message, std::move(text)});
     return;

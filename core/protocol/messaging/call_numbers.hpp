@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <cstdint>
 #include <memory>
+#include <string>
 #include <utility>
 
 #include "core/base/containers.hpp"
@@ -38,6 +39,11 @@ class CallNumbers {
   CompactSet<std::uint64_t> open_{};
   std::uint64_t last_ = 0;
 };
+
+/// As WorkerContext::call_id() shows it.
+inline std::string call_id_of(const CallNumber& number) {
+  return std::to_string(number.caller) + "-" + std::to_string(number.number);
+}
 
 /// The number of the same call when it is sent once more.
 inline CallNumberPtr repeated(const CallNumberPtr& number) {

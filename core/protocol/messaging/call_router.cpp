@@ -19,17 +19,19 @@ constexpr std::uint32_t kMaxHops = 8;
 }  // namespace
 
 CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-                       Supervisor& supervisor, const Placement& placement, Durables& durables)
+                       Supervisor& supervisor, const Placement& placement, Durables& durables,
+                       Activations& activations)
     : ctx_(context),
       registry_(registry),
       links_(links),
       membership_(membership),
       supervisor_(supervisor),
       durables_(durables),
+      activations_(activations),
       recipients_(context, membership),
       ready_(context),
       drains_(context, links, ready_),
-      calls_(context, registry, links),
+      calls_(context, registry, links, placement.facts().partitions()),
       ends_(context, links, calls_, drains_),
       held_(context, registry, membership, placement, ends_, ready_) {}
 
@@ -39,7 +41,8 @@ void CallRouter::on(event::CallChild&& call) {
   const bool retry = call.retry;
   auto request = request_of(std::move(call), ctx_.self());
   if (is_handled_once(request)) request.number = calls_.new_number();
-  if (retry || request.number) calls_.repeat(request.token, request, retry || calls_.is_durable(request.id));
+  if (retry || request.number)
+    calls_.repeat(request.token, request, retry || calls_.is_durable_child(request.id));
   route(std::move(request), deadline);
 }
 
@@ -56,7 +59,8 @@ void CallRouter::on(event::AdoptCall&& adopted) {
 bool CallRouter::is_handled_once(const CallRequest& request) {
   if (request.to) return false;
   const auto* child = registry_.winner(request.id);
-  return child == nullptr ? durables_.on() : child->durable();
+  if (child == nullptr) return durables_.on() || calls_.is_durable(request.id);
+  return child->durable() || request.message == kSendMessage;
 }
 
 void CallRouter::on(event::CastChild&& cast) { cast_on(request_of(std::move(cast), ctx_.self())); }
@@ -85,6 +89,7 @@ void CallRouter::on(NodeId, CallReply&& reply) {
 }
 
 void CallRouter::route(CallRequest&& request, Time until) {
+  if (request.message.starts_with("ph.") && route_own_message(request)) return;
   if (request.to && route_to_instance(request, until)) return;
   if (!held_.waits_behind(request) && try_route(request, until)) return;
   held_.hold(std::move(request), until);
@@ -93,6 +98,8 @@ void CallRouter::route(CallRequest&& request, Time until) {
 /// False: it has to wait.
 bool CallRouter::try_route(CallRequest& request, Time until) {
   auto* child = registry_.winner(request.id);
+  if (child != nullptr ? child->is_entity() : activations_.kind_of(request.id) != EntityKind::none)
+    return try_route_to_entity(request, until);
   if (child == nullptr) {
     if (!membership_.joined() || durables_.look_for(request.id)) return false;
     ends_.fail(request, ErrorCode::no_such_child, "no child '" + shortened(request.id) + "'");
@@ -339,6 +346,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
     const bool strict = request.number && request.number->strict;
     number_call(request);
     if (strict && !request.number) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
+    if (request.flush && sends_.holds_flush(request, until)) return;
     return route(std::move(request), until);
   }
   cast_on(std::move(request));
@@ -351,7 +359,7 @@ void CallRouter::number_call(CallRequest& request) {
     request.number = nullptr;
   } else {
     if (!request.number) request.number = calls_.new_number();
-    calls_.repeat(request.token, request, calls_.is_durable(request.id));
+    calls_.repeat(request.token, request, calls_.is_durable_child(request.id));
   }
 }
 

@@ -5,13 +5,16 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/api/sending.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/durable/durables.hpp"
+#include "core/protocol/entities/activations.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/messaging/call_ends.hpp"
@@ -20,6 +23,7 @@
 #include "core/protocol/messaging/ready_children.hpp"
 #include "core/protocol/messaging/recipients.hpp"
 #include "core/protocol/messaging/route_drains.hpp"
+#include "core/protocol/messaging/sends.hpp"
 #include "core/protocol/placement/placement.hpp"
 #include "core/protocol/registry/registry.hpp"
 
@@ -28,7 +32,8 @@ namespace processhub::protocol {
 class CallRouter {
  public:
   CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
-             Supervisor& supervisor, const Placement& placement, Durables& durables);
+             Supervisor& supervisor, const Placement& placement, Durables& durables,
+             Activations& activations);
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
@@ -43,6 +48,11 @@ class CallRouter {
   void on_client(std::uint64_t client, CallRequest&& request);
   /// The verb broadcast of clients. False: it is another verb.
   bool on_client(std::uint64_t client, const AdminRequest& request);
+  /// Tells a durable child or entity that its inbox has messages.
+  void ring(const std::string& id) { route_doorbell({ctx_.self(), 0, id, std::string(kDoorbell)}); }
+  void on_stored(const store::Send& send, store::Outcome outcome);
+  /// `then` is called once, perhaps at once.
+  void stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then);
   /// Messages a worker here did not get to: they are before all that wait. `removed`: the child will not run
   /// again.
   void reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed);
@@ -78,6 +88,10 @@ class CallRouter {
   bool route_to_instance(CallRequest& request, Time until);
   void route(CallRequest&& request, Time until);
   bool try_route(CallRequest& request, Time until);
+  bool route_own_message(CallRequest& request);
+  void route_doorbell(CallRequest&& doorbell);
+  EntityHop route_of_entity(const CallRequest& request);
+  bool try_route_to_entity(CallRequest& request, Time until);
   void send(CallRequest& request, NodeId to, Time until);
   void deliver(CallRequest& request, const LocalChild& local, Time until);
   bool has_room(const std::string& id);
@@ -93,12 +107,14 @@ class CallRouter {
   Membership& membership_;
   Supervisor& supervisor_;
   Durables& durables_;
+  Activations& activations_;
   Recipients recipients_;
   ReadyChildren ready_;
   RouteDrains drains_;
   PendingCalls calls_;
   CallEnds ends_;
   HeldMessages held_;
+  Sends sends_{ctx_, ends_};
   std::set<std::string> closed_{};  ///< ids whose direct way is closed
 };
 

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
@@ -21,12 +22,23 @@ Token PendingCalls::open_for(std::uint64_t client, Token client_token, Time dead
   return token;
 }
 
+Token PendingCalls::open_own(Time deadline, const std::string& id, std::function<void(Result<Bytes>)> then) {
+  const auto token = open_for(0, 0, deadline, id);
+  own_.emplace(token, std::move(then));
+  return token;
+}
+
+void PendingCalls::give_up_retries(Token token) {
+  if (auto* call = pending_.find(token); call != nullptr && call->again) call->again->retry.give_up();
+}
+
 void PendingCalls::repeat(Token token, const CallRequest& request, bool surely) {
   pending_.find(token)->again = std::make_unique<Again>(Again{request, {}, surely});
 }
 
 CallNumberPtr PendingCalls::new_number() {
-  return std::make_shared<const CallNumber>(numbers_.next(ctx_.self(), ctx_.now - ctx_.began));
+  const auto age = ctx_.identity.started_at + (ctx_.now - ctx_.began);
+  return std::make_shared<const CallNumber>(numbers_.next(ctx_.self(), age));
 }
 
 void PendingCalls::sent(Token token, NodeId to) {
@@ -35,7 +47,12 @@ void PendingCalls::sent(Token token, NodeId to) {
 
 bool PendingCalls::is_durable(const std::string& id) const {
   const auto* child = registry_.winner(id);
-  return child != nullptr && child->durable();
+  return child != nullptr ? child->durable() : partitions_.kind_of(id) == EntityKind::durable;
+}
+
+bool PendingCalls::is_durable_child(const std::string& id) const {
+  const auto* child = registry_.winner(id);
+  return child != nullptr && child->durable() && !child->is_entity();
 }
 
 bool PendingCalls::may_be_durable(const std::string& id) const {
@@ -46,7 +63,10 @@ bool PendingCalls::may_be_durable(const std::string& id) const {
 /// A call that failed is sent again, if it may be and there is time.
 bool PendingCalls::goes_on(Token token, Pending& call, const Error& error) {
   auto& retry = call.again->retry;
-  if (!call.again->surely && !is_durable(call.id)) return false;
+  // The limits on entities refuse at once.
+  const auto is_repeated =
+      error.code == ErrorCode::overloaded ? &PendingCalls::is_durable_child : &PendingCalls::is_durable;
+  if (!call.again->surely && !(this->*is_repeated)(call.id)) return false;
   if (!retry.again(error, ctx_.now, call.due->first)) return false;
   call.at = {};
   again_.emplace(retry.due(), token);
@@ -67,8 +87,10 @@ void PendingCalls::complete(Token token, Result<Bytes>&& result) {
   ctx_.meters.calls_ended.note(result ? ErrorCode{} : result.error().code);
   if (call.client != 0)
     answer_client(call, std::move(result));
-  else
+  else if (token < kClientTokens)
     ctx_.emit(effect::CompleteCall{token, std::move(result)});
+  else
+    own_.extract(token).mapped()(std::move(result));
   pending_.erase(token);
 }
 
@@ -76,7 +98,9 @@ void PendingCalls::complete(Token token, Result<Bytes>&& result) {
 void PendingCalls::answer_client(const Pending& call, Result<Bytes>&& result) {
   const bool answered = result.ok();
   auto reply = reply_of(call.client_token, std::move(result));
-  if (answered) reply.at = call.at ? call.at : ctx_.self();
+  // Any node takes a send, so its answer says nothing of where the receiver is.
+  if (answered && !(call.again && call.again->request.message == kSendMessage))
+    reply.at = call.at ? call.at : ctx_.self();
   if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
     reply.at = call.at;
   if (links_.clients().give(call.client, reply, Sending::as_answer(reply))) return;
@@ -142,8 +166,7 @@ Time PendingCalls::next_deadline() const {
 }
 
 void PendingCalls::give_up_retries() {
-  for (const auto token : open_tokens())
-    if (const auto& again = pending_.find(token)->again) again->retry.give_up();
+  for (const auto token : open_tokens()) give_up_retries(token);
 }
 
 void PendingCalls::end_all(const Error& error) {

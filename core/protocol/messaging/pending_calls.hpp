@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -15,6 +16,7 @@
 #include "core/protocol/messaging/call_limits.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/protocol/messaging/token_table.hpp"
+#include "core/protocol/placement/owners/partition_owners.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/wire/messages.hpp"
 
@@ -22,12 +24,16 @@ namespace processhub::protocol {
 
 class PendingCalls {
  public:
-  PendingCalls(Context& context, Registry& registry, Links& links)
-      : ctx_(context), registry_(registry), links_(links) {}
+  PendingCalls(Context& context, Registry& registry, Links& links, const PartitionOwners& partitions)
+      : ctx_(context), registry_(registry), links_(links), partitions_(partitions) {}
 
   void open(Token token, Time since, Time deadline, const std::string& id);
   /// A call of a client, which calls it `client_token`. Its number here.
   Token open_for(std::uint64_t client, Token client_token, Time deadline, const std::string& id);
+  /// A call of the core itself.
+  Token open_own(Time deadline, const std::string& id, std::function<void(Result<Bytes>)> then);
+  /// It keeps its number, but is not sent again by this node.
+  void give_up_retries(Token token);
   /// It may be sent more than once: `surely`, or if the child turns out to be a durable one.
   void repeat(Token token, const CallRequest& request, bool surely);
   /// For a call that this node opens; over when the call is.
@@ -42,6 +48,7 @@ class PendingCalls {
   /// Ends those whose time is over. `silence`: what is known of the store; empty: it answers.
   void expire(const std::string& silence);
   bool is_durable(const std::string& id) const;
+  bool is_durable_child(const std::string& id) const;
   /// While the store is away, a node may not know the children that are in it.
   bool may_be_durable(const std::string& id) const;
   /// Calls route(request, until) for each that is to be sent again now.
@@ -93,6 +100,8 @@ class PendingCalls {
   Context& ctx_;
   Registry& registry_;
   Links& links_;
+  const PartitionOwners& partitions_;
+  std::map<Token, std::function<void(Result<Bytes>)>> own_{};
   TokenTable<Pending> pending_{};
   CallDeadlines deadlines_{};
   std::multimap<Time, Token> again_{};  ///< calls that are sent again then

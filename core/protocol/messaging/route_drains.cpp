@@ -13,14 +13,21 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kAnswerPatience = std::chrono::seconds(2);
 constexpr Duration kAllHaveNoticed = std::chrono::milliseconds(200);  // that a node has died
-constexpr Duration kTrailCold = std::chrono::seconds(10);             // nothing is on its way any more
 }  // namespace
 
 bool RouteDrains::keeps_order(const Child& child, NodeId to) {
   const auto& id = child.spec->spec.id;
-  if (drains_.contains(id)) return false;
+  if (child.is_entity()) return keeps_order(id, to);
   if (child.slot >= trails_.size()) trails_.resize(child.slot + 1);
-  auto& trail = trails_[child.slot];
+  return follow(id, trails_[child.slot], to);
+}
+
+bool RouteDrains::keeps_order(const std::string& entity, NodeId to) {
+  return follow(entity, entity_trails_.use(hash64(entity), ctx_.now), to);
+}
+
+bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {
+  if (drains_.contains(id)) return false;
   const auto former = std::exchange(trail.node, to);
   const bool recent = ctx_.now - std::exchange(trail.when, ctx_.now) < kTrailCold;
   if (!former || former == to || former == ctx_.self() || !recent || mutated(Mutation::overtakes_moves))
@@ -66,6 +73,7 @@ void RouteDrains::on_session_end(NodeId peer) {
 }
 
 void RouteDrains::tick() {
+  entity_trails_.expire(ctx_.now);
   for (auto it = drains_.begin(); it != drains_.end();) {
     const auto drain = it++;
     if (drain->second.until <= ctx_.now) ask_again(drain);
@@ -73,7 +81,7 @@ void RouteDrains::tick() {
 }
 
 Time RouteDrains::next_deadline() const {
-  Time due = kNever;
+  Time due = entity_trails_.next_deadline();
   for (const auto& [id, drain] : drains_) due = std::min(due, drain.until);
   return due;
 }

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/recent_map.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/messaging/ready_children.hpp"
@@ -21,9 +22,13 @@ class RouteDrains {
 
   /// True: the next message may go to `to`. Else it waits until the way is drained.
   bool keeps_order(const Child& child, NodeId to);
+  /// The same for an entity, which outlives its activations.
+  bool keeps_order(const std::string& entity, NodeId to);
   bool contains(const std::string& id) const { return drains_.contains(id); }
   /// This node has sent it something.
-  bool knows_way(const Child& child) const { return child.slot < trails_.size() && trails_[child.slot].node; }
+  bool knows_way(const Child& child) const {
+    return child.is_entity() || (child.slot < trails_.size() && trails_[child.slot].node);
+  }
 
   /// Answers to questions have tokens of their own.
   static bool asked(Token token) { return token > kTokens; }
@@ -34,6 +39,7 @@ class RouteDrains {
   Time next_deadline() const;
 
  private:
+  static constexpr Duration kTrailCold = std::chrono::seconds(10);  ///< nothing is on its way any more
   static constexpr Token kTokens = 3ULL << 62;
   /// Where this node's own messages for a child went last.
   struct Trail {
@@ -48,6 +54,7 @@ class RouteDrains {
   };
   using All = std::map<std::string, Drain>;
 
+  bool follow(const std::string& id, Trail& trail, NodeId to);
   bool ask(const std::string& id, Drain& drain);
   void ask_again(All::iterator drain);
   void end(All::iterator drain);
@@ -55,8 +62,9 @@ class RouteDrains {
   Context& ctx_;
   Links& links_;
   ReadyChildren& ready_;
-  std::vector<Trail> trails_{};  ///< by slot
-  All drains_{};                 ///< by id
+  std::vector<Trail> trails_{};                                ///< by slot
+  RecentMap<std::uint64_t, Trail> entity_trails_{kTrailCold};  ///< by the hash of the id
+  All drains_{};                                               ///< by id
   Token last_token_ = kTokens;
 };
 

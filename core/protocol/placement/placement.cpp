@@ -9,7 +9,7 @@ namespace processhub::protocol {
 
 /// Where that changes the owners of others, all are asked for again, once for all that came in this turn.
 void Placement::feed(const Child& child, ChildEvent event) {
-  if (owners_.note(child, event)) on_view_changed();
+  if (!child.is_entity() && owners_.note(child, event)) on_view_changed();
 }
 
 Placement::Placement(Context& context, Registry& registry, Links& links, Membership& membership,
@@ -40,6 +40,7 @@ Placement::Placement(Context& context, Registry& registry, Links& links, Members
 // -- the view and the queue
 
 void Placement::on_view_changed() {
+  facts_.partitions().on_view_changed();
   if (search_.restart()) events_.on_redistribution_begin();
 }
 
@@ -72,6 +73,7 @@ void Placement::recompute(Child& child) {
   const bool placed_anew = child.placed_anew;
   child.placed_anew = false;
   if (!child.spec) return;
+  if (child.is_entity()) return queue_.push(child);
   if (placed_anew) feed(child, ChildEvent::changed);
   if (search_.renew(child, placed_anew)) enqueue(child);
 }

@@ -98,6 +98,7 @@ class Placement final : private ReservationEvents {
 
   // -- one child: its next step
   void evaluate(Child& child);
+  void evaluate_activation(Child& child, LocalChild* local);
   Step judge(const Child& child, LocalChild& local);
   bool resolve_conflict(Child& child);
   void carry_out(const Step& step, Child& child);

@@ -240,7 +240,8 @@ std::string PlacementFacts::why_waiting(const Child& child) const {
 }
 
 std::string PlacementFacts::why_nowhere(const Child& child) const {
-  if (!active_ || moves_held_ || !settled() || supervisor_.find(child.uid) != nullptr) return {};
+  if (child.is_entity() || !active_ || moves_held_ || !settled() || supervisor_.find(child.uid) != nullptr)
+    return {};
   const auto runs = [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); };
   if (std::any_of(child.entries().begin(), child.entries().end(), runs)) return {};
   if (!owners_.has_eligible()) return {};  // all join, or leave

@@ -18,6 +18,7 @@
 #include "core/protocol/placement/next_step.hpp"
 #include "core/protocol/placement/owner_search.hpp"
 #include "core/protocol/placement/owners/owner_selector.hpp"
+#include "core/protocol/placement/owners/partition_owners.hpp"
 #include "core/protocol/placement/reservations.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry.hpp"
@@ -102,6 +103,8 @@ class PlacementFacts {
   // -- the last rows of lost nodes
   void ask_for_last_words(const Child& child);
   void on_new_view() { asked_after_.clear(); }
+  PartitionOwners& partitions() { return partitions_; }
+  const PartitionOwners& partitions() const { return partitions_; }
 
  private:
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
@@ -128,6 +131,7 @@ class PlacementFacts {
   bool moves_held_ = false;
   bool keeps_without_heir_ = false;
   std::set<NodeId> asked_after_{};  ///< lost nodes whose rows were requested under this view
+  PartitionOwners partitions_{ctx_, membership_};
 };
 
 }  // namespace processhub::protocol

@@ -25,10 +25,12 @@ void Placement::evaluate(Child& child) {
   auto* local = supervisor_.find(child.uid);
   if (!child.spec) {
     moves_.forget(child.uid);
-    if (local != nullptr) return supervisor_.stop(child.uid, StopReason::user);
+    if (local != nullptr)
+      return supervisor_.stop(child.uid, local->is_entity() ? StopReason::conflict : StopReason::user);
     if (instances(child).own() != nullptr) show(child, InstanceState::released, 0);
     return;
   }
+  if (child.is_entity()) return evaluate_activation(child, local);
   if (resolve_conflict(child)) return;
   if (rebalancer_.on() && !rebalancer_.write_down(child, settled())) wait(child);
   if (local != nullptr) return carry_out(judge(child, *local), child);
@@ -36,6 +38,33 @@ void Placement::evaluate(Child& child) {
   handover_.decline(child.uid);
   end_move(child.uid);  // it was to come here under an earlier view
   carry_out(next_step(facts_.foreign(child)), child);
+}
+
+/// An activation never moves: it ends, and the next message activates the entity at its owner.
+void Placement::evaluate_activation(Child& child, LocalChild* local) {
+  if (const auto host = child.uid.origin; local == nullptr) {
+    // One that is not durable may come back with its node, and has its state then.
+    const bool may_return =
+        !child.durable() && membership_.members().contains(host) && !membership_.has_left(host);
+    if (membership_.is_up(host) || may_return) return;
+    return settled() ? registry_.remove_spec(child.uid) : wait(child);
+  }
+  if (local->state == LocalState::stopping || local->resting) return;
+  const auto& id = child.spec->spec.id;
+  for (const auto slot : registry_.all_of(id)) {
+    const auto& other = *registry_.at(slot);
+    // Between durable activations the store decides.
+    const bool wins = !child.durable() && other.uid < child.uid && membership_.is_up(other.uid.origin);
+    if (wins || !other.is_entity()) return supervisor_.stop(child.uid, StopReason::conflict);
+  }
+  const auto owner = facts_.partitions().owner_of(id);
+  const bool leaves = membership_.status() == MemberStatus::leaving;
+  if (owner == ctx_.self() || (!leaves && !child.durable())) return deferrals_.forget(child.uid);
+  if (!facts_.knows_owners() || (!leaves && facts_.moves_held())) return wait(child);
+  if (!owner) return facts_.exits() ? supervisor_.stop(child.uid, StopReason::shutdown) : wait(child);
+  deferrals_.set_exiting(facts_.exits());
+  if (local->state == LocalState::starting || is_deferred(*local, owner)) return wait(child);
+  supervisor_.stop_at_rest(child.uid, false);
 }
 
 Step Placement::judge(const Child& child, LocalChild& local) {
@@ -58,6 +87,7 @@ bool Placement::resolve_conflict(Child& child) {
   if (!child.loses || mutated(Mutation::loser_stays)) return false;
   const auto* winner = registry_.winner(child.spec->spec.id);
   PH_CHECK(winner != nullptr && winner != &child);
+  if (winner->is_entity()) return false;  // a child's id is no entity's: the activation ends
   if (child.durable() && winner->durable()) {
     events_.on_durable_rivals(*winner, child);
     return false;

@@ -48,6 +48,8 @@ struct Child {
   std::uint64_t serial = 0;      ///< of the worker, if there is one entry; it would make each standing unique
 
   bool durable() const { return spec && spec->spec.kind->durable; }
+  /// The activation of an entity. It runs on the origin of its uid, and has no owners.
+  bool is_entity() const { return spec && spec->spec.kind->entity; }
   const SmallVector<Entry, 2>& entries() const { return standing->entries; }
   const SmallVector<NodeId, 2>& owners() const { return standing->owners; }
   bool has_owner(NodeId node) const {

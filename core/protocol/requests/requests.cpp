@@ -9,7 +9,8 @@
 namespace processhub::protocol {
 
 Requests::Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-                   OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine)
+                   OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine,
+                   StopRequests::StopEntity stop_entity)
     : ctx_(context),
       registry_(registry),
       membership_(membership),
@@ -18,7 +19,7 @@ Requests::Requests(Context& context, Registry& registry, Membership& membership,
       placement_(placement),
       durables_(durables),
       quarantine_(quarantine),
-      stops_(context, registry, membership, placement, durables, quarantine, open_) {}
+      stops_(context, registry, membership, placement, durables, quarantine, open_, std::move(stop_entity)) {}
 
 // -- start
 
@@ -91,6 +92,8 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
   if (spec.parent.empty()) return {};
   const auto what = "child '" + spec.id + "': its parent '" + spec.parent + "' ";
   const auto* parent = registry_.winner(spec.parent);
+  if (stops_.is_entity(spec.parent))
+    return Error{ErrorCode::invalid, what + "is an entity, which has no children"};
   if (parent == nullptr)
     return Error{ErrorCode::no_such_child,
                  what + "does not exist; in one call it stands before its children"};
@@ -101,6 +104,9 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
 void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
   op.add_item(spec.id).announced = op.items.size() < op.pass.announced;
   const auto at = op.items.size() - 1;
+  if (stops_.is_entity(spec.id))
+    return op.item_done(at,
+                        Error{ErrorCode::invalid, "'" + spec.id + "' is an entity: a message activates it"});
   auto* living =
       op.start.options.check_existing || op.start.options.ensure ? registry_.winner(spec.id) : nullptr;
   if (living != nullptr && !op.start.options.ensure)
@@ -261,6 +267,10 @@ void Requests::change_value(Token token, const std::string& child_id,
 }
 
 void Requests::on(event::UpdateMetadata update) {
+  if (stops_.is_entity(update.id))
+    return ctx_.emit(effect::CompleteVoid{
+        update.token,
+        Error{ErrorCode::invalid, "'" + shortened(update.id) + "' is an entity, which has no metadata"}});
   if (auto good = check_metadata(update.metadata); !good)
     return ctx_.emit(effect::CompleteVoid{update.token, good});
   change_value(update.token, update.id,
@@ -269,6 +279,9 @@ void Requests::on(event::UpdateMetadata update) {
 
 /// Where it shall go, or why it cannot.
 Result<NodeId> Requests::move_target(const event::MigrateChild& migrate, const Child* child) const {
+  if (stops_.is_entity(migrate.id))
+    return {ErrorCode::invalid,
+            "'" + shortened(migrate.id) + "' is an entity, which runs where its key belongs"};
   if (child == nullptr) return {ErrorCode::no_such_child, "no child '" + shortened(migrate.id) + "'"};
   if (child->value->failed) return {ErrorCode::invalid, "'" + migrate.id + "' is failed: restart it first"};
   if (child->op != 0) return {ErrorCode::invalid, "'" + migrate.id + "' is being started, stopped or moved"};

@@ -23,7 +23,8 @@ namespace processhub::protocol {
 class Requests {
  public:
   Requests(Context& context, Registry& registry, Membership& membership, RegistrySync& registry_sync,
-           OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine);
+           OwnerSelector& owners, Placement& placement, Durables& durables, Quarantine& quarantine,
+           StopRequests::StopEntity stop_entity);
 
   void on(event::StartChildren start);
   void on(event::StopChildren stop);
@@ -64,6 +65,8 @@ class Requests {
   /// What keeps every node from running it; of a child that create() has not taken.
   Uid new_uid() { return {ctx_.self(), ++last_counter_}; }
   std::string why_nobody(const ChildSpec& spec) const;
+  /// It has the form of one, and no child has this id.
+  bool is_entity(std::string_view id) const { return stops_.is_entity(id); }
   bool idle() const { return open_.all.empty(); }
 
  private:

@@ -85,8 +85,10 @@ bool StaticChildren::is_wanted(std::string_view id) const {
 }
 
 /// Nobody has to hear of it from here: all read the same in the store.
-void StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
-  if (declares(spec.id)) stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
+bool StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
+  if (!declares(spec.id)) return false;
+  stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
+  return true;
 }
 
 bool StaticChildren::ours_to_start(const std::string& id) const {

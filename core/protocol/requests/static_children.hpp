@@ -34,8 +34,9 @@ class StaticChildren {
   std::uint64_t digest() const { return digest_; }
   /// A stop by hand or a normal end of `id`.
   void on_removed(std::string_view id);
-  /// The same, of a durable one, before any node of this cluster was there: `by` had started it.
-  void on_stopped_before(const ChildSpec& spec, NodeId by);
+  /// The same, of a durable one, before any node of this cluster was there: `by` had started it. False:
+  /// this node's file does not declare it.
+  bool on_stopped_before(const ChildSpec& spec, NodeId by);
   /// A file has declared it, and nobody has stopped it.
   bool is_wanted(std::string_view id) const;
   /// Something happened that one may have waited for.

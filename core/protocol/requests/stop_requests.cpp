@@ -49,7 +49,27 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
   return at;
 }
 
+bool StopRequests::is_entity(std::string_view id) const {
+  if (entity_type_in(id).empty()) return false;
+  const auto* child = registry_.winner(id);
+  return child != nullptr ? child->is_entity()
+                          : placement_.facts().partitions().kind_of(id) != EntityKind::none;
+}
+
+/// Its stop is a call, which the entity deduplicates like any other.
+void StopRequests::begin_stop_of_entity(std::uint32_t id, Op& op, const std::string& entity) {
+  op.add_item(entity);
+  quarantine_.release(entity);
+  stop_entity_(entity, op.deadline, [this, id, item = op.items.size() - 1](const Result<Bytes>& answer) {
+    const auto open = open_.all.find(id);
+    if (open == open_.all.end() || open->second.items[item].done) return;
+    open->second.item_done(item, answer ? std::nullopt : std::optional(answer.error()));
+    open_.touched.push_back(id);
+  });
+}
+
 void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child_id) {
+  if (is_entity(child_id)) return begin_stop_of_entity(id, op, child_id);
   const auto slots = registry_.all_of(child_id);
   if (slots.empty()) {
     op.add_item(child_id);
@@ -127,7 +147,7 @@ void StopRequests::begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget)
   }
   for (; budget > 0 && op.pass.next < registry_.slot_end(); --budget, ++op.pass.next) {
     const auto* child = registry_.at(static_cast<Slot>(op.pass.next));
-    if (child == nullptr || !child->spec) continue;
+    if (child == nullptr || !child->spec || child->is_entity()) continue;
     const auto& spec = child->spec->spec;
     bool chosen = op.stop.select == event::Select::prefix ? spec.id.starts_with(key) : spec.kind->tag == key;
     if (chosen) begin_stop(id, op, std::string(spec.id));

@@ -3,7 +3,10 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
+#include <string_view>
+#include <utility>
 
 #include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/durable/durables.hpp"
@@ -15,17 +18,21 @@ namespace processhub::protocol {
 class StopRequests {
  public:
   using Op = Operation;
+  /// Takes the id, the deadline, and a function that gets the outcome.
+  using StopEntity = std::function<void(const std::string&, Time, std::function<void(Result<Bytes>)>)>;
 
   StopRequests(Context& context, Registry& registry, const Membership& membership, Placement& placement,
-               Durables& durables, Quarantine& quarantine, OpenOperations& open)
+               Durables& durables, Quarantine& quarantine, OpenOperations& open, StopEntity stop_entity)
       : ctx_(context),
         registry_(registry),
         membership_(membership),
         placement_(placement),
         durables_(durables),
         quarantine_(quarantine),
-        open_(open) {}
+        open_(open),
+        stop_entity_(std::move(stop_entity)) {}
 
+  bool is_entity(std::string_view id) const;
   /// Selects the next slice of children.
   void begin(std::uint32_t id, Op& op, std::size_t& budget);
   /// Removes the children that have no descendants left.
@@ -36,6 +43,7 @@ class StopRequests {
  private:
   void begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget);
   void begin_stop(std::uint32_t id, Op& op, const std::string& child_id);
+  void begin_stop_of_entity(std::uint32_t id, Op& op, const std::string& entity);
   std::size_t add_stop(std::uint32_t id, Op& op, Child& child);
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
@@ -48,6 +56,7 @@ class StopRequests {
   Durables& durables_;
   Quarantine& quarantine_;
   OpenOperations& open_;
+  const StopEntity stop_entity_;
 };
 
 }  // namespace processhub::protocol

@@ -25,9 +25,31 @@ std::vector<std::uint64_t> store_offers(std::string_view id) {
   return offers;
 }
 
-bool offers_store(const OfferedTypes& types) {
-  return types && std::binary_search(types->begin(), types->end(), hash64(kStoreOffer));
+OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store) {
+  auto out = store_offers(store);
+  if (!store.empty()) out.push_back(hash64(kFormat2Offer));
+  for (const auto& name : types.names()) {
+    out.push_back(hash64(name));
+    if (types.find(name)->has_table) out.push_back(trait_offer(hash64(name), TypeTrait::has_table));
+  }
+  for (const auto& [name, options] : entities)
+    out.push_back(trait_offer(
+        hash64(name), options.durable && !store.empty() ? TypeTrait::durable_entity : TypeTrait::entity));
+  std::ranges::sort(out);
+  return out;
 }
+
+EntityKind EntityTypes::kind_of(std::string_view id) const {
+  const auto type = entity_type_in(id);
+  if (type.empty() || !offers) return EntityKind::none;
+  const auto is = [&, hash = hash64(type)](TypeTrait trait) {
+    return std::ranges::binary_search(*offers, trait_offer(hash, trait));
+  };
+  if (is(TypeTrait::durable_entity)) return EntityKind::durable;
+  return is(TypeTrait::entity) ? EntityKind::in_memory : EntityKind::none;
+}
+
+bool offers_store(const OfferedTypes& types) { return offers(types, hash64(kStoreOffer)); }
 
 void TypeOffers::lose_store(NodeId node) {
   without_store_.push_back(node);

@@ -4,16 +4,36 @@
 #include <algorithm>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string_view>
 #include <vector>
 
+#include "core/api/entity_declarations.hpp"
 #include "processhub/ids.hpp"
 
 namespace processhub::protocol {
 
 /// Stands among the types for a store, without which a node runs no durable child. No type is called so.
 inline constexpr std::string_view kStoreOffer = "a store";
+
+/// Likewise for a node that can use a store of format 2.
+inline constexpr std::string_view kFormat2Offer = "store format 2";
+
+/// What a node says of one of its worker types.
+enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table };
+/// `type`: the hash of its name.
+inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
+  return type + static_cast<std::uint64_t>(trait);
+}
+
+enum class EntityKind : std::uint8_t { none, in_memory, durable };
+
+/// The entity types among the offers of some nodes. Cheap to copy; any thread.
+struct EntityTypes {
+  std::shared_ptr<const std::vector<std::uint64_t>> offers{};  ///< sorted
+  EntityKind kind_of(std::string_view id) const;
+};
 
 /// Whether a node reaches its store, as it has been for store_wait.
 enum class StoreReach : std::uint8_t { unsure, steady, lost };
@@ -28,6 +48,12 @@ bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::str
 bool offers_store(const OfferedTypes& types);
 /// What a node with this store offers beside its types.
 std::vector<std::uint64_t> store_offers(std::string_view id);
+/// All that a node offers. Without a store its entities are not durable.
+OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store);
+/// False if nothing is said of it.
+inline bool offers(const OfferedTypes& types, std::uint64_t offer) {
+  return types && std::binary_search(types->begin(), types->end(), offer);
+}
 
 class TypeOffers {
  public:
@@ -44,6 +70,11 @@ class TypeOffers {
     auto it = by_node_.find(node);
     return it != by_node_.end() &&
            (!it->second || std::binary_search(it->second->begin(), it->second->end(), type));
+  }
+  /// Unlike has(), false for a node that does not list its types.
+  bool lists(NodeId node, std::uint64_t offer) const { return offers(by_node_.at(node), offer); }
+  bool somebody_lists(std::uint64_t offer) const {
+    return std::ranges::any_of(by_node_, [&](const auto& o) { return offers(o.second, offer); });
   }
   bool nobody_has(std::uint64_t type) const {
     return std::none_of(by_node_.begin(), by_node_.end(), [&](const auto& o) { return has(o.first, type); });

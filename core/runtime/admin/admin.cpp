@@ -7,6 +7,7 @@
 #include <memory>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
@@ -23,15 +24,17 @@ void nodes(AdminAsked& r) {
   r.answer({0, packed(r.hub.nodes(true, all))});
 }
 
-Error no_such_child(const std::string& id) {
-  return {ErrorCode::no_such_child, "there is no child '" + shortened(id) + "'"};
+Error not_listed(const AdminAsked& r, const std::string& id) {
+  if (!r.is_entity(id)) return no_such_child(id);
+  return {ErrorCode::no_such_child,
+          "the entity '" + shortened(id) + "' is not active; hubctl entities lists those that are stored"};
 }
 
 void lookup(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   const auto child = r.hub.lookup(id);
-  if (!child) return r.fail(no_such_child(id));
+  if (!child) return r.fail(not_listed(r, id));
   r.ok(r.with_spec(*child));
 }
 
@@ -97,7 +100,7 @@ void explain(AdminAsked& r) {
   r.args.done();
   const std::string id(r.subject);
   const auto child = r.hub.lookup(id);
-  if (!child || !r.report.child.known) return r.fail(no_such_child(id));
+  if (!child || !r.report.child.known) return r.fail(not_listed(r, id));
   auto out = r.with_spec(*child);
   out.update(to_json(r.report.child));
   for (const auto& mark : r.report.crashes)
@@ -120,12 +123,11 @@ void metrics(AdminAsked& r) {
 }
 
 void events(AdminAsked& r) {
-  const auto after = r.args.take("after").value_or(Json(std::uint64_t{0}));
+  const auto after = r.args.number_or("after", 0);
   const auto limit = r.args.count("limit").value_or(500);
   const auto child = r.args.text_or("child", {});
   r.args.done();
-  if (!after.is_number_unsigned()) r.args.refuse("after", "must be a number");
-  r.ok(to_json(r.hub.journal().read(after.get<std::uint64_t>(), limit, child)));
+  r.ok(to_json(r.hub.journal().read(after, limit, child)));
 }
 
 void tap(AdminAsked& r) {
@@ -149,7 +151,9 @@ struct AdminMessage {
 };
 
 AdminMessage message_of(AdminArgs& args) {
-  return {args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
+  AdminMessage message{args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
+  if (message.name == kStopEntity) args.refuse("message", "is reserved: use the verb stop");
+  return message;
 }
 
 void call(AdminAsked& r) {
@@ -175,7 +179,8 @@ void cast(AdminAsked& r) {
   auto message = message_of(r.args);
   r.args.done();
   // Nobody would hear that the message found nobody; here somebody is still listening.
-  if (!r.hub.lookup(message.id) && r.hub.status().joined) return r.fail(no_such_child(message.id));
+  if (!r.hub.lookup(message.id) && !r.is_entity(message.id) && r.hub.status().joined)
+    return r.fail(no_such_child(message.id));
   answer_nil(r)(r.hub.cast_raw(message.id, message.name, std::move(message.body)));
 }
 
@@ -240,7 +245,7 @@ void restart(AdminAsked& r) {
     const auto done = [all, i, id = ids[i]](const Result<void>& how) {
       all->done(i, {{"id", id}, {"restarted", how.ok()}}, how ? std::nullopt : std::optional(how.error()));
     };
-    if (r.hub.lookup(ids[i]))
+    if (r.hub.lookup(ids[i]) || r.is_entity(ids[i]))
       r.hub.ask(request::Restart{ids[i]}).then(done);
     else
       done(no_such_child(ids[i]));
@@ -255,7 +260,7 @@ void records(AdminAsked& r) {
   read_records(r.hub, after, most, r.answer);
 }
 
-void stored(AdminAsked& r) {
+void stored_record(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   describe_record(r.hub.store(), id, r.answer);
@@ -311,10 +316,19 @@ constexpr Verb kWrittenVerbs[] = {{"nodes", nodes, Deed::look_around},
                                   {"tap", tap, Deed::look_inside},
                                   {"lock", lock},
                                   {"records", records, Deed::look_inside},
-                                  {"stored", stored, Deed::look},
+                                  {"stored", stored_record, Deed::look},
                                   {"import", import},
                                   {"check-import", check_import, Deed::look_inside},
                                   {"reset", reset},
+                                  {"entities", stored::entities, Deed::look},
+                                  {"messages", stored::messages, Deed::look_around},
+                                  {"resolve-message", stored::resolve_message},
+                                  {"reset-entity", stored::reset_entity},
+                                  {"store-upgrade", stored::upgrade},
+                                  {"store-purge", stored::purge},
+                                  {"snapshot", stored::snapshot, Deed::look_inside},
+                                  {"import-part", stored::import_part, Deed::look_inside},
+                                  {"import-all", stored::import_all},
                                   {"freeze", operate<protocol::event::OperatorAction::freeze>},
                                   {"unfreeze", operate<protocol::event::OperatorAction::unfreeze>},
                                   {"drain", drain, Deed::change_chosen},
@@ -339,6 +353,12 @@ const std::vector<Verb>& all_verbs() {
   return all;
 }
 
+Deed deed_of(const Verb& verb, const Json& args) {
+  if (args.contains("set")) return Deed::change;
+  const bool only_looks = verb.deed == Deed::look || verb.deed == Deed::look_around;
+  return only_looks && args.contains("contents") ? Deed::look_inside : verb.deed;
+}
+
 const Verb& verb_of(std::string_view name) {
   std::string known;
   for (const auto& verb : all_verbs()) {
@@ -349,6 +369,10 @@ const Verb& verb_of(std::string_view name) {
 }
 
 }  // namespace
+
+Error no_such_child(const std::string& id) {
+  return {ErrorCode::no_such_child, "there is no child '" + shortened(id) + "'"};
+}
 
 AdminResult too_long_answer(std::string_view verb) {
   const bool acts = std::any_of(all_verbs().begin(), all_verbs().end(), [&](const Verb& known) {
@@ -375,7 +399,8 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     const auto& known = verb_of(verb.substr(0, slash));
     const auto subject = verb.substr(std::min(slash + 1, verb.size()));
     auto args = query.args.empty() ? Json() : json_of(query.args);
-    const AskedDeed asked{known.name, args.contains("set") ? Deed::change : known.deed, subject, args};
+    const AskedDeed asked{known.name, deed_of(known, args), subject, args};
+    hub.staged_import().expire(boot_now());
     if (const auto no = refusal(query.who.get(), asked)) {
       hub.note_refused(*query.who, *no);
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
@@ -393,7 +418,8 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
                        query.who.get(),
                        subject,
                        answer,
-                       std::move(change)};
+                       std::move(change),
+                       query.entity_types};
     known.run(request);
   } catch (const std::exception& e) {  // BadRequest, or strings in the registry that are no JSON
     refuse(e.what());

@@ -1,7 +1,7 @@
 // Admin requests: what hubctl and other clients may ask of a node. A request is a verb with a msgpack map of
 // arguments; the answer is a code (0, or the value of an ErrorCode) and a msgpack value. Unknown verbs,
 // unknown or mistyped arguments are `invalid` and named. Runs on the callback pool; never blocks it: requests
-// that take time answer when they are done.
+// that take time answer when they are done. Only `snapshot` waits there, for one page from the store.
 //
 //   verb      arguments (defaults)            answer
 //   nodes     all=false (also down and left)  [{"name","incarnation","endpoint","state"}]
@@ -27,7 +27,8 @@
 //                                             them, peers, links, sockets, moves, digests, options, and what
 //                                             it knows to be wrong with itself: "concerns", "file_changes",
 //                                             "native_crashes" [crash], "stuck_workers"
-//                                             [{"id","ms","inline"}]
+//                                             [{"id","ms","inline"}]; "entities": {"active","store_format",
+//                                             "stored"?,"messages"?,"oldest_ms"?,"dead_letters"?}
 //   explain/ID  -                             the child as lookup has it, with "origin","first","owners",
 //                                             "distribution","candidates" (the nodes as it ranks them, each
 //                                             with "score"?,"why","unable"), "wish","waits" (why it is not
@@ -73,13 +74,28 @@
 //   import    children: [record]              {"children":[{"id","code"?,"error"?}]}; they run a moment later
 //   check-import  children, unknown_fields?   nil, or {"index","error"} of the first record that is wrong
 //   reset     id                              nil; its next life begins from its args
+//   snapshot  snapshot=0, after="", most=100  {"snapshot","lines","after"?}: the lines of an export. The
+//   first
+//                                             answer has none, and the last one has no "after"
+//   import-part  name (a random number),      nil, or as check-import; the node keeps the lines
+//             first, lines, unknown_fields?
+//   import-all  name, lines (how many)        nil when the store has them all
+//   entities  prefix, after="", most=100,     {"entities":[{"id","revision","saved_us","node"?,"state"?}],
+//             contents?                       "next"?: the arguments for the next page}
+//   messages  dead=false, most=100, after="",
+//   {"messages":[{"tag","to","message","sent_us","attempts","error",
+//             after_number=0, contents?       "body"?}],"next"?}
+//   resolve-message  tag, retry=false, id?    {"tag","to"}; it is dropped or retried, if its receiver is `id`
+//   reset-entity  id                          nil; already_started if it is active
+//   store-upgrade  -                          {"format"}
+//   store-purge  older_than_ms=3600000        {"tombstones","more"}: one slice
 //
 //   record    {"id","spec","metadata","revision","saved_us","state"?,"state_hex"?,"reminders"?}; state_hex if
 //             it is no JSON; "damaged": {"spec"?,"record"?} has in hex what cannot be read
-//   child     {"id","type","tag","parent"?,"durable"?,"instances":[instance]}; lookup adds "spec","metadata"
-//   crash     {"child","node","cause","place","time_us","text","stack":[text]}
-//   instance  {"node" (its name),"ref","role","state","generation"}
-//   spec      {"id","type","args"?,"tag"?,"restart"?,"executor"?,"metadata"?,"max_restarts"?,
+//   child     {"id","type","tag","parent"?,"durable"?,"entity"?,"instances":[instance]}; lookup adds
+//   "spec","metadata" crash     {"child","node","cause","place","time_us","text","stack":[text]} instance
+//   {"node" (its name),"ref","role","state","generation"} spec
+//   {"id","type","args"?,"tag"?,"restart"?,"executor"?,"metadata"?,"max_restarts"?,
 //             "max_seconds"? (ms),"shutdown_timeout"? (ms),"passivate_after"? (ms),"requires_role"?,"nodes"?
 //             [name],"parent"?,"crashes_with_parent"?,"durable"?,"quiet"?}; args is any value, the worker
 //             gets it as msgpack
@@ -100,6 +116,7 @@
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
+#include "core/runtime/admin/staged_import.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
@@ -125,6 +142,7 @@ class AdminHub : public HubPort {
   virtual Tap& tap() = 0;
   /// Of durable children; null: this node has none.
   virtual store::Store* store() const { return nullptr; }
+  StagedImport& staged_import() { return staged_import_; }
   /// Null: this node does not have the type.
   virtual const WorkerClass* worker_class(std::string_view /*type*/) const { return nullptr; }
   virtual std::vector<StuckWorker> stuck_workers() const { return {}; }
@@ -133,6 +151,9 @@ class AdminHub : public HubPort {
   /// Who changes what, for the log and the journal.
   virtual void note_change(Change change) = 0;
   virtual void note_refused(const Principal& who, const Error& why) = 0;
+
+ private:
+  StagedImport staged_import_{};
 };
 
 struct AdminResult {

@@ -73,6 +73,12 @@ std::optional<std::uint32_t> AdminArgs::count(std::string_view key) {
   return value ? std::optional(as_count(key, *value)) : std::nullopt;
 }
 
+std::uint64_t AdminArgs::number_or(std::string_view key, std::uint64_t fallback) {
+  const auto value = take(key).value_or(fallback);
+  if (!value.is_number_unsigned()) refuse(key, "must be a number");
+  return value.get<std::uint64_t>();
+}
+
 std::uint32_t AdminArgs::as_count(std::string_view key, const Json& value) const {
   const bool fits = value.is_number_integer() &&
                     (value.is_number_unsigned() || value.get<std::int64_t>() >= 0) &&

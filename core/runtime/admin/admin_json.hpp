@@ -33,6 +33,7 @@ class AdminArgs {
   std::string text_or(std::string_view key, std::string fallback);
   bool flag_or(std::string_view key, bool fallback);
   std::optional<std::uint32_t> count(std::string_view key);
+  std::uint64_t number_or(std::string_view key, std::uint64_t fallback);
   std::uint32_t as_count(std::string_view key, const Json& value) const;
   void done() const;
   [[noreturn]] void refuse(std::string_view key, const std::string& why) const;

@@ -76,6 +76,7 @@ template <>
 struct Message<ChildInfo> {
   static void fields(auto& m, auto&& f) {
     f("durable", m.spec.durable, Field::sparse);
+    f("entity", m.spec.entity, Field::sparse);
     f("failure", m.failure, Field::sparse);
     f("id", m.spec.id, Field::required);
     f("instances", m.instances);

@@ -52,6 +52,16 @@ Json links_json(const std::vector<protocol::LinkInfo>& links) {
   return out;
 }
 
+Json entities_json(const protocol::EntityReport& entities) {
+  Json out{{"active", entities.active}, {"store_format", entities.store_format}};
+  if (const auto& stored = entities.stored)
+    out.update({{"stored", stored->entities},
+                {"messages", stored->messages},
+                {"oldest_ms", stored->oldest_age / 1'000},
+                {"dead_letters", stored->dead_letters}});
+  return out;
+}
+
 Json concerns_json(const std::vector<protocol::Concern>& concerns) {
   Json out = Json::array();
   for (const auto& one : concerns)
@@ -173,6 +183,7 @@ Json to_json(const protocol::Report& report) {
           {"children_twice", {{"count", troubled.twice.count}, {"one", troubled.twice.one}}},
           {"children_unmade",
            {{"count", troubled.unmade.count}, {"one", troubled.unmade.one}, {"type", troubled.lacks}}},
+          {"entities", entities_json(report.entities)},
           {"concerns", concerns_json(report.concerns)},
           {"native_crashes", std::move(crashes)},
           {"file_changes",

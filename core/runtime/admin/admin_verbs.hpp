@@ -28,6 +28,8 @@ inline AdminResult error_reply(const Error& error) {
   return {static_cast<std::uint8_t>(error.code), bytes_of(to_json(error))};
 }
 
+Error no_such_child(const std::string& id);
+
 /// Collects the outcomes for the children of one request, and answers after the last. Any thread.
 class ChildOutcomes {
  public:
@@ -63,7 +65,9 @@ struct AdminAsked {
   std::string_view subject;  ///< behind a verb's slash
   std::function<void(AdminResult)> answer;
   Change change{};  ///< of Deed::change_chosen: still to be written down
+  protocol::EntityTypes entity_types{};
 
+  bool is_entity(std::string_view id) const { return entity_types.kind_of(id) != protocol::EntityKind::none; }
   void ok(const Json& json) const { answer({0, bytes_of(json)}); }
   void fail(const Error& error) const { answer(error_reply(error)); }
   Json with_spec(const ChildInfo& child) const {
@@ -88,6 +92,22 @@ void stop(AdminAsked& r);
 
 }  // namespace processhub::runtime::many
 
+namespace processhub::runtime::stored {
+
+// The verbs of admin.hpp for entities, sent messages, and the store as a whole.
+
+void entities(AdminAsked& r);
+void messages(AdminAsked& r);
+void resolve_message(AdminAsked& r);
+void reset_entity(AdminAsked& r);
+void upgrade(AdminAsked& r);
+void purge(AdminAsked& r);
+void snapshot(AdminAsked& r);
+void import_part(AdminAsked& r);
+void import_all(AdminAsked& r);
+
+}  // namespace processhub::runtime::stored
+
 namespace processhub::runtime {
 
 // What tools ask of the store: to read the records of durable children, to put some there, and to take one
@@ -95,6 +115,8 @@ namespace processhub::runtime {
 
 using AnswerAdmin = std::function<void(AdminResult)>;
 
+/// True: it has answered with an error.
+bool lacks_store(const store::Store* store, const AnswerAdmin& answer);
 /// Which revision of its record is there, since when and by whom.
 void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
 /// Of the living children behind an id; empty: from the first on.

@@ -240,6 +240,25 @@ void add_store(Builder& b, const MetricSources& from) {
             from.meters.core.displaced);
 }
 
+void add_entities(Builder& b, const MetricSources& from) {
+  const auto& core = from.meters.core;
+  b.gauge("entities_active", "Entities that are active on this node",
+          static_cast<double>(core.now.entities_active));
+  b.counter("entity_activations_total", "Entities that this node has activated", core.activations);
+  if (!from.store) return;
+  const auto stored = core.now.stored.value_or(store::Totals());
+  b.gauge("entities_stored", "Entities whose state is in the store; the same on all nodes",
+          static_cast<double>(stored.entities));
+  b.gauge("sent_messages_waiting",
+          "Sent messages in the store that are not handled yet, up to 100,000; the same on all nodes",
+          static_cast<double>(stored.messages));
+  b.gauge("sent_messages_oldest_seconds", "Age of the oldest of these messages",
+          seconds(Duration(stored.oldest_age)));
+  b.gauge("sent_messages_dead",
+          "Dead letters in the store: sent messages that have failed send_attempts times",
+          static_cast<double>(stored.dead_letters));
+}
+
 }  // namespace
 
 Metrics make_metrics(const MetricSources& from) {
@@ -257,6 +276,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_links(b, from);
   add_executor(b, from);
   add_store(b, from);
+  add_entities(b, from);
   auto out = b.take();
   out.fullest = from.load.largest_id;
   return out;

@@ -53,7 +53,7 @@ std::vector<std::string> PlainSaves::values() const {
   auto values = taken({&uids, &records, &epochs, &restarts, &revisions});
   const auto node = saves_.front().save->generation.node;
   values.emplace_back(node.name());
-  values.emplace_back(big_endian(node.incarnation()).data(), sizeof(std::uint64_t));
+  values.push_back(binary_number(node.incarnation()));
   return values;
 }
 

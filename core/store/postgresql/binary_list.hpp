@@ -3,10 +3,13 @@
 
 #include <array>
 #include <cstdint>
+#include <initializer_list>
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "processhub/payload.hpp"
 
@@ -41,6 +44,8 @@ class BinaryList {
     begin(~std::uint32_t{0});
     any_null_ = true;
   }
+  void add(const std::string& bytes) { add(std::string_view(bytes)); }
+  void add(const std::optional<Bytes>& bytes) { bytes ? add(*bytes) : add(std::shared_ptr<const Bytes>()); }
   /// Once.
   std::string take() {
     std::string head;
@@ -64,5 +69,26 @@ class BinaryList {
   bool any_null_ = false;
   std::string values_;
 };
+
+/// Rows, as one list for each column.
+class BinaryRows {
+ public:
+  BinaryRows(std::initializer_list<BinaryList::Kind> kinds) : columns_(kinds.begin(), kinds.end()) {}
+  template <class... Values>
+  void add(const Values&... values) {
+    auto column = columns_.begin();
+    ((column++)->add(values), ...);
+  }
+  /// Appends the lists to the values of a statement. Once.
+  void move_to(std::vector<std::string>& values) {
+    for (auto& column : columns_) values.push_back(column.take());
+  }
+
+ private:
+  std::vector<BinaryList> columns_;
+};
+
+/// A bigint beside such lists.
+inline std::string binary_number(std::uint64_t number) { return {big_endian(number).data(), sizeof(number)}; }
 
 }  // namespace processhub::store

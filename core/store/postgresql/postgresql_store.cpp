@@ -1,6 +1,7 @@
 #include "core/store/postgresql/postgresql_store.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <chrono>
 #include <cstdint>
 #include <optional>
@@ -9,8 +10,12 @@
 #include <utility>
 
 #include "core/base/hex.hpp"
+#include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
+#include "core/store/postgresql/format_2_sql.hpp"
+#include "core/store/postgresql/import.hpp"
+#include "core/store/postgresql/single_requests.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/row_text.hpp"
@@ -20,7 +25,46 @@ namespace processhub::store {
 
 namespace {
 
-constexpr std::uint64_t kTablesFormat = 1;  // docs/durable-format.md has all of them
+constexpr std::uint64_t kTablesFormat = kLatestFormat;  // docs/durable-format.md has all of them
+
+/// From format 2 on, the text in comments of the form /*2 … */ counts.
+std::string for_format(std::string sql, std::uint32_t format) {
+  for (auto at = sql.find("/*2"); format >= 2 && at != std::string::npos; at = sql.find("/*2", at))
+    sql.erase(sql.find("*/", at), 2).erase(at, 3);
+  return sql;
+}
+
+std::string upgrade_script() {
+  constexpr std::string_view kSettings = "PLPGSQL";
+  auto sql = for_format(std::string(kPostgresqlEndFormat1) + kPostgresqlTablesOfFormat2 + kPostgresqlJudge +
+                            kPostgresqlWrite + kPostgresqlEntityFunctions + kPostgresqlCommit +
+                            kPostgresqlMessageFunctions,
+                        2);
+  for (auto at = sql.find(kSettings); at != std::string::npos; at = sql.find(kSettings, at))
+    sql.replace(at, kSettings.size(), kPostgresqlFunctionSettings);
+  return sql;
+}
+
+std::uint32_t format_of(Connection& db) {
+  return static_cast<std::uint32_t>(
+      db.ask("SELECT value FROM processhub_about WHERE name = 'format'").number(0, 0));
+}
+
+class PostgresqlSnapshot final : public Snapshot {
+ public:
+  explicit PostgresqlSnapshot(std::string where) : db_(std::move(where)) {
+    db_.run("BEGIN ISOLATION LEVEL REPEATABLE READ READ ONLY");
+    format_ = format_of(db_);
+  }
+  Answer read(const Request& request) override {
+    return needs_format_2(request) && format_ < 2 ? Answer{.outcome = Outcome::conflict}
+                                                  : carry_out_single(db_, request);
+  }
+
+ private:
+  Connection db_;
+  std::uint32_t format_ = 1;
+};
 
 bool has_tables(Connection& db) { return db.holds("SELECT to_regclass('processhub_about') IS NOT NULL"); }
 
@@ -30,7 +74,8 @@ bool may_run(Connection& db, const std::string& function) {
 
 /// Throws if this role lacks a right that a node needs.
 void check_rights(Connection& db) {
-  const auto lacking = db.ask(kPostgresqlLackingRights);
+  auto lacking = db.ask(kPostgresqlLackingRights);
+  if (lacking.count() == 0 && format_of(db) >= 2) lacking = db.ask(kPostgresqlLackingRightsOfFormat2);
   if (lacking.count() != 0)
     throw std::runtime_error("this role lacks the right " + std::string(lacking.text(0, 0)));
   if (db.holds(kPostgresqlLacksIdentity) && db.holds(kPostgresqlCannotAddIdentity))
@@ -67,9 +112,11 @@ Error refusal_for(const std::exception& e) {
 
 class PostgresqlBackend final : public Backend {
  public:
-  PostgresqlBackend(std::string where, const std::string& hub_id) : db_(std::move(where)) {
-    if (!has_tables(db_)) make_tables(hub_id);
+  PostgresqlBackend(std::string where, const std::string& hub_id, std::uint32_t format)
+      : where_(std::move(where)), db_(where_) {
+    if (!has_tables(db_)) make_tables(hub_id, format);
     id_ = id_in(db_, hub_id);
+    format_ = format_of(db_);
     check_rights(db_);
     keeps_notes_ = db_.holds(kPostgresqlMayWriteNotes);
     migrate();
@@ -77,7 +124,11 @@ class PostgresqlBackend final : public Backend {
 
   std::string id() const override { return id_; }
   bool keeps_notes() const override { return keeps_notes_; }
+  std::uint32_t format() const override { return format_; }
   void interrupt() override { db_.interrupt(); }
+  Result<std::unique_ptr<Snapshot>> open_snapshot() const override {
+    return std::unique_ptr<Snapshot>(std::make_unique<PostgresqlSnapshot>(where_));
+  }
 
   bool send_ahead(const std::vector<Request>& batch) override try {
     sent_ = send_saves(batch);
@@ -106,13 +157,12 @@ class PostgresqlBackend final : public Backend {
       judged.push_back(i);
     }
     if (!judged.empty()) judge(rows, judged, answers);
-    for (std::size_t i = 0; i < batch.size(); ++i) {
-      if (const auto* look = std::get_if<Look>(&batch[i])) answers[i] = news(*look);
-      if (const auto* read = std::get_if<Read>(&batch[i])) answers[i] = records(*read);
-      if (const auto* renew = std::get_if<Renew>(&batch[i])) answers[i] = carry_over(*renew);
-      if (const auto* read = std::get_if<ReadNotes>(&batch[i])) answers[i] = read_notes(db_, *read);
-      if (const auto* put = std::get_if<PutNote>(&batch[i])) answers[i] = put_note(db_, *put);
-    }
+    if (format_ < 2 && std::ranges::any_of(batch, needs_format_2)) format_ = format_of(db_);
+    const bool has_format_2 = format_ >= 2;
+    if (has_format_2) carry_out_batched(db_, batch, answers);
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      if (is_apart(batch[i]) && !(has_format_2 && is_batched(batch[i])))
+        answers[i] = carry_out_apart(batch[i]);
     return answers;
   } catch (const std::exception& e) {
     if (dynamic_cast<const LockedOut*>(&e) != nullptr) return {ErrorCode::refused, e.what() + lock_holders()};
@@ -136,8 +186,43 @@ class PostgresqlBackend final : public Backend {
   /// It has a statement of its own.
   static bool is_apart(const Request& request) {
     return std::holds_alternative<Look>(request) || std::holds_alternative<Read>(request) ||
-           std::holds_alternative<Renew>(request) || is_about_notes(request);
+           std::holds_alternative<Renew>(request) || is_about_notes(request) || needs_format_2(request) ||
+           std::holds_alternative<Upgrade>(request);
   }
+  Answer carry_out_apart(const Request& request) {
+    if (needs_format_2(request) && (format_ < 2 || is_batched(request)))
+      return {.outcome = Outcome::conflict};
+    if (const auto* look = std::get_if<Look>(&request)) return news(*look);
+    if (const auto* renew = std::get_if<Renew>(&request)) return carry_over(*renew);
+    if (const auto* read = std::get_if<ReadNotes>(&request)) return read_notes(db_, *read);
+    if (const auto* put = std::get_if<PutNote>(&request)) return put_note(db_, *put);
+    if (const auto* all = std::get_if<Import>(&request)) return import_contents(db_, *all->contents);
+    if (const auto* ready = std::get_if<Upgrade>(&request)) return upgrade(*ready);
+    return carry_out_single(db_, request);
+  }
+
+  /// `unknown`: the server has refused, and the answer's first id says why.
+  Answer upgrade(const Upgrade& upgrade) try {
+    Answer answer;
+    if ((format_ = format_of(db_)) == kLatestFormat) return answer;
+    const auto alive = db_.ask(
+        "SELECT node, incarnation FROM processhub_nodes WHERE node <> '' AND "
+        "heard >= extract(epoch FROM clock_timestamp()) * 1000000 - $1::bigint",
+        {std::to_string(Referee::kAlive.count())});
+    for (int row = 0; row < alive.count(); ++row)
+      if (const auto node = node_of(alive.text(row, 0), alive.number(row, 1));
+          std::ranges::count(upgrade.ready, node) == 0)
+        answer.alive.push_back(node);
+    if (!answer.alive.empty()) return {.outcome = Outcome::taken, .alive = answer.alive};
+    db_.run(upgrade_script());
+    format_ = kLatestFormat;
+    return answer;
+  } catch (const std::runtime_error& e) {
+    if (!db_.is_open()) throw;
+    if ((format_ = format_of(db_)) == kLatestFormat) return {};  // by another node meanwhile
+    return {.outcome = Outcome::unknown, .ids = {e.what()}};
+  }
+
   template <class R>
   static void add(Cases& rows, const R& request) {
     if constexpr (requires { rows.add(request); }) rows.add(request);
@@ -153,6 +238,7 @@ class PostgresqlBackend final : public Backend {
           "node");
     refuse_later(about.number(0, 4));
     Answer answer;
+    answer.format = format_ = static_cast<std::uint32_t>(about.number(0, 4));
     answer.server = about.number(0, 1);
     if (about.text(0, 2) == "t") answer.risk = "fsync or synchronous_commit is off";
     if (about.text(0, 3) == "t") answer.risk = "it has a standby that commits do not wait for";
@@ -161,10 +247,10 @@ class PostgresqlBackend final : public Backend {
 
   /// Statements that are sent together are one transaction. With BEGIN, a pooler in statement mode would
   /// close the connection at an error.
-  void make_tables(const std::string& hub_id) try {
+  void make_tables(const std::string& hub_id, std::uint32_t format) try {
     db_.run(std::string(kPostgresqlTables) + kPostgresqlJudge + kPostgresqlWrite +
             "INSERT INTO processhub_about VALUES ('hub_id', " + db_.quoted(hub_id) + "), ('store', " +
-            db_.quoted(fresh_name()) + "), ('format', '1')");
+            db_.quoted(fresh_name()) + "), ('format', '1');" + (format >= 2 ? upgrade_script() : ""));
   } catch (const std::runtime_error&) {
     if (!db_.is_open() || !has_tables(db_)) throw;  // else another node has made them at the same time
   }
@@ -177,7 +263,7 @@ class PostgresqlBackend final : public Backend {
   }
   /// Only the owner may, and another node may do it at the same time.
   void try_if(const char* condition, const char* change) try {
-    if (db_.holds(condition)) db_.run(change);
+    if (db_.holds(condition)) db_.run(for_format(change, format_));
   } catch (const std::runtime_error&) {
     if (!db_.is_open()) throw;
   }
@@ -187,7 +273,8 @@ class PostgresqlBackend final : public Backend {
     if (!can_write_) return std::nullopt;
     PlainSaves saves(batch);
     if (saves.empty()) return std::nullopt;
-    db_.send("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7)", saves.values(), Connection::binary);
+    db_.send(for_format("SELECT processhub_write($1, $2, $3, $4, $5, $6, $7 /*2 , 2 */)", format_).c_str(),
+             saves.values(), Connection::binary);
     return saves;
   }
 
@@ -203,11 +290,12 @@ class PostgresqlBackend final : public Backend {
   void judge(Cases& rows, const std::vector<std::size_t>& judged, std::vector<Answer>& answers) {
     // A plan that was kept while the table was small reads all of it for each claim. The settings end with
     // the statement, so poolers do not mind.
-    const auto said = db_.ask(
-        "SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9) "
+    const auto sql = for_format(
+        "SELECT * FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9 /*2 , 2 */) "
         "WHERE (SELECT set_config('plan_cache_mode', 'force_custom_plan', true) || "
         "set_config('lock_timeout', '1s', true)) IS NOT NULL",
-        rows.take(), Connection::binary);
+        format_);
+    const auto said = db_.ask(sql.c_str(), rows.take(), Connection::binary);
     if (said.count() != static_cast<int>(judged.size())) throw std::runtime_error("the store gave no answer");
     for (int row = 0; row < said.count(); ++row) {
       auto& answer = answers[judged[said.number(row, 0) - 1]];
@@ -220,6 +308,7 @@ class PostgresqlBackend final : public Backend {
 
   Answer news(const Look& look) {
     auto answer = about_server();  // behind a pooler the server changes, and the connection stays
+    if (look.counts && format_ >= 2) answer.totals = read_totals(db_);
     const auto alive = std::to_string(Referee::kAlive.count());
     const auto heard = db_.ask(
         kPostgresqlHear, {std::string(look.node.name()), std::to_string(look.node.incarnation()), alive});
@@ -241,22 +330,6 @@ class PostgresqlBackend final : public Backend {
     return answer;
   }
 
-  Answer records(const Read& read) {
-    if (!is_text(read.from)) return {};
-    const auto rows = db_.ask(
-        "SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM "
-        "processhub_children "
-        "WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint",
-        {read.from, std::to_string(std::uint64_t{read.most} + 1)});
-    Answer answer;
-    answer.more = rows.count() > static_cast<int>(read.most);
-    for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row)
-      answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)), rows.bytes(row, 2),
-                             rows.generation(row, 3), false, rows.number(row, 7), rows.number(row, 9),
-                             rows.bytes(row, 8)});
-    return answer;
-  }
-
   /// One statement sees the rows as they were before it: the record goes over while its old row loses it.
   Answer carry_over(const Renew& renew) {
     db_.ask(
@@ -265,7 +338,8 @@ class PostgresqlBackend final : public Backend {
         "    (SELECT 1 FROM processhub_children WHERE uid = $2) FOR UPDATE), "
         "number AS (UPDATE processhub_changes SET last = last + 2 WHERE EXISTS (SELECT 1 FROM old) RETURNING "
         "last), "
-        "gone AS (UPDATE processhub_children c SET erased = true, record = NULL, changed = number.last - 1 "
+        "gone AS (UPDATE processhub_children c SET erased = true, record = NULL, changed = number.last - 1, "
+        "         saved = extract(epoch FROM clock_timestamp()) * 1000000 "
         "         FROM old, number WHERE c.uid = old.uid RETURNING c.uid) "
         "INSERT INTO processhub_children SELECT $2, old.id, decode($3, 'hex'), 0, 0, '', 0, old.revision, "
         "old.record, "
@@ -282,8 +356,10 @@ class PostgresqlBackend final : public Backend {
     return out;
   }
 
+  const std::string where_;
   Connection db_;
   std::string id_{};
+  std::atomic<std::uint32_t> format_{1};
   Rewinds rewinds_{};
   std::optional<PlainSaves> sent_{};  ///< ahead
   bool keeps_notes_ = false;
@@ -292,8 +368,9 @@ class PostgresqlBackend final : public Backend {
 
 }  // namespace
 
-Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id) try {
-  return std::unique_ptr<Backend>(std::make_unique<PostgresqlBackend>(where, hub_id));
+Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id,
+                                                 std::uint32_t format) try {
+  return std::unique_ptr<Backend>(std::make_unique<PostgresqlBackend>(where, hub_id, format));
 } catch (const std::exception& e) {
   return refusal_for(e);
 }

@@ -1,5 +1,6 @@
-// postgresql://…, the store for nodes on many machines. One statement carries out a batch: no transaction
-// spans several round trips, and nothing stays with a session, so that a pooler may stand between.
+// postgresql://…, the store for nodes on many machines. Each statement is a transaction: only those of an
+// export and an import span several round trips, and nothing stays with a session, so that a pooler may stand
+// between.
 #pragma once
 
 #include <memory>
@@ -12,7 +13,9 @@ namespace processhub::store {
 
 /// `where`: as libpq takes it. Makes the tables if there are none. Refused, and not touched: those of another
 /// hub or of a later version.
-Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id);
+/// `format`: of new tables.
+Result<std::unique_ptr<Backend>> open_postgresql(const std::string& where, const std::string& hub_id,
+                                                 std::uint32_t format = kLatestFormat);
 /// As check_store().
 Result<std::string> check_postgresql(const std::string& where, const std::string& hub_id);
 

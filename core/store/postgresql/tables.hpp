@@ -1,5 +1,5 @@
 // The tables in PostgreSQL, and the rules as functions of the server: what core/store/referee.cpp says, for
-// a batch.
+// a batch. Text in a comment of the form /*2 … */ counts in format 2; see for_format().
 #pragma once
 
 namespace processhub::store {
@@ -28,7 +28,7 @@ CREATE TABLE processhub_nodes (
 inline constexpr const char* kPostgresqlJudge = R"sql(
 CREATE OR REPLACE FUNCTION processhub_judge(
   kinds text[], uids text[], ids text[], texts bytea[], epochs bigint[], restart_counts bigint[], nodes text[],
-  incarnations bigint[], revisions bigint[])
+  incarnations bigint[], revisions bigint[] /*2 , format int */)
 RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
                latest_incarnation bigint, latest_revision bigint, latest_record bytea)
 LANGUAGE plpgsql AS $judge$
@@ -59,7 +59,10 @@ BEGIN
       END IF;
     ELSIF kinds[i] = 'claim' THEN
       IF r.uid IS NULL THEN
-        IF EXISTS (SELECT 1 FROM processhub_children c WHERE c.id = ids[i] AND NOT c.erased) THEN
+        /*2 IF EXISTS (SELECT FROM processhub_purged p WHERE p.origin = substring(uids[i] FROM '^(.*)#') AND
+            p.counter >= substring(uids[i] FROM '\d+$')::bigint) THEN
+          verdict := 2;
+        ELS*/IF EXISTS (SELECT 1 FROM processhub_children c WHERE c.id = ids[i] AND NOT c.erased) THEN
           verdict := 3;
         ELSE
           n := n + 1;
@@ -84,10 +87,11 @@ BEGIN
     ELSIF kinds[i] = 'erase' THEN
       IF r.uid IS NULL THEN
         n := n + 1;
-        INSERT INTO processhub_children VALUES (uids[i], ids[i], texts[i], 0, 0, '', 0, 0, NULL, NULL, n, true);
+        INSERT INTO processhub_children VALUES (uids[i], ids[i], texts[i], 0, 0, '', 0, 0, NULL, now_us, n, true);
       ELSIF NOT r.erased THEN
         n := n + 1;
-        UPDATE processhub_children c SET erased = true, record = NULL, changed = n WHERE c.uid = uids[i];
+        UPDATE processhub_children c SET erased = true, record = NULL, saved = now_us, changed = n WHERE c.uid = uids[i];
+        /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
       END IF;
     ELSIF kinds[i] = 'edit' THEN
       UPDATE processhub_children c SET spec = texts[i] WHERE c.uid = uids[i] AND NOT c.erased;
@@ -99,6 +103,7 @@ BEGIN
       n := n + 1;
       UPDATE processhub_children c SET record = NULL, epoch = c.epoch + 1, restarts = 0, node = '', incarnation = 0,
         changed = n WHERE c.uid = r.uid;
+      /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
     END IF;
     IF verdict = 1 THEN
       latest_epoch := r.epoch; latest_restarts := r.restarts; latest_node := r.node;
@@ -144,7 +149,7 @@ FROM pg_class WHERE oid = 'processhub_changes'::regclass
 inline constexpr const char* kPostgresqlWrite = R"sql(
 CREATE OR REPLACE FUNCTION processhub_write(
   uids text[], records bytea[], epochs bigint[], restart_counts bigint[], revisions bigint[], of_node text,
-  of_incarnation bigint)
+  of_incarnation bigint /*2 , format int */)
 RETURNS SETOF bigint LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off SET lock_timeout = '100ms' AS $write$
@@ -214,7 +219,8 @@ UNION ALL SELECT 'EXECUTE on processhub_judge' WHERE NOT has_function_privilege(
 /// Sessions of other programs that keep nodes from writing.
 inline constexpr const char* kPostgresqlLockHolders = R"(
 SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
-WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'))
+WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'),
+    to_regclass('processhub_entities'), to_regclass('processhub_messages'))
   AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
 ORDER BY pid LIMIT 3
 )";

@@ -62,6 +62,18 @@ class Statement {
     while (step()) {
     }
   }
+  /// Whether there is a row.
+  bool exists() {
+    const bool found = step();
+    reset();
+    return found;
+  }
+  /// The first column of the first row; 0 if there is none.
+  std::uint64_t only_number() {
+    const auto value = step() ? number(0) : 0;
+    reset();
+    return value;
+  }
   std::uint64_t number(int column) const {
     return static_cast<std::uint64_t>(sqlite3_column_int64(statement_.get(), column));
   }

@@ -12,6 +12,8 @@ namespace processhub::store {
 
 /// Makes the file if there is none. Refused, and not touched: one of another hub, of a later version, of
 /// another program, or in a network folder.
-Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std::string& hub_id);
+/// `format`: of a new file.
+Result<std::unique_ptr<Backend>> open_sqlite(const std::string& path, const std::string& hub_id,
+                                             std::uint32_t format = kLatestFormat);
 
 }  // namespace processhub::store

@@ -47,7 +47,9 @@ void refuse_later_format(std::int64_t format);
 Result<void> check_place(const std::string& path);
 /// Makes the tables if there are none, and returns the store's id. Throws, before it writes, for a file of
 /// another hub, of a later version or of another program.
-std::string prepare_file(Sqlite& db, const std::string& hub_id);
+std::string prepare_file(Sqlite& db, const std::string& hub_id, std::uint32_t format);
+/// Inside a transaction.
+void upgrade_to_format_2(Sqlite& db);
 /// As check_store().
 Result<std::string> check_sqlite(const std::string& path, const std::string& hub_id);
 

@@ -97,9 +97,28 @@ void CallMemory::forget_oldest() {
     caller.settled = caller.calls.begin()->first + 1;
     return drop_first(caller);
   }
-  forgotten_ = std::max(forgotten_, caller.newest());
-  while (!caller.calls.empty()) drop_first(caller);
-  callers_.erase(oldest);
+  forget(oldest);
+}
+
+void CallMemory::forget(std::map<std::uint64_t, Caller>::iterator caller) {
+  forgotten_ = std::max(forgotten_, caller->second.newest());
+  while (!caller->second.calls.empty()) drop_first(caller->second);
+  callers_.erase(caller);
+}
+
+void CallMemory::forget_callers_before(std::uint64_t number) {
+  const auto is_open = [](const auto& call) { return call.second.state == Seen::open; };
+  for (auto next = callers_.begin(); next != callers_.end();) {
+    const auto caller = next++;
+    if (caller->second.newest() < number && std::ranges::none_of(caller->second.calls, is_open))
+      forget(caller);
+  }
+}
+
+std::uint64_t CallMemory::newest() const {
+  auto newest = forgotten_;
+  for (const auto& [name, caller] : callers_) newest = std::max(newest, caller.newest());
+  return newest;
 }
 
 void CallMemory::load(const Record& record) {

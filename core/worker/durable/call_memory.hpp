@@ -40,6 +40,10 @@ class CallMemory {
   /// Drops the larger answers whose callers have stopped waiting, so that they are not written with each
   /// save.
   void expire(Time now);
+  /// Of the callers whose calls are all below this number and have ended.
+  void forget_callers_before(std::uint64_t number);
+  /// The highest number of a call that may have been handled.
+  std::uint64_t newest() const;
   Result<Bytes> answer_to(const protocol::CallNumber& call) const;
   void answer(const protocol::CallNumber& call, const Result<Bytes>& answer);
 
@@ -64,6 +68,7 @@ class CallMemory {
   };
   void drop_first(Caller& caller);
   void forget_oldest();
+  void forget(std::map<std::uint64_t, Caller>::iterator caller);
   void drop_answer(Call& call);
   void drop_oldest_answer();
 

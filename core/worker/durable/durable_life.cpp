@@ -7,6 +7,7 @@
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/durable/durable_crash.hpp"
 
 namespace processhub::runtime {
 
@@ -24,17 +25,12 @@ DurableLife::Turn::Turn(DurableLife* life) : outer_(std::exchange(current_, life
 }
 DurableLife::Turn::~Turn() { current_ = outer_; }
 
-/// What is action meanwhile, by the program's Hub, goes out as well.
-void DurableLife::release(const Out& out) {
-  const Turn silent(nullptr);
-  out();
-}
-
-void DurableLife::release(Held& held) {
-  if (auto* answer = std::get_if<Answer>(&held.what)) return answer->to->finish(std::move(answer->result));
-  const auto& action = std::get<Action>(held.what);
+void DurableLife::Held::release() {
+  if (auto* answer = std::get_if<Answer>(&what)) return answer->to->finish(std::move(answer->result));
+  const auto& action = std::get<Action>(what);
   const TraceScope scope(action.trace);
-  release(action.out);
+  const Turn released(nullptr);  // what it sends through the program's Hub is not held again
+  action.out();
 }
 
 /// A handler may keep its Reply, and answer on any thread and after any time.
@@ -63,29 +59,39 @@ DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared
     : name_(new_name()),
       claim_{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
       store_(std::move(store)),
-      max_state_(limits.max_state),
+      limits_(limits),
       tasks_(std::make_shared<TurnTasks>(std::move(wake))),
       passive_(start.role == Role::passive),
+      follows_lost_node_(start.reason == StartReason::takeover),
       calls_{CallMemory(limits.calls)},
       seen_(hash64(start.uid.str() + ' ' + start.generation.str())),
-      reminders_(*this, std::move(lose_reminder)) {}
+      reminders_(*this, std::move(lose_reminder)) {
+  if (start.spec->spec.kind->entity)
+    transactions_ = std::make_unique<DurableTransactions>(*this, start.lease);
+}
 
 DurableLife::~DurableLife() { resume(); }
 
-void DurableLife::ask(store::Request request, void (DurableLife::*then)(const store::Answer&)) {
-  store_->ask(std::move(request), [this, then, tasks = tasks_](store::Answer answer) {
-    tasks->post([this, then, answer = std::move(answer)] { (this->*then)(answer); });
-  });
+DurableTransactions& DurableLife::transactions() {
+  if (!transactions_) transactions_ = std::make_unique<DurableTransactions>(*this, 0);
+  return *transactions_;
 }
 
+/// The first answer may give the worker a turn on another thread, so nothing is changed after it is asked
+/// for.
 void DurableLife::claim() {
-  if (passive_) return ask(store::Read{claim_.id, 1}, &DurableLife::on_read);
-  ask(claim_, &DurableLife::on_claimed);
-}
-
-void DurableLife::on_read(const store::Answer& answer) {
-  for (const auto& row : answer.rows)
-    if (row.uid == claim_.uid && row.record) follow(row.revision, *row.record);
+  if (passive_)
+    return ask(store::Read{claim_.id, 1}, [this](const store::Answer& answer) {
+      for (const auto& row : answer.rows)
+        if (row.uid == claim_.uid && row.record) follow(row.revision, *row.record);
+    });
+  const auto then = [this](const store::Answer& answer) { on_claimed(answer); };
+  if (!is_entity()) return ask(claim_, then);
+  auto& inbox = transactions_->inbox;
+  inbox.ring();
+  inbox.begin_read();
+  ask(store::Activate{transactions_->writer()}, then);
+  inbox.read_page();
 }
 
 void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
@@ -97,22 +103,23 @@ void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
 }
 
 void DurableLife::on_claimed(const store::Answer& answer) {
-  if (answer.outcome != store::Outcome::done) {
-    refusal_ = std::make_unique<const store::Answer>(answer);
-    return;
-  }
+  if (answer.outcome != store::Outcome::done) return refuse(answer);
   saves_.revision = saves_.done = answer.revision;
   saves_.bookmark = answer.bookmark;
+  if (is_entity() && answer.more) transactions_->inbox.suspect_first();
+  if (is_entity() && !answer.record) calls_.memory.load({.forgotten = answer.number});
   if (!answer.record || mutated(Mutation::forgets_records)) return;
   auto record = decode_record(*answer.record);
   left_.readable = record.has_value();
   if (!record) return;
-  left_.recovered = saves_.stored = true;
-  ended_child_ = record->ended;
+  saves_.stored = true;
+  ended_child_ = record->ended && !is_entity();
+  left_.recovered = !record->ended || !is_entity();
+  if (record->last_table) transactions().load(*record->last_table);
   calls_.memory.load(*record);
   seen_.load(*record);
   reminders_.book().load(std::move(record->reminders));
-  left_.state = std::make_shared<const Bytes>(std::move(record->state));
+  if (left_.recovered) left_.state = std::make_shared<const Bytes>(std::move(record->state));
 }
 
 std::shared_ptr<const Bytes> DurableLife::take_state() {
@@ -125,8 +132,10 @@ std::shared_ptr<const Bytes> DurableLife::take_state() {
 void DurableLife::hold_action(Out out) {
   if (passive_) return;
   if (starting_) change();
-  if ((due() <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe))
-    return release(out);
+  if ((due() <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe)) {
+    const Turn released(nullptr);
+    return out();
+  }
   outbox_.push_back({due(), Action{std::move(out), present_trace()}});
 }
 
@@ -140,6 +149,7 @@ void DurableLife::hold_answer(std::shared_ptr<OpenReply> to, Result<Bytes>&& ans
 bool DurableLife::rest() {
   const auto is_answer = [](const Held& held) { return std::holds_alternative<Answer>(held.what); };
   if (!saves_.under_way || saves_.changed || closed_ || report_save_ || full()) return false;
+  if (transactions_ && !transactions_->inbox.is_idle()) return false;
   return std::ranges::all_of(outbox_, is_answer) && tasks_->rest();
 }
 
@@ -149,7 +159,8 @@ void DurableLife::run(const std::function<void()>& code, const State& state) {
   starting_ = true;
   code();
   starting_ = false;
-  if (!saves_.stored || state() != before) change();
+  const bool must_save = (!saves_.stored && !is_entity()) || state() != before;
+  if ((transactions_ && transactions_->tables.take_change()) || must_save) change();
 }
 
 /// A read changes nothing. Any other message is deduplicated, and marks the state as changed.
@@ -220,15 +231,15 @@ void DurableLife::keep(protocol::PostedMessage&& message, std::shared_ptr<OpenRe
 }
 
 std::string DurableLife::call_id() const {
-  return calls_.present
-             ? std::to_string(calls_.present->caller) + "-" + std::to_string(calls_.present->number)
-             : std::string();
+  if (calls_.present) return protocol::call_id_of(*calls_.present);
+  return transactions_ ? transactions_->inbox.tag() : std::string();
 }
 
 // -- saves
 
 std::optional<SteadyTime> DurableLife::next_save() const {
   if (!saves_.changed || saves_.under_way || refusal_) return std::nullopt;
+  if (transactions_ && transactions_->inbox.is_open()) return std::nullopt;
   return saves_.rests_until;
 }
 
@@ -240,10 +251,10 @@ Bytes DurableLife::to_save(const State& state) {
   };
   try {
     auto present = state();
-    if (present.size() <= max_state_) return present;
+    if (present.size() <= limits_.max_state) return present;
     code = ErrorCode::invalid;
     throw std::runtime_error("its state would have " + std::to_string(present.size()) +
-                             " bytes, and max_state is " + std::to_string(max_state_));
+                             " bytes, and max_state is " + std::to_string(limits_.max_state));
   } catch (const std::exception& e) {
     note(e.what());
     throw;
@@ -253,41 +264,60 @@ Bytes DurableLife::to_save(const State& state) {
   }
 }
 
+store::Request DurableLife::save_request(std::uint64_t revision, store::Changes changes,
+                                         bool is_transaction) const {
+  if (!is_transaction)
+    return store::Save{claim_.uid, claim_.generation, revision, std::move(changes.record), saves_.bookmark};
+  return store::Commit{transactions_->writer(), revision,
+                       std::make_shared<const store::Changes>(std::move(changes))};
+}
+
 void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
-  if (!saves_.changed || saves_.under_way || refusal_ || (now < saves_.rests_until && !closed_)) return;
+  if (!next_save() || (now < saves_.rests_until && !closed_)) return;
   PH_CHECK(!passive_);
   calls_.memory.expire(hub_time);
-  auto bytes =
-      std::make_shared<const Bytes>(encode_record(to_save(state), calls_.memory, reminders_.book().all(),
-                                                  seen_.lives(), seen_.publishers(), ended_child_));
+  const bool clears = ended_child_ && is_entity();
+  if (clears) reminders_.book() = {};
+  if (is_entity() && transactions_->now > store::kRetention)
+    calls_.memory.forget_callers_before(transactions_->now - store::kRetention);
+  if (transactions_) transactions_->begin_save();
+  const auto present = clears ? Bytes() : to_save(state);
+  const auto last_table = transactions_ ? transactions_->end_save(clears) : std::nullopt;
+  auto changes = last_table ? transactions_->take_changes() : store::Changes();
+  changes.record = std::make_shared<const Bytes>(encode_record(present, calls_.memory,
+                                                               reminders_.book().all(), seen_.lives(),
+                                                               seen_.publishers(), ended_child_, last_table));
+  if (is_entity()) changes.next_reminder = reminders_.book().earliest();
+  if ((changes.empty = clears)) changes.newest_call = calls_.memory.newest();
   saves_.changed = false;
   saves_.under_way = saves_.stored = true;
   ++saves_.revision;
-  if (bytes->size() > kSmall)
-    saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * bytes->size());
-  saves_.last = report_save_ ? bytes : nullptr;
+  if (const auto size = changes.record->size(); size > kSmall)
+    saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * size);
+  saves_.last = report_save_ ? changes.record : nullptr;
   reminders_.on_save();
-  store_->ask(store::Save{claim_.uid, claim_.generation, saves_.revision, std::move(bytes), saves_.bookmark},
+  store_->ask(save_request(saves_.revision, std::move(changes), last_table.has_value()),
               [this, tasks = tasks_](store::Answer answer) {
                 if (answer.outcome == store::Outcome::done) return tasks->run_or_post([this] { on_saved(); });
                 tasks->post([this, answer = std::move(answer)] { on_refused(answer); });
               });
 }
 
+/// A server that lagged may lack the row. A claim makes it again, unless it finds a tombstone. Then the
+/// record is saved again, but not a transaction: it would restore one half of a transfer.
 void DurableLife::on_refused(const store::Answer& answer) {
   if (mutated(Mutation::ignores_the_referee)) return on_saved();
-  // A server that lagged may lack the row. A claim makes it again, unless it finds the mark of an erasure.
-  if (answer.outcome == store::Outcome::erased) return ask(claim_, &DurableLife::on_claimed_again);
-  saves_.under_way = false;
-  refusal_ = std::make_unique<const store::Answer>(answer);
-}
-
-void DurableLife::on_claimed_again(const store::Answer& answer) {
-  saves_.under_way = false;
-  saves_.bookmark = answer.bookmark;
-  write_crash();
-  if (answer.outcome == store::Outcome::done) return change();
-  refusal_ = std::make_unique<const store::Answer>(answer);
+  if (answer.outcome != store::Outcome::erased) {
+    saves_.under_way = false;
+    return refuse(answer);
+  }
+  ask(claim_, [this](const store::Answer& claimed) {
+    saves_.under_way = false;
+    saves_.bookmark = claimed.bookmark;
+    if (crash_) crash_->write();
+    if (claimed.outcome != store::Outcome::done) return refuse(claimed);
+    transactions_ && transactions_->is_used() ? refuse({.outcome = store::Outcome::conflict}) : change();
+  });
 }
 
 void DurableLife::on_saved() {
@@ -302,10 +332,10 @@ void DurableLife::on_saved() {
   const auto safe = std::partition_point(outbox_.begin(), outbox_.end(), is_safe) - outbox_.begin();
   for (std::ptrdiff_t i = 0; i < safe; ++i) {
     auto held = std::move(outbox_[static_cast<std::size_t>(i)]);  // more may come in behind meanwhile
-    release(held);
+    held.release();
   }
   outbox_.erase(outbox_.begin(), outbox_.begin() + safe);
-  write_crash();
+  if (crash_) crash_->write();
 }
 
 void DurableLife::end_child() {
@@ -314,6 +344,7 @@ void DurableLife::end_child() {
 }
 
 bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
+  if (is_entity()) return false;  // its memory of calls outlives a stop
   if (refusal_) return refusal_->outcome == store::Outcome::erased;
   if (exit == protocol::WorkerExit::stopped) return reason == StopReason::user;
   return exit == protocol::WorkerExit::stop_self || (exit == protocol::WorkerExit::finished && ended_child_);

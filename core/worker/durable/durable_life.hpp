@@ -27,6 +27,7 @@
 #include "core/store/store.hpp"
 #include "core/worker/durable/call_memory.hpp"
 #include "core/worker/durable/durable_reminders.hpp"
+#include "core/worker/durable/durable_transactions.hpp"
 #include "core/worker/durable/open_reply.hpp"
 #include "core/worker/durable/record.hpp"
 #include "core/worker/durable/reminder_book.hpp"
@@ -78,9 +79,11 @@ class DurableLife {
   struct Limits {
     std::uint64_t max_state = 0;  ///< bytes
     CallMemory::Limits calls{};
+    Inbox::Rules inbox{};
   };
 
-  /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone.
+  /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone. `limits` outlives
+  /// this.
   DurableLife(const protocol::effect::StartWorker& start, std::shared_ptr<store::Store> store,
               std::function<void()> wake, const Limits& limits, DurableReminders::Lose lose_reminder);
   DurableLife(const DurableLife&) = delete;
@@ -158,6 +161,15 @@ class DurableLife {
     hold_action([send = std::move(send), ... kept = Owned<std::decay_t<Args>>(
                                              std::forward<Args>(args))]() mutable { send(kept.take()...); });
   }
+  /// The same for what expects an answer. The handler of a sent message cannot wait for a save, which comes
+  /// only after its end: its requests leave at once, and at least once.
+  template <class Send, class... Args>
+  void hold_request(Send send, Args&&... args) {
+    if (!transactions_ || !transactions_->inbox.in_handler())
+      return hold(std::move(send), std::forward<Args>(args)...);
+    const Turn released(nullptr);
+    send(std::forward<Args>(args)...);
+  }
   /// A message leaves the mailbox, and its handler `reads` or changes something. False: it is not handled …
   bool admit(protocol::PostedMessage& message, bool reads);
   /// … and its caller gets this error.
@@ -170,7 +182,7 @@ class DurableLife {
   /// nobody waits for.
   void keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply);
   /// The handler of a message has thrown.
-  void note_thrown() { crash().in_message = true; }
+  void note_thrown();
   /// The same of a call. True: this activation keeps the call, and answers the caller when the store
   /// remembers the failure; otherwise a delayed copy of the call could succeed later.
   bool keep_failed(protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply, Error error);
@@ -180,6 +192,9 @@ class DurableLife {
   std::string call_id() const;
 
   DurableReminders& reminders() { return reminders_; }
+  DurableTransactions& transactions();
+  /// Null: it has had no use for them.
+  DurableTransactions* existing_transactions() const { return transactions_.get(); }
 
   /// The end of a turn: saves what has changed, unless a save is under way, or the last one was so large that
   /// its worker would do little else.
@@ -188,12 +203,15 @@ class DurableLife {
   void hurry() { saves_.rests_until = {}; }
   /// When that is over; nothing: nothing waits for it.
   std::optional<SteadyTime> next_save() const;
-  /// All is saved and action.
-  bool safe() const { return !saves_.changed && !saves_.under_way && outbox_.empty(); }
+  /// All is saved and sent.
+  bool safe() const { return is_saved() && outbox_.empty(); }
   /// Too much waits for the store: the worker takes no messages until that has answered.
-  /// Nor does it before its first save has begun, because a failure is remembered in the last record.
+  /// Nor does a child before its first save has begun, because a failure is remembered in the last record.
   bool full() const {
-    return outbox_.size() >= kMostHeld || kept_.size() >= kMostHeld || (!saves_.stored && !passive_);
+    if (transactions_ && (transactions_->inbox.is_open() || transactions_->holds_back()))
+      return !transactions_->inbox.is_open();
+    return outbox_.size() >= kMostHeld || kept_.size() >= kMostHeld ||
+           (!saves_.stored && !passive_ && !is_entity());
   }
   /// Something came for it that needs a turn. Any thread.
   bool has_tasks() const { return tasks_->any(); }
@@ -220,8 +238,9 @@ class DurableLife {
   /// It has to end, but waits for the store: for that record, or because it has sent something that the save
   /// under way makes safe, and that no other activation would send again.
   bool awaits_store() const;
-  /// It has crashed in the retry of a reminder, which has a limit of its own.
-  bool crashed_in_retry() const { return crash_ && crash_->in_retry; }
+  /// Says whether it has crashed in a sent message or the retry of a reminder, which have limits of their
+  /// own.
+  void describe_crash(protocol::event::WorkerDown& down) const;
   /// No activation follows one that ends so. A call that it has begun must not be repeated: the next child of
   /// its id would handle it again.
   bool is_last(protocol::WorkerExit exit, StopReason reason) const;
@@ -229,7 +248,10 @@ class DurableLife {
   std::vector<protocol::PostedMessage> undo();
 
  private:
+  friend class DurableTransactions;
+  friend class Inbox;
   class HeldReply;
+  class Crash;
   static constexpr std::size_t kMostHeld = 10'000;
   /// Between two saves, for each byte: ten times what it takes to write it down.
   static constexpr std::chrono::nanoseconds kRestOfAByte{50};
@@ -246,6 +268,8 @@ class DurableLife {
   struct Held {
     std::uint64_t revision = 0;
     std::variant<Action, Answer> what;
+
+    void release();
   };
   struct Kept {
     std::uint64_t revision = 0;
@@ -278,40 +302,26 @@ class DurableLife {
     protocol::CallNumberPtr present{};  ///< in its handler
     std::uint32_t unanswered = 0;
   };
-  struct FailedCall {
-    Kept call{};
-    Error error;
-  };
-  struct Crash {
-    enum class Stage : std::uint8_t { unseen, awaits_save, writing, written, not_written };
-    Stage stage = Stage::unseen;
-    std::vector<FailedCall> calls{};
-    std::vector<ReminderBook::Key> reminders{};
-    std::vector<Reminder> given_up{};
-    std::uint64_t when = 0;
-    std::string why{};
-    bool in_message = false;  ///< so no suspended reminder is to blame
-    bool in_retry = false;
-  };
-  static void release(const Out& out);
-  static void release(Held& held);
   void hold_action(Out out);
   void hold_answer(std::shared_ptr<OpenReply> to, Result<Bytes>&& answer);
   /// The save that makes safe what is done now.
   std::uint64_t due() const { return saves_.revision + (saves_.changed ? 1 : 0); }
+  bool is_saved() const { return !saves_.changed && !saves_.under_way; }
+  bool is_entity() const { return transactions_ && transactions_->is_entity(); }
   Crash& crash();
-  void write_crash();
-  void on_read_for_crash(const store::Answer& answer);
-  void amend(const Bytes& last);
-  void on_amended(const store::Answer& answer);
+  store::Request save_request(std::uint64_t revision, store::Changes changes, bool is_transaction) const;
+  void refuse(const store::Answer& answer) { refusal_ = std::make_unique<const store::Answer>(answer); }
   Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);
-  void on_read(const store::Answer& answer);
   void on_saved();
   void on_refused(const store::Answer& answer);
-  void on_claimed_again(const store::Answer& answer);
   /// `then` runs on a turn.
-  void ask(store::Request request, void (DurableLife::*then)(const store::Answer&));
+  template <class Request, class Then>
+  void ask(Request&& request, Then then) {
+    store_->ask(std::forward<Request>(request), [then, tasks = tasks_](store::Answer answer) {
+      tasks->post([then, answer = std::move(answer)] { then(answer); });
+    });
+  }
   void answer(const protocol::CallNumberPtr& number, const std::shared_ptr<OpenReply>& reply,
               Result<Bytes>&& answer);
 
@@ -320,12 +330,13 @@ class DurableLife {
   const std::uint64_t name_;  ///< of this activation, in this program
   const store::Claim claim_;
   const std::shared_ptr<store::Store> store_;
-  const std::uint64_t max_state_;
+  const Limits& limits_;
   const std::shared_ptr<TurnTasks> tasks_;
   std::function<void(store::Save)> report_save_{};
   const bool passive_;
   std::atomic<bool> given_up_{false};
 
+  const bool follows_lost_node_;
   bool closed_ = false;
   bool ended_child_ = false;
   bool starting_ = false;  ///< its code runs without a message
@@ -337,7 +348,8 @@ class DurableLife {
   Calls calls_{};
   SeenMessages seen_;
   DurableReminders reminders_;
-  std::unique_ptr<Crash> crash_{};
+  std::unique_ptr<Crash> crash_;
+  std::unique_ptr<DurableTransactions> transactions_{};
 };
 
 }  // namespace processhub::runtime

@@ -3,14 +3,16 @@
 
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/worker/durable/durable_life.hpp"
+#include "core/worker/durable/durable_crash.hpp"
 
 namespace processhub::runtime {
 
 DurableLife::Crash& DurableLife::crash() {
-  if (!crash_) crash_ = std::make_unique<Crash>();
+  if (!crash_) crash_ = std::make_unique<Crash>(*this);
   return *crash_;
 }
+
+void DurableLife::note_thrown() { crash().in_message = true; }
 
 bool DurableLife::keep_failed(protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply,
                               Error error) {
@@ -22,76 +24,97 @@ bool DurableLife::keep_failed(protocol::PostedMessage& message, std::shared_ptr<
 }
 
 void DurableLife::on_crash(std::uint64_t now, const std::string& why) {
-  auto& crash = this->crash();
-  if (crash.stage != Crash::Stage::unseen) return;
-  crash.when = now;
-  crash.why = why;
-  crash.reminders = reminders_.to_blame(crash.in_message);
-  if (saves_.impossible) {  // they would make it impossible again
-    const auto& unsaved = reminders_.handled_since_save();
-    crash.reminders.insert(crash.reminders.end(), unsaved.begin(), unsaved.end());
-    std::erase_if(kept_, [&](Kept& kept) {
-      if (!kept.changed || kept.revision <= saves_.revision) return false;
-      if (kept.reply) crash.calls.push_back({std::move(kept), *saves_.impossible});
+  if (crash().stage == Crash::Stage::unseen) crash_->begin(now, why);
+}
+
+void DurableLife::Crash::begin(std::uint64_t now, const std::string& why) {
+  when_ = now;
+  why_ = why;
+  const auto& saves = life_.saves_;
+  if (auto* transactions = life_.existing_transactions()) {
+    transactions->now = now;
+    in_sent_message = transactions->inbox.on_crash(why, saves.impossible != nullptr);
+  }
+  reminders_ = life_.reminders_.to_blame(in_message || in_sent_message);
+  if (saves.impossible) {  // they would make it impossible again
+    const auto& unsaved = life_.reminders_.handled_since_save();
+    reminders_.insert(reminders_.end(), unsaved.begin(), unsaved.end());
+    std::erase_if(life_.kept_, [&](Kept& kept) {
+      if (!kept.changed || kept.revision <= saves.revision) return false;
+      if (kept.reply) calls.push_back({std::move(kept), *saves.impossible});
       return true;
     });
   }
-  const bool nothing = crash.calls.empty() && crash.reminders.empty();
-  crash.stage = nothing || !saves_.stored ? Crash::Stage::written : Crash::Stage::awaits_save;
-  write_crash();
+  const bool nothing = calls.empty() && reminders_.empty();
+  stage = nothing || (!saves.stored && !life_.is_entity()) ? Stage::written : Stage::awaits_save;
+  write();
 }
 
-void DurableLife::write_crash() {
-  if (!crash_ || crash_->stage != Crash::Stage::awaits_save || saves_.under_way) return;
-  const bool is_saved = !refusal_ && saves_.done == saves_.revision;
-  crash_->stage = is_saved ? Crash::Stage::writing : Crash::Stage::not_written;
-  if (is_saved) ask(store::Read{claim_.id, 1}, &DurableLife::on_read_for_crash);
+void DurableLife::Crash::write() {
+  if (stage != Stage::awaits_save || life_.saves_.under_way) return;
+  const bool is_saved = !life_.refusal_ && life_.saves_.done == life_.saves_.revision;
+  stage = is_saved ? Stage::writing : Stage::not_written;
+  if (!is_saved) return;
+  if (life_.is_entity())
+    return life_.ask(store::Activate{life_.transactions().writer()}, [this](const store::Answer& answer) {
+      if (answer.outcome != store::Outcome::done) return amend(std::nullopt);
+      amend(answer.record ? decode_record(*answer.record)
+                          : Record{.forgotten = answer.number, .ended = true, .last_table = 0});
+    });
+  life_.ask(store::Read{life_.claim_.id, 1}, [this](const store::Answer& answer) {
+    const auto* row = answer.rows.empty() ? nullptr : &answer.rows.front();
+    amend(row != nullptr && row->uid == life_.claim_.uid && row->record ? decode_record(*row->record)
+                                                                        : std::nullopt);
+  });
 }
 
-void DurableLife::on_read_for_crash(const store::Answer& answer) {
-  const auto* row = answer.rows.empty() ? nullptr : &answer.rows.front();
-  if (row != nullptr && row->uid == claim_.uid && row->record) return amend(*row->record);
-  crash_->stage = Crash::Stage::not_written;
-}
-
-/// The state in memory is spoiled, so the last record is saved again, with the failures.
-void DurableLife::amend(const Bytes& last) {
-  auto record = decode_record(last);
+void DurableLife::Crash::amend(std::optional<Record> record) {
   if (!record) {
-    crash_->stage = Crash::Stage::not_written;
+    stage = Stage::not_written;
     return;
   }
-  CallMemory calls;
-  calls.load(*record);
-  for (const auto& [call, error] : crash_->calls) {
-    calls.deduplicate(*call.message.number);
-    calls.answer(*call.message.number, error);
+  CallMemory memory;
+  memory.load(*record);
+  for (const auto& [call, error] : calls) {
+    memory.deduplicate(*call.message.number);
+    memory.answer(*call.message.number, error);
   }
-  ReminderBook reminders;
-  reminders.load(std::move(record->reminders));
-  for (const auto& key : crash_->reminders) {
-    auto failed = reminders.fail(key, crash_->when);
-    crash_->in_retry = crash_->in_retry || failed.was_retry;
-    if (failed.given_up) crash_->given_up.push_back(std::move(*failed.given_up));
+  ReminderBook book;
+  book.load(std::move(record->reminders));
+  for (const auto& key : reminders_) {
+    auto failed = book.fail(key, when_);
+    in_retry = in_retry || failed.was_retry;
+    if (failed.given_up) given_up_.push_back(std::move(*failed.given_up));
   }
-  saves_.last = std::make_shared<const Bytes>(
-      encode_record(record->state, calls, reminders.all(), record->lives, record->publishers, record->ended));
-  ask(store::Save{claim_.uid, claim_.generation, saves_.revision + 1, saves_.last, saves_.bookmark},
-      &DurableLife::on_amended);
+  life_.saves_.last =
+      std::make_shared<const Bytes>(encode_record(record->state, memory, book.all(), record->lives,
+                                                  record->publishers, record->ended, record->last_table));
+  life_.ask(life_.save_request(life_.saves_.revision + 1,
+                               {life_.saves_.last, book.earliest(), record->ended, memory.newest()},
+                               record->last_table || (life_.transactions_ && life_.transactions_->is_used())),
+            [this](const store::Answer& answer) { on_amended(answer); });
 }
 
-void DurableLife::on_amended(const store::Answer& answer) {
+void DurableLife::Crash::on_amended(const store::Answer& answer) {
   const bool done = answer.outcome == store::Outcome::done;
-  crash_->stage = done ? Crash::Stage::written : Crash::Stage::not_written;
+  stage = done ? Stage::written : Stage::not_written;
   if (!done) return;
-  if (report_save_) report_save_({claim_.uid, claim_.generation, saves_.revision + 1, saves_.last});
-  for (const auto& reminder : crash_->given_up)
-    reminders_.lose(reminder,
-                    "its handler has thrown " + std::to_string(reminder.failures) + " times: " + crash_->why);
+  const auto& claim = life_.claim_;
+  if (life_.report_save_)
+    life_.report_save_({claim.uid, claim.generation, life_.saves_.revision + 1, life_.saves_.last});
+  for (const auto& reminder : given_up_)
+    life_.reminders_.lose(reminder,
+                          "its handler has thrown " + std::to_string(reminder.failures) + " times: " + why_);
+}
+
+void DurableLife::describe_crash(protocol::event::WorkerDown& down) const {
+  down.in_retry = crash_ && crash_->in_retry;
+  down.undone = crash_ && crash_->in_sent_message;
 }
 
 bool DurableLife::awaits_store() const {
   if (given_up() || refusal_) return false;
+  if (transactions_ && transactions_->inbox.is_postponing()) return true;
   if (crash_ && (crash_->stage == Crash::Stage::awaits_save || crash_->stage == Crash::Stage::writing))
     return true;
   const auto is_owed = [this](const Held& held) {
@@ -102,7 +125,7 @@ bool DurableLife::awaits_store() const {
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {
   outbox_.clear();
-  for (auto& [call, error] : crash_ ? std::exchange(crash_->calls, {}) : std::vector<FailedCall>()) {
+  for (auto& [call, error] : crash_ ? std::exchange(crash_->calls, {}) : std::vector<Crash::FailedCall>()) {
     if (crash_->stage == Crash::Stage::written)
       call.reply->finish(std::move(error));
     else

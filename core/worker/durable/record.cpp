@@ -10,16 +10,20 @@ constexpr std::size_t kUnchecked = 5;  // the first records had no checksum behi
 constexpr std::size_t kChecked = kUnchecked + 1;
 constexpr std::size_t kWithPublishers = kChecked + 2;  // these have a checksum of their own
 constexpr std::size_t kWithEnd = kWithPublishers + 2;  // and so has that
+constexpr std::size_t kTransactional = kWithEnd + 2;
 
 /// `put_members` writes the first fields of Record. Neither store notices a byte that has changed on the
 /// disk.
 template <class Put>
 Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publishers, bool ended,
-                    Put put_members) {
+                    std::optional<std::uint32_t> last_table, Put put_members) {
   Bytes out;
   out.reserve(room);
   protocol::Writer w(out);
-  const auto fields = ended ? kWithEnd : publishers.empty() ? kChecked : kWithPublishers;
+  const auto fields = last_table           ? kTransactional
+                      : ended              ? kWithEnd
+                      : publishers.empty() ? kChecked
+                                           : kWithPublishers;
   w.array(fields);
   put_members(w);
   w.uint(hash64(out));
@@ -29,26 +33,30 @@ Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publish
   if (fields == kWithPublishers) return out;
   put(w, ended);
   w.uint(hash64(out));
+  if (!last_table) return out;
+  w.uint(*last_table);
+  w.uint(hash64(out));
   return out;
 }
 
 }  // namespace
 
 Bytes encode_record(const Record& record) {
-  return with_checksum(record.state.size(), record.publishers, record.ended, [&](protocol::Writer& w) {
-    put(w, record.state);
-    put(w, record.callers);
-    put(w, record.forgotten);
-    put(w, record.reminders);
-    put(w, record.lives);
-  });
+  return with_checksum(record.state.size(), record.publishers, record.ended, record.last_table,
+                       [&](protocol::Writer& w) {
+                         put(w, record.state);
+                         put(w, record.callers);
+                         put(w, record.forgotten);
+                         put(w, record.reminders);
+                         put(w, record.lives);
+                       });
 }
 
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
-                    bool ended) {
+                    bool ended, std::optional<std::uint32_t> last_table) {
   constexpr std::size_t kAllElse = 128;  // mostly
-  return with_checksum(state.size() + calls.encoded_size() + kAllElse, publishers, ended,
+  return with_checksum(state.size() + calls.encoded_size() + kAllElse, publishers, ended, last_table,
                        [&](protocol::Writer& w) {
                          put(w, state);
                          calls.put(w);
@@ -79,7 +87,12 @@ std::optional<Record> decode_record(std::string_view bytes) {
   const bool has_end = fields >= kWithEnd;
   if (has_end) get(r, record.ended);
   if (has_end && !is_whole()) return std::nullopt;
-  const auto known = has_end ? kWithEnd : has_publishers ? kWithPublishers : kChecked;
+  if (fields >= kTransactional) get(r, record.last_table.emplace());
+  if (record.last_table && !is_whole()) return std::nullopt;
+  const auto known = record.last_table ? kTransactional
+                     : has_end         ? kWithEnd
+                     : has_publishers  ? kWithPublishers
+                                       : kChecked;
   for (auto field = known; field < fields && !r.bad(); ++field) r.skip();
   if (r.bad() || !r.at_end()) return std::nullopt;
   return record;

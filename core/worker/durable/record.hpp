@@ -61,7 +61,10 @@ struct Record {
   std::vector<Reminder> reminders{};
   std::vector<KnownLife> lives{};            ///< the last ones, the latest behind
   std::vector<KnownPublisher> publishers{};  ///< likewise
-  bool ended = false;                        ///< by itself and for good: it only waits to be erased
+  bool ended = false;  ///< by itself and for good: it only waits to be erased; an entity has no state
+  /// Present once it has used messages or tables, and from then on every save is a transaction: the highest
+  /// number that a table of it has had.
+  std::optional<std::uint32_t> last_table{};
 };
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
@@ -71,7 +74,7 @@ Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
-                    bool ended);
+                    bool ended, std::optional<std::uint32_t> last_table = {});
 /// Nothing: these are no such bytes, or not those that were written.
 std::optional<Record> decode_record(std::string_view bytes);
 

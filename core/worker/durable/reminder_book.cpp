@@ -46,6 +46,11 @@ std::optional<std::uint64_t> ReminderBook::next() const {
   return first;
 }
 
+std::uint64_t ReminderBook::earliest() const {
+  const auto first = std::ranges::min_element(all_, {}, [](const auto& one) { return one.second.due; });
+  return first != all_.end() ? std::max<std::uint64_t>(first->second.due, 1) : 0;
+}
+
 std::vector<ReminderBook::Key> ReminderBook::due(std::uint64_t now) const {
   std::vector<Key> keys;
   for (const auto& [name, reminder] : all_)

@@ -30,6 +30,8 @@ class ReminderBook {
 
   /// By the wall clock, in µs. Running reminders do not count.
   std::optional<std::uint64_t> next() const;
+  /// The same with running ones, for the store; 0: there is none.
+  std::uint64_t earliest() const;
   /// The earliest first.
   std::vector<Key> due(std::uint64_t now) const;
   /// Null: it has been replaced or forgotten since due(). Valid until end().

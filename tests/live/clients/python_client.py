@@ -7,6 +7,7 @@ half of the calls are made: the test then kills the node that is being asked, in
 import json
 import os
 import sys
+import time
 import threading
 from pathlib import Path
 
@@ -129,6 +130,19 @@ def repeated_calls(client):
     check('no repetition without a number', lost_and_then(at_a_node_without_store) == 'node_down')
 
 
+def send(client, has_store):
+    if not has_store:
+        return check('send needs a store', code_of(lambda: client.send('inbox', 'add')) == 'refused')
+    client.send('inbox', 'add', {'by': 100}, after=3600)
+    client.send('inbox', 'add', {'by': 2})
+    client.start({'id': 'inbox', 'type': 'counter', 'durable': True})
+    deadline = time.monotonic() + 20
+    while client.request('messages')['messages']:
+        check('sent messages are handled', time.monotonic() < deadline)
+    check('but not the delayed one', client.call('inbox', 'get') == {'total': 2})
+    client.stop('inbox')
+
+
 def main():
     durable = sys.argv[1] == '--durable'
     children, calls, *endpoints = sys.argv[2 if durable else 1:]
@@ -138,6 +152,7 @@ def main():
         first_steps(client)
         start_in_parts(client)
         repeated_calls(client)
+        send(client, durable)
         client.start(*({'id': f'py-{i}', 'type': 'counter', 'durable': durable} for i in range(children)))
         failed, codes = 0, {}
         for n in range(calls):

@@ -14,6 +14,7 @@
 #include "tests/live/support/ledger_load.hpp"
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/store_histories.hpp"
+#include "tests/support/transaction_histories.hpp"
 
 namespace postgresql_test {
 
@@ -71,6 +72,11 @@ TEST_CASE("postgresql: whatever comes in whatever order, it answers as the rules
   CHECK(other.error().message.find("belong to the hub 'probe'") != std::string::npos);
 }
 
+TEST_CASE("postgresql: it keeps entities, entries and messages as the rules do" * doctest::skip(!is_here())) {
+  const Server server;
+  check_transaction_histories(*processhub::store::open_postgresql(server.where(), "probe").value(), 1'000);
+}
+
 TEST_CASE("postgresql: a check makes no tables, and refuses what a start refuses" *
           doctest::skip(!is_here())) {
   namespace store = processhub::store;
@@ -97,13 +103,13 @@ TEST_CASE("postgresql: a node that runs writes no more when a later version has 
   const Server server;
   const auto backend = store::open_postgresql(server.where(), "probe");
   REQUIRE(backend.ok());
-  server.sql("UPDATE processhub_about SET value = '2' WHERE name = 'format'");
+  server.sql("UPDATE processhub_about SET value = '3' WHERE name = 'format'");
   const std::vector<store::Request> look{store::Look{0, store::gen(1).node}};
   const std::vector<store::Request> claim{store::claim(1, "ada", store::gen(1))};
   for (const auto& batch : {look, claim}) {
     const auto refused = (*backend)->carry_out(batch);
     REQUIRE(!refused);
-    CHECK(refused.error().message.find("a later version (format 2)") != std::string::npos);
+    CHECK(refused.error().message.find("a later version (format 3)") != std::string::npos);
   }
   CHECK(server.sql("SELECT count(*) FROM processhub_children") == "0\n");
 }

@@ -12,6 +12,7 @@
 #include "core/store/sqlite/sqlite_store.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
+#include "tests/support/transaction_histories.hpp"
 
 namespace store_rules_test {
 
@@ -170,6 +171,11 @@ TEST_CASE("store: whatever comes in whatever order, sqlite answers as the rules 
   auto backend = open_sqlite(folder.file(), "hub");
   REQUIRE(backend.ok());
   check_histories(**backend, 200);
+}
+
+TEST_CASE("store: sqlite keeps entities, entries and messages as the rules do") {
+  const Folder folder;
+  check_transaction_histories(*open_sqlite(folder.file(), "hub").value(), 1'500);
 }
 
 TEST_CASE("store: what is no database, or cannot be written, says so") {

@@ -55,6 +55,7 @@ void add_children_cases(std::vector<Case>& cases);
 void add_change_cases(std::vector<Case>& cases);
 void add_curve_cases(std::vector<Case>& cases);
 void add_durable_cases(std::vector<Case>& cases);
+void add_entity_cases(std::vector<Case>& cases);
 void add_growth_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);
 void add_watch_cases(std::vector<Case>& cases);

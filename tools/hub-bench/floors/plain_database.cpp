@@ -1,7 +1,5 @@
 #include "tools/hub-bench/floors/plain_database.hpp"
 
-#include <libpq-fe.h>
-#include <sqlite3.h>
 #include <unistd.h>
 
 #include <condition_variable>
@@ -14,15 +12,12 @@
 #include <utility>
 #include <vector>
 
+#include "tools/hub-bench/floors/sql_connections.hpp"
 #include "tools/hub-bench/measure/board.hpp"
 #include "tools/hub-bench/measure/pipeline.hpp"
 
 namespace processhub::hub_bench {
 namespace {
-
-double rate_since(std::uint64_t count, std::int64_t since) {
-  return static_cast<double>(count) * 1e9 / static_cast<double>(now_ns() - since);
-}
 
 /// Both databases spare themselves bytes that stay the same. A child's record changes in the middle, where it
 /// has the number of the call, and in the checksum at its end.
@@ -36,70 +31,43 @@ void change(std::string& record, std::uint64_t number) {
 class Sqlite final : public PlainDatabase {
  public:
   Sqlite(const std::string& folder, Walk walk)
-      : store_(open(folder + "/store.db")), db_(open(folder + "/plain.db")), walk_(walk) {
-    run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
-    run("CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, record BLOB)");
+      : store_(folder + "/store.db"), db_(folder + "/plain.db"), walk_(walk) {
+    db_.run("CREATE TABLE IF NOT EXISTS records (id INTEGER PRIMARY KEY, record BLOB)");
     const auto values = ", zeroblob(" + std::to_string(record_size()) + "))";
-    run("BEGIN; DELETE FROM records");
+    db_.run("BEGIN; DELETE FROM records");
     for (std::uint64_t row = 0; row < walk.rows; ++row)
-      run("INSERT INTO records VALUES (" + std::to_string(row) + values);
-    run("COMMIT");
+      db_.run("INSERT INTO records VALUES (" + std::to_string(row) + values);
+    db_.run("COMMIT");
   }
 
   std::size_t record_size() override {
-    const auto query = prepare(store_.get(), "SELECT avg(length(record)) FROM children WHERE erased = 0");
-    if (sqlite3_step(query.get()) != SQLITE_ROW) fail(store_.get());
+    const auto query = store_.prepare("SELECT avg(length(record)) FROM children WHERE erased = 0");
+    if (sqlite3_step(query.get()) != SQLITE_ROW) store_.fail();
     return static_cast<std::size_t>(sqlite3_column_int64(query.get(), 0));
   }
 
   double rate(std::uint64_t count, std::uint64_t batch, std::size_t record_size) override {
-    const auto save = prepare(db_.get(), "UPDATE records SET record = ? WHERE id = ?");
+    const auto save = db_.prepare("UPDATE records SET record = ? WHERE id = ?");
     std::string record(record_size, 'r');
     const auto since = now_ns();
     for (std::uint64_t done = 0; done < count; done += batch) {
-      run("BEGIN IMMEDIATE");
+      db_.run("BEGIN IMMEDIATE");
       for (std::uint64_t i = done; i < done + batch; ++i) {
         sqlite3_reset(save.get());
         change(record, ++written_);
         sqlite3_bind_blob64(save.get(), 1, record.data(), record.size(), SQLITE_STATIC);
         sqlite3_bind_int64(save.get(), 2, static_cast<std::int64_t>(walk_.next()));
-        if (sqlite3_step(save.get()) != SQLITE_DONE) fail(db_.get());
+        if (sqlite3_step(save.get()) != SQLITE_DONE) db_.fail();
       }
       sqlite3_reset(save.get());
-      run("COMMIT");
+      db_.run("COMMIT");
     }
-    return rate_since(count, since);
+    return per_second(count, since);
   }
 
  private:
-  struct Close {
-    void operator()(sqlite3* db) const { sqlite3_close(db); }
-    void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
-  };
-  using Db = std::unique_ptr<sqlite3, Close>;
-  using Statement = std::unique_ptr<sqlite3_stmt, Close>;
-
-  [[noreturn]] static void fail(sqlite3* db) {
-    throw std::runtime_error(std::string("SQLite: ") + sqlite3_errmsg(db));
-  }
-  static Db open(const std::string& path) {
-    sqlite3* db = nullptr;
-    const int code = sqlite3_open(path.c_str(), &db);
-    Db owned(db);
-    if (code != SQLITE_OK) fail(db);
-    return owned;
-  }
-  static Statement prepare(sqlite3* db, const char* sql) {
-    sqlite3_stmt* statement = nullptr;
-    if (sqlite3_prepare_v2(db, sql, -1, &statement, nullptr) != SQLITE_OK) fail(db);
-    return Statement(statement);
-  }
-  void run(const std::string& sql) {
-    if (sqlite3_exec(db_.get(), sql.c_str(), nullptr, nullptr, nullptr) != SQLITE_OK) fail(db_.get());
-  }
-
-  const Db store_;
-  const Db db_;
+  const SqliteFile store_;
+  const SqliteFile db_;
   Walk walk_;
   std::uint64_t written_ = 0;
 };
@@ -121,45 +89,13 @@ class SqlitePlace final : public StorePlace {
   std::unique_ptr<PlainDatabase> plain(Walk walk) const override {
     return std::make_unique<Sqlite>(folder_, walk);
   }
+  std::unique_ptr<PlainBank> plain_bank() const override { return sqlite_bank(folder_); }
 
  private:
   std::string folder_{};
 };
 
 // -- PostgreSQL
-
-class Connection {
- public:
-  explicit Connection(const std::string& where) : db_(PQconnectdb(where.c_str())) {
-    if (PQstatus(db_.get()) != CONNECTION_OK) fail();
-  }
-  /// `values` are binary, as those of the store: hexadecimal text would slow down the floor alone.
-  std::string run(const char* sql, const std::vector<std::string>& values = {}) {
-    std::vector<const char*> bytes;
-    std::vector<int> sizes;
-    for (const auto& value : values) {
-      bytes.push_back(value.data());
-      sizes.push_back(static_cast<int>(value.size()));
-    }
-    const std::vector<int> binary(values.size(), 1);
-    const std::unique_ptr<PGresult, Free> result(PQexecParams(db_.get(), sql, static_cast<int>(bytes.size()),
-                                                              nullptr, bytes.data(), sizes.data(),
-                                                              binary.data(), 0));
-    const auto status = PQresultStatus(result.get());
-    if (status != PGRES_COMMAND_OK && status != PGRES_TUPLES_OK) fail();
-    return PQntuples(result.get()) == 0 ? std::string() : PQgetvalue(result.get(), 0, 0);
-  }
-
- private:
-  struct Free {
-    void operator()(PGconn* db) const { PQfinish(db); }
-    void operator()(PGresult* result) const { PQclear(result); }
-  };
-  [[noreturn]] void fail() const {
-    throw std::runtime_error(std::string("PostgreSQL: ") + PQerrorMessage(db_.get()));
-  }
-  const std::unique_ptr<PGconn, Free> db_;
-};
 
 /// Big-endian.
 void append(std::string& out, std::initializer_list<std::uint64_t> words) {
@@ -203,7 +139,7 @@ class Postgresql final : public PlainDatabase {
           "WHERE r.id = new.id",
           arrays);
     }
-    return rate_since(count, since);
+    return per_second(count, since);
   }
 
  private:
@@ -232,6 +168,7 @@ class PostgresqlPlace final : public StorePlace {
   std::unique_ptr<PlainDatabase> plain(Walk walk) const override {
     return std::make_unique<Postgresql>(store(), walk);
   }
+  std::unique_ptr<PlainBank> plain_bank() const override { return postgresql_bank(store()); }
 
  private:
   const std::string database_;

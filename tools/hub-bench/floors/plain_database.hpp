@@ -7,6 +7,8 @@
 #include <memory>
 #include <string>
 
+#include "tools/hub-bench/floors/plain_bank.hpp"
+
 namespace processhub::hub_bench {
 
 /// Which rows are written: one in `step`, round and round. The two numbers have no common divisor.
@@ -34,6 +36,7 @@ class StorePlace {
   /// As a config names it.
   virtual std::string store() const = 0;
   virtual std::unique_ptr<PlainDatabase> plain(Walk walk) const = 0;
+  virtual std::unique_ptr<PlainBank> plain_bank() const = 0;
 };
 
 /// A file on the disk of /var/tmp.

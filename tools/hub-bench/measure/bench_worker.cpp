@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <charconv>
 
+#include "tools/hub-bench/measure/bench_entities.hpp"
+
 namespace processhub::hub_bench {
 namespace {
 
@@ -47,7 +49,9 @@ void IdleWorker::gone() {
   number_ = kMaxChildren;
 }
 
-void BusyWorker::note(const Note&) { own_slot().handled.fetch_add(1, std::memory_order_relaxed); }
+void count_handled() { own_slot().handled.fetch_add(1, std::memory_order_relaxed); }
+
+void BusyWorker::note(const Note&) { count_handled(); }
 
 /// A slice per turn, so that the pool's other workers get theirs; then the rest as a message to itself.
 void BusyWorker::flood(const Flood& m) {
@@ -79,6 +83,7 @@ std::string busy_id(std::size_t number) { return "w-" + std::to_string(number); 
 WorkerTypes bench_types() {
   WorkerTypes types;
   types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book");
+  types.entity<Purse>("purse", {.durable = true}).entity<Shelf>("shelf", {.durable = true});
   return types;
 }
 

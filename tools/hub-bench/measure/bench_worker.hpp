@@ -54,6 +54,8 @@ struct Ball {
 
 /// The board of this process and the slot of its node; set once, before any hub starts.
 void use_board(Board& board, std::uint32_t slot);
+/// Counts a message on the board.
+void count_handled();
 
 /// A child that does nothing, as small as one can be. Its life is written on the board.
 class IdleWorker : public Worker {

@@ -20,8 +20,11 @@ std::string new_hub_id() {
 
 void pause_between_looks() { std::this_thread::sleep_for(std::chrono::milliseconds(5)); }
 
-Cluster::Cluster(std::uint32_t nodes, const std::vector<double>& weights, std::string store)
-    : board_(SharedBoard::create()), hub_id_(new_hub_id()), store_(std::move(store)) {
+Cluster::Cluster(std::uint32_t nodes, const std::vector<double>& weights, std::string store,
+                 std::string hub_id)
+    : board_(SharedBoard::create()),
+      hub_id_(hub_id.empty() ? new_hub_id() : std::move(hub_id)),
+      store_(std::move(store)) {
   for (std::uint32_t i = 0; i < nodes; ++i) {
     prepare_node();
     const auto answer = nodes_[i].ask(hub_command(i, i < weights.size() ? weights[i] : 1.0));

@@ -14,9 +14,10 @@ namespace processhub::hub_bench {
 
 class Cluster {
  public:
-  /// `weights`: of each node, 1 for those not named. `store`: for durable children; empty: none. Returns when
-  /// all nodes are up and see each other.
-  explicit Cluster(std::uint32_t nodes, const std::vector<double>& weights = {}, std::string store = {});
+  /// `weights`: of each node, 1 for those not named. `store`: for durable children; empty: none. `hub_id`:
+  /// empty for a new one. Returns when all nodes are up and see each other.
+  explicit Cluster(std::uint32_t nodes, const std::vector<double>& weights = {}, std::string store = {},
+                   std::string hub_id = {});
 
   static std::string name(std::uint32_t node) { return "n" + std::to_string(node); }
   NodeProcess& node(std::uint32_t index) { return nodes_.at(index); }

@@ -9,7 +9,9 @@
 #include <thread>
 #include <vector>
 
+#include "tools/hub-bench/floors/plain_bank.hpp"
 #include "tools/hub-bench/floors/plain_database.hpp"
+#include "tools/hub-bench/measure/bench_entities.hpp"
 #include "tools/hub-bench/measure/bench_worker.hpp"
 #include "tools/hub-bench/measure/pipeline.hpp"
 #include "tools/hub-bench/measure/report.hpp"
@@ -121,6 +123,40 @@ Json NodeProgram::book_calls(const Json& command) {
   if (command.at("reads"))
     return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), Look{}); })}};
   return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), write); })}};
+}
+
+/// {accounts, count}: until each credit is handled.
+Json NodeProgram::transfers(const Json& command) {
+  const std::uint64_t count = command.at("count");
+  Walk from{command.at("accounts")};
+  Walk to{from.rows, kScatter};
+  own_slot().handled = 0;
+  const auto since = now_ns();
+  pipeline(count, kEntityCalls,
+           [&] { return hub_->call<Echoed>(purse_id(from.next()), Transfer{purse_id(to.next())}); });
+  wait_handled(own_slot(), count);
+  return {{"rate", per_second(count, since)}};
+}
+
+/// {stored, from, count}: reads so many of the stored accounts, each another one.
+Json NodeProgram::activations(const Json& command) {
+  Walk walk{command.at("stored"), kScatter};
+  walk.at = command.at("from").get<std::uint64_t>() * kScatter % walk.rows;
+  const auto rate = pipeline(command.at("count"), kEntityCalls, [&] {
+    return hub_->call<Echoed>(purse_id(walk.next()), Look{}, std::chrono::minutes(1));
+  });
+  return {{"rate", rate}, {"answered", now_ns()}};
+}
+
+/// {entries, count}: fills a table if `count` is 0, else changes one entry in each of so many calls.
+Json NodeProgram::stock(const Json& command) {
+  Walk keys{command.at("entries"), kScatter};
+  const std::uint64_t count = command.at("count");
+  const auto id = "shelf/" + std::to_string(keys.rows);
+  return {{"rate", pipeline(std::max<std::uint64_t>(count, 1), 1, [&] {
+             return hub_->call<Echoed>(id, count == 0 ? Stock{0, keys.rows} : Stock{keys.next(), 1},
+                                       std::chrono::minutes(1));
+           })}};
 }
 
 void NodeProgram::wait_handled(const NodeSlot& slot, std::uint64_t goal) const {

@@ -62,6 +62,9 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"blocking_calls", &NodeProgram::blocking_calls},
       {"pipelined_calls", &NodeProgram::pipelined_calls},
       {"book_calls", &NodeProgram::book_calls},
+      {"transfers", &NodeProgram::transfers},
+      {"activations", &NodeProgram::activations},
+      {"stock", &NodeProgram::stock},
       {"casts", &NodeProgram::casts},
       {"worker_casts", &NodeProgram::worker_casts},
       {"ping_pong", &NodeProgram::ping_pong},
@@ -96,6 +99,7 @@ Json NodeProgram::hub(const Json& command) {
   config.store = command.at("store");
   config.drain_timeout = kRequestLimit;
   config.log_level = "error";
+  config.activation_rate = config.max_active_entities;
   const auto since = now_ns();
   hub_.emplace(checked(Hub::start(config, bench_types()), "Hub::start"));
   if (command.contains("watch")) watch(command.at("watch"));

@@ -40,6 +40,9 @@ class NodeProgram {
   Json blocking_calls(const Json& command);
   Json pipelined_calls(const Json& command);
   Json book_calls(const Json& command);
+  Json transfers(const Json& command);
+  Json activations(const Json& command);
+  Json stock(const Json& command);
   Json casts(const Json& command);
   Json worker_casts(const Json& command);
   Json ping_pong(const Json& command);

@@ -9,10 +9,11 @@
 
 namespace processhub::sim {
 
-Life::Life(const Plan& plan, const SwarmOptions& options, const Trace::Sink& sink)
+Life::Life(const Plan& plan, const SwarmOptions& options, const Trace::Sink& sink,
+           std::shared_ptr<UserClasses> classes)
     : limit_(options.quiet_limit),
       steady_(options.quiet_steady),
-      cluster_(plan.cluster_options(options.make_core)),
+      cluster_(plan.cluster_options(options.make_core, std::move(classes))),
       trace_(sink ? std::make_optional<Trace>(cluster_, sink) : std::nullopt),
       safety_(cluster_),
       quiet_(cluster_, safety_),

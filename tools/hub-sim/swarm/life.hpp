@@ -14,7 +14,9 @@ namespace processhub::sim {
 
 class Life {
  public:
-  Life(const Plan& plan, const SwarmOptions& options, const Trace::Sink& sink);
+  /// `classes`: null for those of the simulator.
+  Life(const Plan& plan, const SwarmOptions& options, const Trace::Sink& sink,
+       std::shared_ptr<UserClasses> classes = {});
 
   SimCluster& cluster() { return cluster_; }
   Time now() const { return cluster_.now(); }

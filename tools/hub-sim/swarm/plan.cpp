@@ -88,7 +88,7 @@ void read_line(Plan& plan, Words words) {
 
 }  // namespace
 
-ClusterOptions Plan::cluster_options(CoreFactory make_core) const {
+ClusterOptions Plan::cluster_options(CoreFactory make_core, std::shared_ptr<UserClasses> classes) const {
   ClusterOptions out;
   out.seed = seed;
   out.faults = faults;
@@ -96,6 +96,7 @@ ClusterOptions Plan::cluster_options(CoreFactory make_core) const {
   for (const auto& [name, value] : options) set_hub_option(out.config, name, value);
   out.store = !out.config.store.empty();
   out.make_core = std::move(make_core);
+  out.classes = std::move(classes);
   out.clock_spread = clocks;
   return out;
 }

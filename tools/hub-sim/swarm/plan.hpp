@@ -39,7 +39,7 @@ struct Plan {
   std::vector<Words> rest{};
 
   /// Throws std::invalid_argument for an option that does not exist.
-  ClusterOptions cluster_options(CoreFactory make_core) const;
+  ClusterOptions cluster_options(CoreFactory make_core, std::shared_ptr<UserClasses> classes = {}) const;
   std::string str() const;
   /// The error names the line.
   static Result<Plan> parse(const std::string& text);

@@ -84,4 +84,20 @@ Result<PartsAnswer> ChildPages::next() {
   return page;
 }
 
+Result<void> read_pages(Client& client, Question question, std::chrono::milliseconds timeout,
+                        const std::function<Result<Json>(const Json& page)>& take) {
+  for (std::size_t most = 1'000;;) {
+    question.args["most"] = most;
+    const auto page = ask(client, question, timeout);
+    if (!page && page.error().code == ErrorCode::overloaded && most > 1) {
+      most = std::max<std::size_t>(most / 8, 1);
+      continue;
+    }
+    const auto next = page ? take(*page) : page;
+    if (!next) return next.error();
+    if (next->is_null()) return {};
+    question.args.update(*next);
+  }
+}
+
 }  // namespace processhub::hubctl

@@ -54,4 +54,9 @@ class ChildPages {
   bool done_ = false;
 };
 
+/// Asks for one page of the store after the other, and for smaller ones if a page is too long for a message.
+/// `take` returns the arguments for the next page; null: there is none.
+Result<void> read_pages(Client& client, Question question, std::chrono::milliseconds timeout,
+                        const std::function<Result<Json>(const Json& page)>& take);
+
 }  // namespace processhub::hubctl

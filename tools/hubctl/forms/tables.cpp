@@ -77,10 +77,6 @@ std::string duration_text(std::uint64_t ms) {
   return std::to_string(seconds / 3600) + " h " + std::to_string(seconds / 60 % 60) + " min";
 }
 
-std::string short_time(std::uint64_t ms) {
-  return ms < 10'000 ? std::to_string(ms) + " ms" : duration_text(ms);
-}
-
 std::uint64_t number_field(const Json& object, const char* name) {
   if (!object.is_object()) return 0;
   const auto found = object.find(name);
@@ -119,6 +115,10 @@ std::size_t count_done(const Json& children) {
 
 std::string state_of(const Json& instance) {
   return instance.is_object() && instance.empty() ? "waiting" : field(instance, "state");
+}
+
+std::string short_time(std::uint64_t ms) {
+  return ms < 10'000 ? std::to_string(ms) + " ms" : duration_text(ms);
 }
 
 void TextTable::print(std::ostream& out) {

@@ -70,6 +70,8 @@ void print_failures(std::ostream& out, const Json& result);
 void print_value(std::ostream& out, const Json& value);
 void print_nothing(std::ostream& out, const Json& value);
 
+/// "250 ms", "3 h 12 min".
+std::string short_time(std::uint64_t ms);
 /// The state that `list` shows for an instance; "waiting" for a child that runs nowhere (an empty object).
 std::string state_of(const Json& instance);
 

@@ -276,18 +276,19 @@ Result<Parsed> parse_command_line(std::vector<std::string> arguments, const std:
   return Parsed{std::move(*command), {}};
 }
 
-Result<std::chrono::milliseconds> parse_duration(std::string_view text) {
-  constexpr std::uint64_t kLongest = 24ULL * 60 * 60 * 1000;
+Result<std::chrono::milliseconds> parse_duration(std::string_view text, std::chrono::milliseconds longest) {
   const auto digits = text.substr(0, text.find_first_not_of("0123456789"));
   const auto unit = text.substr(digits.size());
   std::uint64_t factor = 0;
   if (unit == "ms") factor = 1;
   if (unit.empty() || unit == "s") factor = 1000;
   if (unit == "m" || unit == "min") factor = 60'000;
+  if (unit == "h") factor = 3'600'000;
+  if (unit == "d") factor = 86'400'000;
   if (digits.empty() || factor == 0) {
     return {ErrorCode::invalid, "'" + std::string(text) + "' is no time like 250ms, 5s or 2m"};
   }
-  auto number = parse_number(digits, "the time", kLongest / factor);
+  auto number = parse_number(digits, "the time", static_cast<std::uint64_t>(longest.count()) / factor);
   if (!number) return number.error();
   return std::chrono::milliseconds(*number * factor);
 }

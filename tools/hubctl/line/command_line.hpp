@@ -77,8 +77,9 @@ struct Parsed {
 Result<Parsed> parse_command_line(std::vector<std::string> arguments, const std::vector<VerbRule>& verbs,
                                   const ProgramText& program = {});
 
-/// "250ms", "5s", "2m", or a plain number of seconds, as with other tools.
-Result<std::chrono::milliseconds> parse_duration(std::string_view text);
+/// "250ms", "5s", "2m", "1h", "7d", or a plain number of seconds, as with other tools.
+Result<std::chrono::milliseconds> parse_duration(std::string_view text,
+                                                 std::chrono::milliseconds longest = std::chrono::hours(24));
 
 /// A whole number from 0 to `max`; `what` names it in the error.
 Result<std::uint64_t> parse_number(std::string_view text, std::string_view what, std::uint64_t max);

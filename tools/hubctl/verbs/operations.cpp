@@ -207,6 +207,9 @@ class ChildRestart {
  private:
   Result<std::vector<std::string>> whose() const {
     auto child = ask_one(options_.endpoints, {"lookup", {{"id", id_}}}, options_.patience, options_.security);
+    // It may be a dormant entity in quarantine. The node knows.
+    if (!child && child.error().code == ErrorCode::no_such_child && id_.find('/') != std::string::npos)
+      return std::vector<std::string>{};
     if (!child) return child.error();
     std::vector<std::string> passive;
     std::vector<std::string> active;
@@ -235,6 +238,17 @@ class ChildRestart {
 };
 
 }  // namespace
+
+Result<void> await(const std::function<Result<bool>()>& holds, std::chrono::milliseconds timeout,
+                   const std::string& late) {
+  for (const auto until = std::chrono::steady_clock::now() + timeout;;
+       std::this_thread::sleep_for(kLookAgain)) {
+    const auto now = holds();
+    if (!now) return now.error();
+    if (*now) return {};
+    if (std::chrono::steady_clock::now() >= until) return {ErrorCode::timeout, late};
+  }
+}
 
 Result<Json> run_restart(const Command& command, const LookOptions& options, const Progress& progress) {
   Json out{{"children", Json::array()}};

@@ -18,6 +18,10 @@ using Progress = std::function<void(double done, const std::string& text)>;
 /// Between two looks at the cluster, while one of these waits for it.
 inline constexpr std::chrono::milliseconds kLookAgain{200};
 
+/// Asks again and again. `late`: the text of the timeout.
+Result<void> await(const std::function<Result<bool>()>& holds, std::chrono::milliseconds timeout,
+                   const std::string& late);
+
 /// NODE gives its children away; done when it has none. Its answer: {"node","children"} (0).
 Result<Json> run_drain(const Command& command, const LookOptions& options, const Progress& progress);
 Result<Json> run_undrain(const Command& command, const LookOptions& options, const Progress& progress);
@@ -54,9 +58,10 @@ struct FileChanges {
 };
 /// What the nodes told of `file_changes`, by the answers to `inspect` at this place.
 FileChanges file_changes(const ClusterLook& look, std::size_t inspect);
-/// Prints the records of all durable children, as the admin verb `records` gives them, page by page.
+/// Prints all that the store has, page by page.
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress);
-/// Puts such records into the store of the asked node: {"children":[{"id","code"?,"error"?}]}.
+/// Puts such records into the store of the asked node: {"children":[{"id","code"?,"error"?}]}. A file
+/// with more than children adds "entities", "entries" and "messages": how many.
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress);
 /// Durable children begin anew from their args. As the admin verb `start`.
 Result<Json> run_reset(const Command& command, const LookOptions& options, const Progress& progress);

@@ -15,16 +15,22 @@ void print_imported(std::ostream& out, const Json& answer, const Command&) {
   for (const auto& child : children)
     if (child.contains("code"))
       out << child["id"].get<std::string>() << ": " << child["error"].get<std::string>() << '\n';
-  out << children.size() - static_cast<std::size_t>(failed) << " imported\n";
+  out << children.size() - static_cast<std::size_t>(failed);
+  if (answer.contains("entities"))
+    out << " children, " << answer["entities"] << " entities, " << answer["entries"] << " table entries and "
+        << answer["messages"] << " messages";
+  out << " imported\n";
 }
 
-void print_reset(std::ostream& out, const Json& answer, const Command&) { print_ensured(out, answer); }
+void print_reset(std::ostream& out, const Json& answer, const Command&) {
+  if (answer.contains("status")) print_ensured(out, answer);
+}
 
 }  // namespace
 
 std::vector<Verb> record_verbs() {
   return {
-      {{"export", "", "prints all durable children as JSON lines", 0, 0, {}, {"export > shop.jsonl"}},
+      {{"export", "", "prints all that the store has as JSON lines", 0, 0, {}, {"export > shop.jsonl"}},
        nullptr,
        nullptr,
        nullptr,
@@ -42,7 +48,7 @@ std::vector<Verb> record_verbs() {
        run_import},
       {{"reset",
         "ID...",
-        "erases the state of durable children",
+        "erases the state of durable children or entities",
         1,
         kAnyNumber,
         {{"yes", "", "do not ask for confirmation"}},

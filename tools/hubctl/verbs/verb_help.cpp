@@ -20,7 +20,7 @@ struct Help {
 constexpr std::string_view kInspect = "Inspect the cluster";
 constexpr std::string_view kChildren = "Manage children";
 constexpr std::string_view kMessages = "Send messages";
-constexpr std::string_view kDurable = "Back up and repair durable children";
+constexpr std::string_view kDurable = "Back up and repair the store";
 constexpr std::string_view kMaintain = "Maintain nodes";
 constexpr std::string_view kMembership = "Change the membership";
 constexpr std::string_view kAccess = "Set up access (no cluster needed)";
@@ -31,6 +31,9 @@ constexpr std::array kHelp{
     Help{kInspect, "lookup",
          "For a durable child it also shows the revision, age and size of the stored record."},
     Help{kInspect, "tag"},
+    Help{kInspect, "entities",
+         "Reads the store in pages, sorted by id, and activates no entity. --state needs the right operate. "
+         "Active entities, durable or not, are also in list."},
     Help{kInspect, "moves",
          "Counts the children that have arrived at each node, are moving to it, and wait for their "
          "turn, and lists up to 20 moving children. The counts reset when a node has had no child to "
@@ -45,7 +48,8 @@ constexpr std::array kHelp{
          "Like start, but a child that exists is no error, and a failed child is tried again unless it "
          "is quarantined."},
     Help{kChildren, "stop",
-         "Also stops their descendants and erases the stored state of durable children. Asks for "
+         "Also stops their descendants and erases the stored state of durable children. An entity is stopped "
+         "only by its id. Asks for "
          "confirmation with --prefix, --tag or --parent."},
     Help{kChildren, "restart",
          "A running or stuck worker is stopped, within shutdown_timeout, and recreated on its node. It "
@@ -63,14 +67,28 @@ constexpr std::array kHelp{
          "gave one."},
     Help{kMessages, "cast",
          "An unknown id is an error. What happens to the message after it was sent is not reported."},
+    Help{kMessages, "send",
+         "Returns when the store has the message. It waits there until a durable child or entity of that id "
+         "has handled it."},
+    Help{kMessages, "messages",
+         "retry puts a dead letter at the end of its receiver's inbox, and makes a waiting message due at "
+         "once. drop deletes either. A key that is limited to some ids must name the receiver with --to."},
     Help{kDurable, "export",
-         "Each line has the spec, state and reminders of one child. The output is complete only if the "
+         "Each line has one child, entity, table entry or sent message, all from one snapshot. The output is "
+         "complete only if the "
          "exit code is 0."},
     Help{kDurable, "import",
          "Checks all lines against the workers' classes first, and changes nothing if one is wrong. "
          "Ids that exist are skipped and named, and the exit code is then 1. Returns when every node "
-         "knows the children."},
-    Help{kDurable, "reset", "The children restart from their args. Returns when the new workers run."},
+         "knows the children. A file with entities, tables or messages is imported as a whole or not at all, "
+         "into a store that has none."},
+    Help{kDurable, "reset",
+         "The children restart from their args. Returns when the new workers run. An entity is cleared, even "
+         "if its class cannot read its state."},
+    Help{kDurable, "store",
+         "upgrade changes a store of format 1 to format 2, which entities, send and tables need. It cannot "
+         "be undone, and is refused while a node of an earlier version uses the store. Nodes purge the "
+         "tombstones of stopped children after an hour; purge does it now."},
     Help{kMaintain, "drain",
          "The node stays a member, is listed as leaving, and takes no children until undrain or its "
          "next start. Children that no other node can run stay. Refused if no other node can own "

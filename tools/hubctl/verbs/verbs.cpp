@@ -124,6 +124,14 @@ Result<Question> ask_call(const Command& c) {
   return ask_message(c);
 }
 
+Result<Question> ask_send(const Command& c) {
+  const auto after = parse_duration(c.get("after", "0"), std::chrono::hours(24 * 365 * 100));
+  if (!after) return {ErrorCode::invalid, "send: --after: " + after.error().message};
+  auto request = ask_message(c);
+  if (request) request->args["after_ms"] = after->count();
+  return request;
+}
+
 Result<Question> ask_migrate(const Command& c) {
   return Question{"migrate", {{"id", c.words[0]}, {"node", c.words[1]}, {"timeout_ms", c.timeout.count()}}};
 }
@@ -376,6 +384,18 @@ Verb call_verb() {
           show<print_value>};
 }
 
+Verb send_verb() {
+  return {{"send",
+           "ID MESSAGE [JSON]",
+           "stores a message that is handled exactly once",
+           2,
+           3,
+           {{"after", "TIME", "it is handled no earlier, such as 90s, 1h or 7d"}},
+           {R"(send counter/bob add '{"by": 2}' --after 1h)"}},
+          ask_send,
+          show<print_nothing>};
+}
+
 std::vector<Verb> child_verbs() {
   return {
       start_verb(),
@@ -398,6 +418,7 @@ std::vector<Verb> child_verbs() {
        stops_many},
       restart_verb(),
       call_verb(),
+      send_verb(),
       {{"cast",
         "ID MESSAGE [JSON]",
         "sends a message without waiting for an answer",
@@ -431,6 +452,7 @@ const std::vector<Verb>& verbs() {
     for (auto& row : lock_verbs()) rows.push_back(std::move(row));
     for (auto& row : child_verbs()) rows.push_back(std::move(row));
     for (auto& row : record_verbs()) rows.push_back(std::move(row));
+    for (auto& row : entity_verbs()) rows.push_back(std::move(row));
     for (auto& row : local_verbs()) rows.push_back(std::move(row));
     return rows;
   }();

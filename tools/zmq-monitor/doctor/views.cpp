@@ -83,6 +83,20 @@ Json top_row(const NodeLook& node, const NodeLook* before, double seconds) {
 
 }  // namespace
 
+Json entities_view(const ClusterLook& look) {
+  Json out{{"active", 0}, {"stored", 0}, {"messages", 0}, {"oldest_ms", 0}, {"dead_letters", 0}};
+  for (const auto& node : look.nodes) {
+    const auto own = node.answer(kInspect).value("entities", Json::object());
+    for (auto& [name, total] : out.items()) {
+      const auto before = total.get<std::uint64_t>();
+      const auto count = own.value(name, std::uint64_t{0});
+      total =
+          name == "active" ? before + count : std::max(before, count);  // each node counts the whole store
+    }
+  }
+  return std::ranges::all_of(out, [](const Json& total) { return total == 0; }) ? Json() : out;
+}
+
 const std::vector<Question>& look_questions() {
   static const std::vector<Question> kQuestions = {{"status"}, {"inspect"}, {"metrics"}};
   return kQuestions;

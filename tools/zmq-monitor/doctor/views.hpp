@@ -35,6 +35,8 @@ Json top_view(const ClusterLook& before, const ClusterLook& now, double seconds)
 /// Each node's view of each other one: {"names", "rows":[{"node","sees":{name: state}}],
 /// "differences":[text]}.
 Json membership_view(const ClusterLook& look);
+/// {"active","stored","messages","oldest_ms","dead_letters"} of the cluster; null if all are 0.
+Json entities_view(const ClusterLook& look);
 Json locks_view(const ClusterLook& look);
 /// Each link with "socket" and "subscription", what ZeroMQ tells of its two connections.
 Json links_view(const ClusterLook& look);

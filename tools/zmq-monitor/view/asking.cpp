@@ -88,7 +88,7 @@ Result<Examination> look_twice(const LookOptions& options) {
   return examination_of(std::move(*before), std::move(*now), seconds);
 }
 
-Result<std::vector<Finding>> find_out(const LookOptions& options) {
+Result<Diagnosis> find_out(const LookOptions& options) {
   constexpr int kStartTakes = 4;  // looks, with thousands of children
   auto of = look_twice(options);
   if (!of) return of.error();
@@ -106,7 +106,7 @@ Result<std::vector<Finding>> find_out(const LookOptions& options) {
     of = examination_of(std::move(of->now), std::move(*now), seconds.count());
     found = diagnose(*of);
   }
-  return found;
+  return Diagnosis{std::move(found), entities_view(of->now)};
 }
 
 Examination examination_of(ClusterLook before, ClusterLook now, double seconds) {

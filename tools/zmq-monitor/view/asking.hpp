@@ -37,7 +37,11 @@ Result<Examination> look_twice(const LookOptions& options);
 
 /// What the doctor tells of two looks. Children that start run nowhere for a moment, as lost ones do: where
 /// there are any, it looks on for a few seconds.
-Result<std::vector<Finding>> find_out(const LookOptions& options);
+struct Diagnosis {
+  std::vector<Finding> findings{};
+  Json entities{};  ///< see entities_view()
+};
+Result<Diagnosis> find_out(const LookOptions& options);
 
 /// The same of two looks that there are; `now` has the journals behind the questions of every view.
 Examination examination_of(ClusterLook before, ClusterLook now, double seconds);

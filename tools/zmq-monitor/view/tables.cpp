@@ -295,6 +295,14 @@ void print_findings(std::ostream& out, const std::vector<Finding>& findings) {
   }
 }
 
+void print_entities(std::ostream& out, const Json& view) {
+  if (view.is_null()) return;
+  out << "entities: " << view["active"] << " active, " << view["stored"]
+      << " stored; sent messages: " << view["messages"] << " waiting";
+  if (view["messages"] != 0) out << " (the oldest for " << hubctl::short_time(view["oldest_ms"]) << ")";
+  out << ", " << view["dead_letters"] << " dead\n";
+}
+
 void print_nagios(std::ostream& out, const std::vector<Finding>& findings) {
   static constexpr std::array kWords = {"OK", "WARNING", "CRITICAL"};
   out << "PROCESSHUB " << kWords.at(static_cast<std::size_t>(worst(findings)));

@@ -18,6 +18,8 @@ void print_explanation(std::ostream& out, const Json& child);
 /// A line an event: "12:00:00.123 a moves: taken over from b/1: 1 child (x)".
 void print_events(std::ostream& out, const Json& events);
 void print_findings(std::ostream& out, const std::vector<Finding>& findings);
+/// Nothing if the view is null.
+void print_entities(std::ostream& out, const Json& view);
 /// One line, as Nagios wants it.
 void print_nagios(std::ostream& out, const std::vector<Finding>& findings);
 

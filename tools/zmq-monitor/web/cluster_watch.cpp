@@ -75,9 +75,13 @@ Json live_view(const Examination& of) {
   std::string hub;
   for (const auto& node : of.now.nodes)
     if (hub.empty()) hub = node.answer(kStatus).value("hub", "");
-  return {{"time_us", of.now_us},      {"hub", hub},
-          {"nodes", rows_of(of)},      {"links", links_of(of.now)},
-          {"moves", moves_of(of.now)}, {"findings", to_json(diagnose(of))}};
+  return {{"time_us", of.now_us},
+          {"hub", hub},
+          {"nodes", rows_of(of)},
+          {"links", links_of(of.now)},
+          {"moves", moves_of(of.now)},
+          {"findings", to_json(diagnose(of))},
+          {"entities", entities_view(of.now)}};
 }
 
 namespace {

@@ -58,10 +58,11 @@ std::vector<Role> OwnerOracle::roles(std::string_view id, const std::vector<Node
   return out;
 }
 
-std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& kind) const {
+std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& kind, bool has_table) const {
   std::vector<NodeId> out;
   const auto& role = kind.requires_role;
-  const auto replicas = kind.durable && !one_active() ? 1 : strategies_.redundancy->replicas(view_);
+  const auto replicas =
+      kind.durable && (has_table || !one_active()) ? 1 : strategies_.redundancy->replicas(view_);
   const bool some = (replicas > 1 && zones_.matters()) || !role.empty();
   strategies_.distribution->owners(key, some ? view_.members.size() : replicas, out);
   if (!some) return out;
@@ -70,12 +71,12 @@ std::vector<NodeId> OwnerOracle::owners(const ChildKey& key, const ChildSpec& ki
   return out;
 }
 
-std::vector<NodeId> OwnerOracle::owners(const protocol::ChildRecord& record) const {
-  return owners(key_of(record), *record.spec->spec.kind);
+std::vector<NodeId> OwnerOracle::owners(const protocol::ChildRecord& record, bool has_table) const {
+  return owners(key_of(record), *record.spec->spec.kind, has_table);
 }
 
 std::vector<NodeId> OwnerOracle::owners(std::string_view id) const {
-  return owners(protocol::key_of(id, hash64(id), {}), ChildSpec{});
+  return owners(protocol::key_of(id, hash64(id), {}), ChildSpec{}, false);
 }
 
 bool OwnerOracle::has_role(NodeId node, const std::string& role) const {

@@ -42,10 +42,10 @@ class OwnerOracle {
   bool singleton() const { return strategies_.redundancy->singleton(); }
   /// Best first. Of a child that has only an id:
   std::vector<NodeId> owners(std::string_view id) const;
-  std::vector<NodeId> owners(const protocol::ChildRecord& record) const;
+  std::vector<NodeId> owners(const protocol::ChildRecord& record, bool has_table = false) const;
 
  private:
-  std::vector<NodeId> owners(const ChildKey& key, const ChildSpec& kind) const;
+  std::vector<NodeId> owners(const ChildKey& key, const ChildSpec& kind, bool has_table) const;
   bool has_role(NodeId node, const std::string& role) const;
   HubConfig config_;
   StrategyCatalog catalog_;

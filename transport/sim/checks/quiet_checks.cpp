@@ -323,6 +323,7 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
     return broken("I1", fmt::format("{} belongs to {}, which is gone", id, parent));
   std::vector<NodeId> running;
   for (const auto& [activation, up] : workers_of(id)) running.push_back(activation->node);
+  if (record.spec->spec.kind->entity) return check_activation(component, records, running);
   if (is_failed(record)) {
     if (!running.empty()) return broken("I1", fmt::format("{} is failed but runs on {}", id, names(running)));
     return {};
@@ -336,7 +337,7 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
   if (record.spec->spec.kind->durable && std::ranges::all_of(workers_of(id), follows) &&
       runs_in_another_part(record))
     return {};
-  auto owners = has_quorum_ ? oracle_.owners(record) : std::vector<NodeId>();
+  auto owners = has_quorum_ ? oracle_.owners(record, has_table(cluster_, record)) : std::vector<NodeId>();
   auto sorted = owners;
   std::sort(sorted.begin(), sorted.end());
   if (running != sorted) {
@@ -353,6 +354,17 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
   }
   if (auto behind = check_followers(id)) return behind;
   return check_listing(component, records, owners.size());
+}
+
+/// An activation never moves. If it is not durable, it stays listed while its node may come back.
+std::optional<Violation> QuietChecks::check_activation(const Component& component, const Records& records,
+                                                       const std::vector<NodeId>& running) {
+  const auto& spec = *records.front()->spec;
+  const auto is_host = [&](const SimNode* node) { return node->id() == spec.uid.origin; };
+  if (!spec.spec.kind->durable && std::ranges::none_of(component, is_host)) return {};
+  if (running == std::vector{spec.uid.origin}) return check_listing(component, records, 1);
+  return broken("I1", fmt::format("{} was activated on {} but runs on {}", spec.spec.id,
+                                  spec.uid.origin.str(), names(running)));
 }
 
 std::optional<Violation> QuietChecks::check_followers(const std::string& id) {

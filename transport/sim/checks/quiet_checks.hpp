@@ -53,6 +53,8 @@ class QuietChecks {
   std::optional<Violation> check_listing(const Component& component, const Records& records,
                                          std::size_t owners);
   /// The passive instances of a durable child have the record of the active one.
+  std::optional<Violation> check_activation(const Component& component, const Records& records,
+                                            const std::vector<NodeId>& running);
   std::optional<Violation> check_followers(const std::string& id);
   bool runs_in_another_part(const protocol::ChildRecord& record) const;
   std::optional<Violation> check_moves(const Component& component);

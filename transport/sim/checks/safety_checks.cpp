@@ -168,7 +168,8 @@ void SafetyChecks::on_completed(const Operation& op) {
     }
   } else if (op.kind == OpKind::stop) {
     for (const auto& child : op.stopped.children) {
-      if (!child.error) keep(child.id, false);
+      // The next message activates an entity again.
+      if (!child.error && !is_entity(cluster_, child.id)) keep(child.id, false);
     }
   }
 }

@@ -244,4 +244,18 @@ void SimCluster::complete(const SimNode& node, Token token, const Result<Value>&
   for (auto* observer : observers_) observer->on_completed(*operation);
 }
 
+bool has_table(const SimCluster& cluster, const protocol::ChildRecord& child) {
+  return std::ranges::any_of(cluster.nodes(), [&](const SimNode* node) {
+    const auto type = node->user_types() ? node->user_types()->find(child.spec->spec.kind->type) : nullptr;
+    return type && type->has_table;
+  });
+}
+
+bool is_entity(const SimCluster& cluster, std::string_view id) {
+  return std::ranges::any_of(cluster.nodes(), [&](const SimNode* node) {
+    return node->user_types() &&
+           declared_entities(*node->user_types(), node->config()).value().contains(entity_type_in(id));
+  });
+}
+
 }  // namespace processhub::sim

@@ -86,7 +86,7 @@ struct Operation {
 /// A broken promise of the product.
 struct Violation {
   Time when{};
-  std::string invariant{};  ///< I1 … I10
+  std::string invariant{};  ///< such as "I1"
   std::string what{};
 };
 
@@ -222,5 +222,9 @@ class SimCluster : private NodeObserver {
   std::vector<ClusterObserver*> observers_{};
   std::vector<Violation> violations_{};
 };
+
+/// By the classes and config of any node.
+bool has_table(const SimCluster& cluster, const protocol::ChildRecord& child);
+bool is_entity(const SimCluster& cluster, std::string_view id);
 
 }  // namespace processhub::sim

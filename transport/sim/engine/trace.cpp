@@ -63,8 +63,13 @@ std::string_view name_of(WorkerExit exit) {
 }
 
 std::string_view name_of(const store::Request& request) {
-  static constexpr std::array<std::string_view, std::variant_size_v<store::Request>> kNames = {
-      "claim", "save", "erase", "look", "read", "edit", "reset", "renew", "read_notes", "put_note"};
+  static constexpr auto kNames = std::to_array<std::string_view>(
+      {"claim",          "save",       "erase",      "look",           "read",          "edit",
+       "reset",          "renew",      "read_notes", "put_note",       "commit",        "activate",
+       "release",        "keep_lease", "read_inbox", "read_entries",   "send",          "postpone",
+       "find_receivers", "find_due",   "purge",      "keep_tombstone", "list_entities", "list_messages",
+       "list_entries",   "resolve",    "import",     "upgrade"});
+  static_assert(kNames.size() == std::variant_size_v<store::Request>);
   return kNames.at(request.index());
 }
 
@@ -190,6 +195,12 @@ struct EventText {
     return fmt::format("answer {}:{} {}", e.to.origin.str(), e.to.token, text(e.answer));
   }
   std::string operator()(const event::StoreAnswered& e) {
+    if (const auto* keep = std::get_if<store::KeepLease>(&e.request)) {
+      auto out = fmt::format("store answers keep_lease: has {}, ended [{}], knows", e.answer.number,
+                             fmt::join(keep->end, " "));
+      for (const auto& lease : e.answer.leases) out += fmt::format(" {}:{}", lease.number, lease.node.str());
+      return out;
+    }
     return fmt::format("store answers {}: {} rows, up to {}", name_of(e.request), e.answer.rows.size(),
                        e.answer.upto);
   }

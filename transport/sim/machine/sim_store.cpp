@@ -21,7 +21,11 @@ void SimStore::send() {
   if (under_way_) send(std::make_shared<std::vector<Asked>>(std::exchange(waiting_, {})));
 }
 
-void SimStore::send(const Batch& batch) {
+/// Each attempt is a copy with a number of its own.
+void SimStore::send(const Batch& asked) {
+  const auto batch = std::make_shared<std::vector<Asked>>(*asked);
+  ++attempts_;
+  for (auto& one : *batch) store::stamp(one.request, attempts_);
   tasks_.after(delay(), [this, batch] { arrive(batch); });
 }
 

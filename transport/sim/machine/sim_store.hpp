@@ -36,6 +36,7 @@ class SimStore final : public store::Store {
   void ask(store::Request request, Then then) override;
   std::string id() const override { return "simulated"; }
   bool keeps_notes() const override { return true; }
+  std::uint32_t format() const override { return shared_->referee.format(); }
   void close() override { tasks_.clear(); }
   void pause() { tasks_.pause(); }
   void wake() { tasks_.resume(); }
@@ -47,7 +48,7 @@ class SimStore final : public store::Store {
   };
   using Batch = std::shared_ptr<std::vector<Asked>>;
   void send();
-  void send(const Batch& batch);
+  void send(const Batch& asked);
   void arrive(const Batch& batch);
   store::Answer judge(store::Request request);
   std::vector<store::Answer> judge(const std::vector<Asked>& batch);
@@ -60,6 +61,7 @@ class SimStore final : public store::Store {
   Rng rng_{shared_->rng.fork()};
   ProcessTasks tasks_{scheduler_, rng_};
   std::vector<Asked> waiting_{};
+  std::uint64_t attempts_ = 0;
   bool under_way_ = false;
 };
 

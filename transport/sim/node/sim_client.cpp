@@ -63,7 +63,8 @@ SimClient::SimClient(Scheduler& scheduler, SimNetwork& network, const std::strin
       network_(network),
       rng_(rng),
       host_(network.host(name)),
-      core_(NodeId::of(name, 1), endpoints(nodes), *this, one_node) {
+      core_(NodeId::of(name, 1 + static_cast<std::uint64_t>(scheduler.now().count())), endpoints(nodes),
+            *this, one_node) {
   network_.attach(host_, [this](protocol::Event event) {
     inbox_.push_back(std::move(event));
     wake();

@@ -1,7 +1,9 @@
 #include "transport/sim/node/sim_node.hpp"
 
 #include <algorithm>
+#include <stdexcept>
 
+#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 
 namespace processhub::sim {
@@ -9,6 +11,13 @@ namespace {
 
 /// Events one turn takes in before the core runs; the rest waits for the next turn, as in the real loop.
 constexpr std::size_t kTurnBatch = 256;
+
+void offer_types(const WorkerTypes& types, const HubConfig& config, protocol::Identity& identity) {
+  auto entities = declared_entities(types, config);
+  if (!entities) throw std::invalid_argument(entities.error().message);
+  identity.entities = std::move(*entities);
+  identity.types = protocol::offers_of(types, identity.entities, identity.store);
+}
 
 }  // namespace
 
@@ -37,7 +46,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   loop_.boot();
   views_.clear();
   closed_.clear();
-  direct_.emplace(id_, clock_.now());
+  direct_.emplace(id_, clock_.now() - services_.scheduler.now());
   services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
   open_stores();
   workers_ = std::make_unique<SimWorkers>(
@@ -53,6 +62,8 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
                               services_.pools,
                               {},
                               read_notes()};
+  if (const auto* types = user_types()) offer_types(*types, config_, identity);
+  identity.started_at = services_.scheduler.now();
   core_ = services_.make_core(identity, config_);
   services_.observer.on_life(*this);
   core_->start(clock_.now(), effects_);
@@ -146,7 +157,7 @@ void SimNode::cast(protocol::event::CastChild cast) {
 }
 
 void SimNode::call(protocol::event::CallChild call) {
-  const auto serial = call.retry || call.to ? 0 : direct_target(call.id);
+  const auto serial = call.retry || call.to || call.message == kSendMessage ? 0 : direct_target(call.id);
   if (serial == 0 || !registry().at(call.id)->spec->spec.kind->durable) return submit(std::move(call));
   const auto id = call.id;
   post(serial, id, direct_->open(std::move(call), {}, clock_.now()));

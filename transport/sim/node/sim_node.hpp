@@ -88,6 +88,10 @@ class SimNode final {
   NodeLife life() const { return process_.life(); }
   bool running() const { return process_.running(); }
   const std::string& why_terminated() const { return process_.why_terminated(); }
+  /// Null: it has the simulator's own.
+  const WorkerTypes* user_types() const {
+    return services_.classes != nullptr ? &services_.classes->of(name_) : nullptr;
+  }
   const HubConfig& config() const { return config_; }
   /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
   SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }

@@ -8,28 +8,15 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
-#include "core/base/hash.hpp"
 #include "strategies/builtin.hpp"
 
 namespace processhub::testing {
 namespace {
 
-protocol::OfferedTypes offered(const WorkerTypes& types) {
-  auto out = protocol::store_offers("simulated");
-  for (const auto& name : types.names()) out.push_back(hash64(name));
-  std::sort(out.begin(), out.end());
-  return out;
-}
-
 sim::ClusterOptions simulated(ClusterOptions& options, std::shared_ptr<sim::UserClasses> classes) {
   if (!options.types.error().empty()) throw std::invalid_argument(options.types.error());
   sim::ClusterOptions out;
   out.seed = options.seed;
-  out.make_core = [classes, make = sim::hub_core_factory(options.strategies)](protocol::Identity identity,
-                                                                              const HubConfig& config) {
-    identity.types = offered(classes->of(identity.self.name()));
-    return make(std::move(identity), config);
-  };
   classes->types = std::move(options.types);
   classes->rebuild = options.rebuild_workers;
   out.classes = std::move(classes);
@@ -111,6 +98,9 @@ void Cluster::Impl::add_node(const std::string& name, const std::vector<std::str
   if (adjust) adjust(config);
   config.name = name;
   check_config(config);
+  if (const auto entities = declared_entities(types != nullptr ? *types : classes->of(name), config);
+      !entities)
+    throw std::invalid_argument(entities.error().message);
   if (types != nullptr) set_types(name, std::move(*types));
   cluster.add_node(name, seeds, {}, [&](HubConfig& own) {
     if (adjust) adjust(own);

@@ -6,6 +6,17 @@
 
 namespace processhub::testing {
 
+namespace {
+
+std::vector<StoredMessage> messages_of(const store::Referee::Messages& stored) {
+  std::vector<StoredMessage> out;
+  for (const auto& [key, one] : stored)
+    out.push_back({one.receiver, one.name, one.tag, one.attempts, one.error});
+  return out;
+}
+
+}  // namespace
+
 // -- what one node knows
 
 std::vector<NodeInfo> Cluster::nodes(std::string_view seen_by) const {
@@ -85,7 +96,9 @@ std::vector<std::string> Cluster::owners_of(std::string_view id, std::string_vie
     oracle.set_children(registry);
     oracle.set_members(members);
     const auto known = registry.find(std::string(id));
-    const auto owners = known != registry.end() ? oracle.owners(*known->second) : oracle.owners(id);
+    const auto owners = known != registry.end()
+                            ? oracle.owners(*known->second, sim::has_table(impl_->cluster, *known->second))
+                            : oracle.owners(id);
     for (const auto owner : owners) out.emplace_back(owner.name());
     break;
   }
@@ -95,6 +108,21 @@ std::vector<std::string> Cluster::owners_of(std::string_view id, std::string_vie
 std::string Cluster::owner_of(std::string_view id, std::string_view seen_from) const {
   const auto owners = owners_of(id, seen_from);
   return owners.empty() ? std::string() : owners.front();
+}
+
+std::vector<StoredMessage> Cluster::waiting_messages() const {
+  return messages_of(impl_->cluster.store()->referee.all_messages(false));
+}
+
+std::vector<StoredMessage> Cluster::dead_letters() const {
+  return messages_of(impl_->cluster.store()->referee.all_messages(true));
+}
+
+std::vector<std::string> Cluster::stored_entities() const {
+  std::vector<std::string> out;
+  for (const auto& [id, row] : impl_->cluster.store()->referee.all_entities())
+    if (row.record && row.empty_since == 0) out.push_back(id);
+  return out;
 }
 
 Worker* Cluster::instance(std::string_view id, std::string_view on) const {

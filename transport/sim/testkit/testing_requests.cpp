@@ -1,6 +1,7 @@
 // testing::Cluster: what a program asks of a Hub, asked of a simulated node.
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "transport/sim/testkit/testing_impl.hpp"
 
 namespace processhub::testing {
@@ -139,6 +140,16 @@ void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::st
     if (answered->error) return answer(*answered->error);
     answer(answered->answer);
   });
+}
+
+Pending<void> Cluster::begin_send_raw(std::string_view node, std::string_view id, std::string_view message,
+                                      Bytes body, SendOptions options) {
+  Pending<void> pending;
+  begin_call_raw(node, id, kSendMessage, encode(envelope_of(message, std::move(body), options)),
+                 CallOptions{options.timeout}, [to = pending.answer_](const Result<Bytes>& stored) {
+                   to->emplace(stored ? Result<void>() : Result<void>(stored.error()));
+                 });
+  return pending;
 }
 
 Result<Bytes> Cluster::call_raw(std::string_view node, std::string_view id, std::string_view message,

@@ -48,6 +48,23 @@ constexpr bool contains_fields() {
     return []<class... E>(TypeList<E...>) { return (contains_fields<E>() || ...); }(ElementsOf<T>());
 }
 
+/// It is, or contains, a Table. One that lies deeper is saved as a part of the state.
+template <class T, int kDepth = 0>
+constexpr bool contains_table() {
+  constexpr int kDeepest = 6;
+  [[maybe_unused]] const auto any = []<class... E>(TypeList<E...>) {
+    return (contains_table<E, kDepth + 1>() || ...);
+  };
+  if constexpr (requires { typename T::ph_is_table; })
+    return true;
+  else if constexpr (kDepth == kDeepest || HasCodec<T>)
+    return false;
+  else if constexpr (HasFields<T>)
+    return any(FieldTypes<T>());
+  else
+    return any(ElementsOf<T>());
+}
+
 /// A decoded T may point into the bytes that it was decoded from. `kUnknown`: the answer for classes whose
 /// fields cannot be seen, and for types that contain themselves.
 template <class T, bool kUnknown, int kDepth = 0>

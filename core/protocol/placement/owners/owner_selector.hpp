@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "core/base/containers.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/placement/owners/balancer.hpp"
@@ -37,7 +38,9 @@ class OwnerSelector {
   std::size_t replicas() const { return replicas_; }  ///< how many owners a child has …
   /// … and such a one.
   std::size_t replicas(const ChildSpec& kind) const {
-    return kind.durable && !strategies_.redundancy->one_active() ? 1 : replicas_;
+    if (!kind.durable || replicas_ == 1) return replicas_;
+    const bool has_table = offers_.somebody_lists(trait_offer(hash64(kind.type), TypeTrait::has_table));
+    return has_table || !strategies_.redundancy->one_active() ? 1 : replicas_;
   }
 
   /// Under the current view. `anew`: those that it has may be wrong even if they are still members.

@@ -11,16 +11,18 @@ using namespace admin_test;
 
 static Json below(const char* parent) { return {{"id", "c2"}, {"type", "counter"}, {"parent", parent}}; }
 
-TEST_CASE("admin: a key may do what its rights say, to the children that it reaches") {
-  const auto refused = static_cast<int>(ErrorCode::refused);
+namespace {
+
+struct Row {
+  std::string verb;
+  Json args;
+  bool read, call, operate, near, far;  // near: operates c*; far: operates x*
+};
+
+std::vector<Row> rows() {
   const Json c1{{"id", "c1"}};
   const Json none = Json::object();
-  struct Row {
-    std::string verb;
-    Json args;
-    bool read, call, operate, near, far;  // near: operates c*; far: operates x*
-  };
-  const std::vector<Row> rows{
+  return {
       {"nodes", none, true, true, true, true, true},
       {"list", none, true, true, true, true, true},
       {"tree", none, true, true, true, true, true},
@@ -40,9 +42,27 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
       {"stop", {{"prefix", "c1"}}, false, false, true, true, false},
       {"stop", {{"prefix", ""}, {"tag", "red"}}, false, false, true, false, false},
       {"restart", {{"ids", {"c1"}}}, false, false, true, true, false},
+      {"entities", {{"prefix", "c/"}}, true, true, true, true, false},
+      {"entities", {{"prefix", "c/"}, {"contents", true}}, false, false, true, true, false},
+      {"messages", none, true, true, true, true, true},
+      {"messages", {{"contents", true}}, false, false, true, false, false},
+      {"resolve-message", {{"tag", "1-1"}}, false, false, true, false, false},
+      {"resolve-message", {{"tag", "1-1"}, {"id", "c/1"}}, false, false, true, true, false},
+      {"reset-entity", {{"id", "c/1"}}, false, false, true, true, false},
+      {"snapshot", none, false, false, true, false, false},
+      {"import-part", none, false, false, true, false, false},
+      {"import-all", none, false, false, true, false, false},
+      {"store-upgrade", none, false, false, true, false, false},
+      {"store-purge", none, false, false, true, false, false},
       {"drain", none, false, false, true, false, false},
       {"drain/c1", none, false, false, true, false, false},
   };
+}
+
+}  // namespace
+
+TEST_CASE("admin: a key may do what its rights say, to the children that it reaches") {
+  const auto refused = static_cast<int>(ErrorCode::refused);
   const auto may = [&](const Row& row, const std::string& rights, const std::string& ids) {
     FakeHub hub;
     hub.asker =
@@ -52,7 +72,7 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
     if (!done) CHECK(hub.changes.empty());
     return done;
   };
-  for (const auto& row : rows) {
+  for (const auto& row : rows()) {
     const auto what = row.verb + " " + row.args.dump();
     CAPTURE(what);
     CHECK(may(row, "read", "") == row.read);

@@ -84,6 +84,12 @@ function showTotals(alive) {
     total('children', compact(most([0, ...answering.map((row) => row.children_total || 0)]))),
     total('messages/s', compact(of('in_per_s') + of('out_per_s'))), total('calls/s', compact(of('calls_per_s'))),
     total('moving', String(state.look.moves.length)));
+  const {entities} = state.look;
+  $('entities-card').hidden = !entities;
+  if (!entities) return;
+  $('entities').replaceChildren(total('active', compact(entities.active)), total('stored', compact(entities.stored)),
+    total('messages waiting', compact(entities.messages)), total('oldest', entities.messages ? span(entities.oldest_ms) : '–'),
+    total('dead letters', compact(entities.dead_letters)));
 }
 
 function showFindings(findings) {

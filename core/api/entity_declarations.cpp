@@ -1,0 +1,43 @@
+#include "core/api/entity_declarations.hpp"
+
+#include "core/api/sending.hpp"
+#include "core/base/text/strings.hpp"
+
+namespace processhub {
+
+namespace {
+
+/// Empty: nothing is wrong.
+std::string mistake_in_entity(const std::string& name, const EntityOptions& options,
+                              const WorkerTypes& types) {
+  const auto type = types.find(name);
+  if (!type)
+    return "no such worker type is registered; there are: " +
+           listed(
+               types.names(), [](const auto& known) { return known; }, "none");
+  if (const auto good = check_stored_name("its name", name); !good) return good.error().message;
+  if (name.find('/') != std::string::npos) return "its name must not contain '/', which separates the key";
+  if (options.idle.count() <= 0) return "idle must be above 0";
+  if (options.durable && !type->save)
+    return "it is durable, and its class has neither state() nor save_state() and load_state()";
+  return {};
+}
+
+}  // namespace
+
+Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config) {
+  EntityDeclarations all;
+  for (const auto& name : types.names())
+    if (const auto& options = types.find(name)->entity) all[name] = *options;
+  for (const auto& choice : config.entities) {
+    auto& options = all[choice.type];
+    options = {choice.durable.value_or(options.durable), choice.idle.value_or(options.idle),
+               choice.reentrant.value_or(options.reentrant), choice.executor.value_or(options.executor)};
+  }
+  for (const auto& [name, options] : all)
+    if (auto mistake = mistake_in_entity(name, options, types); !mistake.empty())
+      return {ErrorCode::invalid, mistake.insert(0, "entity '" + name + "': ")};
+  return all;
+}
+
+}  // namespace processhub

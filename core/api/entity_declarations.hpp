@@ -1,0 +1,25 @@
+// The entity types of a node: those of its code, with the sections [entity.TYPE] on top. Any thread.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+#include <string_view>
+
+#include "processhub/config.hpp"
+#include "processhub/worker.hpp"
+
+namespace processhub {
+
+using EntityDeclarations = std::map<std::string, EntityOptions, std::less<>>;
+
+/// An error begins with "entity 'TYPE': ".
+Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config);
+
+/// Empty: the id does not have the form TYPE/KEY.
+inline std::string_view entity_type_in(std::string_view id) {
+  const auto slash = id.find('/');
+  return slash == std::string_view::npos || slash + 1 == id.size() ? std::string_view() : id.substr(0, slash);
+}
+
+}  // namespace processhub

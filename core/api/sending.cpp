@@ -1,0 +1,47 @@
+#include "core/api/sending.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/text/strings.hpp"
+#include "processhub/time.hpp"
+
+namespace processhub {
+
+SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options) {
+  const Duration after = std::max(in_range(options.after), std::chrono::milliseconds(0));
+  return {std::string(message), std::move(body), static_cast<std::uint64_t>(after.count())};
+}
+
+Result<void> check_stored_name(std::string_view what, std::string_view name) {
+  constexpr std::size_t kLongestStoredName = 255;
+  const auto is_visible = [](unsigned char c) { return c > ' ' && c != 0x7f; };
+  if (!name.empty() && name.size() <= kLongestStoredName && std::ranges::all_of(name, is_visible) &&
+      is_utf8(name))
+    return {};
+  return {ErrorCode::invalid, std::string(what) + " must be 1 to 255 bytes of UTF-8 without spaces, not '" +
+                                  storable_text(shortened(name)) + "'"};
+}
+
+Result<void> check_send(std::string_view to, const SendEnvelope& envelope) {
+  constexpr std::uint64_t kLongestDelay = std::uint64_t{1} << 56U;
+  if (auto good = check_stored_name("send: the receiver's id", to); !good) return good;
+  if (envelope.message.empty() || storable_text(envelope.message) != envelope.message)
+    return {ErrorCode::invalid, "send: the name of a message must be 1 to 1,000 bytes of UTF-8"};
+  if (envelope.after_us > kLongestDelay) return {ErrorCode::invalid, "send: the delay is too long"};
+  if (envelope.body.size() <= kMaxSentBody) return {};
+  return {ErrorCode::invalid, "send: the message '" + envelope.message + "' has " +
+                                  std::to_string(envelope.body.size()) + " bytes, and the limit is 1 MiB"};
+}
+
+std::string storable_text(std::string_view text) {
+  constexpr std::size_t kLongestText = 1'000;
+  std::string out(text.substr(0, kLongestText));
+  while (text.size() > kLongestText && out.size() + 3 > kLongestText && !is_utf8(out)) out.pop_back();
+  const bool is_text = is_utf8(out);
+  std::ranges::replace_if(
+      out, [&](unsigned char c) { return c == 0 || (c >= 0x80 && !is_text); }, '?');
+  return out;
+}
+
+}  // namespace processhub

@@ -1,0 +1,39 @@
+// The library's own messages, which travel as calls and casts, and the checks of send(). Any thread.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+
+#include "processhub/payload.hpp"
+#include "processhub/result.hpp"
+#include "processhub/send.hpp"
+
+namespace processhub {
+
+/// A call with a SendEnvelope: the node that gets it stores the message. Also the message of the reminder
+/// that a delayed message becomes.
+inline constexpr std::string_view kSendMessage = "ph.send";
+/// A cast: the receiver's inbox has new messages. It may be lost or repeated.
+inline constexpr std::string_view kDoorbell = "ph.inbox";
+/// A call that clears an entity.
+inline constexpr std::string_view kStopEntity = "ph.stop";
+
+struct SendEnvelope {
+  std::string message{};
+  Bytes body{};
+  std::uint64_t after_us = 0;
+  std::string tag{};  ///< only in a reminder
+  PROCESSHUB_FIELDS(message, body, after_us, tag)
+};
+
+inline constexpr const char* kSendNeedsStore = "send needs a store, and this node has none (option store)";
+
+SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);
+Result<void> check_send(std::string_view to, const SendEnvelope& envelope);
+/// `what` names it in the error.
+Result<void> check_stored_name(std::string_view what, std::string_view name);
+/// As text that every store takes, and of a bounded length.
+std::string storable_text(std::string_view text);
+
+}  // namespace processhub

@@ -1,0 +1,74 @@
+#include "core/config/entity_options.hpp"
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "core/config/child_options.hpp"
+#include "core/config/forms/values.hpp"
+
+namespace processhub::config {
+namespace {
+
+template <auto Member, auto Parse>
+Result<void> set_parsed(EntityChoice& choice, const std::string& text) {
+  const auto value = Parse(text);
+  if (!value) return value.error();
+  choice.*Member = *value;
+  return {};
+}
+
+template <auto Member>
+std::string get_chosen_flag(const EntityChoice& choice) {
+  const auto& flag = choice.*Member;
+  return !flag ? "" : *flag ? "true" : "false";
+}
+
+Result<milliseconds> parse_idle(std::string_view text) {
+  auto value = parse_duration(text);
+  return value && value->count() <= 0 ? expected("a duration above 0", text) : value;
+}
+
+Result<Executor> parse_executor(const std::string& text) {
+  ChildSpec spec;
+  const auto set = std::ranges::find(child_options(), "executor", &ChildOption::name)->set(spec, text);
+  return set ? Result<Executor>(spec.executor) : set.error();
+}
+
+using E = EntityChoice;
+constexpr std::array kEntityOptions{
+    EntityOption{"durable", "true or false", "its state is in the store while it is dormant; default: false",
+                 set_parsed<&E::durable, parse_flag>, get_chosen_flag<&E::durable>},
+    EntityOption{"idle", "duration", "time without a message until it is dormant; default: 2min",
+                 set_parsed<&E::idle, parse_idle>,
+                 [](const E& choice) { return choice.idle ? format_duration(*choice.idle) : std::string(); }},
+    EntityOption{"reentrant", "true or false",
+                 "it takes other messages while a handler waits, unless that is exclusive; default: false",
+                 set_parsed<&E::reentrant, parse_flag>, get_chosen_flag<&E::reentrant>},
+    EntityOption{
+        "executor", "pooled or dedicated", "as for a child; default: pooled",
+        set_parsed<&E::executor, parse_executor>,
+        [](const E& choice) { return std::string(choice.executor ? to_string(*choice.executor) : ""); }},
+};
+
+}  // namespace
+
+std::span<const EntityOption> entity_options() { return kEntityOptions; }
+
+AllowedKeys entity_keys() {
+  AllowedKeys keys;
+  for (const auto& option : kEntityOptions) keys.single.emplace_back(option.name);
+  return keys;
+}
+
+Result<EntityChoice> make_entity(std::string type, const std::vector<Setting>& settings) {
+  EntityChoice choice{std::move(type)};
+  for (const auto& setting : settings)
+    if (const auto set =
+            std::ranges::find(kEntityOptions, setting.key, &EntityOption::name)->set(choice, setting.value);
+        !set)
+      return {ErrorCode::invalid, setting.where + ": " + set.error().message};
+  return choice;
+}
+
+}  // namespace processhub::config

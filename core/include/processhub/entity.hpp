@@ -1,0 +1,31 @@
+// Entities: workers that are activated by the first message to TYPE/KEY, and are dormant while they are idle.
+// Plain values; any thread.
+#pragma once
+
+#include <chrono>
+#include <optional>
+#include <string>
+
+#include "processhub/child.hpp"
+
+namespace processhub {
+
+struct EntityOptions {
+  /// Its state is in the store while it is dormant. Otherwise it starts from nothing each time.
+  bool durable = false;
+  std::chrono::milliseconds idle = std::chrono::minutes(2);  ///< without a message, until it is dormant
+  bool reentrant = false;                                    ///< only the handlers that say so are exclusive
+  Executor executor = Executor::pooled;
+};
+
+/// A section [entity.TYPE]: it declares a registered type an entity type. What it sets overrides the code.
+struct EntityChoice {
+  std::string type{};
+  std::optional<bool> durable{};
+  std::optional<std::chrono::milliseconds> idle{};
+  std::optional<bool> reentrant{};
+  std::optional<Executor> executor{};
+  friend bool operator==(const EntityChoice&, const EntityChoice&) = default;
+};
+
+}  // namespace processhub

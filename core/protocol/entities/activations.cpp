@@ -1,0 +1,227 @@
+#include "core/protocol/entities/activations.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/api/sending.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+constexpr Duration kRetryEvery = std::chrono::milliseconds(40);
+constexpr Duration kLongestBackoff = std::chrono::milliseconds(640);
+constexpr Duration kAfterFailedStart = std::chrono::seconds(1);
+constexpr Duration kRegistryIsCurrent = std::chrono::seconds(1);
+constexpr Duration kObsolete = std::chrono::seconds(3);
+}  // namespace
+
+Activations::Activations(Context& context, Registry& registry, RegistrySync& registry_sync,
+                         const Membership& membership, Supervisor& supervisor, Quarantine& quarantine,
+                         const Quorum& quorum, const Placement& placement, Durables& durables,
+                         ActivationEvents& events)
+    : ctx_(context),
+      registry_(registry),
+      registry_sync_(registry_sync),
+      membership_(membership),
+      supervisor_(supervisor),
+      quarantine_(quarantine),
+      quorum_(quorum),
+      placement_(placement),
+      durables_(durables),
+      events_(events),
+      leases_(context, membership) {
+  for (const auto& [name, options] : ctx_.identity.entities)
+    types_[name] = {SharedSpec(ChildSpec{.type = name,
+                                         .restart = Restart::temporary,
+                                         .executor = options.executor,
+                                         .passivate_after = in_range(options.idle),
+                                         .quiet = true,
+                                         .durable = options.durable && durables_.on(),
+                                         .entity = true}),
+                    options.reentrant};
+}
+
+// -- messages
+
+LocalChild* Activations::find(const std::string& id) const {
+  const auto found = active_.find(id);
+  return found != active_.end() ? supervisor_.find(found->second) : nullptr;
+}
+
+EntityHop Activations::route(const std::string& id, std::uint32_t hops,
+                             const std::function<bool(const Entry&)>& serves) {
+  HopFacts facts{
+      .self = ctx_.self(), .hops = hops, .is_agreed = membership_.joined() && membership_.agreed()};
+  if (const auto* local = find(id)) {
+    facts.here = local->state == LocalState::running ? Presence::runs : Presence::in_transit;
+    return next_hop(facts);
+  }
+  facts.owner = placement_.facts().partitions().owner_of(id);
+  for (const auto slot : registry_.all_of(id)) {
+    const auto& other = *registry_.at(slot);
+    const auto* entry = other.entry_of(other.uid.origin);
+    if (!membership_.is_up(other.uid.origin) || facts.elsewhere == Presence::runs) continue;
+    facts.elsewhere = entry != nullptr && serves(*entry) ? Presence::runs : Presence::in_transit;
+    facts.host = other.uid.origin;
+  }
+  if (facts.elsewhere == Presence::runs && comes_back(facts))
+    facts.has_waited = ctx_.now - came_back_.try_emplace(id, ctx_.now).first->second >= kRegistryIsCurrent;
+  const auto hop = next_hop(facts);
+  if (hop.kind == EntityHop::wait) retry_later(id);
+  return hop;
+}
+
+/// Only the store keeps two durable activations apart. Others need what a takeover needs.
+bool Activations::may_activate(const Type& type) const {
+  if (!placement_.facts().active() || !membership_.joined() || !durables_.knows_all()) return false;
+  return type.spec.kind->durable ? leases_.lease() != 0 && !quorum_.must_wait() : placement_.settled();
+}
+
+Result<void> Activations::check_limits() {
+  if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
+    second_began_ = ctx_.now;
+    in_this_second_ = 0;
+  }
+  const auto refusal = [this](const char* what, const char* option, std::uint32_t limit) {
+    return Error{ErrorCode::overloaded, std::string(ctx_.self().name()) + what + " (" + option + " is " +
+                                            std::to_string(limit) + ")"};
+  };
+  if (active_.size() >= ctx_.config.max_active_entities)
+    return refusal(" has too many active entities", "max_active_entities", ctx_.config.max_active_entities);
+  if (in_this_second_ >= ctx_.config.activation_rate)
+    return refusal(" activates too many entities a second", "activation_rate", ctx_.config.activation_rate);
+  ++in_this_second_;
+  return {};
+}
+
+Result<void> Activations::activate(const std::string& id) {
+  const auto& type = types_.find(entity_type_in(id))->second;
+  if (auto good = check_stored_name("the id of an entity", id); !good) return good;
+  if (type.spec.kind->durable && durables_.format() == 1)
+    return {ErrorCode::refused, "entity '" + id + "' is durable, and " + store::kNeedsFormat2};
+  const auto backoff = backoffs_.find(id);
+  const bool backs_off = backoff != backoffs_.end() && ctx_.now < backoff->second.until;
+  if (auto why = backs_off ? backoff->second.failure : quarantine_.why_held(id, *type.spec.kind);
+      !why.empty())
+    return {ErrorCode::start_failed, "entity '" + id + "' failed: " + why};
+  if (backs_off || !may_activate(type)) return retry_later(id), Result<void>();
+  if (auto within = check_limits(); !within) return within;
+
+  // Their nodes are down. One that comes back must not go on beside this one.
+  for (const auto slot : registry_.all_of(id)) registry_sync_.remove_spec(Uid(registry_.at(slot)->uid));
+  SpecRecord record{events_.new_uid(), type.spec, {ctx_.self()}};
+  record.spec.id = id;
+  const auto uid = active_[id] = record.uid;
+  starting_.insert(uid);
+  came_back_.erase(id);
+  registry_sync_.add_spec(counted(std::move(record)));
+  supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
+  return {};
+}
+
+bool Activations::cannot_start(const std::string& id) const {
+  const auto type = types_.find(entity_type_in(id));
+  const auto backoff = backoffs_.find(id);
+  return (backoff != backoffs_.end() && !backoff->second.failure.empty()) ||
+         (type != types_.end() && !quarantine_.why_held(id, *type->second.spec.kind).empty());
+}
+
+void Activations::retry_later(const std::string& id) {
+  to_retry_.insert(id);
+  retry_due_ = std::min(retry_due_, ctx_.now + kRetryEvery);
+}
+
+Result<void> Activations::restart(const std::string& id) {
+  const bool released = quarantine_.release(id);
+  backoffs_.erase(id);
+  if (const auto* local = find(id)) return supervisor_.stop(local->uid, StopReason::restart), Result<void>();
+  const auto* other = registry_.winner(id);
+  if (released || other == nullptr || !membership_.is_up(other->uid.origin)) return {};
+  return {ErrorCode::moved, "'" + id + "' runs on " + std::string(other->uid.origin.name())};
+}
+
+// -- workers
+
+void Activations::on_activating(effect::StartWorker& start) const {
+  const auto& kind = *start.spec->spec.kind;
+  start.reentrant = types_.at(kind.type).reentrant;
+  if (kind.durable) start.lease = leases_.lease();
+}
+
+void Activations::on_running(const LocalChild& child) {
+  ++ctx_.meters.activations;
+  starting_.erase(child.uid);
+  if (!backoffs_.empty()) backoffs_.erase(child.spec->spec.id);
+  events_.on_entity_ready(child.spec->spec.id);
+}
+
+void Activations::back_off(const std::string& id, std::string failure) {
+  auto& backoff = backoffs_[id];
+  backoff.pause = std::clamp(2 * backoff.pause, kRetryEvery, kLongestBackoff);
+  backoff.until = ctx_.now + (failure.empty() ? backoff.pause : kAfterFailedStart);
+  backoff.failure = std::move(failure);
+  retry_later(id);
+}
+
+/// The release is asked for before any next activation on this node, and the store keeps that order. A
+/// refused activation releases too: a late copy of its claim might get the row.
+void Activations::on_down(const LocalChild& child, const event::WorkerDown& down) {
+  const auto& id = child.spec->spec.id;
+  active_.erase(id);
+  const bool was_up = starting_.erase(child.uid) == 0;
+  const bool is_displaced = down.exit == WorkerExit::displaced;
+  if (child.durable() && leases_.lease() != 0)
+    ctx_.emit(effect::AskStore{store::Release{{child.uid, id, {}, leases_.lease()}}});
+  if (down.exit == WorkerExit::start_failed) {
+    ctx_.note(LogPart::children, LogLevel::error, "did not start (" + down.why + ")", id);
+    back_off(id, down.why.empty() ? "it did not start" : down.why);
+  } else if (down.exit == WorkerExit::crashed && !down.undone) {
+    ++ctx_.stats.worker_crashes;
+    ctx_.note(LogPart::children, LogLevel::warn, "crashed (" + down.why + ")", id);
+  } else if (is_displaced && down.outcome == store::Outcome::conflict) {
+    durables_.note_conflict(id);
+  } else if (is_displaced && !was_up) {
+    back_off(id, {});
+  }
+  if (const auto* known = registry_.find(child.uid); known != nullptr && known->spec)
+    registry_sync_.remove_spec(child.uid);
+  events_.on_entity_ready(id);
+}
+
+// -- the lease
+
+void Activations::on_store_counted() {
+  if (std::ranges::any_of(types_, [](const auto& type) { return type.second.spec.kind->durable; }))
+    leases_.start();
+}
+
+void Activations::on_store_rewound() {
+  leases_.drop();
+  end_durable_ones();
+}
+
+void Activations::on(const store::KeepLease& asked, const store::Answer& answer) {
+  if (!leases_.on(asked, answer)) return;
+  if (asked.lease != 0)
+    ctx_.log(LogPart::children, LogLevel::warn,
+             "this node's lease in the store has ended: its entities are activated again");
+  end_durable_ones();
+  if (retry_due_ != kNever) retry_due_ = ctx_.now;
+}
+
+void Activations::end_durable_ones() {
+  for (const auto& uid : supervisor_.all())
+    if (const auto* local = supervisor_.find(uid); local->is_entity() && local->durable())
+      supervisor_.stop(uid, StopReason::conflict);
+}
+
+void Activations::tick() {
+  leases_.tick();
+  if (ctx_.now < retry_due_) return;
+  std::erase_if(backoffs_, [this](const auto& one) { return ctx_.now - one.second.until > kObsolete; });
+  std::erase_if(came_back_, [this](const auto& one) { return ctx_.now - one.second > kObsolete; });
+  retry_due_ = kNever;
+  for (const auto& id : std::exchange(to_retry_, {})) events_.on_entity_ready(id);
+}
+
+}  // namespace processhub::protocol

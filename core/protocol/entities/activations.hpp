@@ -1,0 +1,102 @@
+// Activations: the entities that are active on this node. It activates one when a message asks for it, and
+// releases its row when it has ended. An activation is a temporary child with a fresh uid, so the supervisor
+// runs it and the registry announces it. Loop thread.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+
+#include "core/base/containers.hpp"
+#include "core/protocol/children/quarantine.hpp"
+#include "core/protocol/durable/durables.hpp"
+#include "core/protocol/entities/lease_keeper.hpp"
+#include "core/protocol/entities/next_hop.hpp"
+#include "core/protocol/placement/placement.hpp"
+
+namespace processhub::protocol {
+
+class ActivationEvents {
+ public:
+  virtual ~ActivationEvents() = default;
+  virtual Uid new_uid() = 0;
+  /// What waits for this entity is to be routed again.
+  virtual void on_entity_ready(const std::string& id) = 0;
+};
+
+class Activations {
+ public:
+  Activations(Context& context, Registry& registry, RegistrySync& registry_sync, const Membership& membership,
+              Supervisor& supervisor, Quarantine& quarantine, const Quorum& quorum,
+              const Placement& placement, Durables& durables, ActivationEvents& events);
+
+  EntityKind kind_of(std::string_view id) const { return placement_.facts().partitions().kind_of(id); }
+  /// Null: it has no activation here.
+  LocalChild* find(const std::string& id) const;
+  /// `serves`: whether an instance takes messages.
+  EntityHop route(const std::string& id, std::uint32_t hops, const std::function<bool(const Entry&)>& serves);
+  /// After EntityHop::activate. Without an error it has begun, or will be tried again.
+  Result<void> activate(const std::string& id);
+  /// on_entity_ready() follows soon.
+  void retry_later(const std::string& id);
+  /// It is quarantined, or its last start here has failed.
+  bool cannot_start(const std::string& id) const;
+  /// Few are starting, so that more may be woken for their messages.
+  bool has_room() const { return starting_.size() < kMostStartingForPolls; }
+  std::size_t count() const { return active_.size(); }
+  /// Releases it from quarantine, and ends its activation here.
+  Result<void> restart(const std::string& id);
+
+  void on_activating(effect::StartWorker& start) const;
+  void on_running(const LocalChild& child);
+  void on_down(const LocalChild& child, const event::WorkerDown& down);
+  void on_store_counted();
+  void on_store_rewound();
+  void on(const store::KeepLease& asked, const store::Answer& answer);
+  LeaseKeeper& leases() { return leases_; }
+  void tick();
+  Time next_deadline() const { return std::min(retry_due_, leases_.next_deadline()); }
+
+ private:
+  static constexpr std::size_t kMostStartingForPolls = 2'000;
+  struct Type {
+    SharedSpec spec{};
+    bool reentrant = false;
+  };
+  /// After an activation that did not come up.
+  struct Backoff {
+    Time until{};
+    Duration pause{};
+    std::string failure{};  ///< empty: another node has held the row
+  };
+
+  bool may_activate(const Type& type) const;
+  Result<void> check_limits();
+  void back_off(const std::string& id, std::string failure);
+  void end_durable_ones();
+
+  Context& ctx_;
+  Registry& registry_;
+  RegistrySync& registry_sync_;
+  const Membership& membership_;
+  Supervisor& supervisor_;
+  Quarantine& quarantine_;
+  const Quorum& quorum_;
+  const Placement& placement_;
+  Durables& durables_;
+  ActivationEvents& events_;
+  LeaseKeeper leases_;
+  std::map<std::string, Type, std::less<>> types_{};
+  HashMap<std::string, Uid, TextHash> active_{};
+  HashSet<Uid, UidHash> starting_{};
+  std::map<std::string, Backoff> backoffs_{};
+  std::map<std::string, Time> came_back_{};  ///< since when messages wait; see comes_back()
+  std::set<std::string> to_retry_{};
+  Time retry_due_ = kNever;
+  Time second_began_{};
+  std::uint32_t in_this_second_ = 0;
+};
+
+}  // namespace processhub::protocol

@@ -1,0 +1,80 @@
+// What CallRouter does for entities, and for the messages of send().
+#include <utility>
+
+#include "core/protocol/messaging/call_router.hpp"
+
+namespace processhub::protocol {
+
+/// False: it is an ordinary message.
+bool CallRouter::route_own_message(CallRequest& request) {
+  if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
+  if (request.message != kSendMessage) return false;
+  calls_.give_up_retries(request.token);
+  sends_.store(request);
+  return true;
+}
+
+void CallRouter::on_stored(const store::Send& send, store::Outcome outcome) {
+  for (auto& [flush, until] : sends_.on_stored(send, outcome)) route(std::move(flush), until);
+  if (outcome == store::Outcome::done) ring(send.message->receiver);
+}
+
+/// A doorbell never waits: an activation that starts later reads its inbox anyway, or the poll rings again.
+void CallRouter::route_doorbell(CallRequest&& doorbell) {
+  const auto until = ctx_.now + kCastPatience;
+  const auto* child = registry_.winner(doorbell.id);
+  const LocalChild* local = nullptr;
+  NodeId to;
+  if (child != nullptr && !child->is_entity()) {
+    const auto* entry = child->durable() ? recipients_.active(*child) : nullptr;
+    if (entry != nullptr && entry->node == ctx_.self()) local = supervisor_.find(child->uid);
+    if (entry != nullptr && entry->node != ctx_.self()) to = entry->node;
+  } else if (activations_.kind_of(doorbell.id) == EntityKind::durable) {
+    local = activations_.find(doorbell.id);
+    const auto hop = route_of_entity(doorbell);
+    if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell.id));
+    to = hop.to;
+  }
+  if (local != nullptr && local->saves()) deliver(doorbell, *local, until);
+  if (to) send(doorbell, to, until);
+}
+
+EntityHop CallRouter::route_of_entity(const CallRequest& request) {
+  return activations_.route(request.id, request.hops,
+                            [this](const Entry& e) { return recipients_.serves(e); });
+}
+
+/// False: it has to wait.
+bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
+  if (request.number && request.number->strict && !calls_.is_durable(request.id))
+    return ends_.fail(request, ErrorCode::refused, kOnlyOnce), true;
+  const auto hop = route_of_entity(request);
+  if (hop.kind == EntityHop::wait) return false;
+  if (hop.kind == EntityHop::nowhere) {
+    if (request.token == 0) return activations_.retry_later(request.id), false;  // a node may come
+    return ends_.fail(request, ErrorCode::stopped, "no node can run the entity '" + request.id + "'"), true;
+  }
+  if (request.hops == 0 && !drains_.keeps_order(request.id, hop.to ? hop.to : ctx_.self())) return false;
+  if (hop.kind == EntityHop::forward) {
+    send(request, hop.to, until);
+  } else if (hop.kind == EntityHop::deliver) {
+    deliver(request, *activations_.find(request.id), until);
+  } else if (request.flush) {
+    ends_.end({request.origin, request.token}, Bytes{});
+  } else if (const auto begun = activations_.activate(request.id); !begun) {
+    ends_.fail(request, begun.error().code, begun.error().message);
+  } else {
+    return false;
+  }
+  return true;
+}
+
+void CallRouter::stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then) {
+  CallRequest request{ctx_.self(), calls_.open_own(deadline, id, std::move(then)), id,
+                      std::string(kStopEntity)};
+  request.timeout = deadline - ctx_.now;
+  number_call(request);
+  route(std::move(request), deadline);
+}
+
+}  // namespace processhub::protocol

@@ -1,0 +1,63 @@
+#include "core/protocol/messaging/sends.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "core/api/sending.hpp"
+#include "processhub/message.hpp"
+
+namespace processhub::protocol {
+
+namespace {
+constexpr std::size_t kMostOpenSends = 100'000;
+constexpr std::uint64_t kMostOpenSendBytes = 256ULL << 20;
+}  // namespace
+
+void Sends::store(const CallRequest& request) {
+  if (ctx_.identity.store.empty()) return ends_.fail(request, ErrorCode::refused, kSendNeedsStore);
+  auto envelope = decode<SendEnvelope>(request.body);
+  const auto& number = request.number;
+  if (!envelope || !number || request.origin != ctx_.self() ||
+      number->number > std::numeric_limits<std::int64_t>::max())
+    return ends_.fail(request, ErrorCode::invalid, "send: the request is malformed");
+  if (const auto good = check_send(request.id, *envelope); !good)
+    return ends_.fail(request, good.error().code, good.error().message);
+  if (open_.size() >= kMostOpenSends || bytes_ >= kMostOpenSendBytes)
+    return ends_.fail(request, ErrorCode::overloaded,
+                      "too many sends wait for the store (100,000, or 256 MiB)");
+  bytes_ += envelope->body.size();
+  open_[++last_].call = request.token;
+  auto message = std::make_shared<const store::Message>(
+      store::Message{request.id, 0, call_id_of(*number), std::move(envelope->message),
+                     std::move(envelope->body), envelope->after_us});
+  ctx_.emit(
+      effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),
+                                   std::move(message), ctx_.config.inbox_limit, last_}});
+}
+
+bool Sends::holds_flush(CallRequest& flush, Time until) {
+  if (open_.empty() || open_.rbegin()->second.flushes.size() >= kMostOpenSends) return false;
+  open_.rbegin()->second.flushes.emplace_back(std::move(flush), until);
+  return true;
+}
+
+Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome) {
+  auto open = std::move(open_.extract(send.token).mapped());
+  bytes_ -= send.message->body.size();
+  Result<Bytes> result = Bytes("\xc0", 1);  // msgpack nil
+  if (outcome == store::Outcome::conflict)
+    result = Error{ErrorCode::refused, std::string("send: ") + store::kNeedsFormat2};
+  if (outcome == store::Outcome::full)
+    result = Error{ErrorCode::overloaded, "the inbox of '" + send.message->receiver +
+                                              "' is full (inbox_limit is " +
+                                              std::to_string(send.inbox_limit) + ")"};
+  if (outcome == store::Outcome::unknown)
+    result = Error{ErrorCode::unknown,
+                   "the message may have been stored: the store has forgotten sends that came later. If this "
+                   "repeats, check the sender's clock",
+                   true};
+  ends_.end_here(open.call, std::move(result));
+  return std::move(open.flushes);
+}
+
+}  // namespace processhub::protocol

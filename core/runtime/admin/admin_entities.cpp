@@ -1,0 +1,211 @@
+// The verbs for what store format 2 keeps: entities and sent messages. And those for the format itself.
+#include <algorithm>
+#include <memory>
+#include <utility>
+
+#include "core/api/sending.hpp"
+#include "core/base/text/strings.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
+#include "core/runtime/admin/export_lines.hpp"
+#include "core/worker/durable/record.hpp"
+
+namespace processhub::runtime {
+namespace {
+
+using OnStored = std::function<void(const store::Answer&, const AnswerAdmin&)>;
+
+/// `then` runs on a thread of the store, unless the store has format 1.
+void ask_store(store::Store& store, store::Request request, const AnswerAdmin& answer, OnStored then) {
+  store.ask(std::move(request), [answer, then = std::move(then)](const store::Answer& said) {
+    if (said.outcome == store::Outcome::conflict)
+      return answer(error_reply({ErrorCode::refused, store::kNeedsFormat2}));
+    then(said, answer);
+  });
+}
+
+void ask_store(const AdminAsked& r, store::Request request, OnStored then) {
+  if (!lacks_store(r.hub.store(), r.answer))
+    ask_store(*r.hub.store(), std::move(request), r.answer, std::move(then));
+}
+
+std::uint32_t page_size(AdminArgs& args) {
+  return std::clamp<std::uint32_t>(args.count("most").value_or(100), 1, 1'000);
+}
+
+/// Bytes that are no JSON cannot be masked, so they are not shown while anything is masked.
+void show_contents(Json& out, const Json& line, const std::string& name,
+                   const std::vector<std::string>& masked) {
+  auto contents = Json::object();
+  for (const auto& key : {name, name + "_tagged"})
+    if (line.contains(key)) contents[name] = line[key];
+  mask(contents, masked);
+  out.update(contents);
+  if (line.contains(name + "_hex")) out[name + "_hex"] = masked.empty() ? line[name + "_hex"] : Json(kMasked);
+  if (line.contains("damaged")) out["damaged"] = true;
+}
+
+/// A page never names a receiver that is out of reach, not even as the position of the next page.
+void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights, bool contents,
+                   const AnswerAdmin& to) {
+  ask_store(*hub.store(), list, to, [=, &hub](const store::Answer& read, const AnswerAdmin& answer) {
+    Json out{{"messages", Json::array()}};
+    for (const auto& message : read.messages) {
+      if (!rights.reaches(message.receiver)) continue;
+      auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
+                                                    {"to", message.receiver},
+                                                    {"message", message.name},
+                                                    {"sent_us", message.sent},
+                                                    {"attempts", message.attempts},
+                                                    {"error", message.error}});
+      if (contents) show_contents(one, line_of_message(hub, message, false), "body", hub.masked());
+      if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
+    }
+    if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
+    const auto& last = read.messages.back();
+    list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, contents, answer);
+  });
+}
+
+std::string names_of(const std::vector<NodeId>& nodes) {
+  return listed(nodes, [](NodeId node) { return std::string(node.name()); });
+}
+
+/// Clears an entity without running its class, as an activation would: under a lease, and with one save.
+class EntityReset : public std::enable_shared_from_this<EntityReset> {
+ public:
+  EntityReset(store::Store& store, std::string id, AnswerAdmin answer)
+      : store_(store), by_{{new_import_origin(), 1}, std::move(id)}, answer_(std::move(answer)) {}
+
+  NodeId node() const { return by_.uid.origin; }
+  void on_lease(const store::Answer& lease) {
+    by_.lease = lease.number;
+    ask(store::Activate{by_}, &EntityReset::on_row);
+  }
+
+ private:
+  void ask(store::Request request, void (EntityReset::*then)(const store::Answer&)) {
+    store_.ask(std::move(request),
+               [self = shared_from_this(), then](const store::Answer& said) { ((*self).*then)(said); });
+  }
+
+  void on_row(const store::Answer& row) {
+    if (row.outcome != store::Outcome::done || !row.record) return on_saved(row);
+    // The memory of calls stays: a retry of an old call must not act on the next entity.
+    auto record = decode_record(*row.record).value_or(Record{.forgotten = by_.uid.origin.incarnation()});
+    record = {
+        .callers = std::move(record.callers), .forgotten = record.forgotten, .ended = true, .last_table = 0};
+    ask(store::Commit{by_, row.revision + 1,
+                      std::make_shared<const store::Changes>(
+                          store::Changes{.record = std::make_shared<const Bytes>(encode_record(record)),
+                                         .empty = true,
+                                         .newest_call = by_.uid.origin.incarnation(),
+                                         .drops_entries = true})},
+        &EntityReset::on_saved);
+  }
+
+  void on_saved(const store::Answer& said) {
+    const auto outcome = said.outcome;
+    store_.ask(store::Release{by_}, [](const store::Answer&) {});
+    store_.ask(
+        store::KeepLease{{}, 0, {by_.lease}}, [answer = answer_, id = by_.id, outcome](const store::Answer&) {
+          if (outcome == store::Outcome::done) return answer({0, bytes_of(Json())});
+          answer(error_reply(
+              outcome == store::Outcome::taken
+                  ? Error{ErrorCode::already_started, "'" + id + "' is active"}
+                  : Error{ErrorCode::unknown, "the store has answered too late: reset '" + id + "' again"}));
+        });
+  }
+
+  store::Store& store_;
+  store::Writer by_;
+  const AnswerAdmin answer_;
+};
+
+}  // namespace
+
+void stored::entities(AdminAsked& r) {
+  store::ListEntities list{r.args.text("prefix"), r.args.text_or("after", {}), page_size(r.args),
+                           r.args.flag_or("contents", false)};
+  r.args.done();
+  if (storable_text(list.prefix) != list.prefix) r.args.refuse("prefix", "must be UTF-8 of up to 255 bytes");
+  if (storable_text(list.after) != list.after) r.args.refuse("after", "must be an id");
+  const std::string type(entity_type_in(list.prefix + "x"));
+  const bool may_be_misspelt = list.after.empty() && !r.is_entity(type + "/x");
+  ask_store(r, list, [=, &hub = r.hub](const store::Answer& read, const AnswerAdmin& answer) {
+    if (may_be_misspelt && read.rows.empty())
+      return answer(
+          error_reply({ErrorCode::no_such_child, "no node declares the entity type '" + type + "'"}));
+    Json out{{"entities", Json::array()}};
+    for (const auto& row : read.rows) {
+      auto& one = out["entities"].emplace_back(
+          Json{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}});
+      if (row.generation.node) one["node"] = row.generation.node.name();
+      if (row.record) show_contents(one, line_of_row(hub, row), "state", hub.masked());
+    }
+    if (read.more) out["next"] = {{"after", read.rows.back().id}};
+    answer({0, bytes_of(out)});
+  });
+}
+
+void stored::messages(AdminAsked& r) {
+  const store::ListMessages list{r.args.flag_or("dead", false), r.args.text_or("after", {}),
+                                 r.args.number_or("after_number", 0) & ~(1ULL << 63U), page_size(r.args)};
+  const bool contents = r.args.flag_or("contents", false);
+  r.args.done();
+  if (storable_text(list.after_receiver) != list.after_receiver) r.args.refuse("after", "must be an id");
+  if (!lacks_store(r.hub.store(), r.answer))
+    list_messages(r.hub, list, r.who != nullptr ? r.who->rights : Rights(), contents, r.answer);
+}
+
+void stored::resolve_message(AdminAsked& r) {
+  const store::Resolve resolve{r.args.text("tag"), r.args.flag_or("retry", false), r.args.text_or("id", {})};
+  r.args.done();
+  for (const auto& text : {resolve.tag, resolve.receiver})
+    if (storable_text(text) != text) r.args.refuse("tag", "must be as hubctl messages shows it");
+  ask_store(r, resolve, [&hub = r.hub, resolve](const store::Answer& said, const AnswerAdmin& answer) {
+    if (said.outcome != store::Outcome::done)
+      return answer(error_reply(
+          {ErrorCode::no_such_child,
+           "no message has the tag '" + resolve.tag + "'" +
+               (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
+    static_cast<void>(hub.cast_raw(said.ids.at(0), kDoorbell, {}));
+    answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.ids[0]}})});
+  });
+}
+
+void stored::reset_entity(AdminAsked& r) {
+  const auto id = r.args.text("id");
+  r.args.done();
+  if (!r.is_entity(id) || !check_stored_name("id", id)) return r.fail(no_such_child(id));
+  if (lacks_store(r.hub.store(), r.answer)) return;
+  const auto reset = std::make_shared<EntityReset>(*r.hub.store(), id, r.answer);
+  ask_store(r, store::KeepLease{reset->node()},
+            [reset](const store::Answer& lease, const AnswerAdmin&) { reset->on_lease(lease); });
+}
+
+void stored::upgrade(AdminAsked& r) {
+  r.args.done();
+  const auto refusal = [](const std::string& nodes, const char* why) {
+    return error_reply({ErrorCode::refused, "the store keeps format 1: " + nodes + why});
+  };
+  if (const auto& old = r.report.entities.lack_format_2; !old.empty())
+    return r.answer(refusal(names_of(old), " cannot read format 2; upgrade ProcessHub there first"));
+  ask_store(r, store::Upgrade{r.report.entities.know_format_2},
+            [refusal](const store::Answer& said, const AnswerAdmin& answer) {
+              if (said.outcome == store::Outcome::done)
+                return answer({0, bytes_of(Json{{"format", store::kLatestFormat}})});
+              if (said.outcome == store::Outcome::unknown) return answer(refusal(said.ids.at(0), ""));
+              answer(refusal(names_of(said.alive),
+                             " used it in the last 5 seconds, and is not a member of this cluster"));
+            });
+}
+
+void stored::purge(AdminAsked& r) {
+  const std::uint64_t age = r.args.count("older_than_ms").value_or(store::kRetention / 1'000);
+  r.args.done();
+  ask_store(r, store::Purge{age * 1'000}, [](const store::Answer& said, const AnswerAdmin& answer) {
+    answer({0, bytes_of(Json{{"tombstones", said.number}, {"more", said.more}})});
+  });
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,78 @@
+// The verb `snapshot`: all that the store has, as the lines of an export. The store keeps the snapshot
+// between two pages, and the client keeps the position.
+#include <algorithm>
+#include <utility>
+
+#include "core/base/hex.hpp"
+#include "core/runtime/admin/admin_verbs.hpp"
+#include "core/runtime/admin/export_lines.hpp"
+#include "processhub/message.hpp"
+
+namespace processhub::runtime {
+namespace {
+
+enum class ExportPart : std::uint8_t { children, entities, entries, messages, dead_letters, end };
+
+/// After the last line that the client has.
+struct ExportPosition {
+  ExportPart part = ExportPart::children;
+  std::string id{};
+  std::uint64_t number = 0;  ///< of a message, or of a set of entries
+  std::uint32_t table = 0;
+  Bytes key{};
+  PROCESSHUB_FIELDS(part, id, number, table, key)
+};
+
+store::Request request_after(const ExportPosition& at, std::uint32_t most) {
+  // No id contains a control character.
+  if (at.part == ExportPart::children) return store::Read{at.id.empty() ? at.id : at.id + '\x01', most};
+  if (at.part == ExportPart::entities) return store::ListEntities{{}, at.id, most, true};
+  if (at.part == ExportPart::entries) return store::ListEntries{at.number, at.table, at.key};
+  return store::ListMessages{at.part == ExportPart::dead_letters, at.id, at.number, most};
+}
+
+/// Appends up to `most` lines, and returns the position after them.
+ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& read, ExportPosition at,
+                         std::size_t most) {
+  for (const auto& row : read.rows) {
+    if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
+    at.id = row.id;
+  }
+  for (const auto& message : read.messages) {
+    lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
+    at = {at.part, message.receiver, message.number};
+  }
+  for (const auto& entry : read.entries) {
+    if (lines.size() == most) return at;
+    lines.push_back(line_of_entry(*read.entry_set, entry));
+    at = {at.part, {}, read.entry_set->number, entry.table, entry.key};
+  }
+  if (read.more || (!lines.empty() && !read.entry_set)) return at;  // so the last page is empty
+  if (read.entry_set) return {at.part, {}, read.entry_set->number + 1};
+  return {static_cast<ExportPart>(static_cast<int>(at.part) + 1)};
+}
+
+}  // namespace
+
+/// The first request only opens the snapshot, so that a client may repeat any later one with a smaller page.
+void stored::snapshot(AdminAsked& r) {
+  auto number = r.args.number_or("snapshot", 0);
+  const auto position = r.args.text_or("after", {});
+  const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
+  r.args.done();
+  auto* store = r.hub.store();
+  if (lacks_store(store, r.answer)) return;
+  const bool opens = number == 0;
+  auto at = opens ? ExportPosition() : decode<ExportPosition>(bytes_in_hex(position));
+  if (!at || at->part >= ExportPart::end) r.args.refuse("after", "is not from an answer of this verb");
+  if (opens) r.hub.note_change(change_of(r.who, {"export", Deed::look_inside, {}, Json()}));
+  const auto read = store->read_snapshot(number, request_after(*at, opens ? 1 : most));
+  if (!read) return r.fail(read.error());
+  Json out{{"snapshot", number}, {"lines", Json::array()}};
+  const auto next = opens ? *at : add_lines(out["lines"], r.hub, *read, *at, most);
+  if (next.part == ExportPart::end) return store->end_snapshot(number), r.ok(out);
+  append_hex((out["after"] = "").get_ref<std::string&>(), encode(next));
+  r.ok(out);
+}
+
+}  // namespace processhub::runtime

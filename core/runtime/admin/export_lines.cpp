@@ -1,0 +1,281 @@
+#include "core/runtime/admin/export_lines.hpp"
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <optional>
+#include <utility>
+
+#include "core/api/entity_declarations.hpp"
+#include "core/api/sending.hpp"
+#include "core/base/hex.hpp"
+#include "core/protocol/children/stored_spec.hpp"
+#include "core/runtime/admin/admin_messages.hpp"
+#include "core/worker/durable/record.hpp"
+#include "processhub/message.hpp"
+#include "processhub/table.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr const char* kAllInHex = "all_hex";
+
+/// `typed`: a class reads the bytes, and ignores the order of names and the width of numbers. Other bytes are
+/// shown as JSON only if an import restores them exactly.
+void put_bytes(Json& out, const std::string& name, const Bytes& bytes, bool typed) {
+  auto value = tagged_json_of(bytes);
+  if (value && (typed || (!value->has_tags && bytes_of(Json::parse(value->json.dump())) == bytes))) {
+    out[value->has_tags ? name + "_tagged" : name] = std::move(value->json);
+    return;
+  }
+  std::string hex;
+  append_hex(hex, bytes);
+  out[name + "_hex"] = std::move(hex);
+}
+
+/// `args` are those of `all`. Here a null is a value: that of an empty optional, for instance.
+Bytes take_bytes(AdminArgs& args, const Json& all, const std::string& name) {
+  if (const auto hex = args.text_or(name + "_hex", {}); !hex.empty()) return bytes_in_hex(hex);
+  if (const auto tagged = args.take(name + "_tagged")) return bytes_of_tagged(*tagged);
+  args.take(name);
+  return all.contains(name) ? bytes_of(all.at(name)) : Bytes();
+}
+
+bool has_bytes(const Json& all, const std::string& name) {
+  return all.contains(name) || all.contains(name + "_hex") || all.contains(name + "_tagged");
+}
+
+std::uint64_t take_time(AdminArgs& args, std::string_view name) {
+  const auto value = args.take(name).value_or(Json(0U));
+  if (!value.is_number_unsigned() || value.get<std::uint64_t>() >> 62U != 0)
+    args.refuse(name, "must be a number of microseconds");
+  return value.get<std::uint64_t>();
+}
+
+/// The bytes are all that is left of it, and somebody may make sense of them.
+void note_damage(Json& out, const char* column, const Bytes* bytes) {
+  std::string hex;
+  if (bytes != nullptr) append_hex(hex, *bytes);
+  out["damaged"][column] = std::move(hex);
+}
+
+/// Returns the child's class; null: this node does not have it.
+const WorkerClass* put_spec(Json& out, const AdminHub& hub, const store::Row& row) {
+  const auto stored = protocol::read_spec(row);
+  if (!stored) return note_damage(out, "spec", row.spec.get()), nullptr;
+  const auto spec = stored->spec.whole();
+  out["spec"] = spec_json(spec);
+  out["metadata"] = spec.metadata;
+  const auto* type = hub.worker_class(spec.type);
+  if (!spec.args.bytes().empty())
+    put_bytes(out, "args", spec.args.bytes(), type != nullptr && type->check_args);
+  return type;
+}
+
+void put_record(Json& out, const Record& record, const WorkerClass* type) {
+  put_bytes(out, "state", record.state, type != nullptr && type->check_state);
+  if (record.last_table.value_or(0) != 0) out["tables"] = *record.last_table;
+  for (const auto& reminder : record.reminders) {
+    Json one{{"name", reminder.name}, {"due_us", reminder.due}, {"message", reminder.message}};
+    put_bytes(one, "body", reminder.body, type != nullptr && type->find(reminder.message) != nullptr);
+    out["reminders"].push_back(std::move(one));
+  }
+}
+
+/// JSON cannot hold a text that is not UTF-8, as metadata or the name of a reminder may be.
+Json printable(Json line, const char* id) try {
+  static_cast<void>(line.dump());
+  return line;
+} catch (const Json::type_error&) {
+  std::string hex;
+  append_hex(hex, bytes_of(line));
+  Json out{{id, line.at(id)}, {kAllInHex, std::move(hex)}};
+  if (line.contains("tables")) out["tables"] = line["tables"];
+  return out;
+}
+
+Reminder reminder_of(const Json& json) {
+  AdminArgs args("reminder", json);
+  Reminder out;
+  out.name = args.text("name");
+  out.due = take_time(args, "due_us");
+  out.message = args.text("message");
+  out.body = take_bytes(args, json, "body");
+  args.done();
+  return out;
+}
+
+store::Contents::Owner take_child(AdminArgs& args, const Json& line, const Uid& uid, std::size_t index) {
+  const auto id = args.text("id");
+  auto spec = unpacked<ChildSpec>(
+      {"specs[" + std::to_string(index) + "]", args.take("spec").value_or(Json::object())});
+  spec.metadata = field_of<Metadata>(args, "metadata");
+  if (const auto bytes = take_bytes(args, line, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
+  spec.durable = true;
+  if (spec.id != id) args.refuse("spec", "is that of another child");
+  if (const auto good = validate(spec); !good) args.refuse("spec", good.error().message);
+  return {uid, id, protocol::stored_spec({uid, protocol::SharedSpec(std::move(spec)), {}, 1})};
+}
+
+store::Contents::Owner take_entity(AdminArgs& args, const Json& line) {
+  const auto id = args.text("entity");
+  if (const auto good = check_stored_name("the id of an entity", id); !good)
+    throw BadRequest(good.error().message);
+  if (entity_type_in(id).empty()) args.refuse("entity", "must have the form TYPE/KEY");
+  if (!has_bytes(line, "state")) args.refuse("state", "is missing");
+  return {{}, id};
+}
+
+Result<void> check_reminder(const WorkerClass& type, const Reminder& reminder, bool lenient) {
+  if (reminder.message == kSendMessage) return {};  // a delayed message
+  const auto* handler = type.find(reminder.message);
+  if (handler == nullptr && type.raw == nullptr && !lenient)
+    return {ErrorCode::invalid, "reminders: the class has no handler for '" + reminder.message + "'"};
+  if (handler == nullptr || handler->check == nullptr) return {};
+  // A handler refuses every unknown name, so this check does too.
+  const processhub::detail::ReadsState as_message(processhub::detail::UnknownName::is_refused);
+  const auto good = handler->check(reminder.body);
+  if (good) return {};
+  return {ErrorCode::invalid, "reminder '" + reminder.name + "': " + good.error().message};
+}
+
+/// Lets a class read the entries of an import.
+class ImportedTables final : public processhub::detail::TableStorage {
+ public:
+  ImportedTables(const std::vector<store::TableEntry>& entries, std::uint32_t last)
+      : entries_(entries), last_(last) {}
+
+  bool meet(bool /*has_changed*/) override { return false; }
+  bool keep(Place& /*place*/) override { return true; }
+  void write(std::uint32_t /*table*/, Bytes /*key*/, std::optional<Bytes> /*value*/) override {}
+  Place read(std::uint32_t table, const Each& each) override {
+    if (table > last_) throw std::invalid_argument("its table has a higher number than \"tables\" says");
+    for (const auto& entry : entries_)
+      if (entry.table == table) each(entry.key, *entry.value);
+    return {};
+  }
+
+ private:
+  const std::vector<store::TableEntry>& entries_;
+  const std::uint32_t last_;
+};
+
+}  // namespace
+
+Json line_of_row(const AdminHub& hub, const store::Row& row) {
+  const auto record = row.record ? decode_record(*row.record) : std::nullopt;
+  if (record && record->ended) return {};
+  const auto* id = row.uid ? "id" : "entity";
+  Json out{{id, row.id}, {"revision", row.revision}, {"saved_us", row.saved}};
+  const auto* type = row.uid ? put_spec(out, hub, row) : hub.worker_class(entity_type_in(row.id));
+  if (row.record && !record) note_damage(out, "record", row.record.get());
+  if (record) put_record(out, *record, type);
+  return printable(std::move(out), id);
+}
+
+Json line_of_entry(const store::EntrySet& set, const store::TableEntry& entry) {
+  Json out{{set.of_entity ? "entry_of_entity" : "entry_of_child", set.owner}, {"table", entry.table}};
+  put_bytes(out, "key", entry.key, false);
+  put_bytes(out, "value", entry.value.value_or(Bytes()), true);
+  return out;
+}
+
+Json line_of_message(const AdminHub& hub, const store::Message& message, bool dead) {
+  Json out{
+      {"to", message.receiver}, {"message", message.name}, {"tag", message.tag}, {"sent_us", message.sent}};
+  const auto child = hub.lookup(message.receiver);
+  const auto* type = hub.worker_class(child ? child->spec.type : entity_type_in(message.receiver));
+  put_bytes(out, "body", message.body, type != nullptr && type->find(message.name) != nullptr);
+  if (message.delay != 0) out["delay_us"] = message.delay;
+  if (message.attempts != 0) out["attempts"] = message.attempts;
+  if (!message.error.empty()) out["error"] = message.error;
+  if (dead) out["dead"] = true;
+  return out;
+}
+
+NodeId new_import_origin() {
+  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
+      std::chrono::system_clock::now().time_since_epoch());
+  return NodeId::of(protocol::kImportOrigin, static_cast<std::uint64_t>(now.count()));
+}
+
+store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size_t index) {
+  if (line.contains(kAllInHex)) {
+    auto whole = json_of(bytes_in_hex(line.at(kAllInHex)));
+    whole.erase(kAllInHex);
+    return owner_of_line(whole, uid, index);
+  }
+  AdminArgs args("children[" + std::to_string(index) + "]", line);
+  auto out = line.contains("entity") ? take_entity(args, line) : take_child(args, line, uid, index);
+  args.take("revision");
+  args.take("saved_us");
+  Record record{.state = take_bytes(args, line, "state"), .last_table = args.count("tables")};
+  if (!out.uid) record.last_table = record.last_table.value_or(0);
+  for (const auto& reminder : args.take("reminders").value_or(Json::array())) {
+    const auto due = std::max<std::uint64_t>(record.reminders.emplace_back(reminder_of(reminder)).due, 1);
+    out.next_reminder = out.next_reminder == 0 ? due : std::min(out.next_reminder, due);
+  }
+  args.done();
+  if (has_bytes(line, "state")) out.record = std::make_shared<const Bytes>(encode_record(record));
+  return out;
+}
+
+store::TableEntry entry_of_line(const Json& line) {
+  AdminArgs args("entry", line);
+  args.text(line.contains("entry_of_child") ? "entry_of_child" : "entry_of_entity");
+  store::TableEntry out{args.count("table").value_or(0), take_bytes(args, line, "key"),
+                        take_bytes(args, line, "value")};
+  args.done();
+  if (out.table == 0 || out.table >> 31U != 0) args.refuse("table", "must be a number from 1 on");
+  if (out.key.empty() || out.key.size() > kMaxTableKey)
+    args.refuse("key", "is missing, or longer than 1 KiB");
+  if (out.value->empty()) args.refuse("value", "is missing");
+  return out;
+}
+
+store::Message message_of_line(const Json& line) {
+  AdminArgs args("message", line);
+  store::Message out{.receiver = args.text("to"), .tag = args.text("tag")};
+  SendEnvelope envelope{args.text("message"), take_bytes(args, line, "body"), take_time(args, "delay_us")};
+  out.sent = take_time(args, "sent_us");
+  out.attempts = std::min<std::uint32_t>(args.count("attempts").value_or(0), 1'000'000);
+  out.error = storable_text(args.text_or("error", {}));
+  args.flag_or("dead", false);
+  args.done();
+  for (const auto& good : {check_send(out.receiver, envelope), check_stored_name("the tag", out.tag)})
+    if (!good) throw BadRequest(good.error().message);
+  out.name = std::move(envelope.message);
+  out.body = std::move(envelope.body);
+  out.delay = envelope.after_us;
+  return out;
+}
+
+Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient) {
+  using processhub::detail::UnknownName;
+  const auto spec = owner.uid ? protocol::read_spec(*owner.spec)->spec.whole()
+                              : ChildSpec{.type = std::string(entity_type_in(owner.id))};
+  const auto* type = hub.worker_class(spec.type);
+  if (type == nullptr) return {};
+  const auto unknown = lenient ? UnknownName::is_skipped : UnknownName::may_be_misspelt;
+  const processhub::detail::ReadsState reading(unknown);
+  if (const auto good = owner.uid && type->check_args ? type->check_args(spec.args.bytes()) : Result<void>();
+      !good)
+    return {ErrorCode::invalid, "args: " + good.error().message};
+  if (!owner.record || !type->check_state) return {};
+  const auto record = decode_record(*owner.record);
+  for (const auto& reminder : record->reminders)
+    if (auto good = check_reminder(*type, reminder, lenient); !good) return good;
+  ImportedTables tables(owner.entries, record->last_table.value_or(0));
+  const processhub::detail::UsesTableStorage with_entries(&tables);
+  const auto good = type->check_state(record->state, unknown);
+  return good ? good : Error{ErrorCode::invalid, "state: " + good.error().message};
+}
+
+Json mistake_at(std::size_t index, const std::exception& error) {
+  const std::string_view why = error.what();  // without "specs[49]: "
+  const auto end = why.find("]: ");
+  return {{"index", index}, {"error", end == std::string_view::npos ? why : why.substr(end + 3)}};
+}
+
+}  // namespace processhub::runtime

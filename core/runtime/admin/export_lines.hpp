@@ -1,0 +1,30 @@
+// The lines of an export, in both directions: what the store has of a child, an entity, a table entry or a
+// sent message, as JSON. docs/operations/backup.md describes them. Reading throws BadRequest. Any thread.
+#pragma once
+
+#include <cstddef>
+#include <exception>
+#include <string>
+
+#include "core/runtime/admin/admin.hpp"
+
+namespace processhub::runtime {
+
+/// Of a child, or of an entity if the row has no uid. Null: it has ended, and an import would bring it back.
+Json line_of_row(const AdminHub& hub, const store::Row& row);
+Json line_of_entry(const store::EntrySet& set, const store::TableEntry& entry);
+Json line_of_message(const AdminHub& hub, const store::Message& message, bool dead);
+
+/// The uids of imported children begin with it.
+NodeId new_import_origin();
+/// A child gets `uid`. `index` stands in errors.
+store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size_t index);
+store::TableEntry entry_of_line(const Json& line);
+store::Message message_of_line(const Json& line);
+
+/// What the owner's class would not read, or would read as a default. `lenient`: see first_mistake().
+Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient);
+/// {"index", "error"}
+Json mistake_at(std::size_t index, const std::exception& error);
+
+}  // namespace processhub::runtime

@@ -1,0 +1,255 @@
+// The requests that need store format 2: saves as transactions, entities with their leases, sent messages,
+// and the entries of tables. A part of store.hpp; docs/internals/entities.md has the rules. Times are those
+// of the store's wall clock, in µs.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/hash.hpp"
+#include "processhub/ids.hpp"
+#include "processhub/payload.hpp"
+
+namespace processhub::store {
+
+inline constexpr std::uint32_t kLatestFormat = 2;
+inline constexpr const char* kNeedsFormat2 = "the store has format 1; run `hubctl store upgrade`";
+
+/// Part of the format.
+inline constexpr std::uint32_t kPartitions = 1'024;
+inline std::uint32_t partition_of(std::string_view id) {
+  return static_cast<std::uint32_t>(hash64(id) % kPartitions);
+}
+/// One character for each partition; '1' selects it.
+using Partitions = std::shared_ptr<const std::string>;
+
+/// How long the store remembers tombstones, stopped entities and the numbers of sends.
+inline constexpr std::uint64_t kRetention = 3'600'000'000;
+/// A lease ends if it is not renewed for so long.
+inline constexpr std::uint64_t kLeaseTime = 5'000'000;
+/// An entity is woken so early for a reminder, because the next poll may be too late.
+inline constexpr std::uint64_t kWakeAhead = 1'500'000;
+inline constexpr std::uint32_t kInboxPage = 128;
+inline constexpr std::uint64_t kPageBytes = 4U << 20;  ///< a page ends with the row that exceeds them
+inline constexpr std::uint32_t kMostCounted = 100'000;
+
+/// A node's right to hold entities.
+struct Lease {
+  std::uint64_t number = 0;
+  NodeId node{};
+  std::uint64_t renewed = 0;
+  std::uint64_t batch = 0;  ///< the highest that has used it
+};
+
+/// Who asks: one activation of a durable child or of an entity.
+struct Writer {
+  Uid uid{};
+  std::string id{};
+  Generation generation{};
+  std::uint64_t lease = 0;  ///< 0: a child
+  std::uint64_t batch = 0;  ///< rises with each attempt, so that a late copy is refused; see stamp()
+
+  bool is_entity() const { return lease != 0; }
+};
+
+struct Message {
+  std::string receiver{};
+  std::uint64_t number = 0;  ///< drawn by the store; gives the order
+  std::string tag{};
+  std::string name{};
+  Bytes body{};
+  std::uint64_t delay = 0;  ///< counted from `sent`
+  std::uint64_t sent = 0;
+  std::uint32_t attempts = 0;  ///< that have failed
+  std::uint64_t retry_at = 0;  ///< by the receiver's wall clock
+  std::string error{};         ///< of the last attempt
+};
+
+struct TakenMessage {
+  std::uint64_t number = 0;
+  std::string tag{};
+};
+
+struct TableEntry {
+  std::uint32_t table = 0;  ///< numbered within the worker's state, from 1
+  Bytes key{};
+  std::optional<Bytes> value{};  ///< none: it is erased
+};
+
+/// All entries of one child or entity.
+struct EntrySet {
+  std::uint64_t number = 0;
+  std::string owner{};
+  bool of_entity = false;
+};
+
+/// What one save changes.
+struct Changes {
+  std::shared_ptr<const Bytes> record{};
+  std::uint64_t next_reminder = 0;  ///< of an entity; 0: none
+  bool empty = false;               ///< of an entity: the record has no state, only the memory of calls …
+  std::uint64_t newest_call = 0;    ///< … up to this number
+  bool drops_entries = false;       ///< all of them, before the next two apply
+  std::vector<std::uint32_t> dropped_tables{};
+  std::vector<TableEntry> entries{};  ///< each key once
+  std::vector<Message> sent{};
+  std::vector<TakenMessage> taken{};
+};
+
+/// A save as a transaction. `conflict`: the row lacks the previous revision, or a taken message is gone.
+struct Commit {
+  Writer by{};
+  std::uint64_t revision = 0;
+  std::shared_ptr<const Changes> changes{};
+};
+
+/// Finds or creates the entity's row, and holds it. `taken`: another lease does. `outdated`: this lease has
+/// ended. The answer's `number` is the highest call number that has been purged, and `more` says that the
+/// previous holder was lost.
+struct Activate {
+  Writer by{};
+};
+
+/// Frees the entity's row, and deletes one that was never saved. `more`: messages wait.
+struct Release {
+  Writer by{};
+};
+
+/// Renews a lease. The answer's `number` is that of a new one if the lease is 0 or has ended.
+struct KeepLease {
+  NodeId node{};  ///< none: it wants no lease
+  std::uint64_t lease = 0;
+  std::vector<std::uint64_t> end{};
+};
+
+/// The first messages of a receiver.
+struct ReadInbox {
+  std::string id{};
+};
+
+/// The entries after this one, in order. `outdated`: the writer no longer holds its row.
+struct ReadEntries {
+  Writer by{};
+  std::uint32_t table = 0;
+  Bytes key{};
+};
+
+/// A message that no save sends. `full`: the inbox is. `unknown`: its number is too old to be deduplicated.
+struct Send {
+  std::uint64_t caller = 0;
+  std::uint64_t number = 0;
+  std::uint64_t settled = 0;  ///< the caller no longer waits for lower numbers
+  std::shared_ptr<const Message> message{};
+  std::uint64_t inbox_limit = 0;
+  std::uint64_t token = 0;  ///< for who asks
+};
+
+/// Records a failed attempt, unless the message is gone or has more attempts.
+struct Postpone {
+  std::string id{};
+  TakenMessage message{};
+  std::uint32_t attempts = 0;
+  std::uint64_t retry_at = 0;
+  std::string error{};
+  bool dead = false;  ///< it becomes a dead letter
+};
+
+/// Receivers that have messages, by partition and id.
+struct FindReceivers {
+  Partitions partitions{};
+  std::string after{};
+  std::uint32_t most = 0;
+};
+
+/// Entities whose next reminder is due soon, by its time and their id. `upto` is the time of the last one.
+struct FindDue {
+  Partitions partitions{};
+  std::uint64_t after_due = 0;
+  std::string after{};
+  std::uint32_t most = 0;
+};
+
+/// Deletes a slice of what has expired. `number`: how many tombstones.
+struct Purge {
+  std::uint64_t tombstone_age = kRetention;
+  std::uint64_t age = kRetention;  ///< of the rest
+};
+inline constexpr std::uint32_t kPurgeSlice = 1'000;
+
+/// This tombstone is never purged: it keeps a static child stopped.
+struct KeepTombstone {
+  Uid uid{};
+};
+
+// -- for tools
+
+/// Entities that have a state, by id. A row's generation names the node that holds it.
+struct ListEntities {
+  std::string prefix{};
+  std::string after{};
+  std::uint32_t most = 0;
+  bool with_records = false;
+};
+
+/// By partition, receiver and number.
+struct ListMessages {
+  bool dead = false;
+  std::string after_receiver{};
+  std::uint64_t after_number = 0;
+  std::uint32_t most = 0;
+};
+
+/// A page of the first set from `set` on. `table` and `key` are the position within that very set.
+struct ListEntries {
+  std::uint64_t set = 0;
+  std::uint32_t table = 0;
+  Bytes key{};
+};
+
+/// Drops a message or a dead letter, or puts a dead letter at the end of its inbox. A waiting message that is
+/// retried is due at once. `unknown`: none has this tag.
+struct Resolve {
+  std::string tag{};
+  bool retry = false;
+  std::string receiver{};  ///< empty: any
+};
+
+/// To the latest format. `taken`: nodes that are not `ready` have polled lately, and the answer names them.
+struct Upgrade {
+  std::vector<NodeId> ready{};
+};
+
+/// All that an export has.
+struct Contents {
+  struct Owner {
+    Uid uid{};  ///< none: an entity
+    std::string id{};
+    std::shared_ptr<const Bytes> spec{};
+    std::shared_ptr<const Bytes> record{};  ///< of a child it may be null
+    std::uint64_t next_reminder = 0;
+    std::vector<TableEntry> entries{};
+  };
+  std::uint64_t name = 0;  ///< random, so that a retry is recognized
+  std::vector<Owner> owners{};
+  std::vector<Message> messages{};  ///< in order
+  std::vector<Message> dead_letters{};
+};
+
+/// All or nothing. `taken`: the store has entities or messages, or a child with the id in the answer.
+struct Import {
+  std::shared_ptr<const Contents> contents{};
+};
+
+struct Totals {
+  std::uint64_t entities = 0;
+  std::uint64_t messages = 0;      ///< up to kMostCounted
+  std::uint64_t oldest_age = 0;    ///< of these
+  std::uint64_t dead_letters = 0;  ///< up to kMostCounted
+  bool reminders_due = false;
+};
+
+}  // namespace processhub::store

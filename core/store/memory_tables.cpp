@@ -1,0 +1,188 @@
+#include "core/store/memory_tables.hpp"
+
+#include <algorithm>
+#include <iterator>
+
+namespace processhub::store {
+
+namespace {
+
+constexpr std::uint64_t kLast = ~std::uint64_t{0};
+
+MemoryTables::MessageKey key_of(const std::string& receiver, std::uint64_t number) {
+  return {receiver.empty() ? 0 : partition_of(receiver), receiver, number};
+}
+
+}  // namespace
+
+// -- entities
+
+std::optional<EntityRow> MemoryTables::entity(const std::string& id, bool with_record) {
+  const auto found = entities_.find(id);
+  if (found == entities_.end()) return std::nullopt;
+  auto row = found->second;
+  if (!with_record) row.record = nullptr;
+  return row;
+}
+
+void MemoryTables::put_entity(const EntityRow& row) {
+  auto& stored = entities_[row.id];
+  auto record = row.record ? row.record : stored.record;
+  stored = row;
+  stored.record = std::move(record);
+}
+
+std::vector<EntityRow> MemoryTables::entities(const std::string& from, const ListEntities& list,
+                                              PageLimit& page) {
+  std::vector<EntityRow> rows;
+  for (auto at = entities_.lower_bound(from); at != entities_.end() && at->first.starts_with(list.prefix);
+       ++at) {
+    if (at->second.empty_since != 0) continue;
+    if (!page.takes(list.with_records ? at->second.record->size() : 0)) break;
+    rows.push_back(*entity(at->first, list.with_records));
+  }
+  return rows;
+}
+
+std::vector<EntityRow> MemoryTables::due_entities(const FindDue& find, std::uint64_t until) {
+  std::vector<EntityRow> rows;
+  for (const auto& [id, row] : entities_)
+    if (row.due != 0 && row.due <= until && std::tie(row.due, id) > std::tie(find.after_due, find.after) &&
+        find.partitions->at(partition_of(id)) == '1')
+      rows.push_back(row);
+  std::ranges::stable_sort(rows, {}, &EntityRow::due);
+  rows.resize(std::min<std::size_t>(rows.size(), find.most));
+  return rows;
+}
+
+std::vector<EntityRow> MemoryTables::empty_entities(std::uint64_t since, std::uint32_t most) {
+  std::vector<EntityRow> rows;
+  for (const auto& [id, row] : entities_)
+    if (row.empty_since != 0 && row.empty_since <= since && !leases_.contains(row.lease) &&
+        rows.size() < most)
+      rows.push_back(row);
+  return rows;
+}
+
+bool MemoryTables::has_entities() {
+  return std::ranges::any_of(entities_, [this](const auto& one) {
+    return one.second.empty_since == 0 || leases_.contains(one.second.lease);
+  });
+}
+
+// -- messages
+
+std::vector<Message> MemoryTables::messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) {
+  std::vector<Message> found;
+  const auto& all = table(list.dead);
+  for (auto at = all.upper_bound(key_of(list.after_receiver, list.after_number)); at != all.end(); ++at) {
+    const auto& message = at->second;
+    if ((of_one_receiver && message.receiver != list.after_receiver) || !page.takes(message.body.size()))
+      break;
+    found.push_back(message);
+  }
+  return found;
+}
+
+bool MemoryTables::has_message(const std::string& receiver, const TakenMessage& which) {
+  const auto found = messages_.find(key_of(receiver, which.number));
+  return found != messages_.end() && found->second.tag == which.tag;
+}
+
+std::optional<Message> MemoryTables::find_message(bool dead, const std::string& tag) {
+  for (const auto& [key, message] : table(dead))
+    if (message.tag == tag) return message;
+  return std::nullopt;
+}
+
+void MemoryTables::put_message(bool dead, const Message& message) {
+  table(dead)[key_of(message.receiver, message.number)] = message;
+}
+
+void MemoryTables::erase_message(bool dead, const std::string& receiver, std::uint64_t number) {
+  table(dead).erase(key_of(receiver, number));
+}
+
+std::optional<Tables::Place> MemoryTables::next_receiver(const Place& after) {
+  const auto next = messages_.upper_bound({after.first, after.second, kLast});
+  if (next == messages_.end()) return std::nullopt;
+  return Place{std::get<0>(next->first), next->second.receiver};
+}
+
+bool MemoryTables::inbox_has(const std::string& receiver, std::uint64_t at_least) {
+  const auto size = std::distance(messages_.lower_bound(key_of(receiver, 0)),
+                                  messages_.upper_bound(key_of(receiver, kLast)));
+  return static_cast<std::uint64_t>(size) >= at_least;
+}
+
+std::pair<std::uint64_t, std::uint64_t> MemoryTables::count_messages(bool dead) {
+  std::pair<std::uint64_t, std::uint64_t> counted{0, kLast};
+  for (auto at = table(dead).begin(); at != table(dead).end() && counted.first < kMostCounted; ++at)
+    counted = {counted.first + 1, std::min(counted.second, at->second.sent)};
+  return counted;
+}
+
+// -- the numbers of sends
+
+std::uint64_t MemoryTables::settled_of(std::uint64_t caller) {
+  const auto after = sends_.upper_bound({caller, kLast});
+  return after != sends_.begin() && std::prev(after)->first.first == caller ? std::prev(after)->second.settled
+                                                                            : 0;
+}
+
+void MemoryTables::add_send(const Send& send, std::uint64_t now) {
+  sends_.erase(sends_.lower_bound({send.caller, 0}), sends_.lower_bound({send.caller, send.settled}));
+  sends_[{send.caller, send.number}] = {send.settled, now};
+}
+
+std::vector<std::uint64_t> MemoryTables::purge_sends(std::uint64_t added_by) {
+  std::vector<std::uint64_t> numbers;
+  std::erase_if(sends_, [&](const auto& send) {
+    if (send.second.added > added_by || numbers.size() == kPurgeSlice) return false;
+    numbers.push_back(send.first.second);
+    return true;
+  });
+  return numbers;
+}
+
+// -- entries
+
+std::uint64_t MemoryTables::entry_set_of(const std::string& owner, bool of_entity) {
+  for (const auto& [number, set] : sets_)
+    if (set.owner == owner && set.of_entity == of_entity) return number;
+  return 0;
+}
+
+std::optional<EntrySet> MemoryTables::next_entry_set(std::uint64_t from) {
+  const auto next = sets_.lower_bound(from);
+  return next != sets_.end() ? std::optional(next->second) : std::nullopt;
+}
+
+void MemoryTables::drop_entry_set(const std::string& owner, bool of_entity) {
+  const auto set = entry_set_of(owner, of_entity);
+  sets_.erase(set);
+  entries_.erase(entries_.lower_bound({set, 0, {}}), entries_.lower_bound({set + 1, 0, {}}));
+}
+
+void MemoryTables::put_entry(std::uint64_t set, const TableEntry& entry) {
+  if (entry.value)
+    entries_[{set, entry.table, entry.key}] = *entry.value;
+  else
+    entries_.erase({set, entry.table, entry.key});
+}
+
+void MemoryTables::erase_table(std::uint64_t set, std::uint32_t table) {
+  entries_.erase(entries_.lower_bound({set, table, {}}), entries_.lower_bound({set, table + 1, {}}));
+}
+
+std::vector<TableEntry> MemoryTables::entries(const ListEntries& after, PageLimit& page) {
+  std::vector<TableEntry> found;
+  for (auto at = entries_.upper_bound({after.set, after.table, after.key}); at != entries_.end(); ++at) {
+    const auto& [set, table, key] = at->first;
+    if (set != after.set || !page.takes(at->second.size())) break;
+    found.push_back({table, key, at->second});
+  }
+  return found;
+}
+
+}  // namespace processhub::store

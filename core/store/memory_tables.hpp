@@ -1,0 +1,74 @@
+// MemoryTables: the tables of format 2 in memory, except for the children, which Referee adds.
+#pragma once
+
+#include <array>
+#include <map>
+#include <set>
+#include <tuple>
+
+#include "core/store/tables.hpp"
+
+namespace processhub::store {
+
+class MemoryTables : public Tables {
+ public:
+  using MessageKey = std::tuple<std::uint32_t, std::string, std::uint64_t>;
+  using Messages = std::map<MessageKey, Message>;
+
+  // For checkers.
+  const std::map<std::string, EntityRow>& all_entities() const { return entities_; }
+  const Messages& all_messages(bool dead) const { return dead ? dead_letters_ : messages_; }
+
+  std::uint64_t& counter(Counter which) override { return counters_.at(static_cast<std::size_t>(which)); }
+  Leases& leases() override { return leases_; }
+
+  std::optional<EntityRow> entity(const std::string& id, bool with_record) override;
+  void put_entity(const EntityRow& row) override;
+  void erase_entity(const std::string& id) override { entities_.erase(id); }
+  std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
+                                  PageLimit& page) override;
+  std::vector<EntityRow> due_entities(const FindDue& find, std::uint64_t until) override;
+  std::vector<EntityRow> empty_entities(std::uint64_t since, std::uint32_t most) override;
+  bool has_entities() override;
+
+  std::vector<Message> messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) override;
+  bool has_message(const std::string& receiver, const TakenMessage& which) override;
+  std::optional<Message> find_message(bool dead, const std::string& tag) override;
+  void put_message(bool dead, const Message& message) override;
+  void erase_message(bool dead, const std::string& receiver, std::uint64_t number) override;
+  std::optional<Place> next_receiver(const Place& after) override;
+  bool inbox_has(const std::string& receiver, std::uint64_t at_least) override;
+  std::pair<std::uint64_t, std::uint64_t> count_messages(bool dead) override;
+
+  std::uint64_t settled_of(std::uint64_t caller) override;
+  bool has_send(const Send& send) override { return sends_.contains({send.caller, send.number}); }
+  void add_send(const Send& send, std::uint64_t now) override;
+  std::vector<std::uint64_t> purge_sends(std::uint64_t added_by) override;
+
+  std::uint64_t entry_set_of(const std::string& owner, bool of_entity) override;
+  std::optional<EntrySet> next_entry_set(std::uint64_t from) override;
+  void add_entry_set(const EntrySet& set) override { sets_[set.number] = set; }
+  void drop_entry_set(const std::string& owner, bool of_entity) override;
+  bool purge_entries() override { return false; }
+  void put_entry(std::uint64_t set, const TableEntry& entry) override;
+  void erase_table(std::uint64_t set, std::uint32_t table) override;
+  std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) override;
+
+ private:
+  struct KnownSend {
+    std::uint64_t settled = 0;
+    std::uint64_t added = 0;
+  };
+  Messages& table(bool dead) { return dead ? dead_letters_ : messages_; }
+
+  std::array<std::uint64_t, kCounters> counters_{};
+  Leases leases_{};
+  std::map<std::string, EntityRow> entities_{};
+  Messages messages_{};
+  Messages dead_letters_{};
+  std::map<std::pair<std::uint64_t, std::uint64_t>, KnownSend> sends_{};  ///< by caller and number
+  std::map<std::uint64_t, EntrySet> sets_{};
+  std::map<std::tuple<std::uint64_t, std::uint32_t, Bytes>, Bytes> entries_{};
+};
+
+}  // namespace processhub::store

@@ -1,0 +1,134 @@
+#include "core/store/postgresql/import.hpp"
+
+#include <stdexcept>
+#include <string>
+#include <vector>
+
+#include "core/store/postgresql/batches.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+/// Calls add(rows, one) for all, and `sql` for each few megabytes of them. `add` returns the bytes.
+template <class T, class Add>
+void insert_all(Connection& db, const char* sql, const BinaryRows& columns, const std::vector<T>& all,
+                Add add) {
+  constexpr std::size_t kOfARow = 100;
+  for (auto next = all.begin(); next != all.end();) {
+    auto rows = columns;
+    for (std::size_t bytes = 0; next != all.end() && bytes < kPageBytes; ++next)
+      bytes += kOfARow + add(rows, *next);
+    std::vector<std::string> values;
+    rows.move_to(values);
+    db.ask(sql, values, Connection::binary);
+  }
+}
+
+void insert_entities(Connection& db, const std::vector<Contents::Owner>& owners) {
+  using enum BinaryList::Kind;
+  insert_all(
+      db,
+      "INSERT INTO processhub_entities SELECT 0, 0, 1, processhub_now(), nullif(due, 0), NULL, 0, part, "
+      "false, "
+      "id, record FROM unnest($1::text[], $2::bigint[], $3::bigint[], $4::bytea[]) e (id, part, due, record)",
+      {text, int8, int8, bytea}, owners, [](BinaryRows& rows, const Contents::Owner& owner) {
+        if (!owner.uid) rows.add(owner.id, partition_of(owner.id), owner.next_reminder, owner.record);
+        return owner.uid ? 0 : owner.record->size();
+      });
+  db.run(
+      "DELETE FROM processhub_counters WHERE name = 'entities'; "
+      "INSERT INTO processhub_counters SELECT 'entities', 0, count(*) FROM processhub_entities");
+}
+
+void insert_entries(Connection& db, const Contents::Owner& owner) {
+  using enum BinaryList::Kind;
+  const auto set = db.ask("INSERT INTO processhub_entry_sets VALUES (DEFAULT, $1, $2) RETURNING number",
+                          {owner.id, owner.uid ? "f" : "t"})
+                       .number(0, 0);
+  insert_all(db,
+             "INSERT INTO processhub_entries SELECT * FROM unnest($1::bigint[], $2::bigint[], $3::bytea[], "
+             "$4::bytea[])",
+             {int8, int8, bytea, bytea}, owner.entries, [set](BinaryRows& rows, const TableEntry& entry) {
+               rows.add(set, entry.table, entry.key, entry.value);
+               return entry.key.size() + entry.value.value_or(Bytes()).size();
+             });
+}
+
+void insert_messages(Connection& db, const std::vector<Message>& messages) {
+  using enum BinaryList::Kind;
+  insert_all(
+      db,
+      "INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, attempts, error) "
+      "SELECT * FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[], $6::bigint[], "
+      "$7::bigint[], $8::bigint[], $9::text[])",
+      {int8, text, text, text, bytea, int8, int8, int8, text}, messages,
+      [](BinaryRows& rows, const Message& m) {
+        rows.add(partition_of(m.receiver), m.receiver, m.tag, m.name, m.body, m.delay, m.sent, m.attempts,
+                 m.error);
+        return m.body.size();
+      });
+}
+
+/// Returns the id of one that lives already; empty: all were inserted.
+std::string insert_children(Connection& db, const std::vector<Contents::Owner>& owners) {
+  for (auto next = owners.begin(); next != owners.end();) {
+    Cases cases;
+    std::vector<const std::string*> ids;
+    for (std::size_t bytes = 0; next != owners.end() && bytes < kPageBytes && ids.size() < 1'000; ++next) {
+      if (!next->uid) continue;
+      const Generation first{1, 0, next->uid.origin};
+      cases.add(Claim{next->uid, next->id, next->spec, first});
+      if (next->record) cases.add(Save{next->uid, first, 1, next->record});
+      ids.insert(ids.end(), next->record ? 2 : 1, &next->id);
+      bytes += next->spec->size() + (next->record ? next->record->size() : 0);
+    }
+    if (ids.empty()) break;
+    const auto refused =
+        db.ask("SELECT at FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9, 2) WHERE verdict <> 0",
+               cases.take(), Connection::binary);
+    if (refused.count() != 0) return *ids.at(refused.number(0, 0) - 1);
+  }
+  return {};
+}
+
+Answer import_in_transaction(Connection& db, const Contents& contents) {
+  const auto name = std::to_string(static_cast<std::int64_t>(contents.name));
+  db.run(
+      "SET LOCAL lock_timeout = '2s'; SET LOCAL plan_cache_mode = force_custom_plan; "
+      "LOCK TABLE processhub_messages, processhub_entities IN EXCLUSIVE MODE; "
+      "DELETE FROM processhub_entities WHERE empty_since IS NOT NULL AND "
+      "lease NOT IN (SELECT number FROM processhub_leases)");
+  if (db.ask("UPDATE processhub_counters SET value = $1 WHERE name = 'import' AND value <> $1 RETURNING 1",
+             {name})
+          .count() == 0)
+    return {};
+  if (db.holds(
+          "SELECT EXISTS (SELECT FROM processhub_entities) OR EXISTS (SELECT FROM processhub_messages) OR "
+          "EXISTS (SELECT FROM processhub_dead_letters)"))
+    return {.outcome = Outcome::taken};
+  insert_entities(db, contents.owners);
+  insert_messages(db, contents.dead_letters);  // which numbers them
+  db.run(
+      "WITH m AS (DELETE FROM processhub_messages RETURNING *) INSERT INTO processhub_dead_letters SELECT * "
+      "FROM m");
+  insert_messages(db, contents.messages);
+  if (auto living = insert_children(db, contents.owners); !living.empty())
+    return {.outcome = Outcome::taken, .ids = {std::move(living)}};
+  for (const auto& owner : contents.owners)
+    if (!owner.entries.empty()) insert_entries(db, owner);
+  return {};
+}
+
+}  // namespace
+
+Answer import_contents(Connection& db, const Contents& contents) try {
+  db.run("BEGIN");
+  auto answer = import_in_transaction(db, contents);
+  db.run(answer.outcome == Outcome::done ? "COMMIT" : "ROLLBACK");
+  return answer;
+} catch (const LockedOut& e) {
+  throw std::runtime_error(e.what());  // after which the connection is closed, and with it the transaction
+}
+
+}  // namespace processhub::store

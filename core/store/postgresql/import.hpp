@@ -1,0 +1,10 @@
+// An Import in PostgreSQL: the only request whose transaction takes several round trips.
+#pragma once
+
+#include "core/store/postgresql/connection.hpp"
+
+namespace processhub::store {
+
+Answer import_contents(Connection& db, const Contents& contents);
+
+}  // namespace processhub::store

@@ -1,0 +1,335 @@
+#include "core/store/sqlite/sqlite_tables.hpp"
+
+#include <algorithm>
+#include <limits>
+
+#include "core/store/row_text.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+constexpr std::array<std::string_view, kCounters> kCounterNames{"last_number", "entities", "forgotten",
+                                                                "import"};
+constexpr std::uint64_t kLargestInteger = std::numeric_limits<std::int64_t>::max();
+
+#define PH_ENTITY_COLUMNS "id, lease, activation, lost, revision, saved, due, empty_since, newest_call"
+#define PH_MESSAGE_COLUMNS "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error"
+
+EntityRow entity_in(const Statement& row, bool with_record) {
+  constexpr int kRecord = 9;
+  const bool has_record = with_record && !row.is_null(kRecord);
+  return {std::string(row.text(0)),
+          row.number(1),
+          row.number(2),
+          row.number(3) != 0,
+          row.number(4),
+          has_record ? std::make_shared<const Bytes>(row.text(kRecord)) : nullptr,
+          row.number(5),
+          row.number(6),
+          row.number(7),
+          row.number(8)};
+}
+
+Message message_in(const Statement& row) {
+  return {std::string(row.text(0)),
+          row.number(1),
+          std::string(row.text(2)),
+          std::string(row.text(3)),
+          Bytes(row.text(4)),
+          row.number(5),
+          row.number(6),
+          static_cast<std::uint32_t>(row.number(7)),
+          row.number(8),
+          std::string(row.text(9))};
+}
+
+std::uint64_t part(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
+std::uint64_t flag(bool set) { return set ? 1 : 0; }
+
+}  // namespace
+
+// -- what is cached
+
+std::uint64_t& SqliteTables::counter(Counter which) {
+  if (!counters_) {
+    Counters read{};
+    for (auto& row = sql("SELECT name, value FROM counters"); row.step();)
+      if (const auto* name = std::ranges::find(kCounterNames, row.text(0)); name != kCounterNames.end())
+        read.at(static_cast<std::size_t>(name - kCounterNames.begin())) = row.number(1);
+    counters_.emplace(read, read);
+  }
+  return counters_->second.at(static_cast<std::size_t>(which));
+}
+
+Tables::Leases& SqliteTables::leases() {
+  if (!leases_) {
+    Leases read;
+    for (auto& row = sql("SELECT number, node, incarnation, renewed, batch FROM leases"); row.step();)
+      read[row.number(0)] = {row.number(0), node_of(row.text(1), row.number(2)), row.number(3),
+                             row.number(4)};
+    leases_.emplace(read, read);
+  }
+  return leases_->second;
+}
+
+void SqliteTables::write_back() {
+  for (std::size_t at = 0; counters_ && at < kCounters; ++at)
+    if (counters_->first.at(at) != counters_->second.at(at))
+      sql("INSERT OR REPLACE INTO counters VALUES (?, ?)", kCounterNames.at(at), counters_->second.at(at))
+          .run();
+  if (!leases_) return;
+  auto& [read, now] = *leases_;
+  for (const auto& [number, lease] : read)
+    if (!now.contains(number)) sql("DELETE FROM leases WHERE number = ?", number).run();
+  for (const auto& [number, lease] : now)
+    if (read[number].renewed != lease.renewed || read[number].batch != lease.batch)
+      sql("INSERT OR REPLACE INTO leases VALUES (?, ?, ?, ?, ?)", number, lease.node.name(),
+          lease.node.incarnation(), lease.renewed, lease.batch)
+          .run();
+}
+
+void SqliteTables::end_transaction() {
+  counters_.reset();
+  leases_.reset();
+  for (auto& [text, statement] : statements_) statement.reset();
+}
+
+// -- entities
+
+std::optional<EntityRow> SqliteTables::entity(const std::string& id, bool with_record) {
+  auto& row = sql(with_record ? "SELECT " PH_ENTITY_COLUMNS ", record FROM entities WHERE id = ?"
+                              : "SELECT " PH_ENTITY_COLUMNS " FROM entities WHERE id = ?",
+                  id);
+  auto found = row.step() ? std::optional(entity_in(row, with_record)) : std::nullopt;
+  row.reset();
+  return found;
+}
+
+void SqliteTables::put_entity(const EntityRow& row) {
+  if (row.record)
+    return sql("INSERT OR REPLACE INTO entities VALUES (?, ?, ?, ?, ?, ?, ?, nullif(?, 0), nullif(?, 0), ?, "
+               "?)",
+               row.id, part(row.id), row.lease, row.activation, flag(row.lost), row.revision, row.saved,
+               row.due, row.empty_since, row.newest_call, Blob{*row.record})
+        .run();
+  sql("INSERT INTO entities VALUES (?1, ?2, ?3, ?4, ?5, 0, 0, NULL, ?6, 0, NULL) "
+      "ON CONFLICT DO UPDATE SET lease = ?3, activation = ?4, lost = ?5",
+      row.id, part(row.id), row.lease, row.activation, flag(row.lost), row.empty_since)
+      .run();
+}
+
+void SqliteTables::erase_entity(const std::string& id) { sql("DELETE FROM entities WHERE id = ?", id).run(); }
+
+std::vector<EntityRow> SqliteTables::entities(const std::string& from, const ListEntities& list,
+                                              PageLimit& page) {
+  std::vector<EntityRow> rows;
+  auto& row = sql("SELECT " PH_ENTITY_COLUMNS
+                  ", iif(?, record, NULL) FROM entities "
+                  "WHERE id >= ? AND +empty_since IS NULL ORDER BY id",
+                  flag(list.with_records), from);
+  while (row.step() && row.text(0).starts_with(list.prefix) && page.takes(row.text(9).size()))
+    rows.push_back(entity_in(row, list.with_records));
+  row.reset();
+  return rows;
+}
+
+std::vector<EntityRow> SqliteTables::due_entities(const FindDue& find, std::uint64_t until) {
+  std::vector<EntityRow> rows;
+  auto& row = sql("SELECT " PH_ENTITY_COLUMNS
+                  " FROM entities INDEXED BY due_entities WHERE due <= ? AND "
+                  "(due, id) > (?, ?) AND substr(?, part + 1, 1) = '1' ORDER BY due, id LIMIT ?",
+                  until, find.after_due, find.after, *find.partitions, std::uint64_t{find.most});
+  while (row.step()) rows.push_back(entity_in(row, false));
+  return rows;
+}
+
+std::vector<EntityRow> SqliteTables::empty_entities(std::uint64_t since, std::uint32_t most) {
+  std::vector<EntityRow> rows;
+  auto& row = sql("SELECT " PH_ENTITY_COLUMNS " FROM entities WHERE empty_since <= ?", since);
+  while (rows.size() < most && row.step())
+    if (!leases().contains(row.number(1))) rows.push_back(entity_in(row, false));
+  row.reset();
+  return rows;
+}
+
+bool SqliteTables::has_entities() {
+  auto& row = sql("SELECT lease, empty_since FROM entities");
+  bool found = false;
+  while (!found && row.step()) found = row.is_null(1) || leases().contains(row.number(0));
+  row.reset();
+  return found;
+}
+
+// -- messages
+
+std::vector<Message> SqliteTables::messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) {
+#define PH_MESSAGES_AFTER " WHERE (part, receiver, number) > (?, ?, ?) ORDER BY part, receiver, number"
+  auto& row = sql(list.dead ? "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters" PH_MESSAGES_AFTER
+                            : "SELECT " PH_MESSAGE_COLUMNS " FROM messages" PH_MESSAGES_AFTER,
+                  part(list.after_receiver), list.after_receiver, list.after_number);
+#undef PH_MESSAGES_AFTER
+  std::vector<Message> found;
+  while (row.step() && (!of_one_receiver || row.text(0) == list.after_receiver) &&
+         page.takes(row.text(4).size()))
+    found.push_back(message_in(row));
+  row.reset();
+  return found;
+}
+
+bool SqliteTables::has_message(const std::string& receiver, const TakenMessage& which) {
+  return sql("SELECT 1 FROM messages WHERE part = ? AND receiver = ? AND number = ? AND tag = ?",
+             part(receiver), receiver, which.number, which.tag)
+      .exists();
+}
+
+std::optional<Message> SqliteTables::find_message(bool dead, const std::string& tag) {
+  auto& row = sql(dead ? "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters WHERE tag = ?"
+                       : "SELECT " PH_MESSAGE_COLUMNS " FROM messages WHERE tag = ?",
+                  tag);
+  auto found = row.step() ? std::optional(message_in(row)) : std::nullopt;
+  row.reset();
+  return found;
+}
+
+void SqliteTables::put_message(bool dead, const Message& m) {
+  sql(dead ? "INSERT OR REPLACE INTO dead_letters VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
+           : "INSERT OR REPLACE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
+      part(m.receiver), m.receiver, m.number, m.tag, m.name, m.delay, m.sent, std::uint64_t{m.attempts},
+      m.retry_at, m.error, Blob{m.body})
+      .run();
+}
+
+void SqliteTables::erase_message(bool dead, const std::string& receiver, std::uint64_t number) {
+  sql(dead ? "DELETE FROM dead_letters WHERE part = ? AND receiver = ? AND number = ?"
+           : "DELETE FROM messages WHERE part = ? AND receiver = ? AND number = ?",
+      part(receiver), receiver, number)
+      .run();
+}
+
+std::optional<Tables::Place> SqliteTables::next_receiver(const Place& after) {
+  auto& row =
+      sql("SELECT part, receiver FROM messages WHERE (part, receiver, number) > (?, ?, ?) "
+          "ORDER BY part, receiver, number LIMIT 1",
+          std::uint64_t{after.first}, after.second, kLargestInteger);
+  std::optional<Place> found;
+  if (row.step()) found.emplace(static_cast<std::uint32_t>(row.number(0)), row.text(1));
+  row.reset();
+  return found;
+}
+
+/// The span of the numbers settles most cases without counting.
+bool SqliteTables::inbox_has(const std::string& receiver, std::uint64_t at_least) {
+#define PH_OF_INBOX " FROM messages WHERE part = ?1 AND receiver = ?2"
+  return sql("SELECT 1 WHERE CASE WHEN (SELECT max(number)" PH_OF_INBOX ") - (SELECT min(number)" PH_OF_INBOX
+             ") + 1 >= ?3 THEN EXISTS (SELECT 1" PH_OF_INBOX " LIMIT 1 OFFSET ?3 - 1) END",
+             part(receiver), receiver, at_least)
+      .exists();
+#undef PH_OF_INBOX
+}
+
+std::pair<std::uint64_t, std::uint64_t> SqliteTables::count_messages(bool dead) {
+  auto& row = sql(dead ? "SELECT count(*), min(sent) FROM (SELECT sent FROM dead_letters LIMIT ?)"
+                       : "SELECT count(*), min(sent) FROM (SELECT sent FROM messages LIMIT ?)",
+                  std::uint64_t{kMostCounted});
+  row.step();
+  const std::pair counted(row.number(0), row.number(1));
+  row.reset();
+  return counted;
+}
+
+// -- the numbers of sends
+
+std::uint64_t SqliteTables::settled_of(std::uint64_t caller) {
+  return sql("SELECT settled FROM sends WHERE caller = ? ORDER BY number DESC LIMIT 1", caller).only_number();
+}
+
+bool SqliteTables::has_send(const Send& send) {
+  return sql("SELECT 1 FROM sends WHERE caller = ? AND number = ?", send.caller, send.number).exists();
+}
+
+void SqliteTables::add_send(const Send& send, std::uint64_t now) {
+  sql("DELETE FROM sends WHERE caller = ? AND number < ?", send.caller, send.settled).run();
+  sql("INSERT INTO sends VALUES (?, ?, ?, ?)", send.caller, send.number, send.settled, now).run();
+}
+
+std::vector<std::uint64_t> SqliteTables::purge_sends(std::uint64_t added_by) {
+  std::vector<std::uint64_t> numbers;
+  auto& row =
+      sql("DELETE FROM sends WHERE (caller, number) IN "
+          "(SELECT caller, number FROM sends WHERE added <= ? LIMIT ?) RETURNING number",
+          added_by, std::uint64_t{kPurgeSlice});
+  while (row.step()) numbers.push_back(row.number(0));
+  return numbers;
+}
+
+// -- entries
+
+std::uint64_t SqliteTables::entry_set_of(const std::string& owner, bool of_entity) {
+  return sql("SELECT number FROM entry_sets WHERE owner = ? AND of_entity = ?", owner, flag(of_entity))
+      .only_number();
+}
+
+std::optional<EntrySet> SqliteTables::next_entry_set(std::uint64_t from) {
+  auto& row =
+      sql("SELECT number, owner, of_entity FROM entry_sets WHERE number >= ? AND +owner IS NOT NULL "
+          "ORDER BY number LIMIT 1",
+          from);
+  std::optional<EntrySet> found;
+  if (row.step()) found = {row.number(0), std::string(row.text(1)), row.number(2) != 0};
+  row.reset();
+  return found;
+}
+
+void SqliteTables::add_entry_set(const EntrySet& set) {
+  sql("INSERT INTO entry_sets VALUES (?, ?, ?)", set.number, set.owner, flag(set.of_entity)).run();
+}
+
+void SqliteTables::drop_entry_set(const std::string& owner, bool of_entity) {
+  sql("UPDATE entry_sets SET owner = NULL WHERE owner = ? AND of_entity = ?", owner, flag(of_entity)).run();
+}
+
+bool SqliteTables::purge_entries() {
+  for (std::uint64_t left = kEntriesPage; left > 0; --left) {
+    const auto set = sql("SELECT number FROM entry_sets WHERE owner IS NULL LIMIT 1").only_number();
+    if (set == 0) return false;
+    sql("DELETE FROM entries WHERE (entry_set, table_number, key) IN "
+        "(SELECT entry_set, table_number, key FROM entries WHERE entry_set = ? LIMIT ?)",
+        set, left)
+        .run();
+    if ((left -= static_cast<std::uint64_t>(db_.changed())) == 0) break;
+    sql("DELETE FROM entry_sets WHERE number = ?", set).run();
+  }
+  return true;
+}
+
+void SqliteTables::put_entry(std::uint64_t set, const TableEntry& entry) {
+  const std::uint64_t table = entry.table;
+  if (entry.value)
+    return sql("INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?)", set, table, Blob{entry.key},
+               Blob{*entry.value})
+        .run();
+  sql("DELETE FROM entries WHERE entry_set = ? AND table_number = ? AND key = ?", set, table, Blob{entry.key})
+      .run();
+}
+
+void SqliteTables::erase_table(std::uint64_t set, std::uint32_t table) {
+  sql("DELETE FROM entries WHERE entry_set = ? AND table_number = ?", set, std::uint64_t{table}).run();
+}
+
+std::vector<TableEntry> SqliteTables::entries(const ListEntries& after, PageLimit& page) {
+  std::vector<TableEntry> found;
+  auto& row =
+      sql("SELECT table_number, key, value FROM entries WHERE entry_set = ? AND "
+          "(table_number, key) > (?, ?) ORDER BY table_number, key",
+          after.set, std::uint64_t{after.table}, Blob{after.key});
+  while (row.step() && page.takes(row.text(2).size()))
+    found.push_back({static_cast<std::uint32_t>(row.number(0)), Bytes(row.text(1)), Bytes(row.text(2))});
+  row.reset();
+  return found;
+}
+
+#undef PH_ENTITY_COLUMNS
+#undef PH_MESSAGE_COLUMNS
+
+}  // namespace processhub::store

@@ -1,0 +1,127 @@
+// Tables: the rows of format 2, without any rules. Transactions applies the rules to them. The tables in
+// memory and those of SQLite implement this; PostgreSQL runs the rules in the server.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/store/store.hpp"
+
+namespace processhub::store {
+
+struct EntityRow {
+  std::string id{};
+  std::uint64_t lease = 0;       ///< 0: released
+  std::uint64_t activation = 0;  ///< the counter of its uid
+  bool lost = false;             ///< the activation before did not release it
+  std::uint64_t revision = 0;
+  std::shared_ptr<const Bytes> record{};  ///< null: never saved, or not read
+  std::uint64_t saved = 0;
+  std::uint64_t due = 0;          ///< of its next reminder; 0: none
+  std::uint64_t empty_since = 0;  ///< 0: it has a state
+  std::uint64_t newest_call = 0;  ///< of an empty row
+};
+
+enum class Counter : std::uint8_t {
+  last_number,  ///< of a message, a lease or a set of entries
+  entities,     ///< that have a state
+  forgotten,    ///< the highest call number that has been purged
+  import,       ///< Contents::name of the last one
+};
+inline constexpr std::size_t kCounters = 4;
+
+/// Collects a page of messages or entries.
+class PageLimit {
+ public:
+  explicit PageLimit(std::uint64_t rows) : rows_(rows) {}
+  /// False: the page is full, and this row is the first of the next one.
+  bool takes(std::uint64_t bytes) {
+    if (rows_ == 0 || bytes_ >= kPageBytes) return !(more_ = true);
+    --rows_;
+    bytes_ += bytes;
+    return true;
+  }
+  bool more() const { return more_; }
+
+ private:
+  std::uint64_t rows_;
+  std::uint64_t bytes_ = 0;
+  bool more_ = false;
+};
+
+class Tables {
+ public:
+  using Leases = std::map<std::uint64_t, Lease>;
+  using Place = std::pair<std::uint32_t, std::string>;  ///< a partition and a receiver
+  struct ChildHead {
+    Generation generation{};
+    std::uint64_t revision = 0;
+  };
+
+  virtual ~Tables() = default;
+  // These two are written back when the transaction ends.
+  virtual std::uint64_t& counter(Counter which) = 0;
+  virtual Leases& leases() = 0;
+
+  /// Nothing: it is missing or erased.
+  virtual std::optional<ChildHead> child(const Uid& uid) = 0;
+  virtual void save_child(const Uid& uid, std::uint64_t revision,
+                          const std::shared_ptr<const Bytes>& record) = 0;
+  virtual bool has_living_child(const std::string& id) = 0;
+  virtual void add_child(const Claim& claim) = 0;
+  /// Those that were erased by then, and are not kept. Returns how many.
+  virtual std::uint64_t purge_tombstones(std::uint64_t erased_by) = 0;
+  virtual void keep_tombstone(const Uid& uid) = 0;
+
+  virtual std::optional<EntityRow> entity(const std::string& id, bool with_record) = 0;
+  /// A null record leaves the stored one.
+  virtual void put_entity(const EntityRow& row) = 0;
+  virtual void erase_entity(const std::string& id) = 0;
+  /// Those with a state, from this id on.
+  virtual std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
+                                          PageLimit& page) = 0;
+  virtual std::vector<EntityRow> due_entities(const FindDue& find, std::uint64_t until) = 0;
+  /// Those that have been empty since then, and that no lease holds.
+  virtual std::vector<EntityRow> empty_entities(std::uint64_t since, std::uint32_t most) = 0;
+  virtual bool has_entities() = 0;
+
+  /// Those after this one, by partition, receiver and number.
+  virtual std::vector<Message> messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) = 0;
+  virtual bool has_message(const std::string& receiver, const TakenMessage& which) = 0;
+  virtual std::optional<Message> find_message(bool dead, const std::string& tag) = 0;
+  virtual void put_message(bool dead, const Message& message) = 0;
+  virtual void erase_message(bool dead, const std::string& receiver, std::uint64_t number) = 0;
+  virtual std::optional<Place> next_receiver(const Place& after) = 0;
+  virtual bool inbox_has(const std::string& receiver, std::uint64_t at_least) = 0;
+  /// Of the first kMostCounted: how many, and when the oldest was sent.
+  virtual std::pair<std::uint64_t, std::uint64_t> count_messages(bool dead) = 0;
+
+  /// Send::settled of the caller's highest number.
+  virtual std::uint64_t settled_of(std::uint64_t caller) = 0;
+  virtual bool has_send(const Send& send) = 0;
+  /// Also forgets the caller's numbers below `send.settled`.
+  virtual void add_send(const Send& send, std::uint64_t now) = 0;
+  /// A slice of those that were added by then. Returns their numbers.
+  virtual std::vector<std::uint64_t> purge_sends(std::uint64_t added_by) = 0;
+
+  /// 0: none.
+  virtual std::uint64_t entry_set_of(const std::string& owner, bool of_entity) = 0;
+  virtual std::optional<EntrySet> next_entry_set(std::uint64_t from) = 0;
+  virtual void add_entry_set(const EntrySet& set) = 0;
+  /// Its entries are purged later.
+  virtual void drop_entry_set(const std::string& owner, bool of_entity) = 0;
+  /// A slice. False: nothing is left.
+  virtual bool purge_entries() = 0;
+  virtual void put_entry(std::uint64_t set, const TableEntry& entry) = 0;
+  virtual void erase_table(std::uint64_t set, std::uint32_t table) = 0;
+  virtual std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) = 0;
+};
+
+inline constexpr std::uint32_t kEntriesPage = 10'000;
+
+}  // namespace processhub::store

@@ -1,0 +1,330 @@
+#include "core/store/transactions.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/mutation.hpp"
+
+namespace processhub::store {
+
+Answer Transactions::judge(const Request& request) {
+  return std::visit(
+      [this](const auto& one) -> Answer {
+        if constexpr (requires { this->on(one); }) return on(one);
+        return {.outcome = Outcome::unknown};
+      },
+      request);
+}
+
+Totals Transactions::totals() {
+  const auto [messages, oldest] = tables_.count_messages(false);
+  static const auto all = std::make_shared<const std::string>(kPartitions, '1');
+  return {tables_.counter(Counter::entities), messages, messages != 0 ? ago(oldest) : 0,
+          tables_.count_messages(true).first,
+          !tables_.due_entities({all, 0, {}, 1}, now_ + kWakeAhead).empty()};
+}
+
+// -- leases and entities
+
+bool Transactions::passes_fence(const Writer& by) {
+  const auto lease = tables_.leases().find(by.lease);
+  if (lease == tables_.leases().end() || lease->second.node != by.uid.origin) return false;
+  if (by.batch < lease->second.batch && !mutated(Mutation::late_batches_count)) return false;
+  lease->second.batch = by.batch;
+  return true;
+}
+
+std::optional<EntityRow> Transactions::held_row(const Writer& by) {
+  auto row = tables_.leases().contains(by.lease) ? tables_.entity(by.id, false) : std::nullopt;
+  return row && row->lease == by.lease && row->activation == by.uid.counter ? row : std::nullopt;
+}
+
+Answer Transactions::on(const KeepLease& keep) {
+  auto& leases = tables_.leases();
+  for (const auto number : keep.end) leases.erase(number);
+  Answer answer;
+  if (keep.node) {
+    const auto own = leases.find(keep.lease);
+    answer.number = own != leases.end() && own->second.node == keep.node ? keep.lease : draw();
+    leases.try_emplace(answer.number, Lease{answer.number, keep.node}).first->second.renewed = now_;
+  }
+  // A lease from the future was renewed before the clock was set back.
+  std::erase_if(leases, [this](const auto& one) {
+    return one.second.renewed < ago(kLeaseTime) || one.second.renewed > now_ + kLeaseTime;
+  });
+  for (const auto& [number, lease] : leases) answer.leases.push_back(lease);
+  return answer;
+}
+
+Answer Transactions::on(const Activate& activate) {
+  const auto& by = activate.by;
+  if (!passes_fence(by)) return {.outcome = Outcome::outdated};
+  auto row = tables_.entity(by.id, true).value_or(EntityRow{.id = by.id, .empty_since = now_});
+  const bool is_own = row.lease == by.lease;
+  if (is_own && row.activation > by.uid.counter) return {.outcome = Outcome::outdated};
+  const auto holder = tables_.leases().find(row.lease);
+  if (!is_own && holder != tables_.leases().end() && !mutated(Mutation::ignores_leases))
+    return {.outcome = Outcome::taken, .generation = {row.activation, 0, holder->second.node}};
+  row.lost = is_own ? row.lost && row.activation == by.uid.counter : row.lease != 0;
+  row.lease = by.lease;
+  row.activation = by.uid.counter;
+  Answer answer{.revision = row.revision, .record = std::exchange(row.record, nullptr), .more = row.lost};
+  answer.number = tables_.counter(Counter::forgotten);
+  tables_.put_entity(row);
+  return answer;
+}
+
+Answer Transactions::on(const Release& release) {
+  if (auto row = passes_fence(release.by) ? held_row(release.by) : std::nullopt) {
+    row->lease = 0;
+    row->revision == 0 ? tables_.erase_entity(row->id) : tables_.put_entity(*row);
+  }
+  return {.more = tables_.inbox_has(release.by.id, 1)};
+}
+
+// -- saves
+
+/// As for a Save. The answer has the row's revision.
+Answer Transactions::check_child(const Writer& by) {
+  const auto head = tables_.child(by.uid);
+  if (!head || head->generation < by.generation) return {.outcome = Outcome::erased};
+  if (by.generation < head->generation) return {.outcome = Outcome::outdated, .generation = head->generation};
+  return {.revision = head->revision};
+}
+
+Answer Transactions::on(const Commit& commit) {
+  const auto& [by, revision, changes] = commit;
+  auto entity = by.is_entity() && passes_fence(by) ? held_row(by) : std::nullopt;
+  auto row = by.is_entity() ? Answer{.outcome = entity ? Outcome::done : Outcome::outdated} : check_child(by);
+  if (row.outcome != Outcome::done) return row;
+  const auto stored = entity ? entity->revision : row.revision;
+  if (stored == revision) return {};
+  const auto is_there = [&, &id = by.id](const TakenMessage& taken) {
+    return tables_.has_message(id, taken);
+  };
+  if (stored + 1 != revision || !std::ranges::all_of(changes->taken, is_there))
+    return {.outcome = Outcome::conflict};
+
+  entity ? save_entity(std::move(*entity), revision, *changes)
+         : tables_.save_child(by.uid, revision, changes->record);
+  if (changes->drops_entries) tables_.drop_entry_set(by.id, by.is_entity());
+  for (const auto table : changes->dropped_tables)
+    tables_.erase_table(tables_.entry_set_of(by.id, by.is_entity()), table);
+  write_entries(by.id, by.is_entity(), changes->entries);
+  for (const auto& taken : changes->taken)
+    if (!mutated(Mutation::keeps_taken_messages)) tables_.erase_message(false, by.id, taken.number);
+  for (auto message : changes->sent) {
+    message.sent = now_;
+    enqueue(std::move(message));
+  }
+  return {};
+}
+
+void Transactions::save_entity(EntityRow row, std::uint64_t revision, const Changes& changes) {
+  if (const bool was_empty = row.empty_since != 0; was_empty != changes.empty)
+    was_empty ? ++tables_.counter(Counter::entities) : --tables_.counter(Counter::entities);
+  row.revision = revision;
+  row.record = changes.record;
+  row.saved = now_;
+  row.due = changes.next_reminder;
+  row.empty_since = changes.empty ? now_ : 0;
+  row.newest_call = changes.newest_call;
+  tables_.put_entity(row);
+}
+
+// -- entries
+
+void Transactions::write_entries(const std::string& owner, bool of_entity,
+                                 const std::vector<TableEntry>& entries) {
+  if (entries.empty()) return;
+  auto set = tables_.entry_set_of(owner, of_entity);
+  if (set == 0) tables_.add_entry_set({set = draw(), owner, of_entity});
+  for (const auto& entry : entries) tables_.put_entry(set, entry);
+}
+
+Answer Transactions::on(const ReadEntries& read) {
+  const auto& by = read.by;
+  if (by.is_entity() ? !held_row(by) : check_child(by).outcome != Outcome::done)
+    return {.outcome = Outcome::outdated};
+  PageLimit page(kEntriesPage);
+  Answer answer;
+  answer.entries = tables_.entries({tables_.entry_set_of(by.id, by.is_entity()), read.table, read.key}, page);
+  answer.more = page.more();
+  return answer;
+}
+
+Answer Transactions::on(const ListEntries& list) {
+  Answer answer;
+  const auto set = tables_.next_entry_set(list.set);
+  if (!set) return answer;
+  PageLimit page(kEntriesPage);
+  answer.entries = tables_.entries(set->number == list.set ? list : ListEntries{set->number}, page);
+  answer.more = page.more();
+  answer.entry_set = std::make_shared<const EntrySet>(*set);
+  return answer;
+}
+
+// -- messages
+
+void Transactions::enqueue(Message message) {
+  message.number = draw();
+  tables_.put_message(false, message);
+}
+
+Answer Transactions::on(const ReadInbox& read) {
+  PageLimit page(kInboxPage);
+  Answer answer;
+  answer.messages = tables_.messages({false, read.id}, true, page);
+  answer.more = page.more();
+  return answer;
+}
+
+Answer Transactions::on(const Send& send) {
+  if (tables_.has_send(send) && !mutated(Mutation::sends_twice)) return {};
+  if (send.number < tables_.settled_of(send.caller) || send.number <= tables_.counter(Counter::forgotten))
+    return {.outcome = Outcome::unknown};
+  if (tables_.inbox_has(send.message->receiver, send.inbox_limit)) return {.outcome = Outcome::full};
+  tables_.add_send(send, now_);
+  auto message = *send.message;
+  message.sent = now_;
+  enqueue(std::move(message));
+  return {};
+}
+
+Answer Transactions::on(const Postpone& postpone) {
+  PageLimit one(1);
+  auto found = tables_.messages({false, postpone.id, postpone.message.number - 1}, true, one);
+  if (found.empty() || found[0].number != postpone.message.number || found[0].tag != postpone.message.tag ||
+      found[0].attempts > postpone.attempts)
+    return {};
+  auto& message = found[0];
+  message.attempts = postpone.attempts;
+  message.retry_at = postpone.retry_at;
+  message.error = postpone.error;
+  if (postpone.dead) tables_.erase_message(false, message.receiver, message.number);
+  tables_.put_message(postpone.dead, message);
+  return {};
+}
+
+Answer Transactions::on(const Resolve& resolve) {
+  for (const bool dead : {true, false}) {
+    auto message = tables_.find_message(dead, resolve.tag);
+    if (!message || (!resolve.receiver.empty() && resolve.receiver != message->receiver)) continue;
+    Answer answer{.ids = {message->receiver}};
+    tables_.erase_message(dead, message->receiver, message->number);
+    message->retry_at = 0;
+    if (dead) message->attempts = 0;
+    if (resolve.retry) dead ? enqueue(std::move(*message)) : tables_.put_message(false, *message);
+    return answer;
+  }
+  return {.outcome = Outcome::unknown};
+}
+
+Answer Transactions::on(const ListMessages& list) {
+  PageLimit page(list.most);
+  Answer answer;
+  answer.messages = tables_.messages(list, false, page);
+  answer.more = page.more();
+  return answer;
+}
+
+// -- polls
+
+/// One probe for each receiver, and one for each run of partitions that is skipped.
+Answer Transactions::on(const FindReceivers& find) {
+  Answer answer;
+  Tables::Place after{find.after.empty() ? 0 : partition_of(find.after), find.after};
+  while (auto next = tables_.next_receiver(after)) {
+    const auto selected = find.partitions->find('1', next->first);
+    if (selected == std::string::npos) break;
+    if (selected != next->first) {
+      after = {static_cast<std::uint32_t>(selected), {}};
+      continue;
+    }
+    if ((answer.more = answer.ids.size() == find.most)) break;
+    answer.ids.push_back(next->second);
+    after = std::move(*next);
+  }
+  return answer;
+}
+
+Answer Transactions::on(const FindDue& find) {
+  Answer answer;
+  for (auto& row : tables_.due_entities(find, now_ + kWakeAhead)) {
+    answer.upto = row.due;
+    answer.ids.push_back(std::move(row.id));
+  }
+  answer.more = answer.ids.size() == find.most;
+  return answer;
+}
+
+// -- housekeeping
+
+/// A caller whose clock is far ahead must not lock out all others.
+void Transactions::forget_calls(std::uint64_t up_to) {
+  auto& forgotten = tables_.counter(Counter::forgotten);
+  forgotten = std::max(forgotten, std::min(up_to, now_));
+}
+
+Answer Transactions::on(const Purge& purge) {
+  Answer answer;
+  answer.number = tables_.purge_tombstones(ago(purge.tombstone_age));
+  const auto entities = tables_.empty_entities(ago(purge.age), kPurgeSlice);
+  for (const auto& row : entities) {
+    forget_calls(row.newest_call);
+    tables_.erase_entity(row.id);
+  }
+  const auto sends = tables_.purge_sends(ago(purge.age));
+  for (const auto number : sends) forget_calls(number);
+  answer.more = tables_.purge_entries() || answer.number == kPurgeSlice || entities.size() == kPurgeSlice ||
+                sends.size() == kPurgeSlice;
+  return answer;
+}
+
+Answer Transactions::on(const KeepTombstone& keep) {
+  tables_.keep_tombstone(keep.uid);
+  return {};
+}
+
+// -- tools
+
+Answer Transactions::on(const ListEntities& list) {
+  PageLimit page(list.most);
+  Answer answer;
+  // No id contains a control character.
+  const auto from = std::max(list.prefix, list.after.empty() ? list.after : list.after + '\x01');
+  for (auto& row : tables_.entities(from, list, page)) {
+    const auto holder = tables_.leases().find(row.lease);
+    const auto node = holder != tables_.leases().end() ? holder->second.node : NodeId();
+    answer.rows.push_back(
+        {{}, std::move(row.id), nullptr, {0, 0, node}, false, row.revision, row.saved, row.record});
+  }
+  answer.more = page.more();
+  return answer;
+}
+
+Answer Transactions::on(const Import& import) {
+  const auto& contents = *import.contents;
+  if (tables_.counter(Counter::import) == contents.name) return {};
+  if (tables_.has_entities() || tables_.count_messages(false).first + tables_.count_messages(true).first != 0)
+    return {.outcome = Outcome::taken};
+  for (const auto& owner : contents.owners)
+    if (owner.uid && tables_.has_living_child(owner.id))
+      return {.outcome = Outcome::taken, .ids = {owner.id}};
+  tables_.counter(Counter::import) = contents.name;
+  for (const auto& owner : contents.owners) {
+    if (owner.uid) tables_.add_child({owner.uid, owner.id, owner.spec, {1, 0, owner.uid.origin}});
+    if (owner.uid && owner.record) tables_.save_child(owner.uid, 1, owner.record);
+    if (!owner.uid)
+      save_entity({.id = owner.id, .empty_since = now_}, 1, {owner.record, owner.next_reminder});
+    write_entries(owner.id, !owner.uid, owner.entries);
+  }
+  for (const auto& message : contents.messages) enqueue(message);
+  for (auto message : contents.dead_letters) {
+    message.number = draw();
+    tables_.put_message(true, message);
+  }
+  return {};
+}
+
+}  // namespace processhub::store

@@ -1,0 +1,70 @@
+#include "core/worker/durable/durable_transactions.hpp"
+
+#include <utility>
+
+#include "core/base/hash.hpp"
+#include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/durable/durable_life.hpp"
+
+namespace processhub::runtime {
+
+DurableTransactions::DurableTransactions(DurableLife& life, std::uint64_t lease)
+    : inbox(life, life.limits_.inbox),
+      tables(life.name_, *life.store_, life.limits_.max_state),
+      life_(life),
+      lease_(lease),
+      is_used_(is_entity()) {
+  if (life.follows_lost_node_) inbox.suspect_first();
+}
+
+store::Writer DurableTransactions::writer() const {
+  return {life_.claim_.uid, life_.claim_.id, life_.claim_.generation, lease_};
+}
+
+void DurableTransactions::load(std::uint32_t last_table) {
+  is_used_ = true;
+  tables.set_last(last_table);
+  if (!is_entity()) inbox.ring();
+  if (last_table != 0) read_entries(0, {});
+}
+
+void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
+  is_loading_ = true;
+  life_.ask(store::ReadEntries{writer(), table, std::move(key)}, [this](const store::Answer& answer) {
+    is_loading_ = false;
+    if (answer.outcome != store::Outcome::done) return life_.refuse(answer);
+    tables.add_page(answer.entries);
+    if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
+  });
+}
+
+bool DurableTransactions::send(store::Message message) {
+  life_.change();
+  if (message.tag.empty()) message.tag = protocol::call_id_of({life_.seen_.lives().back().life, ++last_tag_});
+  sent_bytes_ += message.body.size();
+  return rung_.insert(hash64(changes_.sent.emplace_back(std::move(message)).receiver)).second;
+}
+
+bool DurableTransactions::holds_back() const {
+  constexpr std::size_t kMostSent = 10'000;
+  constexpr std::uint64_t kMostSentBytes = 16U << 20;
+  return is_loading_ || !inbox.failure().empty() || (inbox.waits_for_save() && !life_.is_saved()) ||
+         changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes;
+}
+
+void DurableTransactions::begin_save() { tables.begin_save(changes_); }
+
+std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {
+  tables.end_save(clears);
+  is_used_ = is_used_ || inbox.has_taken() || !changes_.sent.empty() || tables.last() != 0;
+  return is_used_ ? std::optional(tables.last()) : std::nullopt;
+}
+
+store::Changes DurableTransactions::take_changes() {
+  changes_.taken = inbox.take_for_save();
+  rung_.clear();
+  sent_bytes_ = 0;
+  return std::exchange(changes_, {});
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,57 @@
+// DurableTransactions: what a DurableLife has beside its record if it is an entity, or uses messages or
+// tables: its inbox, the messages that it sends, and its entries. From their first use on, each save is a
+// transaction. Turns of the worker only.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "core/base/containers.hpp"
+#include "core/worker/durable/inbox.hpp"
+#include "core/worker/durable/stored_tables.hpp"
+
+namespace processhub::runtime {
+
+class DurableTransactions {
+ public:
+  /// `lease`: 0 for a child.
+  DurableTransactions(DurableLife& life, std::uint64_t lease);
+
+  Inbox inbox;
+  StoredTables tables;
+  std::uint64_t now = 0;  ///< the wall clock in µs, as of this turn
+
+  bool is_entity() const { return lease_ != 0; }
+  store::Writer writer() const;
+  /// Of a record that has Record::last_table. It reads the entries and the inbox.
+  void load(std::uint32_t last_table);
+  bool is_loading() const { return is_loading_; }
+  /// With the next save. True: it is the first for this receiver, who is to be rung.
+  bool send(store::Message message);
+  /// The worker must take no more mail for now.
+  bool holds_back() const;
+
+  void begin_save();
+  /// `clears`: the entity has been stopped. Returns Record::last_table.
+  std::optional<std::uint32_t> end_save(bool clears);
+  /// After end_save(), if that has returned a value.
+  store::Changes take_changes();
+  /// Some save of it has been a transaction.
+  bool is_used() const { return is_used_; }
+
+ private:
+  void read_entries(std::uint32_t table, Bytes key);
+
+  DurableLife& life_;
+  const std::uint64_t lease_;
+  store::Changes changes_{};
+  HashSet<std::uint64_t, absl::Hash<std::uint64_t>> rung_{};  ///< hashes of the receivers in changes_
+  std::uint64_t sent_bytes_ = 0;                              ///< in changes_
+  std::uint64_t last_tag_ = 0;
+  bool is_used_;
+  bool is_loading_ = false;
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,242 @@
+// Random histories of the requests of format 2. Each store draws its own numbers, so a history is played on
+// each store apart, and what the answers say beyond those numbers is compared.
+#pragma once
+
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <functional>
+#include <map>
+#include <random>
+#include <sstream>
+#include <string>
+#include <vector>
+
+#include "tests/support/store_histories.hpp"
+
+namespace processhub::store {
+
+class TransactionHistory {
+ public:
+  using CarryOut = std::function<std::vector<Answer>(const std::vector<Request>&)>;
+  TransactionHistory(CarryOut carry_out, std::uint32_t seed)
+      : carry_out_(std::move(carry_out)), random_(seed) {}
+
+  /// One batch of one kind of request. Returns its answers as text.
+  std::string step() {
+    said_.str({});
+    auto& node = nodes_.at(below(2));
+    const auto what = below(100);
+    if (node.lease == 0 || what < 3) {
+      keep_lease(node);
+    } else if (what < 20) {
+      for_some(node, [&](const std::string& id) { return claim_or_activate(node, id); });
+    } else if (what < 55) {
+      for_some(node, [&](const std::string& id) { return commit(node, id); });
+    } else if (what < 62) {
+      for_some(node, [&](const std::string& id) { return end(node, id); });
+    } else if (what < 77) {
+      for_some(node, [](const std::string& id) { return ReadInbox{id}; });
+    } else if (what < 82) {
+      for_some(node, [&](const std::string& id) { return send(id); });
+    } else {
+      play(node, {rare(node, kIds.at(below(kIds.size())))});
+    }
+    return said_.str();
+  }
+  /// How often each outcome has occurred.
+  const std::map<Outcome, int>& outcomes() const { return outcomes_; }
+
+ private:
+  static inline const std::vector<std::string> kIds{"child-1", "child-2", "e/a", "e/b", "e/c", "e/ü'", "f/a"};
+  struct Held {
+    Writer by{};
+    std::uint64_t revision = 0;
+    std::vector<Message> page{};
+  };
+  struct Node {
+    NodeId id{};
+    std::uint64_t lease = 0;
+    std::uint64_t batch = 10;
+    std::map<std::string, Held> held{};
+  };
+
+  std::uint32_t below(std::size_t n) { return static_cast<std::uint32_t>(random_() % n); }
+  static bool is_child(const std::string& id) { return id.starts_with("child"); }
+
+  template <class Make>
+  void for_some(Node& node, Make make) {
+    std::vector<Request> batch;
+    for (const auto& id : kIds)
+      if (below(2) == 0 && (node.held.contains(id) || !std::is_same_v<decltype(make(id)), Commit>))
+        batch.emplace_back(make(id));
+    // Messages of different senders have no order, and PostgreSQL numbers them in this one.
+    std::ranges::stable_sort(batch, {}, [](const Request& request) {
+      const auto* commit = std::get_if<Commit>(&request);
+      return commit != nullptr && !commit->by.is_entity() ? commit->by.uid.str() : std::string();
+    });
+    if (!batch.empty()) play(node, batch);
+  }
+
+  void keep_lease(Node& node) {
+    KeepLease keep{node.id, node.lease};
+    if (below(2) == 0) keep.end.push_back(nodes_.at(below(2)).lease);
+    const auto answer = carry_out_({keep}).at(0);
+    said_ << "lease kept " << (answer.number == node.lease) << ", of";
+    for (const auto& lease : answer.leases) said_ << ' ' << lease.node.str();
+    node.lease = answer.number;
+  }
+
+  Request claim_or_activate(Node& node, const std::string& id) {
+    ++counter_;
+    auto& by = node.held[id].by;
+    if (is_child(id)) {
+      by = {child_uids_.try_emplace(id, uid(counter_)).first->second,
+            id,
+            {counter_ - below(20) / 19, 0, node.id}};
+      return Claim{by.uid, id, bytes("spec"), by.generation};
+    }
+    by = {{node.id, counter_}, id, {counter_, 0, node.id}, node.lease};
+    return Activate{by};
+  }
+
+  Commit commit(Node& node, const std::string& id) {
+    auto& held = node.held.at(id);
+    Changes changes{bytes("record " + std::to_string(random_())), below(3), below(6) == 0, 0, below(12) == 0};
+    changes.newest_call = changes.empty ? below(50) : 0;
+    for (auto n = below(3); n > 0; --n) changes.sent.push_back(message(kIds.at(below(kIds.size()))));
+    for (auto n = below(5); n > 0 && !held.page.empty(); --n) {
+      changes.taken.push_back(
+          {held.page.front().number, held.page.front().tag + (below(20) == 0 ? "x" : "")});
+      held.page.erase(held.page.begin());
+    }
+    if (below(10) == 0) changes.dropped_tables.push_back(1 + below(2));
+    for (const auto& key : {Bytes("\0", 1), Bytes("a"), Bytes("\xff")})
+      if (below(3) == 0)
+        changes.entries.push_back(
+            {1 + below(2), key, below(4) == 0 ? std::nullopt : std::optional(Bytes(below(3), 'v'))});
+    const auto revision = below(8) == 0 ? held.revision + below(3) : held.revision + 1;
+    return {held.by, std::max<std::uint64_t>(revision, 1),
+            std::make_shared<const Changes>(std::move(changes))};
+  }
+
+  Request end(Node& node, const std::string& id) {
+    if (!is_child(id) && node.held.contains(id)) return Release{node.held.at(id).by};
+    if (below(4) != 0 || !child_uids_.contains(id)) return KeepTombstone{uid(below(counter_))};
+    return Erase{child_uids_.extract(id).mapped(), id, bytes("spec")};
+  }
+
+  Message message(const std::string& to) {
+    return {to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), below(2)};
+  }
+
+  Send send(const std::string& id) {
+    const std::uint64_t number = counter_ + 20 - below(20);
+    return {~std::uint64_t{below(2)}, number, number - below(10),
+            std::make_shared<const Message>(message(id)), 1 + below(8)};
+  }
+
+  Request rare(Node& node, const std::string& id) {
+    auto partitions = std::make_shared<std::string>(kPartitions, '1');
+    partitions->at(partition_of(kIds.at(below(kIds.size())))) = '0';
+    const auto after = below(2) == 0 ? id : std::string();
+    const auto held = node.held.find(id);
+    const bool has_page = held != node.held.end() && !held->second.page.empty();
+    const auto what = below(13);
+    if (what < 3 && has_page) {
+      const auto& head = held->second.page.front();
+      last_postponed_ = head.tag;
+      return Postpone{id, {head.number, head.tag}, below(3), below(9), "why", below(2) == 0};
+    }
+    if (what == 3) return Resolve{last_postponed_, below(3) != 0};
+    if (what == 4) return FindReceivers{partitions, after, 1 + below(5)};
+    if (what == 5) return FindDue{partitions, below(2), after, 1 + below(3)};
+    if (what == 6) return ListEntities{below(2) == 0 ? "e/" : "", after, 1 + below(4), below(2) == 0};
+    if (what == 7) return ListMessages{below(2) == 0, after, 0, 1 + below(9)};
+    if (what == 8) return Purge{below(2) * kRetention, below(2) * kRetention};
+    if (what == 9) return Look{0, node.id, true};
+    if (what == 10) return Claim{uid(below(counter_)), "late", bytes("spec"), gen(1)};
+    if (held != node.held.end()) return ReadEntries{held->second.by, below(2), {}};
+    return ListEntries{};
+  }
+
+  void play(Node& node, std::vector<Request> batch) {
+    const auto number = below(15) == 0 ? node.batch - 2 : ++node.batch;
+    for (auto& request : batch) stamp(request, number);
+    const auto answers = carry_out_(batch);
+    for (std::size_t at = 0; at < batch.size(); ++at) {
+      std::visit([&](const auto& request) { learn(node, request, answers.at(at)); }, batch[at]);
+      said_ << "\nkind " << batch[at].index();
+      write(answers.at(at), batch[at]);
+    }
+  }
+
+  template <class R>
+  static void learn(Node& node, const R& request, const Answer& answer) {
+    if (answer.outcome != Outcome::done) return;
+    if constexpr (std::is_same_v<R, Activate>) node.held.at(request.by.id).revision = answer.revision;
+    if constexpr (std::is_same_v<R, Commit>) node.held.at(request.by.id).revision = request.revision;
+    if constexpr (std::is_same_v<R, Claim> || std::is_same_v<R, ReadInbox>) {
+      const auto held = node.held.find(request.id);
+      if (held == node.held.end()) return;
+      if constexpr (std::is_same_v<R, Claim>) held->second.revision = answer.revision;
+      held->second.page = answer.messages;
+    }
+  }
+
+  void write(const Answer& answer, const Request& request) {
+    ++outcomes_[answer.outcome];
+    said_ << ": " << static_cast<int>(answer.outcome) << ' ' << answer.generation.str() << " revision "
+          << answer.revision << ' ' << text(answer.record) << " more " << answer.more << " upto "
+          << answer.upto;
+    if (!answer.record || !std::holds_alternative<Activate>(request)) said_ << " number " << answer.number;
+    for (const auto& id : answer.ids) said_ << ' ' << id;
+    for (const auto& row : answer.rows)
+      said_ << " row " << row.id << ' ' << row.generation.str() << ' ' << row.revision << ' '
+            << text(row.record);
+    for (const auto& m : answer.messages)
+      said_ << " message " << m.receiver << ' ' << m.name << ' ' << m.body.size() << ' ' << m.delay << ' '
+            << m.attempts << ' ' << m.retry_at << ' ' << m.error << ' ' << m.tag;
+    for (const auto& e : answer.entries)
+      said_ << " entry " << e.table << ' ' << e.key << ' ' << e.value.value();
+    if (const auto& totals = answer.totals)
+      said_ << " totals " << totals->entities << ' ' << totals->messages << ' ' << totals->dead_letters << ' '
+            << totals->reminders_due;
+  }
+
+  const CarryOut carry_out_;
+  std::mt19937 random_;
+  std::vector<Node> nodes_{{NodeId::of("a", 1)}, {NodeId::of("b", 1)}};
+  std::map<std::string, Uid> child_uids_{};
+  std::uint64_t counter_ = 1;
+  std::string last_postponed_{};
+  std::ostringstream said_{};
+  std::map<Outcome, int> outcomes_{};
+};
+
+inline void check_transaction_histories(Backend& backend, int steps, std::uint32_t seed = 1) {
+  Referee referee;
+  TransactionHistory wanted(
+      [&](const std::vector<Request>& batch) {
+        std::vector<Answer> answers;
+        answers.reserve(batch.size());
+        for (const auto& request : batch) answers.push_back(referee.judge(request, std::chrono::hours(2)));
+        return answers;
+      },
+      seed);
+  TransactionHistory got(
+      [&](const std::vector<Request>& batch) {
+        auto answers = backend.carry_out(batch);
+        REQUIRE_MESSAGE(answers.ok(), answers.error().message);
+        return std::move(*answers);
+      },
+      seed);
+  for (int step = 0; step < steps; ++step) {
+    INFO("step " << step);
+    const auto expected = wanted.step();
+    REQUIRE(got.step() == expected);
+  }
+  CHECK(wanted.outcomes().size() == static_cast<std::size_t>(Outcome::full) + 1);
+}
+
+}  // namespace processhub::store

@@ -1,0 +1,63 @@
+// The entities that are measured: accounts that pay each other, and a shelf with a table.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "tools/hub-bench/measure/bench_worker.hpp"
+
+namespace processhub::hub_bench {
+
+struct Credit {
+  PROCESSHUB_FIELDS()
+};
+struct Transfer {
+  std::string to{};
+  PROCESSHUB_FIELDS(to)
+};
+/// Writes `count` entries from `first` on.
+struct Stock {
+  std::uint64_t first = 0;
+  std::uint64_t count = 0;
+  PROCESSHUB_FIELDS(first, count)
+};
+
+class Purse : public Worker {
+ public:
+  static void handlers(Handlers<Purse>& h) {
+    h.on<&Purse::transfer>().on<&Purse::credit>().on<&Purse::look>();
+  }
+  std::int64_t& state() { return cents_; }
+
+ private:
+  Echoed transfer(const Transfer& m) {
+    --cents_;
+    ctx().send(m.to, Credit{});
+    return {};
+  }
+  void credit(const Credit& /*unused*/) {
+    ++cents_;
+    count_handled();
+  }
+  Echoed look(const Look& /*unused*/) const { return {std::to_string(cents_)}; }
+  std::int64_t cents_ = 0;
+};
+
+class Shelf : public Worker {
+ public:
+  static void handlers(Handlers<Shelf>& h) { h.on<&Shelf::stock>(); }
+  Table<std::uint64_t, std::string>& state() { return items_; }
+
+ private:
+  Echoed stock(const Stock& m) {
+    for (auto key = m.first; key < m.first + m.count; ++key)
+      items_.put(key, std::string(100, 'i') + std::to_string(++writes_));
+    return {};
+  }
+  Table<std::uint64_t, std::string> items_{};
+  std::uint64_t writes_ = 0;
+};
+
+inline std::string purse_id(std::uint64_t number) { return "purse/" + std::to_string(number); }
+
+}  // namespace processhub::hub_bench

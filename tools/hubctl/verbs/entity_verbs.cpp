@@ -1,0 +1,183 @@
+// The verbs for entities, sent messages, and the format of the store.
+#include <algorithm>
+#include <iostream>
+
+#include "tools/hubctl/ask/large_requests.hpp"
+#include "tools/hubctl/forms/printers.hpp"
+#include "tools/hubctl/verbs/verbs.hpp"
+
+namespace processhub::hubctl {
+
+namespace {
+
+using Cells = std::vector<std::string>;
+
+Result<Client> connect(const Command& command, const LookOptions& options) {
+  return connect_to(options.endpoints, command.timeout, options.security, true);
+}
+
+std::string age_of(const Json& row, const char* time) {
+  return short_time(std::max<std::int64_t>(0, (wall_us() - row.value(time, std::int64_t{0})) / 1'000));
+}
+
+std::string contents_of(const Json& row, const std::string& name) {
+  if (row.contains("damaged")) return "damaged";
+  return shown_text(row.contains(name) ? to_line(row[name]) : row.value(name + "_hex", "-"));
+}
+
+/// Prints the list that has the name of the verb, while it comes.
+Result<Json> print_pages(const Command& command, const LookOptions& options, const Question& question,
+                         Cells head, const std::function<Cells(const Json& row)>& cells_of) {
+  auto client = connect(command, options);
+  if (!client) return client.error();
+  ListPrinter as_json(std::cout, command);
+  TextTable table(std::move(head));
+  const auto read = read_pages(*client, question, command.timeout, [&](const Json& page) -> Result<Json> {
+    if (command.json) {
+      as_json.add(page.at(question.verb));
+    } else {
+      for (const auto& row : page.at(question.verb)) table.add(cells_of(row));
+      table.print(std::cout);
+    }
+    if (!std::cout.flush()) return Error{ErrorCode::system, "cannot write the answer"};
+    return page.value("next", Json());
+  });
+  if (!read) return read.error();
+  if (command.json) as_json.end();
+  return Json();
+}
+
+Result<Json> run_entities(const Command& command, const LookOptions& options, const Progress& /*progress*/) {
+  const auto& type = command.words[0];
+  if (type.empty() || type.find('/') != std::string::npos)
+    return {ErrorCode::invalid, "entities: give only the type, and the start of the keys with --prefix"};
+  Question question{"entities", {{"prefix", type + '/' + command.get("prefix")}}, true};
+  Cells head{"ID", "ACTIVE ON", "REVISION", "SAVED"};
+  const bool with_state = command.has("state");
+  if (with_state) question.args["contents"] = true, head.emplace_back("STATE");
+  return print_pages(command, options, question, std::move(head), [&](const Json& row) {
+    Cells cells{shown_text(row.value("id", "")), shown_text(row.value("node", "-")),
+                to_line(row.value("revision", Json())), age_of(row, "saved_us") + " ago"};
+    if (with_state) cells.push_back(contents_of(row, "state"));
+    return cells;
+  });
+}
+
+Result<Json> list_messages(const Command& command, const LookOptions& options) {
+  Question question{"messages", {{"dead", command.has("dead")}}, true};
+  Cells head{"TAG", "TO", "MESSAGE", "AGE", "ATTEMPTS", "ERROR"};
+  const bool with_body = command.has("body");
+  if (with_body) question.args["contents"] = true, head.emplace_back("BODY");
+  return print_pages(command, options, question, std::move(head), [&](const Json& row) {
+    const auto error = row.value("error", "");
+    Cells cells{shown_text(row.value("tag", "")),       shown_text(row.value("to", "")),
+                shown_text(row.value("message", "")),   age_of(row, "sent_us"),
+                to_line(row.value("attempts", Json())), error.empty() ? "-" : shown_text(error)};
+    if (with_body) cells.push_back(contents_of(row, "body"));
+    return cells;
+  });
+}
+
+Result<Json> run_messages(const Command& command, const LookOptions& options, const Progress& /*progress*/) {
+  const auto& words = command.words;
+  if (words.empty() && command.has("to"))
+    return {ErrorCode::invalid, "messages: --to goes with retry or drop"};
+  if (words.empty()) return list_messages(command, options);
+  if (words.size() != 2 || (words[0] != "retry" && words[0] != "drop"))
+    return {ErrorCode::invalid, "messages takes nothing, or retry TAG, or drop TAG"};
+  auto client = connect(command, options);
+  if (!client) return client.error();
+  Question question{"resolve-message", {{"tag", words[1]}, {"retry", words[0] == "retry"}}, true};
+  if (command.has("to")) question.args["id"] = command.get("to");
+  auto done = ask(*client, question, command.timeout);
+  if (done && command.json) std::cout << to_line(*done) << '\n';
+  return done;
+}
+
+Result<Json> upgrade_store(Client& client, const Command& command, const LookOptions& options) {
+  const auto patience = command.timeout_given ? command.timeout : std::chrono::minutes(10);
+  auto done = ask(client, {"store-upgrade", Json::object(), true}, patience);
+  if (!done) return done;
+  const auto all_know = [&]() -> Result<bool> {
+    const auto look = look_at(options, {{"inspect", Json::object(), true}});
+    if (!look) return look.error();
+    return std::ranges::none_of(look->nodes, [](const NodeLook& node) {
+      return node.answer(0).value("/entities/store_format"_json_pointer, 0) == 1;
+    });
+  };
+  const auto known = await(all_know, command.timeout, "the store is upgraded, but not all nodes know it yet");
+  return known ? done : known.error();
+}
+
+Result<Json> purge_store(Client& client, const Command& command, const Progress& progress) {
+  const auto age = parse_duration(command.get("older-than", "1h"), std::chrono::hours(24 * 30));
+  if (!age) return {ErrorCode::invalid, "store: --older-than: " + age.error().message};
+  for (std::uint64_t purged = 0;;) {
+    const auto slice = ask(client, {"store-purge", {{"older_than_ms", age->count()}}, true}, command.timeout);
+    if (!slice) return slice.error();
+    purged += slice->value("tombstones", std::uint64_t{0});
+    if (!slice->value("more", false)) return Json{{"tombstones", purged}};
+    progress(0, std::to_string(purged) + " tombstones");
+  }
+}
+
+Result<Json> run_store(const Command& command, const LookOptions& options, const Progress& progress) {
+  const auto action = command.words.empty() ? std::string() : command.words[0];
+  if (!command.words.empty() && action != "upgrade" && action != "purge")
+    return {ErrorCode::invalid, "store takes nothing, or upgrade, or purge"};
+  if (action != "purge" && command.has("older-than"))
+    return {ErrorCode::invalid, "store: --older-than goes with purge"};
+  auto client = connect(command, options);
+  if (!client) return client.error();
+  if (action == "upgrade") return upgrade_store(*client, command, options);
+  if (action == "purge") return purge_store(*client, command, progress);
+  const auto inside = ask(*client, {"inspect", Json::object(), true}, command.timeout);
+  if (!inside) return inside.error();
+  auto facts = inside->value("entities", Json::object());
+  if (facts.value("store_format", 0) == 0)
+    return {ErrorCode::refused,
+            "this node has no store, has not reached it yet, or is of an earlier version"};
+  Json out{{"format", facts["store_format"]}};
+  if (facts.contains("stored"))
+    out.update({{"entities", facts["stored"]},
+                {"messages", facts["messages"]},
+                {"dead_letters", facts["dead_letters"]}});
+  return out;
+}
+
+}  // namespace
+
+std::vector<Verb> entity_verbs() {
+  return {
+      {.rule = {"entities",
+                "TYPE",
+                "lists the stored entities of a type",
+                1,
+                1,
+                {{"prefix", "P", "only those whose key begins with P"},
+                 {"state", "", "also show their state"}},
+                {"entities counter --prefix a --state"}},
+       .run = run_entities},
+      {.rule = {"messages",
+                "[retry|drop TAG]",
+                "lists, retries or drops sent messages",
+                0,
+                2,
+                {{"dead", "", "list the dead letters instead of the waiting messages"},
+                 {"body", "", "also show their contents"},
+                 {"to", "ID", "retry or drop it only if this is its receiver"}},
+                {"messages --dead"}},
+       .run = run_messages},
+      {.rule = {"store",
+                "[upgrade|purge]",
+                "shows the store, upgrades its format or purges tombstones",
+                0,
+                1,
+                {{"older-than", "TIME", "with purge: the age of the tombstones (default: 1h)"}},
+                {"store", "store upgrade"}},
+       .print = [](std::ostream& out, const Json& answer, const Command&) { print_fields(out, answer); },
+       .run = run_store},
+  };
+}
+
+}  // namespace processhub::hubctl
