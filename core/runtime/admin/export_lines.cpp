@@ -48,7 +48,7 @@ bool has_bytes(const Json& all, const std::string& name) {
 
 std::uint64_t take_time(AdminArgs& args, std::string_view name) {
   const auto value = args.take(name).value_or(Json(0U));
-  if (!value.is_number_unsigned() || value.get<std::uint64_t>() >> 62U != 0)
+  if (!value.is_number_integer() || value.get<std::uint64_t>() >> 62U != 0)
     args.refuse(name, "must be a number of microseconds");
   return value.get<std::uint64_t>();
 }

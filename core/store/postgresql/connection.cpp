@@ -131,11 +131,17 @@ void Connection::send(const char* sql, const std::vector<std::string>& values, F
     fail();
 }
 
+/// The server completes a statement before it commits. So the rows count only if no error follows them, and
+/// the connection lasts until the server is ready again.
 Rows Connection::receive() {
-  wait();
-  Rows rows(PQgetResult(db_.get()));
-  const bool good = is_open() && *PQerrorMessage(db_.get()) == '\0';
-  while (auto* more = PQgetResult(db_.get())) PQclear(more);
+  const auto next_result = [this] { return wait(), PQgetResult(db_.get()); };
+  Rows rows(next_result());
+  bool good = *PQerrorMessage(db_.get()) == '\0';
+  while (auto* error = next_result()) {
+    Rows later(error);
+    if (std::exchange(good, false)) rows = std::move(later);
+  }
+  good = good && is_open();
   if (rows.state() == kLockNotAvailable) throw LockedOut("it waits for a lock");
   if (!good) fail(rows.state());
   if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));

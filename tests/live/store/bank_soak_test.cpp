@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <iostream>
+#include <map>
 #include <optional>
 #include <random>
 #include <thread>
@@ -47,7 +48,8 @@ class Teller {
 
   void stop() {
     thread_ = {};
-    std::cout << answered_ << " transfers, " << failed_ << " failed " << last_error_ << "\n";
+    std::cout << answered_ << " transfers, " << failed_ << " failed\n";
+    for (const auto& [error, count] : errors_) std::cout << count << " times " << error << "\n";
   }
 
   /// When no message waits any more.
@@ -55,10 +57,10 @@ class Teller {
     const auto actual = ask_all(Get{});
     for (const auto& transfer : unknown_)
       if (actual[transfer.from] != balances_[transfer.from]) book(transfer);
-    std::size_t wrong = 0;
     for (std::size_t account = 0; account < actual.size(); ++account)
-      wrong += actual[account] == balances_[account] ? 0 : 1;
-    CHECK(wrong == 0);
+      if (const auto excess = actual[account] - balances_[account]; excess != 0)
+        FAIL_CHECK(id(account) << " is off by " << excess
+                               << "; in an unknown transfer: " << is_busy_[account]);
   }
 
  private:
@@ -98,7 +100,7 @@ class Teller {
   void end(const Transfer& transfer, const ph::Result<Balance>& result) {
     ++(result ? answered_ : failed_);
     if (result) book(transfer);
-    if (!result) last_error_ = result.error().message;
+    if (!result) ++errors_[std::string(to_string(result.error().code)) + ": " + result.error().message];
     if (!result && delivered(result.error()) != ph::Delivered::no) return unknown_.push_back(transfer);
     is_busy_[transfer.from] = is_busy_[transfer.to] = false;
   }
@@ -124,7 +126,7 @@ class Teller {
   std::vector<std::int64_t> balances_;
   std::vector<bool> is_busy_;
   std::vector<Transfer> unknown_{};
-  std::string last_error_{};
+  std::map<std::string, std::size_t> errors_{};
   std::atomic<std::size_t> answered_{0};
   std::atomic<std::size_t> failed_{0};
   std::jthread thread_{};

@@ -120,12 +120,12 @@ TEST_CASE("entities: doctor names waiting messages and dead letters, which hubct
 TEST_CASE("entities: hubd --check accepts a section for a type of a plugin, and names an unknown type") {
   const live::TempDir folder;
   const auto check = [&](const std::string& type) {
-    const auto text =
-        "plugin = " + live::program_path("libcounter.so") + "\n[entity." + type + "]\nidle = 1m\n";
+    const auto text = "listen = tcp://127.0.0.1:0\nplugin = " + live::program_path("libcounter.so") +
+                      "\n[entity." + type + "]\nidle = 1m\n";
     return live::run_program({live::program_path("hubd"), "--check", folder.write("node.ini", text)});
   };
   CHECK(check("counter").exit == 0);
-  CHECK(has(check("countr").err, "node.ini:2: entity 'countr': no such worker type"));
+  CHECK(has(check("countr").err, "node.ini:3: entity 'countr': no such worker type"));
 }
 
 TEST_CASE("entities: an export is imported as a whole or not at all") {

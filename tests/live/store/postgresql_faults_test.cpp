@@ -44,6 +44,25 @@ TEST_CASE("postgresql: a server that has recovered from the crash of one process
   CHECK(backend.value()->carry_out(kLook).value().at(0).server != before);
 }
 
+TEST_CASE("postgresql: a statement that is complete is not confirmed if its commit fails" *
+          doctest::skip(!is_here())) {
+  namespace store = processhub::store;
+  const Server server;
+  const auto backend = store::open_postgresql(server.where(), "probe");
+  for (const std::string failure :
+       {"RAISE 'no'", "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9)"}) {
+    server.sql("CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + failure +
+               "; END $$");
+    server.sql(
+        "CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON processhub_children INITIALLY DEFERRED FOR EACH "
+        "ROW "
+        "EXECUTE FUNCTION fail()");
+    CHECK_FALSE(backend.value()->carry_out({store::claim(1, "ada", store::gen(1))}));
+    CHECK(server.sql("SELECT count(*) FROM processhub_children") == "0\n");
+    server.sql("DROP TRIGGER at_commit ON processhub_children");
+  }
+}
+
 TEST_CASE("postgresql: a node leaves a server that hangs for the next one of its address" *
           doctest::skip(!is_here())) {
   Server first;

@@ -101,7 +101,8 @@ TEST_CASE("a time has a unit or is in seconds") {
   CHECK(*parse_duration("250ms") == 250ms);
   CHECK(*parse_duration("5s") == 5s);
   CHECK(*parse_duration("2m") == 2min);
-  for (const char* wrong : {"", "s", "-5s", "5 s", "1.5s", "5h", "99999999999999999999", "100000000m"}) {
+  CHECK(*parse_duration("7d", 1000h) == 168h);
+  for (const char* wrong : {"", "s", "-5s", "5 s", "1.5s", "25h", "99999999999999999999", "100000000m"}) {
     CHECK_FALSE_MESSAGE(parse_duration(wrong).ok(), wrong);
   }
 }
