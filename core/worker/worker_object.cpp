@@ -74,7 +74,8 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   state_refused = durable_ != nullptr;
   if (!state && durable_) state = durable_->take_state();
   state_refused = false;
-  if (!state || !worker_class()->load) return;
+  // A passive instance has no entries. With a table it exists only for a moment, before it takes over.
+  if (!state || !worker_class()->load || (follows() && worker_class()->has_table)) return;
   state_refused = true;
   const InPlace loading("load_state");
   {

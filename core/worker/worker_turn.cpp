@@ -257,7 +257,8 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   note_handled(message);
   auto* const durable = cell_->durable();
   const bool reads = handler != nullptr && handler->reads;
-  if (durable != nullptr && !durable->admit(message, reads)) {
+  if (durable != nullptr &&
+      !durable->admit(message, reads && !(durable->passive() && cell_->worker_class()->has_table))) {
     if (wants_answer(message)) engine_.discard(*cell_, message, durable->not_admitted());
     return true;
   }

@@ -173,7 +173,8 @@ def upgrade_store(cluster, old, new, store):
     while ask(old, b, ['call', 'u', 'get']) != {'total': 2}:
         check('the sent message is handled', time.monotonic() < deadline)
     cluster.stop('b')
-    started = subprocess.run([old / 'hubd', '--store', store], capture_output=True, text=True, timeout=60)
+    started = subprocess.run([old / 'hubd', '--listen', a, '--store', store], capture_output=True, text=True,
+                             timeout=60, check=False)
     check(f'the old version refuses format 2: {started.stderr}', 'format' in started.stderr)
     print(f'a store of the old version is upgraded: {store.split(":")[0]}')
 

@@ -58,6 +58,12 @@ TEST_CASE("random lives of clusters keep the invariants, part 10 of 10") { play_
 TEST_CASE("a bank under faults loses no transfer, part 1 of 2") { play_bank(1); }
 TEST_CASE("a bank under faults loses no transfer, part 2 of 2") { play_bank(2); }
 
+TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a passive instance") {
+  const SwarmOptions small{
+      .nodes_max = 5, .active_min = std::chrono::seconds(8), .active_max = std::chrono::seconds(8)};
+  for (const std::uint64_t seed : {373, 452, 678}) CHECK_FALSE(run_bank(seed, small).violation);
+}
+
 TEST_CASE("one seed gives one history, event by event") {
   for (const std::uint64_t seed : {1, 2, 3, 4, 5}) {
     CAPTURE(seed);

@@ -16,6 +16,7 @@ void ClusterWiring::on_session_up(NodeId peer) {
   hub_.registry_sync.on_session_up(peer);
   hub_.topics.on_session_up(peer);
   hub_.followers.on_session_up(peer);
+  hub_.calls.on_session_up();
 }
 
 void ClusterWiring::on_session_end(NodeId peer) {

@@ -66,6 +66,7 @@ class CallRouter {
   void on_child_changed(const Child& child);
   /// What waits for a child that goes to `to`: sent there at once, as far as the session takes it.
   void forward(const std::string& id, NodeId to);
+  void on_session_up() { calls_.on_session_up(); }
   void on_session_end(NodeId peer);
   /// It leaves and runs nothing any more, whatever the tables say: it gets no messages from here on.
   void avoid(NodeId peer) { recipients_.avoid(peer); }

@@ -115,6 +115,15 @@ std::vector<Token> PendingCalls::open_tokens() {
   return open;
 }
 
+/// A call to an entity may have been forwarded to the new peer, which could not answer without a session.
+void PendingCalls::on_session_up() {
+  const Error lost{ErrorCode::unknown, "the answer may have been lost while a node was joining"};
+  for (const auto token : open_tokens()) {
+    auto& call = *pending_.find(token);
+    if (call.at && partitions_.kind_of(call.id) == EntityKind::durable) find_again(token, call, lost);
+  }
+}
+
 void PendingCalls::on_session_end(NodeId peer, ErrorCode code, bool left) {
   const Error lost{code, "the link to " + peer.str() + " ended with the call in flight"};
   for (auto token : open_tokens()) {

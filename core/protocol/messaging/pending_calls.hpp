@@ -45,6 +45,7 @@ class PendingCalls {
   /// The calls at `peer` end with that code; not if it `left`: then it has passed on what it had. Those to
   /// durable children that may have been passed on, by it or to it, are sent again.
   void on_session_end(NodeId peer, ErrorCode code, bool left);
+  void on_session_up();
   /// Ends those whose time is over. `silence`: what is known of the store; empty: it answers.
   void expire(const std::string& silence);
   bool is_durable(const std::string& id) const;

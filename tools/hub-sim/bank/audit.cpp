@@ -11,20 +11,21 @@ struct Booked {
 };
 
 /// Null: nothing is wrong.
-const char* fault_of(const Transfer& transfer, const Booked& booked, bool store_went_back) {
+const char* fault_of(const Transfer& transfer, const Booked& booked, const Excuses& excuses) {
   const auto& asked = *transfer.asked;
   if (booked.debits > 1 || booked.credits > 1) return "was booked twice";
   if (!transfer.from.empty() && booked.debits != booked.credits) return "was booked on one side only";
-  if (store_went_back) return nullptr;
+  if (excuses.store_went_back) return nullptr;
   if (asked.ok() && booked.credits == 0) return "was acknowledged and is lost";
   const bool was_refused = asked.error && delivered(*asked.error) == Delivered::no;
-  return was_refused && booked.credits != 0 ? "was refused and is booked" : nullptr;
+  return was_refused && !excuses.calls_are_copied && booked.credits != 0 ? "was refused and is booked"
+                                                                         : nullptr;
 }
 
 }  // namespace
 
 std::optional<Violation> audit(const std::vector<Transfer>& transfers,
-                               const std::map<std::string, Statement>& statements, bool store_went_back) {
+                               const std::map<std::string, Statement>& statements, const Excuses& excuses) {
   std::vector<Booked> booked(transfers.size());
   for (const auto& [id, statement] : statements) {
     std::int64_t sum = 0;
@@ -42,7 +43,7 @@ std::optional<Violation> audit(const std::vector<Transfer>& transfers,
   }
   for (std::size_t at = 0; at < transfers.size(); ++at) {
     const auto& transfer = transfers[at];
-    const auto* fault = fault_of(transfer, booked[at], store_went_back);
+    const auto* fault = fault_of(transfer, booked[at], excuses);
     if (fault == nullptr) continue;
     return Violation{
         {},

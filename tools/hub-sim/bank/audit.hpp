@@ -21,8 +21,13 @@ struct Transfer {
   const Operation* asked = nullptr;
 };
 
-/// Transfer n is at index n - 1. `store_went_back`: acknowledged transfers may be lost, but only as a whole.
+struct Excuses {
+  bool store_went_back = false;   ///< acknowledged transfers may be lost, but only as a whole
+  bool calls_are_copied = false;  ///< by the fault late_copy, so a caller that never retried may be wrong
+};
+
+/// Transfer n is at index n - 1.
 std::optional<Violation> audit(const std::vector<Transfer>& transfers,
-                               const std::map<std::string, Statement>& statements, bool store_went_back);
+                               const std::map<std::string, Statement>& statements, const Excuses& excuses);
 
 }  // namespace processhub::sim::bank

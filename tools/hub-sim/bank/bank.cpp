@@ -233,7 +233,7 @@ class Bank {
       if (op.error) return cluster().report("I19", id + " does not answer at rest: " + op.error->message);
       statements[id] = decode<Statement>(op.answer).value();
     }
-    if (const auto found = audit(transfers_, statements, goes_back_))
+    if (const auto found = audit(transfers_, statements, {goes_back_, plan_.faults.store.late_copy > 0}))
       cluster().report(found->invariant, found->what);
   }
 
