@@ -50,9 +50,9 @@ TEST_CASE("postgresql: a statement that is complete is not confirmed if its comm
   const Server server;
   const auto backend = store::open_postgresql(server.where(), "probe");
   for (const std::string failure :
-       {"RAISE 'no'", "PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9)"}) {
-    server.sql("CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS $$ BEGIN " + failure +
-               "; END $$");
+       {"$$ BEGIN RAISE 'no'; END $$",
+        "$$ BEGIN PERFORM pg_terminate_backend(pg_backend_pid()), pg_sleep(9); END $$"}) {
+    server.sql("CREATE OR REPLACE FUNCTION fail() RETURNS trigger LANGUAGE plpgsql AS " + failure);
     server.sql(
         "CREATE CONSTRAINT TRIGGER at_commit AFTER INSERT ON processhub_children INITIALLY DEFERRED FOR EACH "
         "ROW "
