@@ -27,7 +27,7 @@ Result<std::optional<JsonItem>> next_line(JsonItems& items) {
   if (!item || !*item) return item;
   if ((*item)->value.contains("damaged"))
     return Error{ErrorCode::invalid,
-                 (*item)->where + ": this child was damaged in its store; mend the line, or take it out"};
+                 (*item)->where + ": this child was damaged in its store; fix or remove the line"};
   if (kind_of((*item)->value) == nullptr)
     return Error{ErrorCode::invalid, (*item)->where + ": this is no record, as hubctl export writes them"};
   return item;
