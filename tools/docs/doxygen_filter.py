@@ -5,6 +5,7 @@ from pathlib import Path
 
 PRIVATE_NAMESPACE = re.compile(r'^namespace ((?:processhub::)?detail|msgpack) \{$.*?^\}  // namespace \1$',
                                re.MULTILINE | re.DOTALL)
+MSGPACK_SPECIALIZATION = re.compile(r'^(.+\n)*?.*\bstruct msgpack::.*\n(.+\n)*?\};$', re.MULTILINE)
 OUTSIDE_CODE_SPANS = re.compile(r'(`[^`]*`)|([<\\@#])')
 
 
@@ -15,7 +16,8 @@ def escaped(comment: re.Match[str]) -> str:
 
 def for_doxygen(header: str) -> str:
     """The comment at the top describes the file, and the class that it names first, as in `// Hub: ...`."""
-    text = re.sub(r'(?<=///[ <]).*|\A(//.*\n)+', escaped, PRIVATE_NAMESPACE.sub('', header))
+    public = MSGPACK_SPECIALIZATION.sub('', PRIVATE_NAMESPACE.sub('', header))
+    text = re.sub(r'(?<=///[ <]).*|\A(//.*\n)+', escaped, public)
     top, guard, body = text.partition('#pragma once')
     comment = re.sub(r'^//', '///', top, flags=re.MULTILINE)
     if subject := re.match(r'// (\w+)\S*: ', top):
