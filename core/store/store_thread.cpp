@@ -141,7 +141,7 @@ void StoreThread::put_back(std::deque<Asked> first) {
 void StoreThread::note(const std::string& trouble) {
   {
     const LockGuard lock(mutex_);
-    if (trouble_ == trouble) return;
+    if (closing_ || trouble_ == trouble) return;  // close() interrupts the backend, which then fails
     trouble_ = trouble;
   }
   report_(trouble);

@@ -64,6 +64,12 @@ TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a
   for (const std::uint64_t seed : {373, 452, 678}) CHECK_FALSE(run_bank(seed, small).violation);
 }
 
+TEST_CASE("a bank: a killed node that restarts at once is noticed before the next one is killed") {
+  const SwarmOptions small{
+      .nodes_max = 5, .active_min = std::chrono::seconds(8), .active_max = std::chrono::seconds(8)};
+  for (const std::uint64_t seed : {4593, 8523}) CHECK_FALSE(run_bank(seed, small).violation);
+}
+
 TEST_CASE("one seed gives one history, event by event") {
   for (const std::uint64_t seed : {1, 2, 3, 4, 5}) {
     CAPTURE(seed);

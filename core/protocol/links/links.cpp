@@ -296,6 +296,7 @@ void Links::on_session_frame(std::optional<RouteId> route, std::string_view rest
   Bytes reset;
   put_preamble(reset, FrameType::reset);
   put_u64(reset, header->session);
+  put_u64(reset, ctx_.self().hash());
   ctx_.emit(effect::SendRoute{*route, std::move(reset)});
 }
 
@@ -384,6 +385,8 @@ void Links::on_reset(LinkId link, std::string_view body) {
   if (!peer.session || peer.session->id() != *session) return;
   end_session(id);
   open(id, peer.endpoint);
+  // A node that restarts at once never refuses a connection, but its successor answers at its address.
+  if (const auto sender = take_u64(body); sender && *sender != id.hash()) on(event::LinkDown{link, true});
 }
 
 void Links::on(const event::LinkUp& e) {

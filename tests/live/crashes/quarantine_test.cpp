@@ -57,6 +57,26 @@ TEST_CASE("quarantine: PostgreSQL keeps it as SQLite does" * doctest::skip(!post
   check_durable_child({"--store", server.where()});
 }
 
+TEST_CASE("quarantine: an entity that has crashed a node is activated again only after a restart") {
+  CrashLab lab;
+  auto flags = lab.with_store();
+  const auto file = lab.cluster.directory().write("node.ini", "[entity.segfaults]\ndurable = true\n");
+  flags.insert(flags.end(), {"--config", file});
+  lab.start(flags);
+  REQUIRE(lab.ask({"call", "segfaults/1", "count"}).json().at("total") == 1);
+  lab.send({"call", "segfaults/1", "go"});
+  lab.check_contained("segfaults/1", "SIGSEGV");
+  for (const auto& name : lab.cluster.names()) {
+    const auto call = lab.cluster.ask(name, {"call", "segfaults/1", "go"});
+    CHECK_MESSAGE(has(call.err, "quarantined"), call.err);
+  }
+  CHECK(lab.answers("segfaults/2"));
+
+  REQUIRE(lab.ask({"restart", "segfaults/1", "--yes"}).exit == live::done);
+  REQUIRE(eventually([&] { return lab.answers("segfaults/1"); }));
+  CHECK(lab.ask({"call", "segfaults/1", "get"}).json() == Json{{"total", 1}});
+}
+
 TEST_CASE("quarantine: ensure does not end it, a stop does") {
   CrashLab lab;
   lab.start();
