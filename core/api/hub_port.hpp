@@ -10,12 +10,12 @@
 #include <variant>
 #include <vector>
 
+#include "core/api/call_answer.hpp"
 #include "core/api/requests.hpp"
 #include "processhub/future.hpp"
 
 namespace processhub::runtime {
 
-using CallAnswer = std::shared_ptr<processhub::detail::CallSink>;
 /// Where the answer to a request or a call goes; std::monostate: nowhere.
 using Answer = std::variant<std::monostate, Promise<StartResult>, Promise<StopResult>, Promise<void>,
                             Promise<std::uint64_t>, CallAnswer>;

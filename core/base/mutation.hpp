@@ -35,6 +35,7 @@ enum class Mutation : std::uint8_t {
   thaws_after_commit,         ///< a child goes on though its target was told to run it
   overtakes_moves,            ///< new messages to a child that moved do not wait for earlier ones
   direct_at_once,             ///< threads hand messages to a child that came here, earlier ones or not
+  data_path_overtakes,        ///< the data path sends a message although earlier ones wait
   merges_twice,               ///< a state that comes again is merged again
   activates_without_state,    ///< a child that moved starts from its args
   forgets_votes,              ///< who proposes does not ask what was accepted before

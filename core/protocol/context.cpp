@@ -41,6 +41,8 @@ template void Context::emit(effect::AskToMove&&);
 template void Context::emit(effect::MergeState&&);
 template void Context::emit(effect::ResumeWorker&&);
 template void Context::emit(effect::Post&&);
+template void Context::emit(effect::PostMessages&&);
+template void Context::emit(effect::CompleteCalls&&);
 template void Context::emit(effect::DirectWay&&);
 template void Context::emit(effect::CloseGates&&);
 template void Context::emit(effect::OpenGates&&);

@@ -8,6 +8,7 @@
 
 #include "core/base/check.hpp"
 #include "core/protocol/effect.hpp"
+#include "core/protocol/housekeeping.hpp"
 #include "core/protocol/identity.hpp"
 #include "core/protocol/meters.hpp"
 #include "core/protocol/published.hpp"
@@ -54,6 +55,7 @@ struct Context {
   HubStats stats{};
   Meters meters{};
   Tally tally{};
+  Housekeeping housekeeping{};
   TapSink* tap = nullptr;  ///< who watches the messages; mostly nobody
 
   NodeId self() const { return identity.self; }
@@ -65,6 +67,17 @@ struct Context {
   // one file's compile time, not everybody's.
   template <class E>
   void emit(E&& effect);
+  /// For effects that collect messages. The reference is valid until the next effect.
+  template <class E>
+  E& emit_open(E&& effect) {
+    emit(std::forward<E>(effect));
+    return *last_effect<E>();
+  }
+  /// Null: the last effect is of another type, or has been carried out.
+  template <class E>
+  E* last_effect() const {
+    return fx->empty() ? nullptr : get_if<E>(&fx->back());
+  }
   template <class H>
   void hook(H event);
   void log(LogPart part, LogLevel level, std::string text);

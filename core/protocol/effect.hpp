@@ -1,14 +1,18 @@
 // Everything a hub can ask of its driver, as values, in the order they must be carried out.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/one_of.hpp"
 #include "core/base/text/log_levels.hpp"
 #include "core/protocol/event.hpp"
+#include "core/protocol/posts.hpp"
 #include "core/protocol/wire/spec_record.hpp"
 #include "core/protocol/wire/type_offers.hpp"
 #include "processhub/hooks.hpp"
@@ -112,12 +116,6 @@ struct ResumeWorker {
   std::uint64_t serial = 0;
   Generation generation{};
 };
-/// Comes back as event::Undelivered if the worker is frozen or has ended by then.
-struct Post {
-  std::uint64_t serial = 0;
-  PostedMessage message{};
-  Uid child{};
-};
 /// While it is closed, threads of this process do not hand messages for this child to its worker here:
 /// earlier ones are still under way. They come as events.
 struct DirectWay {
@@ -154,8 +152,37 @@ struct CompleteStop {
   Result<StopResult> result{StopResult{}};
 };
 struct CompleteCall {
-  Token token = 0;
+  CallAnswer answer{};
   Result<Bytes> result{Bytes{}};
+};
+/// The same for short answers that are no errors.
+class CompleteCalls {
+ public:
+  void add(CallAnswer&& answer, std::string_view body) {
+    bodies_.add(body);
+    calls_.push_back({std::move(answer), body.size()});
+  }
+  std::size_t size() const { return calls_.size(); }
+  /// Calls complete(answer, Result<Bytes>&) for each. It may move from the result.
+  template <class Complete>
+  void each(Complete complete) {
+    Result<Bytes> result{Bytes{}};
+    const char* body = bodies_.view().data();
+    for (auto& call : calls_) {
+      if (result->size() != call.size) result->resize(call.size);
+      std::copy_n(std::exchange(body, body + call.size), call.size, result->data());
+      complete(call.answer, result);
+      call.answer = nullptr;  // while its count is in this core's cache
+    }
+  }
+
+ private:
+  struct Call {
+    CallAnswer answer{};
+    std::size_t size = 0;
+  };
+  PartBuffer bodies_{};
+  SmallVector<Call, 1> calls_{};
 };
 struct CompleteVoid {
   Token token = 0;
@@ -228,7 +255,7 @@ using Effect =
           effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
           effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
           effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard,
-          effect::AskToMove>;
+          effect::AskToMove, effect::PostMessages, effect::CompleteCalls>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

@@ -11,7 +11,7 @@
 #include "core/api/requests.hpp"
 #include "core/api/rights.hpp"
 #include "core/base/one_of.hpp"
-#include "core/protocol/wire/call_messages.hpp"
+#include "core/protocol/wire/call_batches.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
 #include "core/store/store.hpp"
 #include "processhub/child.hpp"
@@ -43,11 +43,10 @@ struct PostedMessage {
   std::string message{};
   Bytes body{};
   bool named_reply = false;
-  ReplyRef reply{};                             ///< calls that came through the core
-  std::shared_ptr<ReplySink> sink{};            ///< calls that came straight from this process
+  ReplyRef reply{};
   std::shared_ptr<const TopicMessage> topic{};  ///< a cast that was published, as what
   TracePtr trace{};                             ///< of its sender; mostly none
-  Time until{};                                 ///< of a call that came through the core: its deadline
+  Time until{};                                 ///< of a call: its deadline
   CallNumberPtr number{};                       ///< of a message to a durable child
 };
 
@@ -153,8 +152,13 @@ using UnlockQueue = Submitted<request::Unlock>;
 using DispatchEvent = Submitted<request::Dispatch>;
 using LeaveCluster = Submitted<request::Leave>;
 
+/// Calls and casts on the data path.
+struct SendMessages {
+  MessageBatch batch{};
+};
+/// A call that no batch takes: it is long, traced, may be retried, or is for a certain instance.
 struct CallChild {
-  Token token = 0;
+  CallAnswer answer{};
   std::string id{};
   std::string message{};
   Bytes body{};
@@ -163,12 +167,6 @@ struct CallChild {
   TracePtr trace{};
   bool retry = false;  ///< it may be handled more than once
   TargetPtr to{};
-};
-/// A call that went to a worker without the core. It is open here from now on, and is not sent.
-struct AdoptCall {
-  CallChild call{};
-  CallNumberPtr number{};  ///< null: it is never sent again, and `call` needs no message
-  Time since{};
 };
 struct CastChild {
   std::string id{};
@@ -247,6 +245,11 @@ struct Undelivered {
   Uid child{};
   PostedMessage message{};
 };
+/// Answers on the data path.
+struct SendAnswers {
+  AnswerBatch batch{};
+};
+/// An answer that no batch takes.
 struct WorkerAnswer {
   ReplyRef to{};
   Result<Bytes> answer{Bytes{}};
@@ -283,17 +286,26 @@ struct ClientChange {
   std::vector<std::string> ids{};
 };
 
+/// The same message for the control path.
+inline CallChild call_of(const CallView& call, CallAnswer answer) {
+  return {std::move(answer), std::string(call.id), std::string(call.message),
+          Bytes(call.body),  call.timeout,         call.has(CallView::kNamedReply)};
+}
+inline CastChild cast_of(const CallView& cast) {
+  return {std::string(cast.id), std::string(cast.message), Bytes(cast.body)};
+}
+
 }  // namespace event
 
 template <class... Requests>
 using EventWith =
     OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-          event::SendRefused, event::TimerDue, event::CallChild, event::AdoptCall, event::CastChild,
-          event::Broadcast, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
-          event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
-          event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
-          event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
-          event::Submitted<Requests>...>;
+          event::SendRefused, event::TimerDue, event::CallChild, event::SendMessages, event::SendAnswers,
+          event::CastChild, event::Broadcast, event::PublishTopic, event::SubscribeTopic,
+          event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
+          event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
+          event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange,
+          event::CrashReported, event::MoveConsent, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

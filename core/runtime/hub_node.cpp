@@ -8,6 +8,7 @@
 #include "core/api/sending.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/identity.hpp"
+#include "core/runtime/loop/batch_writers.hpp"
 #include "core/runtime/loop/no_network.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
@@ -189,8 +190,6 @@ HubLoop::World HubNode::world(Network network, StrategySet strategies) {
           registry_,
           watch_,
           cluster_,
-          calls_,
-          durable_calls_,
           shared_.callbacks,
           shared_.hooks,
           shared_.log,
@@ -203,7 +202,6 @@ HubLoop::World HubNode::world(Network network, StrategySet strategies) {
               push_worker_event(event::StoreAnswered{request, std::move(answer)});
             });
           },
-          [this] { return new_token(); },
           shared_.on_end,
           crash_site_.get()};
 }
@@ -230,21 +228,35 @@ HubStats HubNode::stats() const {
 
 LoopMeters HubNode::meters() const {
   auto meters = cluster().meters();
-  durable_calls_.add_to(meters.core);
+  direct_calls_.add_to(meters.core);
   return meters;
 }
 
-Result<void> HubNode::push(Command& command, bool always, std::size_t bytes) {
+Result<void> HubNode::push(Command& command, LoopTraffic::Bucket bucket, bool always, std::size_t bytes) {
   if (home_.left()) return HomeProcess::error();
-  const auto bucket = command.bucket;
-  const bool alone = traffic_.enter(bucket);
-  if (bucket < LoopTraffic::kBuckets) command.place = alone ? Place::alone : Place::line;
+  if (bucket != LoopTraffic::kNone) {
+    const auto place = traffic_.enter_for_message(bucket);
+    if (bucket != LoopTraffic::kEveryBucket) command.place = place;
+    command.buckets.push_back(bucket);
+  }
   const auto place = command.place;
-  const auto pushed = always ? commands_.push_always(std::move(command), place)
-                             : commands_.push(std::move(command), place, bytes);
+  auto pushed = on_pushed(always ? commands_.push_always(std::move(command), place)
+                                 : commands_.push(std::move(command), place, bytes));
+  if (!pushed) traffic_.leave(bucket);
+  return pushed;
+}
+
+inline Result<void> HubNode::write(const protocol::CallView& message, CallAnswer& answer,
+                                   LoopTraffic::Bucket bucket) {
+  if (home_.left()) return HomeProcess::error();
+  MessageWriter writer(message, answer, traffic_, bucket);
+  const auto pushed = commands_.write(writer, message.body.size(), true);
+  return pushed == Pushed::ok ? Result<void>() : on_pushed(pushed);
+}
+
+Result<void> HubNode::on_pushed(Pushed pushed) {
   if (pushed == Pushed::wake) loop_.wake();
   if (pushed == Pushed::ok || pushed == Pushed::wake) return {};
-  traffic_.leave(bucket);
   if (pushed == Pushed::full) return overloaded(config_);
   const auto why = cluster_.why_ended();
   return {ErrorCode::stopped, why.empty() ? "the hub stopped" : "the hub ended: " + why};
@@ -256,8 +268,8 @@ void HubNode::ask(protocol::Token token, Event event, Answer answer) {
     return life->hold_request(
         [this, token, held](Event&& later) { ask(token, std::move(later), held->take()); }, std::move(event));
   }
-  Command command{std::move(event), token, std::move(answer), LoopTraffic::kNone};
-  if (auto pushed = push(command, false); !pushed) {
+  Command command{std::move(event), token, std::move(answer)};
+  if (auto pushed = push(command, LoopTraffic::kNone, false); !pushed) {
     OpenAnswers::end(shared_.callbacks, std::move(command.answer), pushed.error());
   }
 }
@@ -270,8 +282,8 @@ Result<void> HubNode::tell(Event event) {
     return {};
   }
   const auto bytes = body_size(event);
-  Command command{std::move(event), 0, {}, LoopTraffic::kNone};
-  return push(command, false, bytes);
+  Command command{std::move(event)};
+  return push(command, LoopTraffic::kNone, false, bytes);
 }
 
 RegistryView::Active HubNode::direct_target(std::string_view id, std::uint64_t hash,
@@ -307,17 +319,16 @@ Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&
   const auto hash = RegistryView::hash_of(id);
   const auto bucket = LoopTraffic::bucket_of(hash);
   if (const auto serial = to ? 0 : direct_target(id, hash, bucket).ref.serial) {
-    protocol::PostedMessage posted{std::string(message), std::move(body), false, {}, {}, {}, trace};
+    protocol::PostedMessage posted{std::string(message), std::move(body), false, {}, {}, trace};
     if (host_->deliver(serial, std::move(posted))) return {};
     body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
   }
+  const protocol::CallView view{id, message, body, 0, protocol::kCastPatience};
+  if (CallAnswer none; !trace && !to && protocol::MessageBatch::takes(view)) return write(view, none, bucket);
   const auto bytes = body.size();
   Command command{event::CastChild{std::string(id), std::string(message), std::move(body), std::move(trace),
-                                   std::move(to)},
-                  0,
-                  {},
-                  bucket};
-  return push(command, false, bytes);
+                                   std::move(to)}};
+  return push(command, bucket, false, bytes);
 }
 
 Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, Bytes body, bool everyone) {
@@ -327,11 +338,8 @@ Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, 
     return {};
   }
   const auto bytes = body.size();
-  Command command{event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone},
-                  0,
-                  {},
-                  LoopTraffic::kEveryBucket};
-  return push(command, false, bytes);
+  Command command{event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone}};
+  return push(command, LoopTraffic::kEveryBucket, false, bytes);
 }
 
 void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
@@ -347,70 +355,59 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   auto trace = trace_of_call();
   note_queued("call", request.id, request.message, request.body, trace);
   const auto hash = RegistryView::hash_of(request.id);
-  if (call_here(request, hash, trace, answer)) return;
-  const auto token = new_token();
-  const auto bytes = request.body.size();
-  Command command{event::CallChild{token, std::string(request.id), std::string(request.message),
-                                   std::move(request.body), request.timeout, request.named_reply,
-                                   std::move(trace), request.retry, protocol::target_of(request.to)},
-                  token, std::move(answer), LoopTraffic::bucket_of(hash)};
-  if (auto pushed = push(command, false, bytes); !pushed) {
-    OpenAnswers::end(shared_.callbacks, std::move(command.answer), pushed.error());
+  const bool is_usual = !request.retry && request.to.which() == To::Which::active;
+  if (is_usual && call_directly(request, hash, trace, answer)) return;
+  protocol::CallView view{request.id, request.message, request.body, 0, request.timeout};
+  if (request.named_reply) view.flags = protocol::CallView::kNamedReply;
+  if (is_usual && !trace && protocol::MessageBatch::takes(view)) {
+    if (const auto written = write(view, answer, LoopTraffic::bucket_of(hash)); !written)
+      OpenAnswers::end_call(shared_.callbacks, answer, written.error());
+    return;
   }
+  const auto bytes = request.body.size();
+  Command command{event::CallChild{answer, std::string(request.id), std::string(request.message),
+                                   std::move(request.body), request.timeout, request.named_reply,
+                                   std::move(trace), request.retry, protocol::target_of(request.to)}};
+  if (const auto pushed = push(command, LoopTraffic::bucket_of(hash), false, bytes); !pushed)
+    OpenAnswers::end_call(shared_.callbacks, answer, pushed.error());
 }
 
-/// False: it goes through the loop, as does all that may have to be sent again.
-bool HubNode::call_here(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace,
-                        CallAnswer& answer) {
-  if (request.retry || request.to.which() != To::Which::active || request.message == kSendMessage)
-    return false;
-  const auto to = direct_target(request.id, hash, LoopTraffic::bucket_of(hash));
-  if (!to.ref) return false;
-  return to.durable ? call_durable(to.ref.serial, request, trace, answer)
-                    : call_directly(to.ref.serial, request, trace, answer);
-}
-
-bool HubNode::call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace,
+bool HubNode::call_directly(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace,
                             CallAnswer& answer) {
-  auto end = [callbacks = &shared_.callbacks, answer = std::move(answer)](Result<Bytes>&& result) {
-    OpenAnswers::end_call(*callbacks, answer, std::move(result));
-  };
-  const auto open = calls_.open(request.id, boot_now(), request.timeout, std::move(end));
+  const auto to = direct_target(request.id, hash, LoopTraffic::bucket_of(hash));
+  if (!to.ref || request.message == kSendMessage) return false;
   protocol::PostedMessage posted{
-      std::string(request.message), std::move(request.body), request.named_reply, {}, open, {}, trace};
-  if (host_->deliver(serial, std::move(posted))) return loop_.due_at(open->deadline()), true;
-  request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
-  answer = std::make_shared<CallTo>([open](Result<Bytes> result) { open->finish(std::move(result)); });
-  return false;
-}
-
-bool HubNode::call_durable(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace,
-                           CallAnswer& answer) {
-  const auto token = new_token() | DurableCalls::kMark;
-  auto posted = durable_calls_.open({token, std::string(request.id), std::string(request.message),
-                                     std::move(request.body), request.timeout, request.named_reply, trace},
-                                    std::move(answer));
+      std::string(request.message), std::move(request.body), request.named_reply, {}, {}, trace};
+  direct_calls_.open({request.id, to.durable, boot_now(), request.timeout, thread_stripe()}, posted,
+                     std::move(answer));
   const auto deadline = posted.until;
-  if (host_->deliver(serial, std::move(posted))) return loop_.due_at(deadline), true;
-  request.body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
-  answer = durable_calls_.take_back(token);
+  if (host_->deliver(to.ref.serial, std::move(posted))) return loop_.due_at(deadline), true;
+  // NOLINTBEGIN(bugprone-use-after-move): what is not taken stays
+  request.body = std::move(posted.body);
+  answer = direct_calls_.take_back(posted.reply);
+  // NOLINTEND(bugprone-use-after-move)
   return answer == nullptr;
 }
 
 void HubNode::push_worker_event(Event&& event) {
-  Command command{std::move(event), 0, {}, LoopTraffic::kNone};
+  Command command{std::move(event)};
   // What is left of a worker that ends must not be passed by what comes for it later. All else that workers
   // say holds whatever the program asks for meanwhile, and does not wait behind a flood.
   const bool ends = holds_alternative<event::WorkerDown>(command.event) ||
                     holds_alternative<event::WorkerFrozen>(command.event);
   if (!ends) command.place = Place::express;
   // Refused only when the loop has ended, and then nobody asks any more.
-  [[maybe_unused]] const auto pushed = push(command, true);
+  [[maybe_unused]] const auto pushed = push(command, LoopTraffic::kNone, true);
 }
 
 void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
-  if (durable_calls_.answer(to, answer)) return;
-  if (!loop_.take_answer(to, answer)) push_worker_event(event::WorkerAnswer{to, std::move(answer)});
+  if (const auto caller = direct_calls_.answered(to, answer, boot_now))
+    return OpenAnswers::end_call(shared_.callbacks, caller, std::move(answer));
+  if (loop_.take_answer(to, answer) || home_.left()) return;
+  if (!protocol::AnswerBatch::takes(answer))
+    return push_worker_event(event::WorkerAnswer{to, std::move(answer)});
+  AnswerWriter writer{to, *answer};
+  if (commands_.write(writer, 0, false) == Pushed::wake) loop_.wake();
 }
 
 /// Workers are not told what they send in vain.

@@ -10,7 +10,6 @@
 #include <string_view>
 
 #include "core/runtime/calls/callback_pool.hpp"
-#include "core/runtime/calls/open_calls.hpp"
 #include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
@@ -113,11 +112,12 @@ class HubNode final : private WorkerEvents {
   /// The running local worker that a message may be given to directly; none: it goes through the loop.
   RegistryView::Active direct_target(std::string_view id, std::uint64_t hash,
                                      LoopTraffic::Bucket bucket) const;
-  bool call_here(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace, CallAnswer& answer);
-  // False: the worker has just stopped or moved, and both arguments are for the loop.
-  bool call_directly(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);
-  bool call_durable(std::uint64_t serial, OutgoingCall& request, const TracePtr& trace, CallAnswer& answer);
-  Result<void> push(Command& command, bool always, std::size_t bytes = 0);
+  /// False: it goes through the loop, and `request` and `answer` are untouched.
+  bool call_directly(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace, CallAnswer& answer);
+  /// `answer` is untouched if it fails.
+  Result<void> write(const protocol::CallView& message, CallAnswer& answer, LoopTraffic::Bucket bucket);
+  Result<void> push(Command& command, LoopTraffic::Bucket bucket, bool always, std::size_t bytes = 0);
+  Result<void> on_pushed(Pushed pushed);
   /// The first station of a message from this process: shown to who watches, and logged if it has a trace.
   void note_queued(std::string_view kind, std::string_view id, std::string_view message,
                    std::string_view body, const TracePtr& trace);
@@ -154,12 +154,11 @@ class HubNode final : private WorkerEvents {
   const ListPages pages_{registry_};
   ChildWatch watch_;
   ClusterView cluster_;
-  OpenCalls calls_;
-  DurableCalls durable_calls_{id_, shared_.callbacks};
   std::atomic<protocol::Token> last_token_{0};
   std::atomic<std::uint64_t> dead_letters_{0};
   Tap tap_{};
-  HubLoop loop_;     // its thread ends in the destructor's body, before anything it uses
+  HubLoop loop_;  // its thread ends in the destructor's body, before anything it uses
+  protocol::DirectCalls& direct_calls_ = loop_.direct_calls();
   WorkerHost host_;  // goes first: to the very end its workers' answers are told to the loop
 };
 

@@ -69,6 +69,9 @@ struct Read {
   std::uint32_t most = 1'000;
 };
 
+/// The first id that can follow `id`, because no id contains a control character. Empty for an empty one.
+inline std::string id_after(const std::string& id) { return id.empty() ? id : id + '\x01'; }
+
 /// What the child is called, and told at its start, has changed.
 struct Edit {
   Uid uid{};

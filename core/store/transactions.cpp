@@ -292,7 +292,7 @@ Answer Transactions::on(const ListEntities& list) {
   PageLimit page(list.most);
   Answer answer;
   // No id contains a control character.
-  const auto from = std::max(list.prefix, list.after.empty() ? list.after : list.after + '\x01');
+  const auto from = std::max(list.prefix, id_after(list.after));
   for (auto& row : tables_.entities(from, list, page)) {
     const auto holder = tables_.leases().find(row.lease);
     const auto node = holder != tables_.leases().end() ? holder->second.node : NodeId();

@@ -137,7 +137,7 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
   }
   inbox.push_back(shard->stock.take(message));
   if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
-  for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.take()) {
+  for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.pop_post()) {
     auto* next = left.next_to(cell->serial());
     if (next == nullptr || full(*cell, *next)) break;
     inbox.push_back(shard->stock.take(*next));

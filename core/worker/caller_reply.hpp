@@ -15,14 +15,20 @@
 
 namespace processhub::runtime {
 
-/// Answers `to` or `sink`. The first answer counts. A handler that throws while it holds the reply ends the
+/// The first answer counts. A handler that throws while it holds the reply ends the
 /// call `worker_crashed`.
 class CallerReply final : public OpenReply {
  public:
-  /// Takes the sink of `call`. Without one the answer needs `port`, which lives as long as `cell`.
-  CallerReply(EventPort& port, const CellPtr& cell, protocol::PostedMessage& call)
-      : port_(&port), cell_(call.sink ? nullptr : cell), to_(call.reply), sink_(std::move(call.sink)) {}
+  /// `port` lives as long as `cell`.
+  CallerReply(EventPort& port, CellPtr cell, protocol::ReplyRef to)
+      : port_(&port), cell_(std::move(cell)), to_(to) {}
 
+  /// For the next call, if nobody else has kept this object.
+  void reopen(const CellPtr& cell, protocol::ReplyRef to) {
+    cell_ = cell;
+    to_ = to;
+    done_.store(false, std::memory_order_relaxed);
+  }
   void finish(Result<Bytes> answer) override;
   bool done() const override { return done_.load(std::memory_order_relaxed); }
   void abandon() override {
@@ -33,11 +39,10 @@ class CallerReply final : public OpenReply {
   EventPort* port_;
   CellPtr cell_;
   protocol::ReplyRef to_;
-  std::shared_ptr<ReplySink> sink_;
   std::atomic<bool> done_{false};
 };
 
-inline bool wants_answer(const protocol::PostedMessage& message) { return message.sink || message.reply; }
+inline bool wants_answer(const protocol::PostedMessage& message) { return static_cast<bool>(message.reply); }
 
 /// Answers a message that no handler will see.
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);

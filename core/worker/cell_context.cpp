@@ -201,7 +201,7 @@ std::uint64_t CellContext::expect_answer(std::function<void(Result<Bytes>)> then
 }
 
 bool CellContext::is_caused_by_own_call(const protocol::PostedMessage& message) const {
-  if (!own_ || !message.trace || !(message.reply || message.sink)) return false;
+  if (!own_ || !message.trace || !message.reply) return false;
   return std::ranges::any_of(own_->calls,
                              [&](const auto& call) { return call.second.trace.id == message.trace->id; });
 }

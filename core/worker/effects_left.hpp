@@ -60,18 +60,47 @@ class EffectsLeft {
   LoopTenure* tenure() const { return tenure_; }
 
   bool empty() const { return left_.empty(); }
+  /// The first one, if it is a message; else null. It stays valid until another message is asked for.
+  protocol::effect::Post* next_post() const {
+    if (auto* batch = first_as<protocol::effect::PostMessages>()) return &batch->front();
+    return first_as<protocol::effect::Post>();
+  }
+  /// The same, if it is for that worker.
+  protocol::PostedMessage* next_to(std::uint64_t serial) const {
+    if (auto* batch = first_as<protocol::effect::PostMessages>())
+      return batch->serial() == serial ? &batch->front().message : nullptr;
+    auto* post = first_as<protocol::effect::Post>();
+    return post != nullptr && post->serial == serial ? &post->message : nullptr;
+  }
+  /// Passes the message that one of those two has returned.
+  void pop_post() {
+    auto* batch = first_as<protocol::effect::PostMessages>();
+    if (batch != nullptr) batch->pop();
+    if (batch == nullptr || batch->empty()) take();
+  }
+  /// For an effect that is no message.
   protocol::Effect& take() {
     auto& first = left_.front();
     left_ = left_.subspan(1);
     return first;
   }
-  /// The first one, if it is a message to that worker; else null.
-  protocol::PostedMessage* next_to(std::uint64_t serial) const {
-    auto* post = empty() ? nullptr : get_if<protocol::effect::Post>(&left_.front());
-    return post != nullptr && post->serial == serial ? &post->message : nullptr;
+  /// For the thread that takes over the loop. A handler on the old one may still read its message.
+  protocol::Effects take_all() {
+    protocol::Effects rest;
+    if (const auto* batch = first_as<protocol::effect::PostMessages>()) {
+      rest.emplace_back(batch->rest());
+      take();
+    }
+    while (!empty()) rest.push_back(std::move(take()));
+    return rest;
   }
 
  private:
+  template <class E>
+  E* first_as() const {
+    return empty() ? nullptr : get_if<E>(&left_.front());
+  }
+
   std::span<protocol::Effect> left_{};
   LoopTenure* tenure_ = nullptr;
 };

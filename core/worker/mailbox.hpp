@@ -261,7 +261,6 @@ class MailStock {
     if (!message || message->body.capacity() > kSmallBody) {
       item.work = TimerFired{};
     } else {
-      message->sink = nullptr;
       message->topic = nullptr;
     }
   }

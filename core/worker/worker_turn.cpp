@@ -288,21 +288,27 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
     return fine;
   }
-  return handle_call(message, delivery, reads,
+  return handle_call(message, delivery, handler,
                      [&] { return run([&] { invoke(cell_->up_to_date(), delivery); }); });
 }
 
-/// `invoke`: runs the handler; false if it threw.
+/// `handler`: null for a raw one. `invoke`: runs it; false if it threw.
 template <class F>
-bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke) {
+bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery,
+                             const HandlerEntry* handler, F invoke) {
   auto* const durable = cell_->durable();
-  const auto answer = std::make_shared<CallerReply>(engine_.port(), cell_, message);
+  auto answer = std::move(spare_reply_);
+  if (answer)
+    answer->reopen(cell_, message.reply);
+  else
+    answer = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
   if (!cell_->begin_call(answer)) {
     answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
     return true;
   }
   delivery.reply = answer;
-  if (durable != nullptr) delivery.reply = durable->deduplicate(message, answer, reads);
+  if (durable != nullptr)
+    delivery.reply = durable->deduplicate(message, answer, handler != nullptr && handler->reads);
   if (!delivery
            .reply) {  // it was handled before; if this activation ends first, the next one gives the answer
     cell_->turn().end_call();
@@ -317,6 +323,9 @@ bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& deliver
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->turn().end_call();
   if (durable != nullptr && returned) durable->keep(std::move(message), answer);
+  const bool may_be_kept =
+      durable != nullptr || handler == nullptr || handler->answers_later || cell_->given_up();
+  if (!may_be_kept && answer.use_count() == 1) spare_reply_ = std::move(answer);
   return returned;
 }
 
@@ -327,7 +336,7 @@ bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& 
   const auto outer = shown.get();
   auto* const tenure = left.tenure();
   bool revoked = false;  // then `left` is another thread's
-  for (auto* message = &first;; left.take()) {
+  for (auto* message = &first;; left.pop_post()) {
     cell_->turn().enter_user();
     if (tenure != nullptr) tenure->enter_handler();
     shown.set({&engine_, cell_->serial(), static_cast<std::uint64_t>(now.count())});
@@ -341,7 +350,7 @@ bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& 
     // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
     if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
     message = revoked ? nullptr : left.next_to(cell_->serial());
-    if (message == nullptr || message->message != first.message || !may_go_on_inline(now)) break;
+    if (message == nullptr || message->message != handler.name || !may_go_on_inline(now)) break;
   }
   engine_.counters().turn(handled_);
   release_turn(cell_, {});

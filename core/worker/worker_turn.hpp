@@ -75,7 +75,8 @@ class WorkerTurn {
   void end_turn_of_inbox(DurableLife& durable, Inbox& inbox);
   const HandlerEntry* stop_handler(const protocol::PostedMessage& message) const;
   template <class F>
-  bool handle_call(protocol::PostedMessage& message, Delivery& delivery, bool reads, F invoke);
+  bool handle_call(protocol::PostedMessage& message, Delivery& delivery, const HandlerEntry* handler,
+                   F invoke);
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
   bool is_for_raw_handler(protocol::PostedMessage& message);
   void note_handled(const protocol::PostedMessage& message);
@@ -103,6 +104,7 @@ class WorkerTurn {
   std::chrono::steady_clock::time_point first_check_{};
   std::string why_{};  ///< what the user's code threw
   MailQueue used_{};
+  std::shared_ptr<CallerReply> spare_reply_{};  ///< of an earlier call in this turn
 };
 
 /// Every entry into the worker's code. Keeps what the code throws in why_; false if it threw.

@@ -1,19 +1,25 @@
-// ProcessHub: the counter is a worker on one node, and the other node calls it. With the argument "pool" its
-// handlers run on the pool of threads, else inline.
+// ProcessHub: the counter is a worker on one node, and the other node calls it. Its handlers run inline; with
+// the argument "pool" on the pool of threads. "production" also spreads the messages over 1,000 counters, and
+// encrypts them.
 #include <algorithm>
 #include <array>
 #include <atomic>
 #include <chrono>
-#include <cstring>
+#include <cstdlib>
+#include <filesystem>
 #include <optional>
+#include <sstream>
 #include <stdexcept>
+#include <string_view>
 #include <thread>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "processhub/processhub.hpp"
 #include "tools/peers/counter_calls.hpp"
 #include "tools/peers/peer.hpp"
+#include "transport/zmq/security/curve_keys.hpp"
 
 namespace processhub::peers {
 namespace {
@@ -89,19 +95,36 @@ T must(Result<T> result) {
 
 class ProcessHubPeer final : public Peer, public Workers {
  public:
-  explicit ProcessHubPeer(bool pool) : pool_(pool) {}
+  explicit ProcessHubPeer(std::string_view mode)
+      : pool_(!mode.empty()), encrypts_(mode == "production"), totals_(mode == "production" ? 1'000 : 1) {
+    for (std::size_t i = 0; i < totals_.size(); ++i)
+      ids_.push_back(i == 0 ? "counter" : "counter-" + std::to_string(i));
+  }
 
   // -- between two nodes
   std::string serve() override {
+    if (encrypts_) keys_ = must(generate_key_pair());
     start_hub("server", "tcp://127.0.0.1:0", {}, 1);
-    start("counter", "counter");
-    return hub_->endpoint();
+    for (const auto& id : ids_) start(id, "counter");
+    return hub_->endpoint() + " " + keys_.public_key + " " + keys_.secret_key;
   }
   void connect(const std::string& address) override {
-    start_hub("client", "tcp://127.0.0.1:0", {address}, 0);
-    wait_for([&] { return hub_->active_of("counter").has_value(); });
+    std::string endpoint;
+    std::istringstream(address) >> endpoint >> keys_.public_key >> keys_.secret_key;
+    start_hub("client", "tcp://127.0.0.1:0", {endpoint}, 0);
+    for (const auto& id : ids_) wait_for([&] { return hub_->active_of(id).has_value(); });
   }
-  std::int64_t call(std::int64_t by) override { return must(ask(by).get()).total; }
+  /// Adding 0 reads all counters.
+  std::int64_t call(std::int64_t by) override {
+    if (by != 0) {
+      const auto answer = must(ask(by).get());
+      return note(answer, last_);
+    }
+    std::vector<Future<Total>> all;
+    for (const auto& id : ids_) all.push_back(hub_->call<Total>(id, Add{0, kTag}));
+    for (std::size_t i = 0; i < all.size(); ++i) note(must(all[i].get()), i);
+    return sum_;
+  }
   void calls(std::uint64_t count) override {
     keep_in_flight(count, [this] { return ask(1); });
   }
@@ -114,8 +137,8 @@ class ProcessHubPeer final : public Peer, public Workers {
         must(oldest.get());
         oldest = ask(0);
       }
-      while (true) {
-        const auto sent = hub_->cast("counter", one);
+      for (const auto& id = next_id();;) {
+        const auto sent = hub_->cast(id, one);
         if (sent) break;
         if (sent.error().code != ErrorCode::overloaded) throw std::runtime_error(sent.error().message);
         std::this_thread::yield();
@@ -160,16 +183,37 @@ class ProcessHubPeer final : public Peer, public Workers {
     WorkerTypes types;
     types.add<Receiver>("receiver").add<Sender>("sender").add<Idle>("idle");
     pool_ ? types.add<Counter<false>>("counter") : types.add<Counter<true>>("counter");
-    hub_.emplace(must(Hub::start(config, types)));
+    auto folder = (std::filesystem::temp_directory_path() / "peer-XXXXXX").string();
+    if (::mkdtemp(folder.data()) == nullptr) throw std::runtime_error("there is no folder for the keys");
+    if (encrypts_) {
+      must(write_key_pair(folder + "/nodes", keys_));
+      config.security.secret_key_file = folder + "/nodes.key";
+    }
+    auto started = Hub::start(config, types);
+    std::filesystem::remove_all(folder);
+    hub_.emplace(must(std::move(started)));
     if (!hub_->wait_joined(10s)) throw std::runtime_error("the node does not join");
   }
   void start(const std::string& id, const std::string& type) {
     if (!must(hub_->start_child({.id = id, .type = type}).get()))
       throw std::runtime_error(id + " does not start");
   }
-  Future<Total> ask(std::int64_t by) { return hub_->call<Total>("counter", Add{by, kTag}); }
+  std::int64_t note(const Total& answer, std::size_t counter) {
+    return sum_ += answer.total - std::exchange(totals_[counter], answer.total);
+  }
+  const std::string& next_id() {
+    if (++last_ == ids_.size()) last_ = 0;
+    return ids_[last_];
+  }
+  Future<Total> ask(std::int64_t by) { return hub_->call<Total>(next_id(), Add{by, kTag}); }
 
   const bool pool_;
+  const bool encrypts_;
+  KeyPair keys_{};
+  std::vector<std::string> ids_{};
+  std::vector<std::int64_t> totals_;  ///< of each counter, as last read
+  std::int64_t sum_ = 0;
+  std::size_t last_ = 0;
   std::optional<Hub> hub_{};
   std::uint64_t idle_ = 0;
 };
@@ -178,6 +222,6 @@ class ProcessHubPeer final : public Peer, public Workers {
 }  // namespace processhub::peers
 
 int main(int argc, char** argv) {
-  processhub::peers::ProcessHubPeer peer(argc > 1 && std::strcmp(argv[1], "pool") == 0);
+  processhub::peers::ProcessHubPeer peer(argc > 1 ? argv[1] : "");
   processhub::peers::run_peer(peer, &peer);
 }

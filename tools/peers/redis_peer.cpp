@@ -1,8 +1,10 @@
-// Redis: the counter is a key.
+// Redis: the counter is a key. The client formats each command; with the argument "lean" it sends one that is
+// formatted already.
 #include <hiredis/hiredis.h>
 
 #include <memory>
 #include <stdexcept>
+#include <string_view>
 
 #include "tools/peers/peer.hpp"
 
@@ -16,6 +18,8 @@ struct Free {
 
 class RedisPeer final : public Peer {
  public:
+  explicit RedisPeer(bool lean) : lean_(lean) {}
+
   std::string serve() override {
     const int port = free_port();
     auto number = std::to_string(port);
@@ -52,7 +56,12 @@ class RedisPeer final : public Peer {
  private:
   void append(std::int64_t by) {
     static const std::string key = "counter:" + kTag;
-    redisAppendCommand(redis_.get(), "INCRBY %b %lld", key.data(), key.size(), static_cast<long long>(by));
+    static const std::string increment =
+        "*2\r\n$4\r\nINCR\r\n$" + std::to_string(key.size()) + "\r\n" + key + "\r\n";
+    if (lean_ && by == 1)
+      redisAppendFormattedCommand(redis_.get(), increment.data(), increment.size());
+    else
+      redisAppendCommand(redis_.get(), "INCRBY %b %lld", key.data(), key.size(), static_cast<long long>(by));
   }
   void flush() {
     for (int done = 0; done == 0;)
@@ -69,13 +78,14 @@ class RedisPeer final : public Peer {
     return answer->integer;
   }
 
+  const bool lean_;
   std::unique_ptr<redisContext, Free> redis_{};
 };
 
 }  // namespace
 }  // namespace processhub::peers
 
-int main() {
-  processhub::peers::RedisPeer peer;
+int main(int argc, char** argv) {
+  processhub::peers::RedisPeer peer(argc > 1 && std::string_view(argv[1]) == "lean");
   processhub::peers::run_peer(peer, nullptr);
 }

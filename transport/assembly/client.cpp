@@ -34,6 +34,15 @@ std::chrono::milliseconds bounded(std::chrono::milliseconds time) {
 
 Time deadline_in(std::chrono::milliseconds time) { return boot_now() + bounded(time); }
 
+bool fits_a_batch(const protocol::CallView& message, const To& to) {
+  return to.which() == To::Which::active && !present_trace() && protocol::MessageBatch::takes(message);
+}
+
+void refuse(const CallAnswer& answer, const Error& why) {
+  Result<Bytes> refused = why;
+  answer->finish(refused, true);
+}
+
 }  // namespace
 
 class Client::Impl {
@@ -48,10 +57,10 @@ class Client::Impl {
 
   void submit(ClientRequest request) {
     const auto answer = request.answer;
-    if (auto taken = engine_.submit(std::move(request)); !taken) {
-      Result<Bytes> refused = taken.error();
-      answer->finish(refused, true);
-    }
+    if (auto taken = engine_.submit(std::move(request)); !taken) refuse(answer, taken.error());
+  }
+  void submit(const protocol::CallView& call, CallAnswer& answer) {
+    if (auto taken = engine_.submit(call, answer); !taken) refuse(answer, taken.error());
   }
 
   void request(std::string_view verb, Bytes arguments, Time deadline,
@@ -160,6 +169,9 @@ Result<Client> Client::connect(ClientConfig config) {
 void Client::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                        bool named, std::shared_ptr<detail::CallSink> answered) {
   const TraceScope scope(options.trace ? options.trace : present_trace());
+  protocol::CallView view{id, message, body, 0, bounded(options.timeout)};
+  if (named) view.flags = protocol::CallView::kNamedReply;
+  if (!options.retry && fits_a_batch(view, options.to)) return impl_->submit(view, answered);
   ClientRequest request{ClientRequest::Kind::call, std::string(id), std::string(message),
                         std::move(body),           named,           deadline_in(options.timeout),
                         std::move(answered)};
@@ -194,6 +206,8 @@ Result<void> Client::cast_raw(std::string_view id, std::string_view message, Byt
 }
 
 Result<void> Client::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
+  const protocol::CallView view{id, message, body, 0, kPatience};
+  if (CallAnswer none; fits_a_batch(view, to)) return impl_->engine().submit(view, none);
   ClientRequest request{
       ClientRequest::Kind::cast, std::string(id), std::string(message), std::move(body), false,
       deadline_in(kPatience),    nullptr};

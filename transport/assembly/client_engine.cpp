@@ -43,21 +43,31 @@ void ClientEngine::close() {
   if (!on_own_thread()) std::call_once(stopped_, [this] { callbacks_.stop(); });
 }
 
-Result<void> ClientEngine::submit(ClientRequest request) {
+template <class Add>
+Result<void> ClientEngine::admit(std::size_t size, Add add) {
   if (home_.left()) return runtime::HomeProcess::error();
-  if (const auto& present = present_trace()) request.trace = std::make_shared<const Trace>(present.next());
   {
     const LockGuard lock(mutex_);
     if (closing_) return {ErrorCode::stopped, "the client is closed"};
     // Of a cast nobody would hear later.
-    if (auto fits = protocol::check_size(request, last_gateway_); !fits) return fits;
-    if (submitted_.size() + taken_ >= config_.max_waiting)
+    if (auto fits = protocol::check_size(size, last_gateway_); !fits) return fits;
+    if (fresh_ + taken_ >= config_.max_waiting)
       return {ErrorCode::overloaded, "too many requests of this client wait for an answer"};
-    submitted_.push_back(std::move(request));
-    if (submitted_.size() > 1) return {};
+    add(submitted_);
+    if (++fresh_ > 1) return {};
   }
   poller_->wake();
   return {};
+}
+
+Result<void> ClientEngine::submit(ClientRequest request) {
+  if (const auto& present = present_trace()) request.trace = std::make_shared<const Trace>(present.next());
+  return admit(request.size(), [&](auto& requests) { requests.push_back(std::move(request)); });
+}
+
+Result<void> ClientEngine::submit(const protocol::CallView& message, CallAnswer& answer) {
+  return admit(message.id.size() + message.message.size() + message.body.size(),
+               [&](auto& requests) { protocol::add_to_batch(requests, message, std::move(answer)); });
 }
 
 Result<void> ClientEngine::wait_connected(std::chrono::milliseconds timeout) {
@@ -106,7 +116,7 @@ void ClientEngine::turn() {
   {
     const LockGuard lock(mutex_);
     fresh.swap(submitted_);
-    taken_ += fresh.size();
+    taken_ += std::exchange(fresh_, 0);
   }
   core_.turn(boot_now(), std::move(fresh));
   const LockGuard lock(mutex_);
@@ -142,7 +152,7 @@ std::optional<std::map<NodeId, protocol::ClientMember>> ClientEngine::read_membe
   return members;
 }
 
-void ClientEngine::finish(const protocol::ClientAnswer& answer, Result<Bytes> result) {
+void ClientEngine::finish(const CallAnswer& answer, Result<Bytes> result) {
   runtime::OpenAnswers::end_call(callbacks_, answer, std::move(result));
 }
 

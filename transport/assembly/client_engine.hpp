@@ -36,6 +36,8 @@ class ClientEngine : private protocol::ClientPort {
 
   /// Any thread. An error: the request was not taken, and its answer is not touched.
   Result<void> submit(ClientRequest request);
+  /// The same for a call or cast that a MessageBatch takes. `answer`: null for a cast.
+  Result<void> submit(const protocol::CallView& message, CallAnswer& answer);
   /// Takes effect with the next request of kind `subscribe`. Any thread.
   SubscriptionId add_subscription(std::string pattern, Client::TopicHandler handler);
   void remove_subscription(SubscriptionId id);
@@ -61,11 +63,14 @@ class ClientEngine : private protocol::ClientPort {
   void send(LinkId link, const Bytes& frame) override { static_cast<void>(poller_->send(link, frame)); }
   std::uint64_t fresh_nonce() override;
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& answer) override;
-  void finish(const protocol::ClientAnswer& answer, Result<Bytes> result) override;
+  void finish(const CallAnswer& answer, Result<Bytes> result) override;
   void on_gateway(protocol::Gateway gateway) override;
   protocol::SubscribeArgs subscriptions(bool changes) override;
   void on_news(protocol::TopicNews news) override;
 
+  /// Calls add() under the lock, if there is room.
+  template <class Add>
+  Result<void> admit(std::size_t size, Add add);
   void run();
   void turn();
   void wait(Time until);
@@ -83,6 +88,7 @@ class ClientEngine : private protocol::ClientPort {
   mutable Mutex mutex_{};
   std::condition_variable connected_{};
   std::deque<ClientRequest> submitted_ PH_GUARDED_BY(mutex_){};
+  std::size_t fresh_ PH_GUARDED_BY(mutex_) = 0;  ///< requests and messages in submitted_
   std::size_t taken_ PH_GUARDED_BY(mutex_) = 0;  ///< requests without an answer that the thread holds
   bool closing_ PH_GUARDED_BY(mutex_) = false;
   std::once_flag joined_{};   ///< its thread

@@ -7,9 +7,11 @@
 #include <cstddef>
 #include <cstdint>
 #include <deque>
+#include <functional>
 #include <map>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 
 #include "core/protocol/clients/client_calls.hpp"
@@ -31,7 +33,7 @@ class ChildRoutes {
   };
 
   /// Null: none is known.
-  Way* find(const std::string& child) {
+  Way* find(std::string_view child) {
     const auto found = ways_.find(child);
     return found == ways_.end() ? nullptr : &found->second;
   }
@@ -103,7 +105,7 @@ class ChildRoutes {
  private:
   static constexpr std::size_t kMost = 100'000;  // remembered
 
-  std::map<std::string, Way> ways_{};
+  std::map<std::string, Way, std::less<>> ways_{};
   std::set<std::string> draining_{};  ///< children whose messages wait
   Time held_due_ = kNever;
 };

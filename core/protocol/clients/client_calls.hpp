@@ -4,38 +4,32 @@
 #include <algorithm>
 #include <cstddef>
 #include <cstdint>
-#include <map>
+#include <deque>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
 #include "core/protocol/messaging/call_limits.hpp"
-#include "core/protocol/wire/call_messages.hpp"
+#include "core/protocol/messaging/token_table.hpp"
+#include "core/protocol/wire/call_batches.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/time.hpp"
 #include "processhub/trace.hpp"
 
-namespace processhub::detail {
-class CallSink;
-}
-
 namespace processhub::protocol {
 
-using ClientAnswer = std::shared_ptr<processhub::detail::CallSink>;
-
-/// What is asked of a client's core: a call, a cast, a verb or the subscriptions.
+/// What is asked of a client's core: a call, a cast, a batch of those, a verb or the subscriptions.
 struct ClientRequest {
-  enum class Kind : std::uint8_t { call, cast, admin, subscribe };
+  enum class Kind : std::uint8_t { call, cast, admin, subscribe, batch };
   Kind kind = Kind::call;
   std::string child{};  ///< empty: any node will do
   std::string name{};   ///< of the message, or the verb
   Bytes body{};
   bool named = false;
   Time deadline{};
-  ClientAnswer answer{};             ///< none for a cast
+  CallAnswer answer{};               ///< none for a cast
   TracePtr trace{};                  ///< mostly none
   std::optional<CallRetry> retry{};  ///< of a call that may be handled more than once
   TargetPtr to{};                    ///< which instance; null: the active one
@@ -44,7 +38,9 @@ struct ClientRequest {
   std::optional<CallNumber> number{};
   std::optional<Error> lost{};  ///< how the attempt ended after which it was
   CallDeaths deaths{};
+  std::shared_ptr<MessageBatch> batch{};  ///< of that kind, which has nothing else
 
+  std::size_t size() const { return child.size() + name.size() + body.size(); }
   /// The last error, for all attempts.
   Error truth(Error last) const {
     if (retry) return retry->truth(std::move(last));
@@ -54,6 +50,13 @@ struct ClientRequest {
   }
 };
 
+/// Adds a call or cast to the batch at the end of `requests`. `answer`: null for a cast.
+inline void add_to_batch(std::deque<ClientRequest>& requests, const CallView& message, CallAnswer&& answer) {
+  if (requests.empty() || !requests.back().batch || requests.back().batch->full())
+    requests.push_back({.kind = ClientRequest::Kind::batch, .batch = std::make_shared<MessageBatch>()});
+  requests.back().batch->add(message, std::move(answer));
+}
+
 class ClientCalls {
  public:
   struct Open {
@@ -61,53 +64,60 @@ class ClientCalls {
     Time deadline{};
     std::string child{};
     std::uint64_t number = 0;
-    ClientAnswer answer{};
+    CallAnswer answer{};
     bool drain = false;                      ///< a question of the client's own: see ChildRoutes
     std::unique_ptr<ClientRequest> again{};  ///< to be sent if this ends badly
   };
 
   void add(Open&& call) {
-    deadlines_.emplace(call.deadline, call.number);
     const auto number = call.number;
-    open_.emplace(number, std::move(call));
+    const auto due = deadlines_.add(number, call.deadline);
+    open_.add(number, {std::move(call), due});
   }
   /// It is over, if `ends` says so of it. Nothing: it does not, or it was over before.
   template <class Ends>
   std::optional<Open> take_if(std::uint64_t number, Ends ends) {
-    const auto found = open_.find(number);
-    if (found == open_.end() || !ends(found->second)) return std::nullopt;
-    std::optional<Open> call(std::move(found->second));
-    open_.erase(found);
-    deadlines_.erase({call->deadline, number});
+    auto* found = open_.find(number);
+    if (found == nullptr || !ends(found->call)) return std::nullopt;
+    std::optional<Open> call(std::move(found->call));
+    deadlines_.remove(found->due);
+    open_.erase(number);
     return call;
   }
   std::optional<Open> take(std::uint64_t number) {
     return take_if(number, [](const Open&) { return true; });
   }
-  /// One whose time is over.
-  std::optional<Open> take_late(Time now) {
-    if (deadlines_.empty() || deadlines_.begin()->first > now) return std::nullopt;
-    return take(deadlines_.begin()->second);
+  /// Takes those whose time is over, and calls end(call) for each.
+  template <class End>
+  void expire(Time now, End end) {
+    while (deadlines_.earliest() <= now)
+      for (const auto number : deadlines_.first())
+        if (const auto call = take_if(number, [&](const Open& open) { return open.deadline <= now; }))
+          end(*call);
   }
 
-  Time next_deadline() const { return deadlines_.empty() ? kNever : deadlines_.begin()->first; }
+  Time next_deadline() const { return deadlines_.earliest(); }
   std::size_t size() const { return open_.size(); }
-  const std::map<std::uint64_t, Open>& all() const { return open_; }
   bool any_on(std::uint64_t link) const {
-    return std::any_of(open_.begin(), open_.end(),
-                       [link](const auto& call) { return call.second.link == link; });
+    return open_.any_of([link](const Entry& entry) { return entry.call.link == link; });
   }
-  /// Their numbers.
-  std::vector<std::uint64_t> all_on(std::uint64_t link) const {
-    std::vector<std::uint64_t> numbers;
-    for (const auto& [number, call] : open_)
-      if (call.link == link) numbers.push_back(number);
+  /// Their numbers, in order. Link 0: those of all links.
+  std::vector<std::uint64_t> all_on(std::uint64_t link) {
+    auto numbers = open_.tokens();
+    std::erase_if(numbers,
+                  [&](std::uint64_t number) { return link != 0 && open_.find(number)->call.link != link; });
+    std::ranges::sort(numbers);
     return numbers;
   }
 
  private:
-  std::map<std::uint64_t, Open> open_{};
-  std::set<std::pair<Time, std::uint64_t>> deadlines_{};
+  struct Entry {
+    Open call{};
+    CallDeadlines::Place due{};
+  };
+
+  TokenTable<Entry> open_{};
+  CallDeadlines deadlines_{};
 };
 
 }  // namespace processhub::protocol

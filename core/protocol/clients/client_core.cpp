@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
+#include "core/base/hash.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
 
@@ -21,9 +22,9 @@ struct OnlyPatterns {
 };
 }  // namespace
 
-Result<void> check_size(const ClientRequest& request, const Gateway& to) {
+Result<void> check_size(std::size_t bytes, const Gateway& to) {
   constexpr std::uint64_t kHeader = 512;
-  const auto size = kHeader + request.child.size() + request.name.size() + request.body.size();
+  const auto size = kHeader + bytes;
   if (size <= to.longest) return {};
   return {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " + to.node.str() +
                                   " takes " + std::to_string(to.longest) +
@@ -45,7 +46,7 @@ void ClientCore::turn(Time now, std::deque<ClientRequest> fresh) {
   if (any_usable() != 0) {
     for (auto& request : std::exchange(waiting_, {})) route(std::move(request));
   }
-  for (auto& request : fresh) route(std::move(request));
+  for (auto& request : fresh) request.batch ? send_batch(*request.batch) : route(std::move(request));
   while (!later_.empty() && later_.begin()->first <= now_)
     route(std::move(later_.extract(later_.begin()).mapped()));
   ask_for_members();
@@ -65,6 +66,37 @@ bool ClientCore::has_unconfirmed() const {
          std::ranges::any_of(links_, [](const auto& link) { return link.second.one_way; });
 }
 
+/// False: the message has to take route().
+bool ClientCore::find_way(std::string_view child, LastWay& last) {
+  if (last.way != nullptr && last.child == child) return true;
+  auto* way = ways_.find(child);
+  if (over_ || way == nullptr || way->drain != 0 || !usable(way->link)) return false;
+  last = {child, way, &links_.at(way->link), LaneQueue::flow_of(hash64(child))};
+  return true;
+}
+
+/// The data path. In a cluster with a store, a call needs a number and a copy for retries, so it takes
+/// route().
+void ClientCore::send_batch(MessageBatch& batch) {
+  LastWay last;
+  batch.each([&](const CallView& message, std::string_view part, CallAnswer& answer) {
+    const auto deadline = now_ + message.timeout;
+    const bool goes =
+        deadline > now_ && find_way(message.id, last) && !(answer && last.link->session.has_store());
+    char* const copy = goes ? last.link->session.send_part(last.flow, part) : nullptr;
+    if (copy == nullptr) {
+      last = {};
+      const auto kind = answer ? ClientRequest::Kind::call : ClientRequest::Kind::cast;
+      return route({kind, std::string(message.id), std::string(message.message), Bytes(message.body),
+                    message.has(CallView::kNamedReply), deadline, std::move(answer)});
+    }
+    last.way->last = ++last_number_;
+    if (!answer) return static_cast<void>(last.link->one_way = true);
+    WrittenCall(copy).set_token(last_number_);
+    calls_.add({last.way->link, deadline, std::string(message.id), last_number_, std::move(answer)});
+  });
+}
+
 void ClientCore::route(ClientRequest request) {
   if (request.deadline <= now_)
     return fail(std::move(request), {ErrorCode::refused, "no way to the child in time; nothing was sent"});
@@ -79,7 +111,7 @@ void ClientCore::route(ClientRequest request) {
 }
 
 void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
-  if (auto fits = check_size(request, {link.session.node(), link.session.longest()}); !fits)
+  if (auto fits = check_size(request.size(), {link.session.node(), link.session.longest()}); !fits)
     return fail(std::move(request), fits.error());
   // That node may know nothing of numbers, and would hand it to any child.
   if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
@@ -278,14 +310,11 @@ void ClientCore::drop(LinkId id, const Error& why) {
 }
 
 void ClientCore::expire() {
-  while (const auto call = calls_.take_late(now_)) {
-    if (call->drain)
-      drain_again(call->child, call->number);
-    else {
-      settle(call->again.get());
-      finish(call->answer, Error{ErrorCode::timeout, "no answer in time"});
-    }
-  }
+  calls_.expire(now_, [this](const Open& call) {
+    if (call.drain) return drain_again(call.child, call.number);
+    settle(call.again.get());
+    finish(call.answer, Error{ErrorCode::timeout, "no answer in time"});
+  });
   for (auto it = waiting_.begin(); it != waiting_.end();) {
     if (it->deadline > now_) {
       ++it;
@@ -316,7 +345,7 @@ void ClientCore::close(Time now) {
   now_ = now;
   const Error closed{ErrorCode::unknown, "the client was closed with the request in flight"};
   const Error unsent{ErrorCode::stopped, "the client was closed; nothing was sent"};
-  for (const auto& [number, call] : calls_.all()) finish(call.answer, closed);
+  for (const auto number : calls_.all_on(0)) finish(calls_.take(number)->answer, closed);
   for (const auto& request : waiting_) give_up(request, unsent);
   ways_.each_held([&](const ClientRequest& request) { give_up(request, unsent); });
   for (const auto& [due, request] : later_) give_up(request, unsent);
@@ -324,7 +353,7 @@ void ClientCore::close(Time now) {
     if (auto bye = link.session.goodbye()) port_.send(id, *bye);
 }
 
-void ClientCore::finish(const ClientAnswer& answer, Result<Bytes> result) {
+void ClientCore::finish(const CallAnswer& answer, Result<Bytes> result) {
   if (answer) port_.finish(answer, std::move(result));
 }
 

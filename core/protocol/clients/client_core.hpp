@@ -26,7 +26,8 @@ struct Gateway {
   NodeId node{};
   std::uint64_t longest = ~std::uint64_t{0};  ///< bytes of a request
 };
-Result<void> check_size(const ClientRequest& request, const Gateway& to);
+/// `bytes`: of a request's id, name and body.
+Result<void> check_size(std::size_t bytes, const Gateway& to);
 
 /// What a client needs of its surroundings.
 class ClientPort {
@@ -40,7 +41,7 @@ class ClientPort {
   virtual std::uint64_t fresh_nonce() = 0;
   /// Reads a node's answer to "nodes"; nothing: it is one of another version.
   virtual std::optional<std::map<NodeId, ClientMember>> read_members(const Bytes& answer) = 0;
-  virtual void finish(const ClientAnswer& answer, Result<Bytes> result) = 0;
+  virtual void finish(const CallAnswer& answer, Result<Bytes> result) = 0;
   /// The node that is asked for what any node can do; none: nobody answers, see failure().
   virtual void on_gateway(Gateway gateway) = 0;
   /// What is subscribed to; or only what has changed since this was asked last.
@@ -88,6 +89,16 @@ class ClientCore {
   using Open = ClientCalls::Open;
   using Way = ChildRoutes::Way;
 
+  /// The way of the last message of a batch, while nothing else has been routed.
+  struct LastWay {
+    std::string_view child{};
+    Way* way = nullptr;
+    Link* link = nullptr;
+    LaneQueue::Flow flow = 0;
+  };
+
+  void send_batch(MessageBatch& batch);
+  bool find_way(std::string_view child, LastWay& last);
   void route(ClientRequest request);
   void send(LinkId id, Link& link, ClientRequest request);
   LinkId way_of(const std::string& child);
@@ -118,7 +129,7 @@ class ClientCore {
   void subscribe_at_gateway();
   void flush();
   void expire();
-  void finish(const ClientAnswer& answer, Result<Bytes> result);
+  void finish(const CallAnswer& answer, Result<Bytes> result);
   void number(ClientRequest& request);
   /// Nobody asks for its answer any more.
   void settle(const ClientRequest* request);

@@ -102,14 +102,12 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
       if (auto news = decode_body<TopicNews>(part.body)) news_.push_back(std::move(*news));
       return;
     }
-    if (part.kind != message_kind<AdminReply>() && part.kind != message_kind<CallReply>()) return;
-    auto message = decode_message(part.kind, part.body, part.owner);
-    if (!message) return;
-    if (auto* answer = get_if<CallReply>(&*message)) {
-      call_replies_.push_back(std::move(*answer));
-    } else {
-      replies_.push_back(std::move(get<AdminReply>(*message)));
-      clock_.note(now, replies_.back().clock);
+    if (part.kind == message_kind<CallReply>()) {
+      if (auto reply = decode_body<CallReply>(part.body, part.owner))
+        call_replies_.push_back(std::move(*reply));
+    } else if (part.kind == message_kind<AdminReply>()) {
+      auto reply = decode_body<AdminReply>(part.body, part.owner);
+      if (reply) clock_.note(now, replies_.emplace_back(std::move(*reply)).clock);
     }
   });
   if (!good) end("the node sent a broken frame");

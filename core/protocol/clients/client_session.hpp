@@ -63,6 +63,10 @@ class ClientSession {
   bool request(AdminRequest request);
   /// A call (or a cast: token 0) of an open session. False: it is too large, or too much waits.
   bool call(const CallRequest& request);
+  /// The same for one that is written already. Returns its copy in the session; null: too much waits.
+  char* send_part(LaneQueue::Flow flow, std::string_view part) {
+    return session_ ? session_->send_parts(flow, part) : nullptr;
+  }
   void on_frame(Time now, std::string_view frame);
   /// Adds what is to be sent now.
   void flush(Time now, std::vector<Bytes>& frames);

@@ -16,7 +16,8 @@ void ClusterWiring::on_session_up(NodeId peer) {
   hub_.registry_sync.on_session_up(peer);
   hub_.topics.on_session_up(peer);
   hub_.followers.on_session_up(peer);
-  hub_.calls.on_session_up();
+  hub_.calls.on_session_up(peer);
+  hub_.ctx.housekeeping.request();  // any frame can complete a handshake
 }
 
 void ClusterWiring::on_session_end(NodeId peer) {

@@ -22,8 +22,13 @@ class ClusterWiring final : public ClusterEvents {
   void on_session_up(NodeId peer) override;
   void on_session_end(NodeId peer) override;
   void on_peer_message(NodeId peer, Message message) override;
-  void on_peer_call(NodeId peer, CallRequest&& request) override { hub_.calls.on(peer, std::move(request)); }
-  void on_peer_reply(NodeId peer, CallReply&& reply) override { hub_.calls.on(peer, std::move(reply)); }
+  std::string_view on_peer_parts(NodeId peer, std::string_view parts) override {
+    return hub_.data_path.on_peer_parts(peer, parts);
+  }
+  std::string_view on_client_parts(std::uint64_t client, const Principal* who,
+                                   std::string_view parts) override {
+    return hub_.data_path.on_client_parts(client, who, parts);
+  }
   void on_heard(NodeId peer) override { hub_.membership.on_heard(peer); }
   void on_heard_through(NodeId peer) override { hub_.membership.on_heard_through(peer); }
   void on_link_lost(NodeId peer, bool refused) override { hub_.membership.on_link_lost(peer, refused); }
@@ -47,6 +52,7 @@ class ClusterWiring final : public ClusterEvents {
   void on_member_up(NodeId node) override;
   void on_member_gone(NodeId node, bool left) override;
   void on_suspicion() override {
+    hub_.ctx.housekeeping.request();  // any frame can end a suspicion
     hub_.own.settlement.note_change();
     hub_.quarantine.read_stored();
   }

@@ -102,7 +102,7 @@ bool Departure::said_farewell() {
     }
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
-  const bool answered = calls_.open_calls() == 0 || membership_.up_peers().empty();
+  const bool answered = calls_.open_calls().size() == 0 || membership_.up_peers().empty();
   return (farewells_.empty() && links_.data_idle() && answered) || ctx_.now >= farewell_until_;
 }
 

@@ -34,6 +34,21 @@ void tick(Parts& hub) {
   hub.own.purge.tick();
 }
 
+/// Of the parts that the data path does not change.
+Time control_deadline(const Parts& hub) {
+  return std::min({hub.membership.next_deadline(),    hub.hearing.next_deadline(),
+                   hub.quorum.next_deadline(),        hub.registry_sync.next_deadline(),
+                   hub.supervisor.next_deadline(),    hub.requests.next_deadline(),
+                   hub.calls.next_deadline(),         hub.topics.next_deadline(),
+                   hub.handover.next_deadline(),      hub.placement.next_deadline(),
+                   hub.balancer.next_deadline(),      hub.families.next_deadline(),
+                   hub.durables.next_deadline(),      hub.own.last_words.next_deadline(),
+                   hub.own.announcer.next_deadline(), hub.own.purge.next_deadline(),
+                   hub.own.departure.next_deadline(), hub.ctx.tally.next_deadline(),
+                   hub.own.commands.next_deadline(),  hub.restarts.next_deadline(),
+                   hub.activations.next_deadline()});
+}
+
 /// True: there are static children left to check.
 bool check_settled(Parts& hub, std::size_t slice) {
   if (!hub.own.settlement.is_certain()) hub.quorum.look_again();
@@ -71,12 +86,15 @@ inline void HubCore::begin(Time now, Effects& fx) {
 
 void HubCore::step(Time now, Event&& event, Effects& fx) {
   begin(now, fx);
+  const auto before = hub_.data_path.handled();
   wired_->dispatcher.handle(std::move(event));
+  hub_.data_path.handled() != before ? hub_.ctx.housekeeping.defer() : hub_.ctx.housekeeping.request();
 }
 
 void HubCore::start(Time now, Effects& fx) {
   begin(now, fx);
   hub_.ctx.began = hub_.ctx.now;
+  direct_calls().start(now - hub_.ctx.identity.started_at);
   hub_.own.commands.start();
   hub_.own.purge.start();
   hub_.quarantine.start();
@@ -87,6 +105,13 @@ void HubCore::start(Time now, Effects& fx) {
 
 bool HubCore::run(Time now, Effects& fx, std::size_t slice) {
   begin(now, fx);
+  if (!hub_.ctx.housekeeping.begin_turn(now, [this] { return next_deadline(); })) return false;
+  const bool more = keep_house(slice);
+  if (more) hub_.ctx.housekeeping.request();
+  return more;
+}
+
+bool HubCore::keep_house(std::size_t slice) {
   hub_.quarantine.apply();
   if (hub_.ctx.now >= next_deadline()) tick(hub_);
   hub_.placement.look();
@@ -117,21 +142,17 @@ bool HubCore::run(Time now, Effects& fx, std::size_t slice) {
 }
 
 Time HubCore::next_deadline() const {
-  return std::min({hub_.links.next_deadline(),          hub_.membership.next_deadline(),
-                   hub_.hearing.next_deadline(),        hub_.quorum.next_deadline(),
-                   hub_.registry_sync.next_deadline(),  hub_.supervisor.next_deadline(),
-                   hub_.requests.next_deadline(),       hub_.calls.next_deadline(),
-                   hub_.topics.next_deadline(),         hub_.handover.next_deadline(),
-                   hub_.placement.next_deadline(),      hub_.balancer.next_deadline(),
-                   hub_.families.next_deadline(),       hub_.durables.next_deadline(),
-                   hub_.own.last_words.next_deadline(), hub_.own.announcer.next_deadline(),
-                   hub_.own.purge.next_deadline(),      hub_.own.departure.next_deadline(),
-                   hub_.ctx.tally.next_deadline(),      hub_.own.commands.next_deadline(),
-                   hub_.restarts.next_deadline(),       hub_.activations.next_deadline()});
+  if (kept_house() || !control_deadline_) control_deadline_ = control_deadline(hub_);
+  return std::min({*control_deadline_, hub_.links.next_deadline(), hub_.calls.open_calls().next_deadline(),
+                   hub_.ctx.housekeeping.next_deadline()});
 }
+
+bool HubCore::kept_house() const { return hub_.ctx.housekeeping.is_active(); }
 
 void HubCore::flush(Time now, Effects& fx) {
   begin(now, fx);
+  if (!kept_house()) return hub_.links.flush();
+  control_deadline_.reset();
   hub_.placement.flush();
   hub_.handover.flush();
   hub_.followers.flush();
@@ -150,6 +171,10 @@ std::optional<ClusterSnapshot> HubCore::take_cluster_change() {
   if (!hub_.own.settlement.take_cluster_change(hub_.own.announcer.spec_digest())) return std::nullopt;
   return make_snapshot(hub_);
 }
+
+DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); }
+Time HubCore::direct_deadline() const { return hub_.calls.open_calls().direct_deadline(); }
+std::vector<CallAnswer> HubCore::abandon_calls() { return hub_.calls.open_calls().abandon_all(); }
 
 HubStats HubCore::stats() const { return hub_.ctx.stats; }
 

@@ -30,6 +30,7 @@
 
 namespace processhub::protocol {
 
+class DirectCalls;
 class TapSink;
 struct Meters;
 struct Parts;
@@ -45,6 +46,8 @@ class HubCore {
   bool run(Time now, Effects& fx, std::size_t slice = kSlice);
   void flush(Time now, Effects& fx);
   Time next_deadline() const;
+  /// False: this turn has only moved calls and answers, so the registry and the members are unchanged.
+  bool kept_house() const;
   /// No turn of a worker may start later, by the clock that gives `now`. Changes with every call above.
   Time turns_until() const;
 
@@ -56,15 +59,24 @@ class HubCore {
   /// Who is shown every message from now on; null: nobody. Outlives this or is taken back.
   void set_tap(TapSink* tap);
 
+  /// Any thread may use it.
+  DirectCalls& direct_calls();
+  /// The part of next_deadline() that other threads lower.
+  Time direct_deadline() const;
+  /// At the node's end: who in this process still waits for an answer.
+  std::vector<CallAnswer> abandon_calls();
+
   /// For tests and tools: read-only access to the parts.
   const Parts& parts() const { return hub_; }
 
  private:
   struct Wired;
   void begin(Time now, Effects& fx);
+  bool keep_house(std::size_t slice);
 
   const std::unique_ptr<Wired> wired_;
   Parts& hub_;
+  mutable std::optional<Time> control_deadline_{};  ///< as of the last housekeeping
 };
 
 }  // namespace processhub::protocol

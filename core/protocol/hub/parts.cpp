@@ -42,6 +42,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       requests(ctx, registry, membership, registry_sync, owners, placement, durables, quarantine,
                std::bind_front(&CallRouter::stop_entity, &calls)),
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
+      data_path(ctx, links, calls),
       store_poll(ctx, registry, placement, activations, calls),
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),

@@ -27,6 +27,7 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/membership/option_change.hpp"
 #include "core/protocol/messaging/call_router.hpp"
+#include "core/protocol/messaging/data_path.hpp"
 #include "core/protocol/messaging/store_poll.hpp"
 #include "core/protocol/placement/owners/balancer.hpp"
 #include "core/protocol/placement/placement.hpp"
@@ -89,6 +90,7 @@ struct Parts {
   // What users and workers ask for.
   Requests requests;
   CallRouter calls;
+  DataPath data_path;
   StorePoll store_poll;
   Topics topics;
   StaticChildren statics;

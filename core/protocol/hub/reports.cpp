@@ -80,7 +80,7 @@ ClusterSnapshot make_snapshot(Parts& hub) {
 void measure(Parts& hub) {
   hub.own.commands.measure();
   auto& m = hub.ctx.meters.now;
-  m.calls_open = hub.calls.open_calls();
+  m.calls_open = hub.calls.open_calls().size();
   m.messages_held = hub.calls.held();
   m.moves_in = std::max(hub.placement.moves(), hub.handover.incoming());
   m.moves_out = hub.handover.outgoing();

@@ -81,27 +81,34 @@ void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
 bool ClientLinks::on_frame(const SessionHeader& header, std::string_view rest) {
   const auto found = clients_.find(header.session);
   if (found == clients_.end()) return false;
-  const auto key = found->first;
   auto& client = found->second;
   client.last_heard = ctx_.now;
-  bool good = client.session.on_frame(ctx_.now, header, rest, [&](const Part& p) {
-    ++ctx_.stats.messages_in;
-    if (p.kind != message_kind<AdminRequest>() && p.kind != message_kind<CallRequest>())
-      return handshake_.bad_frame("client message that is no request");
-    auto message = decode_message(p.kind, p.body, p.owner);
-    if (!message) return handshake_.bad_frame("client request that does not parse");
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
-    if (auto* call = get_if<CallRequest>(&*message)) {
-      client.calls = true;
-      if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
-    } else {
-      auto& request = get<AdminRequest>(*message);
-      client.calls = client.calls || carries_message(request);
-      if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
-    }
-  });
-  if (!good) clients_.erase(key);
+  const auto deliver = [this, found](const Part& part) { on_part(found->first, found->second, part); };
+  const auto skim = [this, found](std::string_view parts) {
+    const auto rest_of_parts = events_.on_client_parts(found->first, found->second.who.get(), parts);
+    if (rest_of_parts.size() != parts.size()) found->second.calls = true;
+    return rest_of_parts;
+  };
+  if (!client.session.on_frame(ctx_.now, header, rest, deliver, skim)) clients_.erase(found);
   return true;
+}
+
+void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
+  ++ctx_.stats.messages_in;
+  ctx_.housekeeping.request();
+  if (part.kind != message_kind<AdminRequest>() && part.kind != message_kind<CallRequest>())
+    return handshake_.bad_frame("client message that is no request");
+  auto message = decode_message(part.kind, part.body, part.owner);
+  if (!message) return handshake_.bad_frame("client request that does not parse");
+  if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
+  if (auto* call = get_if<CallRequest>(&*message)) {
+    client.calls = true;
+    if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
+  } else {
+    auto& request = get<AdminRequest>(*message);
+    client.calls = client.calls || carries_message(request);
+    if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
+  }
 }
 
 bool ClientLinks::may_send(Client& client, const CallRequest& call) {

@@ -29,6 +29,11 @@ class ClientLinks {
     auto* session = sending_to(client, reply);
     return session != nullptr && session->give(Lane::data, reply, how);
   }
+  /// Null: the client has gone.
+  LinkSession* session_of(std::uint64_t client) {
+    const auto it = clients_.find(client);
+    return it == clients_.end() ? nullptr : &it->second.session;
+  }
   bool contains(std::uint64_t client) const { return clients_.contains(client); }
   /// When its hello was answered; now, if it has gone.
   Time greeted(std::uint64_t client) const;
@@ -66,11 +71,11 @@ class ClientLinks {
 
   template <class M>
   LinkSession* sending_to(std::uint64_t client, const M& message) {
-    const auto it = clients_.find(client);
-    if (it == clients_.end()) return nullptr;
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
-    return &it->second.session;
+    auto* session = session_of(client);
+    if (session != nullptr && ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, {}, message));
+    return session;
   }
+  void on_part(std::uint64_t key, Client& client, const Part& part);
   bool make_room(const Hello& newcomer);
   void refuse_one_too_many(RouteId route, const Hello& hello);
   bool may_send(Client& client, const CallRequest& call);

@@ -30,9 +30,10 @@ class LinkEvents {
   virtual void on_session_up(NodeId peer) = 0;
   virtual void on_session_end(NodeId peer) = 0;
   virtual void on_peer_message(NodeId peer, Message message) = 0;
-  // What travels most, without the way through the variant of all messages.
-  virtual void on_peer_call(NodeId peer, CallRequest&& request) = 0;
-  virtual void on_peer_reply(NodeId peer, CallReply&& reply) = 0;
+  // The data path takes what it can from the front of the parts of a frame, and returns the rest.
+  virtual std::string_view on_peer_parts(NodeId peer, std::string_view parts) = 0;
+  virtual std::string_view on_client_parts(std::uint64_t client, const Principal* who,
+                                           std::string_view parts) = 0;
   virtual void on_heard(NodeId peer) = 0;          ///< directly
   virtual void on_heard_through(NodeId peer) = 0;  ///< by way of another node
   virtual void on_link_lost(NodeId peer, bool refused) = 0;

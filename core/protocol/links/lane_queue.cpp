@@ -55,6 +55,12 @@ void LaneQueue::push(Flow flow, std::uint16_t kind, std::string_view body) {
   frame.append(body);
 }
 
+char* LaneQueue::push_parts(Flow flow, std::string_view parts) {
+  auto& frame = frame_for(flow, parts.size());
+  const auto at = frame.size();
+  return frame.append(parts).data() + at;
+}
+
 void LaneQueue::push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail) {
   Bytes start;
   put_part_header(start, kind, static_cast<std::uint32_t>(head.size() + tail.size()));

@@ -27,6 +27,8 @@ class LaneQueue {
 
   /// `body` may be of any length.
   void push(Flow flow, std::uint16_t kind, std::string_view body);
+  /// Whole parts that fit into a frame together. Returns their copy, which is valid until the next call.
+  char* push_parts(Flow flow, std::string_view parts);
   /// A long part of these two; `head` is shorter than half a frame. `tail` is kept as it is, and cut as its
   /// frames are taken.
   void push_long(Flow flow, std::uint16_t kind, std::string_view head, Bytes tail);

@@ -281,7 +281,8 @@ void LinkSession::on_bare_frame(Time now, const SessionHeader& h, std::string_vi
   if (number && (h.flags & kFlagQuestion) != 0) to_answer_ = *number;
 }
 
-bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view rest, const Deliver& deliver) {
+bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view rest, const Deliver& deliver,
+                           const Skim& skim) {
   on_ack(now, Lane::control, h.ack[0]);
   on_ack(now, Lane::data, h.ack[1]);
   if ((h.flags & kFlagGap) != 0 && !asks_ && !all_confirmed())
@@ -294,7 +295,7 @@ bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view re
   if (++unacked_in_ == 1) ack_due_ = now + limits_.ack_delay;
   bytes_in_ += rest.size();
   if (h.seq <= in.received && mutated(Mutation::delivers_twice) && h.lane == Lane::data)
-    return take_body(in, h.flags, rest, deliver);
+    return take_body(in, h.flags, rest, deliver, skim);
   if (h.seq <= in.received) return true;
   // What is delivered may bring another frame of this session along, through a relay: it takes its turn.
   const bool next = h.seq == in.received + 1;
@@ -305,19 +306,20 @@ bool LinkSession::on_frame(Time now, const SessionHeader& h, std::string_view re
   }
   in.received = h.seq;
   in.delivering = true;
-  bool good = take_body(in, h.flags, rest, deliver);
+  bool good = take_body(in, h.flags, rest, deliver, skim);
   while (good && !in.early.empty() && in.early.begin()->first <= in.received + 1) {
     const auto early = in.early.extract(in.early.begin());
     if (early.key() <= in.received) continue;
     in.received = early.key();
-    good = take_body(in, early.mapped().first, early.mapped().second, deliver);
+    good = take_body(in, early.mapped().first, early.mapped().second, deliver, skim);
   }
   in.delivering = false;
   in.gap = !in.early.empty();
   return good;
 }
 
-bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver) {
+bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver,
+                            const Skim& skim) {
   const bool one_piece = (flags & kFlagLastFragment) != 0 && in.partial.empty();
   if ((flags & kFlagFragment) != 0 && !one_piece) {
     const auto most = limits_.max_message + kPartHeaderSize;
@@ -334,7 +336,7 @@ bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, c
     deliver(*part);
     return true;
   }
-  while (!body.empty()) {
+  while (!(body = skim ? skim(body) : body).empty()) {
     auto part = take_part(body);
     if (!part) return false;
     deliver(*part);

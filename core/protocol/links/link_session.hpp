@@ -21,6 +21,7 @@
 
 #include "core/base/containers.hpp"
 #include "core/protocol/links/lane_queue.hpp"
+#include "core/protocol/wire/call_batches.hpp"
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/time.hpp"
@@ -52,9 +53,8 @@ struct Sending {
     return {LaneQueue::flow_of(hash), spare};
   }
   static Sending as_answer(const CallReply& reply, std::uint64_t spare = 0) {
-    constexpr std::size_t kShort = 1024;
-    return reply.body.size() <= kShort ? Sending{LaneQueue::kShortAnswers, spare}
-                                       : in_flow(reply.token, spare);
+    return reply.body.size() <= AnswerBatch::kLongest ? Sending{LaneQueue::kShortAnswers, spare}
+                                                      : in_flow(reply.token, spare);
   }
 };
 
@@ -66,6 +66,8 @@ class LinkSession {
  public:
   using Emit = std::function<void(Bytes frame)>;
   using Deliver = std::function<void(const Part& part)>;
+  /// Takes whole parts from the front of what is left of a frame, and returns the rest.
+  using Skim = std::function<std::string_view(std::string_view parts)>;
 
   LinkSession(std::uint64_t id, const SessionLimits& limits) : id_(id), limits_(limits) {}
 
@@ -99,11 +101,20 @@ class LinkSession {
   }
   bool give(Lane lane, AdminReply& reply);
   bool send_raw(Lane lane, std::uint16_t kind, std::string_view body, Sending how = {});
+  /// For the data path: parts that are written already, on the data lane. Returns their copy, which may be
+  /// changed until the next call. Null: there is no room, or they do not fit into one frame.
+  char* send_parts(LaneQueue::Flow flow, std::string_view parts) {
+    auto& out = lanes_[static_cast<int>(Lane::data)];
+    if (parts.size() > kFrameTarget || out.bytes + parts.size() > limits_.ring_bytes) return nullptr;
+    out.bytes += parts.size();
+    return out.queue.push_parts(flow, parts);
+  }
   /// There is room for it.
   bool takes(Lane lane, std::string_view body, Sending how = {}) const;
   void flush(Time now, const Emit& emit);
-  /// False: the frame is malformed; the session should end.
-  bool on_frame(Time now, const SessionHeader& header, std::string_view rest, const Deliver& deliver);
+  /// False: the frame is malformed; the session should end. `deliver` gets each part that `skim` leaves.
+  bool on_frame(Time now, const SessionHeader& header, std::string_view rest, const Deliver& deliver,
+                const Skim& skim = {});
   /// The link came up again: everything unacknowledged goes out with the next flush.
   void reconnected();
   /// The link took no frame, its queue is full: asks soon what arrived, and less and less often until the
@@ -178,7 +189,7 @@ class LinkSession {
   bool send_long(Lane lane, std::uint16_t kind, std::string_view head, Bytes& tail, Sending how);
   void emit_frame(Lane lane, Sent& sent, const Emit& emit);
   SessionHeader header_for(Lane lane, std::uint64_t seq, std::uint8_t flags) const;
-  bool take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver);
+  bool take_body(In& in, std::uint8_t flags, std::string_view body, const Deliver& deliver, const Skim& skim);
 
   std::uint64_t id_;
   SessionLimits limits_;

@@ -30,13 +30,15 @@ void Links::set_options(std::string options) {
   for (auto& [id, peer] : peers_) {
     if (peer.session) continue;
     peer.hello_due = ctx_.now;
-    touched_.insert(id);
+    touch(id, peer);
   }
 }
 
-LinkSession* Links::session_of(NodeId peer) {
+LinkSession* Links::session_for_sending(NodeId peer) {
   auto it = peers_.find(peer);
-  return it == peers_.end() ? nullptr : it->second.session.get();
+  if (it == peers_.end() || !it->second.session) return nullptr;
+  touch(peer, it->second);
+  return it->second.session.get();
 }
 
 bool Links::has_session(NodeId peer) const {
@@ -87,7 +89,7 @@ void Links::open(NodeId id, const std::string& endpoint) {
     links_[peer.link] = id;
     ctx_.emit(effect::Connect{peer.link, endpoint});
   }
-  touched_.insert(id);
+  touch(id, peer);
   if (peer.nonce == 0) peer.nonce = handshake_.fresh_nonce();
   if (!peer.wanted || peer.hello_wait == Duration::zero()) {
     peer.hello_wait = kHelloFirst;
@@ -110,7 +112,7 @@ void Links::end_session(NodeId id) {
   ctx_.stats.resends += peer.session->resends();
   peer.session->drain(Lane::data, [&](const Part& part) { count_if_cast(id, part); });
   peer.session.reset();
-  touched_.insert(id);
+  touch(id, peer);
   peer.without_session = ctx_.now;
   relays_.drop(id);
   events_.on_session_end(id);
@@ -232,7 +234,7 @@ void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
   if (h.nonce != 0) peer.their_nonce = h.nonce;
   peer.wanted = true;
   expect(h.self.id, peer);
-  touched_.insert(h.self.id);
+  touch(h.self.id, peer);
   bool fresh = false;
   if (h.nonce != 0 && h.echo_nonce == peer.nonce && !peer.session) {
     establish(h.self.id, peer);
@@ -260,7 +262,7 @@ void Links::establish(NodeId id, Peer& peer) {
   strangers_.erase(id);
   sessions_[sid] = id;
   expect(id, peer);
-  touched_.insert(id);
+  touch(id, peer);
   events_.on_session_up(id);
 }
 
@@ -304,8 +306,10 @@ void Links::on_peer_frame(NodeId id, const SessionHeader& header, std::string_vi
   const auto found = peers_.find(id);
   if (found == peers_.end() || !found->second.session) return;
   const auto session = found->second.session;  // what a part says may end it
-  touched_.insert(id);
-  if (session->on_frame(ctx_.now, header, rest, [this, id](const Part& part) { on_part(id, part); })) return;
+  touch(id, found->second);
+  const auto deliver = [this, id](const Part& part) { on_part(id, part); };
+  const auto skim = [this, id](std::string_view parts) { return events_.on_peer_parts(id, parts); };
+  if (session->on_frame(ctx_.now, header, rest, deliver, skim)) return;
   handshake_.bad_frame("session frame with broken contents");
   end_session(id);
   open(id, peers_[id].endpoint);
@@ -313,17 +317,8 @@ void Links::on_peer_frame(NodeId id, const SessionHeader& header, std::string_vi
 
 void Links::on_part(NodeId id, const Part& part) {
   ++ctx_.stats.messages_in;
-  if (part.kind == message_kind<CallRequest>()) {
-    if (auto call = decode_body<CallRequest>(part.body, part.owner)) {
-      if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, id, *call));
-      return events_.on_peer_call(id, std::move(*call));
-    }
-  } else if (part.kind == message_kind<CallReply>()) {
-    if (auto reply = decode_body<CallReply>(part.body, part.owner)) {
-      if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, id, *reply));
-      return events_.on_peer_reply(id, std::move(*reply));
-    }
-  } else if (auto message = decode_message(part.kind, part.body)) {
+  ctx_.housekeeping.request();
+  if (auto message = decode_message(part.kind, part.body, part.owner)) {
     if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, id, *message));
     return events_.on_peer_message(id, std::move(*message));
   }
@@ -400,7 +395,7 @@ void Links::on(const event::LinkUp& e) {
   if (!id) return;
   auto& peer = peers_[id];
   peer.refused = false;
-  touched_.insert(id);
+  touch(id, peer);
   if (peer.session) peer.session->reconnected();
   peer.hello_due = ctx_.now;
   peer.hello_wait = kHelloFirst;
@@ -420,7 +415,7 @@ void Links::on(const event::SendRefused& e) {
   if (e.status == SendStatus::full) ++ctx_.stats.send_refusals;
   auto id = peer_at(e.link);
   if (!id || !peers_[id].session) return;
-  touched_.insert(id);
+  touch(id, peers_[id]);
   peers_[id].session->refused(ctx_.now);
 }
 

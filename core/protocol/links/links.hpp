@@ -8,7 +8,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -34,6 +33,7 @@ class Relays {
   bool any() const { return !ways_.empty(); }
   /// No node: the peer is reached directly, as far as is known.
   NodeId via(NodeId peer, Time now) const {
+    if (ways_.empty()) return {};
     auto it = ways_.find(peer);
     return it == ways_.end() || now >= it->second.until ? NodeId{} : it->second.node;
   }
@@ -102,6 +102,9 @@ class Links {
     return session != nullptr && session->give(Lane::data, message, how);
   }
 
+  /// Null: there is none. What it is given leaves with the next flush().
+  LinkSession* session_for_sending(NodeId peer);
+
   void on(const event::LinkFrame& frame);
   void on(const event::RouteFrame& frame);
   void on(const event::LinkUp& up);
@@ -133,6 +136,7 @@ class Links {
     bool heard_directly = false;             ///< since a message last took both ways
     Time hears_us{-1'000'000};               ///< when it last sent a message directly
     bool refused = false;
+    bool touched = false;  ///< it is in touched_
     Time hello_due{};
     Duration hello_wait{};
     Time due = kNever;           ///< as in due_
@@ -146,13 +150,13 @@ class Links {
     bool up = false;  ///< its connection was, at least once
   };
 
-  LinkSession* session_of(NodeId peer);
+  void touch(NodeId id, Peer& peer) {
+    if (!std::exchange(peer.touched, true)) touched_.push_back(id);
+  }
   template <class M>
   LinkSession* sending_to(NodeId peer, const M& message) {
-    auto* session = session_of(peer);
-    if (session == nullptr) return nullptr;
-    touched_.insert(peer);
-    if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, peer, message));
+    auto* session = session_for_sending(peer);
+    if (session != nullptr && ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::sent, peer, message));
     return session;
   }
   void say_hello(NodeId id, Peer& peer);
@@ -177,7 +181,7 @@ class Links {
   void on_reset(LinkId link, std::string_view body);
   NodeId peer_at(LinkId link) const;
   Time deadline_of(const Peer& peer) const;
-  void reschedule(NodeId id);
+  void reschedule(NodeId id, Peer& peer);
   void touch_due();
   void flush_touched(bool through_others);
 
@@ -188,7 +192,7 @@ class Links {
   NodeMap<Peer> peers_{};
   std::map<NodeId, Time> strangers_{};  ///< known only by a hello of their own, since then
   // A turn costs what these need, whatever the size of the cluster.
-  std::set<NodeId> touched_{};                 ///< something happened since the last flush
+  std::vector<NodeId> touched_{};              ///< something happened since the last flush
   CompactSet<std::pair<Time, NodeId>> due_{};  ///< the deadlines of all others
   Relays relays_{};
   std::map<std::string, Seed> seeds_{};

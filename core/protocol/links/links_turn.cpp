@@ -9,7 +9,8 @@ namespace processhub::protocol {
 void Links::tick() {
   forget_strangers();
   touch_due();
-  for (auto id : touched_) {
+  std::ranges::sort(touched_);
+  for (auto id : std::vector(touched_)) {  // a relayed hello touches another peer
     auto it = peers_.find(id);
     if (it == peers_.end()) continue;
     auto& peer = it->second;
@@ -32,11 +33,14 @@ bool Links::try_seed(const std::string& endpoint, Seed& seed) {
 }
 
 void Links::touch_due() {
-  for (auto it = due_.begin(); it != due_.end() && it->first <= ctx_.now; ++it) touched_.insert(it->second);
+  for (auto it = due_.begin(); it != due_.end() && it->first <= ctx_.now; ++it)
+    touch(it->second, peers_.at(it->second));
 }
 
 void Links::flush_touched(bool through_others) {
-  for (auto id : touched_) {
+  // NOLINTNEXTLINE(modernize-loop-convert): a relayed frame touches another peer
+  for (std::size_t at = 0; at < touched_.size(); ++at) {
+    const auto id = touched_[at];
     if (relayed(id) != through_others) continue;
     if (auto it = peers_.find(id); it != peers_.end()) flush_peer(id, it->second);
   }
@@ -44,10 +48,12 @@ void Links::flush_touched(bool through_others) {
 
 void Links::flush() {
   touch_due();
+  std::ranges::sort(touched_);
   // What is relayed becomes a message of another session: first, so that it leaves in this turn.
   if (relays_.any()) flush_touched(true);
   flush_touched(false);
-  for (auto id : touched_) reschedule(id);
+  for (auto id : touched_)
+    if (const auto it = peers_.find(id); it != peers_.end()) reschedule(id, it->second);
   touched_.clear();
   clients_.flush();
 }
@@ -57,12 +63,12 @@ Time Links::deadline_of(const Peer& peer) const {
   return peer.wanted && peer.link != 0 ? peer.hello_due : kNever;
 }
 
-void Links::reschedule(NodeId id) {
-  auto it = peers_.find(id);
-  if (it == peers_.end()) return;
-  auto& peer = it->second;
+/// On the data path every frame postpones the deadline. Waking once in vain is cheaper than following that.
+void Links::reschedule(NodeId id, Peer& peer) {
+  peer.touched = false;
   const auto due = deadline_of(peer);
-  if (due == peer.due) return;
+  const bool is_postponed = due != kNever && due > peer.due && peer.due > ctx_.now;
+  if (due == peer.due || (is_postponed && !ctx_.housekeeping.is_active())) return;
   due_.erase({peer.due, id});
   if (due != kNever) due_.insert({due, id});
   peer.due = due;

@@ -22,7 +22,7 @@ namespace processhub::protocol {
 /// has: most of a moment's calls have the same deadline, and none is searched for.
 class CallDeadlines {
   struct Due {
-    std::vector<Token> tokens{};
+    SmallVector<Token, 2> tokens{};
     std::size_t open = 0;
   };
 
@@ -30,21 +30,28 @@ class CallDeadlines {
   /// `->first` is the deadline.
   using Place = std::map<Time, Due>::iterator;
 
+  CallDeadlines() = default;
+  CallDeadlines(const CallDeadlines&) = delete;
+  CallDeadlines& operator=(const CallDeadlines&) = delete;
+
   Place add(Token token, Time deadline) {
-    const auto place = due_.try_emplace(due_.end(), deadline);
+    if (last_ == due_.end() || last_->first != deadline) last_ = due_.try_emplace(due_.end(), deadline);
+    const auto place = last_;
     place->second.tokens.push_back(token);
     ++place->second.open;
     return place;
   }
   /// Once for each add().
   void remove(Place place) {
-    if (--place->second.open == 0) due_.erase(place);
+    if (--place->second.open != 0) return;
+    if (place == last_) last_ = due_.end();
+    due_.erase(place);
   }
   Time earliest() const { return due_.empty() ? kNever : due_.begin()->first; }
 
   // Copies, with some that have ended.
   /// Of the earliest deadline; there must be one.
-  std::vector<Token> first() const { return due_.begin()->second.tokens; }
+  SmallVector<Token, 2> first() const { return due_.begin()->second.tokens; }
   std::vector<Token> all() const {
     std::vector<Token> tokens;
     for (const auto& [deadline, due] : due_)
@@ -54,6 +61,7 @@ class CallDeadlines {
 
  private:
   std::map<Time, Due> due_{};
+  Place last_ = due_.end();  ///< of the last add()
 };
 
 /// A call that may be handled more than once, between two attempts. It is sent again while there is

@@ -32,27 +32,17 @@ CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membe
       ready_(context),
       drains_(context, links, ready_),
       calls_(context, registry, links, placement.facts().partitions()),
-      ends_(context, links, calls_, drains_),
+      ends_(context, links, membership, calls_, drains_),
       held_(context, registry, membership, placement, ends_, ready_) {}
 
 void CallRouter::on(event::CallChild&& call) {
   const auto deadline = ctx_.now + call.timeout;
-  calls_.open(call.token, ctx_.now, deadline, call.id);
+  const auto token = calls_.open(call.id, deadline, std::move(call.answer));
   const bool retry = call.retry;
-  auto request = request_of(std::move(call), ctx_.self());
+  auto request = request_of(std::move(call), ctx_.self(), token.value());
   if (is_handled_once(request)) request.number = calls_.new_number();
-  if (retry || request.number)
-    calls_.repeat(request.token, request, retry || calls_.is_durable_child(request.id));
+  if (retry || request.number) calls_.repeat(request, retry || calls_.is_durable_child(request.id));
   route(std::move(request), deadline);
-}
-
-void CallRouter::on(event::AdoptCall&& adopted) {
-  auto& call = adopted.call;
-  calls_.open(call.token, adopted.since, adopted.since + call.timeout, call.id);
-  if (!adopted.number) return;
-  auto request = request_of(std::move(call), ctx_.self());
-  request.number = std::move(adopted.number);
-  calls_.repeat(request.token, request, true);
 }
 
 /// Durable children do that. Of one that is not known yet nobody can say that it is none.
@@ -84,7 +74,7 @@ void CallRouter::on(NodeId from, CallRequest&& request) {
 }
 
 void CallRouter::on(NodeId, CallReply&& reply) {
-  const auto token = reply.token;
+  const CallToken token(reply.token);
   ends_.end_here(token, answer_of(std::move(reply)));
 }
 
@@ -115,19 +105,32 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
     ends_.fail(request, code, "child '" + request.id + "' failed: " + child->value->why);
     return true;
   }
-  const auto* to = recipients_.active(*child);
-  // One that is only prepared here gets all there is when it runs, whatever the tables still say.
-  if (to == nullptr || supervisor_.is_prepared(child->uid) || recipients_.starts_here(*child, *to))
-    return false;
-  if (request.hops == 0 && !keeps_order(*child, to->node)) return false;
-  if (to->node != ctx_.self()) {
-    send(request, to->node, until);
-    return true;
-  }
-  auto* local = supervisor_.find(child->uid);
-  if (local == nullptr || local->state != LocalState::running) return false;
-  deliver(request, *local, until);
+  const auto to = route_to_child(*child, request.hops);
+  if (!to.node) return false;
+  to.local != nullptr ? deliver(request, *to.local, until) : send(request, to.node, until);
   return true;
+}
+
+Route CallRouter::route_to_child(const Child& child, std::uint32_t hops) {
+  const auto* to = recipients_.active(child);
+  // One that is only prepared here gets all there is when it runs, whatever the tables still say.
+  if (to == nullptr || supervisor_.is_prepared(child.uid) || recipients_.starts_here(child, *to)) return {};
+  if (hops == 0 && !keeps_order(child, to->node)) return {};
+  if (to->node != ctx_.self()) return {to->node, nullptr, child.durable()};
+  const auto* local = supervisor_.find(child.uid);
+  if (local == nullptr || local->state != LocalState::running) return {};
+  return {to->node, local, child.durable()};
+}
+
+Route CallRouter::open_route(std::string_view id, std::uint32_t hops) {
+  const auto* child = registry_.winner(id);
+  if (child == nullptr || child->value->failed) return {};
+  const auto& known_id = child->spec->spec.id;
+  if (held_.contains(known_id) && !mutated(Mutation::data_path_overtakes)) return {};
+  if (!child->is_entity()) return route_to_child(*child, hops);
+  auto route = route_to_activation(known_id, hops);
+  route.durable = child->durable();
+  return route;
 }
 
 void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time until) {
@@ -154,7 +157,7 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
     auto code = links_.has_session(to) ? ErrorCode::overloaded : ErrorCode::node_down;
     return ends_.fail(request, code, "cannot send to " + to.str());
   }
-  if (origin == ctx_.self() && request.token != 0) calls_.sent(request.token, to);
+  if (origin == ctx_.self() && request.token != 0) calls_.sent(CallToken(request.token), to);
 }
 
 void CallRouter::on_session_end(NodeId peer) {
@@ -169,6 +172,7 @@ void CallRouter::on_session_end(NodeId peer) {
 void CallRouter::tick() {
   calls_.expire(durables_.silence());
   calls_.send_again([this](CallRequest&& request, Time until) { route(std::move(request), until); });
+  ends_.tick();
   drains_.tick();
   held_.tick();
   ready_.tick();
@@ -176,7 +180,7 @@ void CallRouter::tick() {
 
 Time CallRouter::next_deadline() const {
   return ready_.next_deadline(
-      std::min({calls_.next_deadline(), drains_.next_deadline(), held_.next_deadline()}));
+      std::min({ends_.next_deadline(), drains_.next_deadline(), held_.next_deadline()}));
 }
 
 void CallRouter::fail_held(const Error& error) {
@@ -196,6 +200,8 @@ constexpr std::size_t kAtOnce = 4'000;  // that waited, in one turn
 }  // namespace
 
 void CallRouter::reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed) {
+  for (const auto& message : messages)
+    if (message.reply.origin == ctx_.self()) calls_.own(CallToken(message.reply.token));
   held_.put_back(std::move(messages), id, removed);
   if (const auto* child = registry_.winner(id)) close_direct_way(*child);
 }
@@ -330,7 +336,6 @@ bool CallRouter::route_to_instance(CallRequest& request, Time until) {
 // What clients send to children: their calls are opened here, and answered through here.
 
 namespace {
-constexpr Duration kLongestCall = std::chrono::hours(24);  // what a client says is only a wish
 constexpr Duration kWayBack = std::chrono::milliseconds(50);
 }  // namespace
 
@@ -342,7 +347,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   request.origin = ctx_.self();
   request.hops = 0;
   if (request.token != 0) {
-    request.token = calls_.open_for(client, request.token, until, request.id);
+    request.token = calls_.open_for(client, request.token, request.id, until).value();
     const bool strict = request.number && request.number->strict;
     number_call(request);
     if (strict && !request.number) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
@@ -359,7 +364,7 @@ void CallRouter::number_call(CallRequest& request) {
     request.number = nullptr;
   } else {
     if (!request.number) request.number = calls_.new_number();
-    calls_.repeat(request.token, request, calls_.is_durable_child(request.id));
+    calls_.repeat(request, calls_.is_durable_child(request.id));
   }
 }
 

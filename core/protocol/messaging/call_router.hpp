@@ -1,6 +1,6 @@
-// CallRouter: calls and casts by child id, over the core's path. A message goes to the running instance with
-// the highest generation; while there is none it waits here, in order and with its deadline. Every call of
-// this node ends exactly once.
+// CallRouter: the control path of calls and casts, which takes whatever DataPath does not. A message goes to
+// the running instance with the highest generation; while there is none it waits here, in order and with its
+// deadline. Loop thread.
 #pragma once
 
 #include <cstddef>
@@ -8,6 +8,7 @@
 #include <functional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <vector>
 
 #include "core/api/sending.hpp"
@@ -19,7 +20,7 @@
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/messaging/call_ends.hpp"
 #include "core/protocol/messaging/held_messages.hpp"
-#include "core/protocol/messaging/pending_calls.hpp"
+#include "core/protocol/messaging/open_calls.hpp"
 #include "core/protocol/messaging/ready_children.hpp"
 #include "core/protocol/messaging/recipients.hpp"
 #include "core/protocol/messaging/route_drains.hpp"
@@ -29,6 +30,16 @@
 
 namespace processhub::protocol {
 
+/// The timeout of a client's call is only a wish.
+inline constexpr Duration kLongestCall = std::chrono::hours(24);
+
+/// Where a message can go at once.
+struct Route {
+  NodeId node{};                      ///< none: it cannot
+  const LocalChild* local = nullptr;  ///< if the node is this one
+  bool durable = false;
+};
+
 class CallRouter {
  public:
   CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
@@ -37,8 +48,11 @@ class CallRouter {
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
+  OpenCalls& open_calls() { return calls_; }
+  /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
+  /// send a message on this route, or pass it to this class.
+  Route open_route(std::string_view id, std::uint32_t hops);
   void on(event::CallChild&& call);
-  void on(event::AdoptCall&& adopted);
   void on(event::CastChild&& cast);
   void on(event::Broadcast&& broadcast);
   void on(event::WorkerAnswer&& answer) { ends_.end(answer.to, std::move(answer.answer)); }
@@ -66,18 +80,18 @@ class CallRouter {
   void on_child_changed(const Child& child);
   /// What waits for a child that goes to `to`: sent there at once, as far as the session takes it.
   void forward(const std::string& id, NodeId to);
-  void on_session_up() { calls_.on_session_up(); }
+  void on_session_up(NodeId peer) { ends_.on_session_up(peer); }
   void on_session_end(NodeId peer);
   /// It leaves and runs nothing any more, whatever the tables say: it gets no messages from here on.
   void avoid(NodeId peer) { recipients_.avoid(peer); }
   /// A slice; true if more is to do at once.
   bool work();
   void tick();
+  /// Without those of open_calls().
   Time next_deadline() const;
   void fail_all(const Error& error);
   /// Only those that wait for a child to run.
   void fail_held(const Error& error);
-  std::size_t open_calls() const { return calls_.size(); }
   /// Messages that wait for a child in transit.
   std::size_t held() const { return held_.size(); }
 
@@ -89,9 +103,11 @@ class CallRouter {
   bool route_to_instance(CallRequest& request, Time until);
   void route(CallRequest&& request, Time until);
   bool try_route(CallRequest& request, Time until);
+  Route route_to_child(const Child& child, std::uint32_t hops);
   bool route_own_message(CallRequest& request);
   void route_doorbell(CallRequest&& doorbell);
-  EntityHop route_of_entity(const CallRequest& request);
+  EntityHop route_of_entity(const std::string& id, std::uint32_t hops);
+  Route route_to_activation(const std::string& id, std::uint32_t hops);
   bool try_route_to_entity(CallRequest& request, Time until);
   void send(CallRequest& request, NodeId to, Time until);
   void deliver(CallRequest& request, const LocalChild& local, Time until);
@@ -112,7 +128,7 @@ class CallRouter {
   Recipients recipients_;
   ReadyChildren ready_;
   RouteDrains drains_;
-  PendingCalls calls_;
+  OpenCalls calls_;
   CallEnds ends_;
   HeldMessages held_;
   Sends sends_{ctx_, ends_};

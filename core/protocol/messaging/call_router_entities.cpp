@@ -9,7 +9,7 @@ namespace processhub::protocol {
 bool CallRouter::route_own_message(CallRequest& request) {
   if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
   if (request.message != kSendMessage) return false;
-  calls_.give_up_retries(request.token);
+  calls_.give_up_retries(CallToken(request.token));
   sends_.store(request);
   return true;
 }
@@ -31,7 +31,7 @@ void CallRouter::route_doorbell(CallRequest&& doorbell) {
     if (entry != nullptr && entry->node != ctx_.self()) to = entry->node;
   } else if (activations_.kind_of(doorbell.id) == EntityKind::durable) {
     local = activations_.find(doorbell.id);
-    const auto hop = route_of_entity(doorbell);
+    const auto hop = route_of_entity(doorbell.id, doorbell.hops);
     if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell.id));
     to = hop.to;
   }
@@ -39,16 +39,23 @@ void CallRouter::route_doorbell(CallRequest&& doorbell) {
   if (to) send(doorbell, to, until);
 }
 
-EntityHop CallRouter::route_of_entity(const CallRequest& request) {
-  return activations_.route(request.id, request.hops,
-                            [this](const Entry& e) { return recipients_.serves(e); });
+EntityHop CallRouter::route_of_entity(const std::string& id, std::uint32_t hops) {
+  return activations_.route(id, hops, [this](const Entry& e) { return recipients_.serves(e); });
+}
+
+Route CallRouter::route_to_activation(const std::string& id, std::uint32_t hops) {
+  const auto hop = route_of_entity(id, hops);
+  if (hop.kind != EntityHop::forward && hop.kind != EntityHop::deliver) return {};
+  const auto node = hop.to ? hop.to : ctx_.self();
+  if (hops == 0 && !drains_.keeps_order(id, node)) return {};
+  return {node, hop.kind == EntityHop::deliver ? activations_.find(id) : nullptr};
 }
 
 /// False: it has to wait.
 bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
   if (request.number && request.number->strict && !calls_.is_durable(request.id))
     return ends_.fail(request, ErrorCode::refused, kOnlyOnce), true;
-  const auto hop = route_of_entity(request);
+  const auto hop = route_of_entity(request.id, request.hops);
   if (hop.kind == EntityHop::wait) return false;
   if (hop.kind == EntityHop::nowhere) {
     if (request.token == 0) return activations_.retry_later(request.id), false;  // a node may come
@@ -70,8 +77,8 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
 }
 
 void CallRouter::stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then) {
-  CallRequest request{ctx_.self(), calls_.open_own(deadline, id, std::move(then)), id,
-                      std::string(kStopEntity)};
+  const auto token = calls_.open_own(id, deadline, std::make_shared<CallTo>(std::move(then)));
+  CallRequest request{ctx_.self(), token.value(), id, std::string(kStopEntity)};
   request.timeout = deadline - ctx_.now;
   number_call(request);
   route(std::move(request), deadline);

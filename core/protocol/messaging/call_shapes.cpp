@@ -11,9 +11,9 @@ namespace {
 constexpr std::size_t kLongestReason = 1024;  // of an error that takes the place of an answer
 }  // namespace
 
-CallRequest request_of(event::CallChild&& call, NodeId self) {
+CallRequest request_of(event::CallChild&& call, NodeId self, Token token) {
   return {self,
-          call.token,
+          token,
           std::move(call.id),
           std::move(call.message),
           std::move(call.body),

@@ -1,16 +1,7 @@
-// The shapes of a call, one for each boundary that it crosses, and what turns one into the next:
-//
-//   user's thread to loop   event::CallChild, event::CastChild
-//   between nodes           CallRequest; a message that waits is kept like this, too
-//   loop to worker          PostedMessage
-//   worker to loop          event::WorkerAnswer
-//   between nodes           CallReply
-//   loop to caller          effect::CompleteCall
-//
-// Within the loop an end is a Result<Bytes>, whether a worker answered or nobody did.
+// The control path keeps a message as a CallRequest, and its end as a Result<Bytes>. These functions convert
+// them from and to what threads and workers use. The data path needs none of them.
 #pragma once
 
-#include <chrono>
 #include <string>
 
 #include "core/protocol/event.hpp"
@@ -18,10 +9,7 @@
 
 namespace processhub::protocol {
 
-/// How long a cast waits for a child that nobody starts.
-inline constexpr Duration kCastPatience = std::chrono::seconds(5);
-
-CallRequest request_of(event::CallChild&& call, NodeId self);
+CallRequest request_of(event::CallChild&& call, NodeId self, Token token);
 CallRequest request_of(event::CastChild&& cast, NodeId self);
 /// What a worker did not get to. It has its place in the order.
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now);

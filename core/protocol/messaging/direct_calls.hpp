@@ -1,122 +1,81 @@
-// DirectCalls: calls that a thread of this program has put into the mailbox of a durable worker of this node.
-// The core hears of one only if it takes more than that: its worker leaves it behind or has no answer of its
-// own, or its time is over. The core then adopts it, with its number, and it ends as all others do.
+// DirectCalls: opens and ends the calls that a thread of this process puts into a mailbox itself. The loop
+// learns of one only if its worker leaves it behind, its deadline is near, or it has to be retried. Any
+// thread.
 #pragma once
 
-#include <chrono>
-#include <cstddef>
-#include <memory>
-#include <optional>
-#include <utility>
-#include <vector>
+#include <cstdint>
+#include <string_view>
 
-#include "core/protocol/event.hpp"
-#include "core/protocol/messaging/call_limits.hpp"
+#include "core/base/mutex.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/protocol/messaging/token_table.hpp"
+#include "core/protocol/messaging/call_table.hpp"
 #include "core/protocol/meters.hpp"
 
 namespace processhub::protocol {
 
-/// `Caller`: who waits.
-template <class Caller>
 class DirectCalls {
  public:
-  using Adopted = std::vector<event::AdoptCall>;
+  DirectCalls(CallTable& table, NodeId self) : table_(table), self_(self) {}
 
-  DirectCalls(NodeId self, Time began) : self_(self), began_(began) {}
-
-  /// What goes into the mailbox.
-  PostedMessage open(event::CallChild&& call, Caller caller, Time now) {
-    const auto next = numbers_.next(self_, now - began_);
-    PostedMessage message{call.message, call.body, call.named_reply, {self_, call.token}};
-    message.trace = call.trace;
-    message.until = now + call.timeout;
-    message.number = std::make_shared<const CallNumber>(next);
-    const auto token = call.token;
-    const auto due = deadlines_.add(token, message.until - message.until % kTogether);
-    open_.add(token, {std::move(call), next, now, due, std::move(caller)});
-    return message;
-  }
-
-  /// Who gets what a worker has said; nobody: that is for the core to see.
-  std::optional<Caller> answered(Token token, const Result<Bytes>& answer, Time now) {
-    const auto* open = open_.find(token);
-    if (open == nullptr || open->adopted || !(answer || answer.error().answered)) return std::nullopt;
-    time_.note(now - open->since);
-    ended_.note(answer ? ErrorCode{} : answer.error().code);
-    return end(token);
-  }
-  /// The core has ended it, or the mailbox did not take it.
-  std::optional<Caller> end(Token token) {
-    auto* open = open_.find(token);
-    if (open == nullptr) return std::nullopt;
-    std::optional<Caller> caller(std::move(open->caller));
-    if (open->adopted)
-      --adopted_;
-    else
-      deadlines_.remove(open->due);
-    numbers_.settle(open->number);
-    open_.erase(token);
-    return caller;
+  struct Call {
+    std::string_view id{};
+    bool durable = false;
+    Time now{};
+    Duration timeout{};
+    std::uint32_t stripe = 0;  ///< of the calling thread
+  };
+  /// Makes a call of `message`, which then goes into the mailbox.
+  void open(const Call& call, PostedMessage& message, CallAnswer&& answer);
+  /// The mailbox did not take it. Null: the loop has adopted it, and will end it.
+  CallAnswer take_back(const ReplyRef& call) {
+    return end(CallToken(call.token), [](const OpenCall&) {});
   }
 
-  /// Those that the core must know before it is told this.
-  Adopted needed_for(const Event& event) {
-    Adopted out;
-    const auto adopt_all = [&](const std::vector<PostedMessage>& messages) {
-      for (const auto& message : messages) adopt(message.reply, out);
-    };
-    if (const auto* answer = get_if<event::WorkerAnswer>(&event)) adopt(answer->to, out);
-    if (const auto* down = get_if<event::WorkerDown>(&event)) adopt_all(down->leftovers);
-    if (const auto* frozen = get_if<event::WorkerFrozen>(&event)) adopt_all(frozen->leftovers);
-    return out;
+  /// Ends the call and returns who waits for this answer. Null: the answer has to go to the loop.
+  template <class Clock>
+  CallAnswer answered(const ReplyRef& to, const Result<Bytes>& answer, Clock now) {
+    const CallToken token(to.token);
+    if (to.origin != self_ || !token.is_direct()) return nullptr;
+    if (token.kind() == CallToken::Kind::direct) return end(token, [](const OpenCall&) {});
+    if (!answer && !answer.error().answered) return nullptr;  // the loop may retry it
+    return end(token, [&](const OpenCall& call) { count(now() - call.since, answer); });
   }
-  /// Those whose time is over, or nearly: only the core knows why.
-  Adopted overdue(Time now) {
-    Adopted out;
-    while (earliest() <= now)
-      for (const auto token : deadlines_.first()) adopt({self_, token}, out);
-    return out;
-  }
-  /// Not later than the first deadline.
-  Time earliest() const { return deadlines_.earliest(); }
 
-  std::vector<Token> tokens() const { return open_.tokens(); }
-  /// What the core has not counted.
-  void add_to(Meters& meters) const {
-    meters.call_time += time_;
-    meters.calls_ended += ended_;
-    meters.now.calls_open += open_.size() - adopted_;
-  }
+  /// Adds the calls to durable children that the loop has not seen.
+  void add_to(Meters& meters) const;
+
+  // -- loop thread
+  /// Call numbers count from this time. Before any worker runs.
+  void start(Time began) { began_ = began; }
+  /// The loop has adopted a call to a durable child.
+  void on_adopted();
+  void settle(const CallNumber& number);
 
  private:
-  static constexpr Duration kTogether = std::chrono::milliseconds(10);  ///< deadlines that count as one
-  struct Open {
-    event::CallChild call{};
-    CallNumber number{};
-    Time since{};
-    CallDeadlines::Place due{};
-    Caller caller{};
-    bool adopted = false;
-  };
-
-  void adopt(const ReplyRef& which, Adopted& out) {
-    auto* open = which.origin == self_ ? open_.find(which.token) : nullptr;
-    if (open == nullptr || std::exchange(open->adopted, true)) return;
-    ++adopted_;
-    deadlines_.remove(open->due);
-    out.push_back({std::move(open->call), std::make_shared<const CallNumber>(open->number), open->since});
+  template <class Look>
+  CallAnswer end(CallToken token, Look look) {
+    CallAnswer answer;
+    table_.erase_shared(token, [&](OpenCall& call) {
+      look(call);
+      if (call.again) end_durable(*call.again->request.number);
+      answer = std::move(call.answer);
+    });
+    return answer;
   }
+  void number(const Call& call, PostedMessage& message);
+  void count(Duration took, const Result<Bytes>& answer);
+  void end_durable(const CallNumber& number);
 
+  CallTable& table_;
   const NodeId self_;
-  const Time began_;
-  TokenTable<Open> open_{};
-  std::size_t adopted_ = 0;
-  CallNumbers numbers_{1};     ///< beside those of the core
-  CallDeadlines deadlines_{};  ///< of those that are not adopted
-  Histogram time_{};
-  CountByCode ended_{};
+  Time began_{};
+
+  // Of calls to durable children.
+  mutable Mutex mutex_{};
+  CallNumbers numbers_ PH_GUARDED_BY(mutex_){1};  ///< a series beside that of the loop
+  std::uint64_t open_ PH_GUARDED_BY(mutex_) = 0;  ///< and not adopted
+  Histogram time_ PH_GUARDED_BY(mutex_){};
+  CountByCode ended_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::protocol

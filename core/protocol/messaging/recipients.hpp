@@ -27,7 +27,8 @@ class Recipients {
   bool serves(const Entry& e) const { return e.role != Role::passive && answers(e); }
   /// It takes messages that are for it, whatever its role.
   bool answers(const Entry& e) const {
-    return e.state == InstanceState::running && membership_.is_up(e.node) && !avoided_.contains(e.node);
+    return e.state == InstanceState::running && membership_.is_up(e.node) &&
+           (avoided_.empty() || !avoided_.contains(e.node));
   }
   /// The active one with the highest generation. Null: there is none that runs.
   const Entry* active(const Child& child) const;

@@ -40,7 +40,7 @@ bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {
 
 /// False: there is no way over the former node.
 bool RouteDrains::ask(const std::string& id, Drain& drain) {
-  drain.token = ++last_token_;
+  drain.token = CallToken(CallToken::Kind::drain, 0, questions_++, 0).value();
   drain.until = ctx_.now + kAnswerPatience;
   const CallRequest question{{}, drain.token, id, {}, {}, false, kAnswerPatience, 1, true};
   return links_.send(drain.via, Lane::data, question, Sending::in_flow(hash64(id)));
@@ -57,9 +57,9 @@ void RouteDrains::end(All::iterator drain) {
   drains_.erase(drain);
 }
 
-void RouteDrains::on_answer(Token token) {
-  const auto drain =
-      std::find_if(drains_.begin(), drains_.end(), [&](const auto& s) { return s.second.token == token; });
+void RouteDrains::on_answer(CallToken token) {
+  const auto drain = std::find_if(drains_.begin(), drains_.end(),
+                                  [&](const auto& s) { return s.second.token == token.value(); });
   if (drain != drains_.end()) end(drain);
 }
 

@@ -10,6 +10,7 @@
 #include "core/base/recent_map.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
+#include "core/protocol/messaging/call_token.hpp"
 #include "core/protocol/messaging/ready_children.hpp"
 #include "core/protocol/registry/registry.hpp"
 
@@ -30,9 +31,7 @@ class RouteDrains {
     return child.is_entity() || (child.slot < trails_.size() && trails_[child.slot].node);
   }
 
-  /// Answers to questions have tokens of their own.
-  static bool asked(Token token) { return token > kTokens; }
-  void on_answer(Token token);
+  void on_answer(CallToken token);
   void on_session_end(NodeId peer);
   /// Asks again where no answer came.
   void tick();
@@ -40,7 +39,6 @@ class RouteDrains {
 
  private:
   static constexpr Duration kTrailCold = std::chrono::seconds(10);  ///< nothing is on its way any more
-  static constexpr Token kTokens = 3ULL << 62;
   /// Where this node's own messages for a child went last.
   struct Trail {
     NodeId node{};
@@ -65,7 +63,7 @@ class RouteDrains {
   std::vector<Trail> trails_{};                                ///< by slot
   RecentMap<std::uint64_t, Trail> entity_trails_{kTrailCold};  ///< by the hash of the id
   All drains_{};                                               ///< by id
-  Token last_token_ = kTokens;
+  std::uint32_t questions_ = 0;
 };
 
 }  // namespace processhub::protocol

@@ -56,7 +56,7 @@ Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome)
                    "the message may have been stored: the store has forgotten sends that came later. If this "
                    "repeats, check the sender's clock",
                    true};
-  ends_.end_here(open.call, std::move(result));
+  ends_.end_here(CallToken(open.call), std::move(result));
   return std::move(open.flushes);
 }
 

@@ -3,6 +3,7 @@
 // is still open when its slot is needed moves to a map.
 #pragma once
 
+#include <algorithm>
 #include <cstddef>
 #include <cstdint>
 #include <optional>
@@ -39,6 +40,11 @@ class TokenTable {
     if (--size_ == 0 && ring_.size() > kKept) *this = {};
   }
   std::size_t size() const { return size_; }
+  template <class Fits>
+  bool any_of(Fits fits) const {
+    return std::ranges::any_of(ring_, [&](const Slot& slot) { return slot.value && fits(*slot.value); }) ||
+           std::any_of(slow_.begin(), slow_.end(), [&](const auto& entry) { return fits(entry.second); });
+  }
   /// In an order that differs between runs.
   std::vector<std::uint64_t> tokens() const {
     std::vector<std::uint64_t> out;

@@ -1,4 +1,4 @@
-// Calls and casts are what travels most: they have a flat header (flat_calls.cpp) instead of msgpack fields.
+// Calls and casts are what travels most: they have a flat header (call_views.hpp) instead of msgpack fields.
 #pragma once
 
 #include <cstdint>

@@ -72,6 +72,8 @@ class Reader {
   }
   bool at_end() const { return in_.empty(); }
   std::size_t left() const { return in_.size(); }
+  /// All that is left, without taking it.
+  std::string_view rest() const { return in_; }
 
  private:
   static constexpr int kMaxDepth = 32;

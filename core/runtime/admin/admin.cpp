@@ -254,7 +254,7 @@ void restart(AdminAsked& r) {
 
 void records(AdminAsked& r) {
   const auto after = r.args.text_or("after", {});
-  const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
+  const auto most = r.args.page_size();
   r.args.done();
   if (after.empty()) r.hub.note_change(change_of(r.who, {"export", Deed::look_inside, {}, Json()}));
   read_records(r.hub, after, most, r.answer);

@@ -28,10 +28,6 @@ void ask_store(const AdminAsked& r, store::Request request, OnStored then) {
     ask_store(*r.hub.store(), std::move(request), r.answer, std::move(then));
 }
 
-std::uint32_t page_size(AdminArgs& args) {
-  return std::clamp<std::uint32_t>(args.count("most").value_or(100), 1, 1'000);
-}
-
 /// Bytes that are no JSON cannot be masked, so they are not shown while anything is masked.
 void show_contents(Json& out, const Json& line, const std::string& name,
                    const std::vector<std::string>& masked) {
@@ -124,7 +120,7 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
 }  // namespace
 
 void stored::entities(AdminAsked& r) {
-  store::ListEntities list{r.args.text("prefix"), r.args.text_or("after", {}), page_size(r.args),
+  store::ListEntities list{r.args.text("prefix"), r.args.text_or("after", {}), r.args.page_size(),
                            r.args.flag_or("contents", false)};
   r.args.done();
   if (storable_text(list.prefix) != list.prefix) r.args.refuse("prefix", "must be UTF-8 of up to 255 bytes");
@@ -149,7 +145,7 @@ void stored::entities(AdminAsked& r) {
 
 void stored::messages(AdminAsked& r) {
   const store::ListMessages list{r.args.flag_or("dead", false), r.args.text_or("after", {}),
-                                 r.args.number_or("after_number", 0) & ~(1ULL << 63U), page_size(r.args)};
+                                 r.args.number_or("after_number", 0) & ~(1ULL << 63U), r.args.page_size()};
   const bool contents = r.args.flag_or("contents", false);
   r.args.done();
   if (storable_text(list.after_receiver) != list.after_receiver) r.args.refuse("after", "must be an id");

@@ -24,8 +24,7 @@ struct ExportPosition {
 };
 
 store::Request request_after(const ExportPosition& at, std::uint32_t most) {
-  // No id contains a control character.
-  if (at.part == ExportPart::children) return store::Read{at.id.empty() ? at.id : at.id + '\x01', most};
+  if (at.part == ExportPart::children) return store::Read{store::id_after(at.id), most};
   if (at.part == ExportPart::entities) return store::ListEntities{{}, at.id, most, true};
   if (at.part == ExportPart::entries) return store::ListEntries{at.number, at.table, at.key};
   return store::ListMessages{at.part == ExportPart::dead_letters, at.id, at.number, most};
@@ -58,7 +57,7 @@ ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& 
 void stored::snapshot(AdminAsked& r) {
   auto number = r.args.number_or("snapshot", 0);
   const auto position = r.args.text_or("after", {});
-  const auto most = std::clamp<std::uint32_t>(r.args.count("most").value_or(100), 1, 1'000);
+  const auto most = r.args.page_size();
   r.args.done();
   auto* store = r.hub.store();
   if (lacks_store(store, r.answer)) return;

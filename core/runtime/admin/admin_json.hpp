@@ -2,6 +2,7 @@
 // from values.
 #pragma once
 
+#include <algorithm>
 #include <chrono>
 #include <nlohmann/json.hpp>
 #include <optional>
@@ -33,6 +34,8 @@ class AdminArgs {
   std::string text_or(std::string_view key, std::string fallback);
   bool flag_or(std::string_view key, bool fallback);
   std::optional<std::uint32_t> count(std::string_view key);
+  /// The key `most` of a verb that answers in pages.
+  std::uint32_t page_size() { return std::clamp<std::uint32_t>(count("most").value_or(100), 1, 1'000); }
   std::uint64_t number_or(std::string_view key, std::uint64_t fallback);
   std::uint32_t as_count(std::string_view key, const Json& value) const;
   void done() const;

@@ -68,8 +68,7 @@ void read_records(const AdminHub& hub, const std::string& after, std::uint32_t m
                   const AnswerAdmin& answer) {
   auto* store = hub.store();
   if (lacks_store(store, answer)) return;
-  // The next id there can be: none has a control character.
-  const store::Read next{after.empty() ? after : after + '\x01', most};
+  const store::Read next{store::id_after(after), most};
   store->ask(next, [&hub, most, answer](const store::Answer& read) {
     Json out{{"children", Json::array()}, {"more", read.more}};
     for (const auto& row : read.rows) {

@@ -8,10 +8,7 @@
 
 namespace processhub::runtime {
 
-void OpenAnswers::end_call(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
-  // Decoding a large answer is work for the pool, too.
-  constexpr std::size_t kSmall = 64U << 10;
-  if ((!result || result->size() <= kSmall) && call->finish(result, false)) return;
+void OpenAnswers::end_on_pool(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
   callbacks.post([call, result = std::move(result)]() mutable { call->finish(result, true); });
 }
 

@@ -1,12 +1,11 @@
-// The requests that the core has not answered yet, and how each ends. Loop thread only, but for end().
-// Users' callbacks never run on the loop: a promise that has any is completed on the callback pool.
+// The requests other than calls that the core has not answered yet, and how each ends. Loop thread only, but
+// for end(). Users' callbacks never run on the loop: a promise that has any is completed on the callback
+// pool.
 #pragma once
 
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <type_traits>
 #include <utility>
 #include <variant>
 
@@ -15,24 +14,10 @@
 #include "core/protocol/event.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
-#include "core/runtime/calls/open_calls.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 
 namespace processhub::runtime {
-
-/// An answer that goes to a function, which must not run users' callbacks.
-class CallTo final : public processhub::detail::CallSink {
- public:
-  explicit CallTo(std::function<void(Result<Bytes>)> done) : done_(std::move(done)) {}
-  bool finish(Result<Bytes>& answer, bool) override {
-    done_(std::move(answer));
-    return true;
-  }
-
- private:
-  std::function<void(Result<Bytes>)> done_;
-};
 
 /// A call whose answer is handed over as it is.
 class RawCall final : public processhub::detail::FutureState<Bytes>, public processhub::detail::CallSink {
@@ -54,29 +39,29 @@ class OpenAnswers {
   void complete(protocol::Token token, Result<T>&& result) {
     auto* found = open_.find(token);
     if (found == nullptr) return;
-    using Of = std::conditional_t<std::is_same_v<T, Bytes>, CallAnswer, Promise<T>>;
-    auto* place = std::get_if<Of>(found);
+    const auto* place = std::get_if<Promise<T>>(found);
     if (place == nullptr) return;
-    const auto answer = std::move(*place);
+    const auto promise = *place;
     open_.erase(token);
-    if constexpr (std::is_same_v<T, Bytes>) {
-      end_call(callbacks_, answer, std::move(result));
-    } else {
-      end_promise(callbacks_, answer, std::move(result));
-    }
+    end_promise(callbacks_, promise, std::move(result));
   }
   /// Frees on the callback pool what a request needs no more.
   void discard(protocol::effect::Discard asked);
   /// Ends every open request with the error.
   void end_all(const Error& error);
-  std::size_t size() const { return open_.size(); }
 
   /// Any thread: ends a request that did not get as far as the loop.
   static void end(CallbackPool& callbacks, Answer answer, const Error& error);
   /// Any thread.
-  static void end_call(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result);
+  static void end_call(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
+    // Decoding a large answer is work for the pool, too.
+    constexpr std::size_t kSmall = 64U << 10;
+    if ((result && result->size() > kSmall) || !call->finish(result, false))
+      end_on_pool(callbacks, call, std::move(result));
+  }
 
  private:
+  static void end_on_pool(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result);
   template <class T>
   static void end_promise(CallbackPool& callbacks, const Promise<T>& promise, Result<T>&& result) {
     if (promise.complete_quietly(result)) return;

@@ -14,8 +14,8 @@
 
 #include "core/base/check.hpp"
 #include "core/base/clock.hpp"
-#include "core/base/mutex.hpp"
-#include "core/base/prefetch.hpp"
+#include "core/base/containers.hpp"
+#include "core/base/spin.hpp"
 #include "core/protocol/event.hpp"
 #include "core/runtime/calls/open_answers.hpp"
 #include "processhub/time.hpp"
@@ -36,6 +36,7 @@ class CommandBatch {
   std::size_t size() const { return size_; }
   T& operator[](std::size_t at) { return blocks_[at / kBlock].get()[at % kBlock]; }
 
+  T& back() { return next_[-1]; }
   void push_back(T&& item) {
     if (next_ == end_) add_block();
     std::construct_at(next_++, std::move(item));
@@ -106,6 +107,22 @@ class CommandQueue {
   /// Any thread: for what must not be lost, such as the end of a worker. Not bound by the limits.
   Pushed push_always(T&& item, Place place = Place::line) { return push(std::move(item), place, 0, false); }
 
+  /// Any thread. Writes one more message into the last item of a line, or else into a new one; it counts
+  /// against the limits like an item. `writer` runs under the lock, and has three functions:
+  /// `Place place(T* last_in_line)`, `bool add_to(T&)`, and `T new_item()`, to which add_to() must add.
+  template <class Writer>
+  Pushed write(Writer& writer, std::size_t bytes, bool bound) {
+    const LockGuard lock(mutex_);
+    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
+    auto& to = line_for(writer.place(line_.last()));
+    if (to.last() == nullptr || !writer.add_to(*to.last())) {
+      to.items.push_back(writer.new_item());
+      const bool added = writer.add_to(*to.last());
+      PH_CHECK(added);
+    }
+    return count_in(to, bytes);
+  }
+
   // Reader only.
   /// Swaps everything there is into the two, which must be empty; what is in `express` goes first. False if
   /// there is nothing.
@@ -133,10 +150,10 @@ class CommandQueue {
     sleeping_ = line_.items.empty() && express_.items.empty();
     return sleeping_;
   }
-  /// Any thread.
+  /// Any thread. Each message of a batch counts.
   std::size_t size() const {
     const LockGuard lock(mutex_);
-    return line_.items.size() + express_.items.size();
+    return line_.count + express_.count;
   }
   /// Every later push is refused; the caller takes what is left.
   void close() {
@@ -151,36 +168,48 @@ class CommandQueue {
 
   struct Waiting {
     CommandBatch<T> items{};
+    std::size_t count = 0;
     std::size_t bytes = 0;
     Time first{};
 
+    T* last() { return items.empty() ? nullptr : &items.back(); }
     Time since() const { return items.empty() ? kNever : first; }
     void give(CommandBatch<T>& batch) {
       batch.keep(std::max(kKept, kKeptForEach * items.size()));
       items.swap(batch);
-      bytes = 0;
+      count = bytes = 0;
     }
   };
 
   Pushed push(T&& item, Place place, std::size_t bytes, bool bound) {
     const LockGuard lock(mutex_);
-    if (closed_) return Pushed::closed;
-    const auto waiting = line_.items.size() + express_.items.size();
-    if (bound && waiting >= limit_) return Pushed::full;
-    if (bound && waiting > 0 && line_.bytes + express_.bytes + bytes > byte_limit_) return Pushed::full;
+    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
     if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
+    auto& to = line_for(place);
+    to.items.push_back(std::move(item));
+    return count_in(to, bytes);
+  }
+  Pushed check_room(std::size_t bytes, bool bound) const PH_REQUIRES(mutex_) {
+    if (closed_) return Pushed::closed;
+    const auto waiting = line_.count + express_.count;
+    const bool full =
+        waiting >= limit_ || (waiting > 0 && line_.bytes + express_.bytes + bytes > byte_limit_);
+    return bound && full ? Pushed::full : Pushed::ok;
+  }
+  Waiting& line_for(Place place) PH_REQUIRES(mutex_) {
     const bool passes =
         place == Place::express || (place == Place::alone && fences_.load(std::memory_order_acquire) == 0);
-    auto& to = passes ? express_ : line_;
-    if (to.items.empty()) to.first = boot_now();
-    to.items.push_back(std::move(item));
+    return passes ? express_ : line_;
+  }
+  Pushed count_in(Waiting& to, std::size_t bytes) PH_REQUIRES(mutex_) {
+    if (to.count++ == 0) to.first = boot_now();
     to.bytes += bytes;
     return std::exchange(sleeping_, false) ? Pushed::wake : Pushed::ok;
   }
 
   const std::size_t limit_;
   const std::size_t byte_limit_;
-  mutable Mutex mutex_{};
+  mutable SpinLock mutex_{};
   Waiting line_ PH_GUARDED_BY(mutex_){};
   Waiting express_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::uint32_t> fences_{0};  ///< pushed and not passed
@@ -207,6 +236,8 @@ class LoopTraffic {
     return count_[bucket].load(std::memory_order_acquire) == 0 &&
            broadcasts_.load(std::memory_order_acquire) == 0;
   }
+  /// Returns the place of a message that has entered.
+  Place enter_for_message(Bucket bucket) { return enter(bucket) ? Place::alone : Place::line; }
   /// True if nothing else is in this bucket.
   bool enter(Bucket bucket) {
     return bucket != kNone && counter(bucket).fetch_add(1, std::memory_order_acq_rel) == 0;
@@ -232,8 +263,8 @@ struct Command {
   protocol::Event event{};
   protocol::Token token = 0;  ///< the one in the event, if it is answered
   Answer answer{};
-  LoopTraffic::Bucket bucket = LoopTraffic::kNone;
-  Place place = Place::fence;  ///< of those without a bucket of their own
+  SmallVector<LoopTraffic::Bucket, 8> buckets{};  ///< that it has entered
+  Place place = Place::fence;                     ///< of those without a bucket of their own
 };
 
 using Commands = CommandQueue<Command>;
@@ -247,17 +278,6 @@ class TakenCommands {
     std::size_t next = 0;
 
     bool done() const { return next == items.size(); }
-    /// Commands first: only they say where their bodies are.
-    void prefetch() {
-      constexpr std::size_t kAhead = 4;
-      if (next + 2 * kAhead >= items.size()) return;
-      processhub::prefetch(&items[next + 2 * kAhead]);
-      const auto& event = items[next + kAhead].event;
-      if (const auto* cast = get_if<protocol::event::CastChild>(&event))
-        processhub::prefetch(cast->body.data());
-      if (const auto* call = get_if<protocol::event::CallChild>(&event))
-        processhub::prefetch(call->body.data());
-    }
     void clear() {
       items.clear();
       next = 0;

@@ -9,10 +9,16 @@ namespace processhub::runtime {
 
 namespace effect = protocol::effect;
 
+void InlineAnswers::add_event(protocol::ReplyRef to, Result<Bytes>& answer) {
+  if (!protocol::AnswerBatch::takes(answer))
+    return others_.push_back(protocol::event::WorkerAnswer{to, std::move(answer)});
+  others_.push_back(std::exchange(open_, protocol::event::SendAnswers{}));
+  batch().add(to.origin, to.token, *answer);
+}
+
 /// True: carried out. False: one for settle().
 struct EffectPerformer::Now {
   EffectPerformer& to;
-  EffectsLeft& left;
 
   bool operator()(effect::Connect& e) const { return to.transport_.connect(e.link, e.endpoint), true; }
   bool operator()(effect::Disconnect& e) const { return to.transport_.disconnect(e.link), true; }
@@ -36,11 +42,6 @@ struct EffectPerformer::Now {
   bool operator()(effect::MergeState& e) const { return to.host_->merge(e), true; }
   bool operator()(effect::CancelFreeze& e) const { return to.host_->cancel_freeze(e.serial), true; }
   bool operator()(effect::ResumeWorker& e) const { return to.host_->resume(e), true; }
-  bool operator()(effect::Post& e) const {
-    if (!to.host_->post(e.serial, e.message, left))
-      to.undelivered_.push_back({e.serial, e.child, std::move(e.message)});
-    return true;
-  }
   bool operator()(effect::DirectWay& e) const {
     const auto bucket = LoopTraffic::bucket_of(RegistryView::hash_of(e.id));
     if (e.open) return to.traffic_.leave(bucket), true;
@@ -69,7 +70,14 @@ struct EffectPerformer::Later {
 
   void operator()(effect::CompleteStart& e) const { to.answers_.complete(e.token, std::move(e.result)); }
   void operator()(effect::CompleteStop& e) const { to.answers_.complete(e.token, std::move(e.result)); }
-  void operator()(effect::CompleteCall& e) const { to.answers_.complete(e.token, std::move(e.result)); }
+  void operator()(effect::CompleteCall& e) const {
+    OpenAnswers::end_call(to.callbacks_, e.answer, std::move(e.result));
+  }
+  void operator()(effect::CompleteCalls& e) const {
+    e.each([this](const CallAnswer& answer, Result<Bytes>& result) {
+      OpenAnswers::end_call(to.callbacks_, answer, std::move(result));
+    });
+  }
   void operator()(effect::CompleteVoid& e) const { to.answers_.complete(e.token, std::move(e.result)); }
   void operator()(effect::CompleteLock& e) const { to.answers_.complete(e.token, std::move(e.result)); }
   void operator()(effect::RunHook& e) const {
@@ -94,16 +102,15 @@ struct EffectPerformer::Later {
 void EffectPerformer::perform(protocol::Effects& effects) {
   if (effects.empty()) return;
   for (left_ = EffectsLeft(effects, LoopTenure::current); !left_.empty();) {
-    auto& e = left_.take();
-    if (!visit(Now{*this, left_}, e)) later_.push_back(std::move(e));
+    if (auto* post = left_.next_post()) {
+      left_.pop_post();
+      if (!host_->post(post->serial, post->message, left_))
+        undelivered_.push_back({post->serial, post->child, std::move(post->message)});
+    } else if (auto& e = left_.take(); !visit(Now{*this}, e)) {
+      later_.push_back(std::move(e));
+    }
   }
   effects.clear();
-}
-
-protocol::Effects EffectPerformer::take_unperformed() {
-  protocol::Effects rest;
-  while (!left_.empty()) rest.push_back(std::move(left_.take()));
-  return rest;
 }
 
 void EffectPerformer::settle() {

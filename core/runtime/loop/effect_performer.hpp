@@ -32,20 +32,32 @@ class InlineAnswers {
   bool take(protocol::ReplyRef to, Result<Bytes>& answer) {
     auto* own = LoopTenure::current;
     if (own == nullptr || own != tenure_.load(std::memory_order_relaxed)) return false;
-    return own->with_loop([&] { answers_.push_back({to, std::move(answer)}); });
+    return own->with_loop([&] {
+      if (protocol::AnswerBatch::takes(answer) && !batch().full())
+        batch().add(to.origin, to.token, *answer);
+      else
+        add_event(to, answer);
+    });
   }
 
   // Loop thread.
-  bool empty() const { return answers_.empty(); }
+  bool empty() { return batch().empty() && others_.empty(); }
+  /// Calls step(Event&&), which leaves a batch its memory.
   template <class Step>
   void pass_to(Step step) {
-    for (auto& answer : answers_) step(std::move(answer));
-    answers_.clear();
+    for (auto& event : others_) step(std::move(event));
+    others_.clear();
+    if (!batch().empty()) step(std::move(open_));
+    batch().clear();  // NOLINT(bugprone-use-after-move)
   }
 
  private:
+  protocol::AnswerBatch& batch() { return get_if<protocol::event::SendAnswers>(&open_)->batch; }
+  void add_event(protocol::ReplyRef to, Result<Bytes>& answer);
+
   std::atomic<const LoopTenure*> tenure_{};
-  std::vector<protocol::event::WorkerAnswer> answers_{};
+  protocol::Event open_{protocol::event::SendAnswers{}};
+  std::vector<protocol::Event> others_{};  ///< full batches, and answers that none takes
 };
 
 /// Serials of workers that have not ended: one bit each, because they are numbered without gaps and never
@@ -81,11 +93,13 @@ class EffectPerformer {
   using AskStore = std::function<void(store::Request)>;
 
   EffectPerformer(Transport& transport, WorkerHost& host, LoopTraffic& traffic, OpenAnswers& answers,
-                  HookRunner& hooks, const Logger& log, Admin admin, AskStore ask_store)
+                  CallbackPool& callbacks, HookRunner& hooks, const Logger& log, Admin admin,
+                  AskStore ask_store)
       : transport_(transport),
         host_(host),
         traffic_(traffic),
         answers_(answers),
+        callbacks_(callbacks),
         hooks_(hooks),
         log_(log),
         admin_(std::move(admin)),
@@ -94,7 +108,7 @@ class EffectPerformer {
   /// Leaves `effects` empty.
   void perform(protocol::Effects& effects);
   /// Of a perform() whose thread has lost the loop in an inline handler.
-  protocol::Effects take_unperformed();
+  protocol::Effects take_unperformed() { return left_.take_all(); }
   /// What users see, of all perform() calls since the last one.
   void settle();
 
@@ -120,6 +134,7 @@ class EffectPerformer {
   WorkerHost& host_;
   LoopTraffic& traffic_;
   OpenAnswers& answers_;
+  CallbackPool& callbacks_;
   HookRunner& hooks_;
   const Logger& log_;
   const Admin admin_;

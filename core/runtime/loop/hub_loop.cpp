@@ -12,16 +12,14 @@ namespace event = protocol::event;
 constexpr Duration kArrivalTime =
     std::chrono::microseconds(1000);  // of one turn, spent on what the network brought
 constexpr Duration kCommandTime = std::chrono::microseconds(1500);  // of one turn, spent on commands
-constexpr std::size_t kClockEvery = 16;                             // commands between two looks at the clock
-constexpr Duration kAnswerTime = std::chrono::seconds(5);  // for a call whose own deadline is unknown
 
 }  // namespace
 
 HubLoop::HubLoop(World world)
     : world_(std::move(world)),
       answers_(world_.callbacks),
-      performer_(*world_.transport, world_.host, world_.traffic, answers_, world_.hooks, world_.log,
-                 world_.admin, world_.ask_store),
+      performer_(*world_.transport, world_.host, world_.traffic, answers_, world_.callbacks, world_.hooks,
+                 world_.log, world_.admin, world_.ask_store),
       arrivals_(lag_, world_.log),
       taken_(world_.commands) {}
 
@@ -65,14 +63,16 @@ void HubLoop::turn() {
   const bool own_work = arrivals_.empty();
   if (own_work) {
     take_commands();
-    see_time();
-    adopt(world_.durable_calls.overdue(now_));
     more_ = world_.core->run(now_, effects_, slice_.size()) || more_;
   }
   world_.core->flush(now_, effects_);
   finish_turn();
+  const auto ended = boot_now();
+  lag_.end_turn(ended);
+  if (!world_.core->kept_house()) return;
+  if (own_work) slice_.end_turn(ended);
   account();
-  if (own_work) slice_.end_turn();
+  world_.hooks.report_slow(now_);
   world_.tap.expire(now_);
 }
 
@@ -83,7 +83,7 @@ Duration HubLoop::idle_time() {
   const Duration pulse = Duration(world_.config.stall_limit) / 4;
   auto until = std::min(world_.core->next_deadline(), now_ + pulse);
   sleeps_until_.store(until.count());
-  until = std::min({until, world_.calls.earliest(), world_.durable_calls.earliest()});
+  until = std::min(until, world_.core->direct_deadline());
   return std::max(until - now_, Duration(0));
 }
 
@@ -117,9 +117,8 @@ void HubLoop::take_commands() {
   const auto limit = now_ + kCommandTime;
   while (!taken_.done() && now_ < limit) {
     auto& batch = taken_.first();
-    batch.prefetch();
     step(std::move(batch.items[batch.next++]));
-    if (batch.next % kClockEvery == 0) see_time();
+    see_time();
   }
 }
 
@@ -139,49 +138,10 @@ void HubLoop::take_what_effects_caused() {
 void HubLoop::step(Command&& command) {
   if (!std::holds_alternative<std::monostate>(command.answer))
     answers_.open(command.token, std::move(command.answer));
-  if (command.bucket != LoopTraffic::kNone) taken_buckets_.push_back(command.bucket);
+  taken_buckets_.insert(taken_buckets_.end(), command.buckets.begin(), command.buckets.end());
   if (command.place == Place::fence) world_.commands.passed_fence();
   if (const auto* down = get_if<event::WorkerDown>(&command.event)) performer_.worker_is_down(down->serial);
-  adopt_for(command.event);
   world_.core->step(now_, std::move(command.event), effects_);
-}
-
-/// The core knows nothing of calls that went straight to a worker. It has to, before it hears of them.
-void HubLoop::adopt_for(protocol::Event& event) {
-  if (const auto* answer = get_if<event::WorkerAnswer>(&event)) {
-    if ((answer->to.token & DurableCalls::kMark) != 0) adopt(world_.durable_calls.needed_for(event));
-    return;
-  }
-  auto* down = get_if<event::WorkerDown>(&event);
-  auto* frozen = get_if<event::WorkerFrozen>(&event);
-  auto* leftovers = down != nullptr ? &down->leftovers : frozen != nullptr ? &frozen->leftovers : nullptr;
-  if (leftovers == nullptr || leftovers->empty()) return;
-  for (auto& message : *leftovers)
-    if (message.sink) adopt(message);
-  adopt(world_.durable_calls.needed_for(event));
-}
-
-void HubLoop::adopt(DurableCalls::Adopted calls) {
-  for (auto& adopted : calls) {
-    const auto token = adopted.call.token;
-    auto end = [&open = world_.durable_calls, token](Result<Bytes> answer) {
-      open.end(token, std::move(answer));
-    };
-    answers_.open(token, std::make_shared<CallTo>(std::move(end)));
-    step_core(std::move(adopted));
-  }
-}
-
-/// It keeps its place among what the worker has left, so that no message overtakes an earlier one.
-void HubLoop::adopt(protocol::PostedMessage& left) {
-  const auto call = std::static_pointer_cast<OpenCall>(std::exchange(left.sink, nullptr));
-  const auto token = world_.new_token();
-  left.reply = {world_.core->self(), token};
-  left.until =
-      call->deadline() == kNever ? now_ + kAnswerTime : std::max(call->deadline(), now_ + Duration(1));
-  answers_.open(token,
-                std::make_shared<CallTo>([call](Result<Bytes> answer) { call->finish(std::move(answer)); }));
-  step_core(event::AdoptCall{{token, call->child(), {}, {}, left.until - now_}, nullptr, now_});
 }
 
 /// Effects first, then what other threads read, then what tells them to read it.
@@ -190,15 +150,17 @@ void HubLoop::finish_turn() {
   take_what_effects_caused();
   for (const auto bucket : taken_buckets_) world_.traffic.leave(bucket);
   taken_buckets_.clear();
+  if (world_.core->kept_house()) publish_views();
+  performer_.settle();
+  renew_worker_lease();
+}
+
+void HubLoop::publish_views() {
   publish_registry();
   if (auto changed = world_.core->take_cluster_change()) {
     if (world_.crash_site != nullptr) world_.crash_site->set_members(changed->nodes);
     world_.cluster.publish(std::move(*changed));
   }
-  performer_.settle();
-  world_.calls.expire(now_);
-  world_.hooks.report_slow(now_);
-  renew_worker_lease();
 }
 
 void HubLoop::publish_registry() {
@@ -221,7 +183,6 @@ void HubLoop::renew_worker_lease() {
 }
 
 void HubLoop::account() {
-  lag_.end_turn();
   auto stats = world_.core->stats();
   lag_.add_to(stats);
   stats.send_refusals += performer_.send_refusals();
@@ -242,8 +203,8 @@ void HubLoop::wind_down() {
   drop_commands(error);
   const Error in_flight{ErrorCode::unknown, error.message + " with the request in flight"};
   answers_.end_all(in_flight);
-  world_.calls.end_all(in_flight);
-  world_.durable_calls.end_all(in_flight);
+  for (const auto& answer : world_.core->abandon_calls())
+    OpenAnswers::end_call(world_.callbacks, answer, in_flight);
   world_.transport->close();
   world_.cluster.end(performer_.why_terminated());
   if (performer_.terminated()) world_.on_terminated();
@@ -297,16 +258,38 @@ void HubLoop::drop_commands(const Error& error) {
 
 void HubLoop::drop(Command& command, const Error& error) {
   OpenAnswers::end(world_.callbacks, std::move(command.answer), error);
-  world_.traffic.leave(command.bucket);
+  for (const auto bucket : command.buckets) world_.traffic.leave(bucket);
   if (command.place == Place::fence) world_.commands.passed_fence();
   if (auto* down = get_if<event::WorkerDown>(&command.event)) {
     performer_.worker_is_down(down->serial);
-    legacy_.take_from(*down, error);
+    end_direct_calls(down->leftovers, error);
+    legacy_.take_from(*down);
   } else if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) {
-    legacy_.take_from(*frozen, error);
-  } else if (auto* cast = get_if<event::CastChild>(&command.event)) {
-    if (stop_.how() == StopWorkers::with_state) legacy_.keep(std::move(*cast));
+    end_direct_calls(frozen->leftovers, error);
+    legacy_.take_from(*frozen);
+  } else {
+    drop_message(command.event, error);
   }
+}
+
+void HubLoop::drop_message(protocol::Event& event, const Error& error) {
+  const auto keep = [this](event::CastChild&& cast) {
+    if (stop_.how() == StopWorkers::with_state) legacy_.keep(std::move(cast));
+  };
+  if (auto* cast = get_if<event::CastChild>(&event)) keep(std::move(*cast));
+  if (const auto* call = get_if<event::CallChild>(&event))
+    OpenAnswers::end_call(world_.callbacks, call->answer, error);
+  if (auto* messages = get_if<event::SendMessages>(&event))
+    messages->batch.each([&](const protocol::CallView& message, std::string_view, const CallAnswer& answer) {
+      answer ? OpenAnswers::end_call(world_.callbacks, answer, error) : keep(event::cast_of(message));
+    });
+}
+
+/// Their handlers have not run, so they need not end as `unknown`.
+void HubLoop::end_direct_calls(const std::vector<protocol::PostedMessage>& left, const Error& error) {
+  for (const auto& message : left)
+    if (const auto answer = direct_calls().answered(message.reply, error, boot_now))
+      OpenAnswers::end_call(world_.callbacks, answer, error);
 }
 
 void HubLoop::step_core(protocol::Event&& event) {

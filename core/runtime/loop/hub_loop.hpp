@@ -11,9 +11,8 @@
 
 #include "core/base/containers.hpp"
 #include "core/protocol/hub/hub_core.hpp"
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "core/protocol/registry/running_news.hpp"
-#include "core/runtime/calls/durable_calls.hpp"
-#include "core/runtime/calls/open_calls.hpp"
 #include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/loop/arrivals.hpp"
@@ -45,15 +44,12 @@ class HubLoop {
     RegistryView& registry;
     ChildWatch& watch;
     ClusterView& cluster;
-    OpenCalls& calls;
-    DurableCalls& durable_calls;
     CallbackPool& callbacks;
     HookRunner& hooks;
     const Logger& log;
     Tap& tap;
     EffectPerformer::Admin admin;
     EffectPerformer::AskStore ask_store;
-    std::function<protocol::Token()> new_token;
     std::function<void()> on_terminated;
     CrashSite* crash_site;  ///< may be null
   };
@@ -71,6 +67,8 @@ class HubLoop {
   void watch(LoopThread::Clock::time_point now);
   /// After join().
   Legacy take_legacy() { return legacy_.take(); }
+  /// For any thread.
+  protocol::DirectCalls& direct_calls() { return world_.core->direct_calls(); }
   /// Any thread: the loop looks at its queue soon.
   void wake() { world_.transport->wake(); }
   /// An answer that a worker gives on the loop thread, in an inline handler: it goes out in this very turn.
@@ -90,10 +88,8 @@ class HubLoop {
   void take_commands();
   void step(Command&& command);
   void take_what_effects_caused();
-  void adopt_for(protocol::Event& event);
-  void adopt(DurableCalls::Adopted calls);
-  void adopt(protocol::PostedMessage& left);
   void finish_turn();
+  void publish_views();
   void publish_registry();
   void renew_worker_lease();
   void account();
@@ -103,6 +99,8 @@ class HubLoop {
   void wait_for_workers(const std::function<bool()>& done);
   void drop_commands(const Error& error);
   void drop(Command& command, const Error& error);
+  void drop_message(protocol::Event& event, const Error& error);
+  void end_direct_calls(const std::vector<protocol::PostedMessage>& left, const Error& error);
   Error ending() const;
   void see_time() { now_ = boot_now(); }
   void step_core(protocol::Event&& event);

@@ -12,26 +12,24 @@ std::vector<std::string> LegacyKeeper::unsaved() {
   return out;
 }
 
-void LegacyKeeper::take_from(protocol::event::WorkerDown& down, const Error& error) {
+void LegacyKeeper::take_from(protocol::event::WorkerDown& down) {
   unsaved_.erase(down.serial);
   if (ids_.contains(down.serial)) legacy_.exits[down.serial] = down.exit;
-  let_go(down.serial, down.leftovers, error);
+  let_go(down.serial, down.leftovers);
 }
 
-void LegacyKeeper::take_from(protocol::event::WorkerFrozen& frozen, const Error& error) {
+void LegacyKeeper::take_from(protocol::event::WorkerFrozen& frozen) {
   unsaved_.erase(frozen.serial);
   if (frozen.has_state)
     legacy_.states[frozen.serial] = std::make_shared<const Bytes>(std::move(frozen.state));
-  let_go(frozen.serial, frozen.leftovers, error);
+  let_go(frozen.serial, frozen.leftovers);
 }
 
-/// What a worker had not begun: calls end here, casts may be handled by who comes after it.
-void LegacyKeeper::let_go(std::uint64_t serial, std::vector<protocol::PostedMessage>& leftovers,
-                          const Error& error) {
+/// The casts that a worker had not begun may be handled by its successor.
+void LegacyKeeper::let_go(std::uint64_t serial, std::vector<protocol::PostedMessage>& leftovers) {
   const auto id = ids_.find(serial);
   for (auto& m : leftovers) {
-    if (m.sink) m.sink->finish(error);
-    if (m.sink || m.reply || id == ids_.end()) continue;
+    if (m.reply || id == ids_.end()) continue;
     legacy_.casts.push_back({id->second, std::move(m.message), std::move(m.body), std::move(m.trace), {}});
   }
 }

@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "core/protocol/event.hpp"
-#include "processhub/result.hpp"
 
 namespace processhub::runtime {
 
@@ -58,16 +57,16 @@ class LegacyKeeper {
   /// Ids of those that have not saved their state.
   std::vector<std::string> unsaved();
 
-  // The end of a worker. Calls that it had not begun end with `error`.
-  void take_from(protocol::event::WorkerDown& down, const Error& error);
-  void take_from(protocol::event::WorkerFrozen& frozen, const Error& error);
+  // The end of a worker.
+  void take_from(protocol::event::WorkerDown& down);
+  void take_from(protocol::event::WorkerFrozen& frozen);
   /// A cast that had reached no worker.
   void keep(protocol::event::CastChild&& cast) { late_casts_.push_back(std::move(cast)); }
 
   Legacy take();
 
  private:
-  void let_go(std::uint64_t serial, std::vector<protocol::PostedMessage>& leftovers, const Error& error);
+  void let_go(std::uint64_t serial, std::vector<protocol::PostedMessage>& leftovers);
 
   std::map<std::uint64_t, std::string> ids_{};  ///< by serial
   std::set<std::uint64_t> unsaved_{};

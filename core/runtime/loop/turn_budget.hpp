@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/base/clock.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
 #include "core/runtime/views/cluster_view.hpp"
@@ -38,8 +37,8 @@ class TurnSlice {
   std::size_t size() const { return size_; }
   void begin_turn(Time now) { began_ = now; }
   /// The same work takes longer when others use the processor, too.
-  void end_turn() {
-    const auto took = boot_now() - began_;
+  void end_turn(Time now) {
+    const auto took = now - began_;
     if (took > kLongTurn) size_ = std::max(size_ / 2, kSmallest);
     if (took < kShortTurn) size_ = std::min(size_ * 2, protocol::kSlice);
   }
@@ -65,8 +64,8 @@ class LoopLag {
   /// A command waited so long in the queue.
   void note_queue_wait(Duration wait) { queue_wait_max_ = std::max(queue_wait_max_, wait); }
 
-  void end_turn() {
-    const auto lag = boot_now() - busy_since_;
+  void end_turn(Time now) {
+    const auto lag = now - busy_since_;
     max_ = std::max(max_, lag);
     average_ += (static_cast<double>(lag.count()) - average_) / 64;
     meters_.lag.note(lag);

@@ -160,7 +160,7 @@ Answer single(Connection& db, const ListMessages& list) {
 }
 
 Answer single(Connection& db, const ListEntities& list) {
-  const auto from = std::max(list.prefix, list.after.empty() ? list.after : list.after + '\x01');
+  const auto from = std::max(list.prefix, id_after(list.after));
   const auto rows = ask(db,
                         "SELECT id, revision, saved, node, incarnation, " +
                             (list.with_records ? within_page("record", "id") : "NULL") +

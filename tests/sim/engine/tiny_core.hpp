@@ -141,16 +141,17 @@ class TinyCore : public CorePort {
   void on(protocol::event::CallChild& e, protocol::Effects& fx) {
     auto found = children_.find(e.id);
     if (found == children_.end()) {
-      return answer(protocol::effect::CompleteCall{e.token, {ErrorCode::no_such_child, e.id}}, fx);
+      return answer(protocol::effect::CompleteCall{e.answer, {ErrorCode::no_such_child, e.id}}, fx);
     }
-    protocol::PostedMessage message{e.message, std::move(e.body), false, {identity_.self, e.token}, nullptr};
+    callers_.push_back(e.answer);
+    protocol::PostedMessage message{e.message, std::move(e.body), false, {identity_.self, callers_.size()}};
     fx.emplace_back(protocol::effect::Post{found->second.serial, std::move(message)});
   }
 
   void on(protocol::event::WorkerAnswer& e, protocol::Effects& fx) {
     const bool lies = bug_ == Bug::lies_about_a_call;
     auto result = lies ? Result<Bytes>(ErrorCode::overloaded, "not delivered") : std::move(e.answer);
-    answer(protocol::effect::CompleteCall{e.to.token, std::move(result)}, fx);
+    answer(protocol::effect::CompleteCall{callers_.at(e.to.token - 1), std::move(result)}, fx);
   }
 
   void on(protocol::event::WorkerUp& e, protocol::Effects&) {
@@ -176,6 +177,7 @@ class TinyCore : public CorePort {
   std::vector<NodeId> members_;
   std::map<std::string, Child> children_{};
   std::vector<protocol::RegistryChange> changes_{};
+  std::vector<CallAnswer> callers_{};  ///< by token
   bool changed_ = false;
   std::uint64_t serial_ = 0;
   std::uint64_t dots_ = 0;

@@ -106,7 +106,7 @@ class LateClient final : protocol::ClientPort {
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& /*answer*/) override {
     return {};
   }
-  void finish(const protocol::ClientAnswer& /*answer*/, Result<Bytes> /*result*/) override {}
+  void finish(const CallAnswer& /*answer*/, Result<Bytes> /*result*/) override {}
   void on_gateway(protocol::Gateway gateway) override { in_ = static_cast<bool>(gateway.node); }
   protocol::SubscribeArgs subscriptions(bool /*changes*/) override { return {}; }
   void on_news(protocol::TopicNews /*news*/) override {}

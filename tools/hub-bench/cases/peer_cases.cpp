@@ -29,12 +29,14 @@ const std::vector<System>& systems() {
       {"bare design, pool", {"peer-bare", "pool"}, true},
       {"ProcessHub, inline", {"peer-processhub"}, true},
       {"ProcessHub, pool", {"peer-processhub", "pool"}, true},
+      {"ProcessHub, pool, 1,000 ids, CURVE", {"peer-processhub", "production"}},
       {"profiled, inline", {"../profiled/peer-processhub"}, true, true},
       {"profiled, pool", {"../profiled/peer-processhub", "pool"}, true, true},
       {"gRPC", {"peer-grpc"}},
       {"CAF", {"peer-caf"}, true},
       {"NATS", {"peer-nats"}},
-      {"Redis", {"peer-redis"}}};
+      {"Redis", {"peer-redis"}},
+      {"Redis, lean client", {"peer-redis", "lean"}}};
   return all;
 }
 

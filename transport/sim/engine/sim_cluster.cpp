@@ -213,8 +213,6 @@ void SimCluster::on_effect(const SimNode& node, const Effect& effect) {
   } else if (const auto* stop = get_if<effect::CompleteStop>(&effect)) {
     complete(node, stop->token, stop->result,
              [](Operation& op, const StopResult& value) { op.stopped = value; });
-  } else if (const auto* call = get_if<effect::CompleteCall>(&effect)) {
-    complete(node, call->token, call->result, [](Operation& op, const Bytes& value) { op.answer = value; });
   } else if (const auto* lock = get_if<effect::CompleteLock>(&effect)) {
     complete(node, lock->token, lock->result, [](Operation& op, std::uint64_t value) { op.lock = value; });
   } else if (const auto* other = get_if<effect::CompleteVoid>(&effect)) {
@@ -225,7 +223,7 @@ void SimCluster::on_effect(const SimNode& node, const Effect& effect) {
 
 template <class Value, class Keep>
 void SimCluster::complete(const SimNode& node, Token token, const Result<Value>& result, Keep keep) {
-  if (token & kWorkerCall) return;
+  if (token & kWorkerRequest) return;
   const auto open = tokens_.find({node.id(), token});
   if (open == tokens_.end())
     return report("I6", fmt::format("{} answered token {} that nobody holds", node.id().str(), token));

@@ -197,7 +197,7 @@ class SimCluster : private NodeObserver {
                            bool answered);
   Operation& new_message(std::string_view from, OpKind kind, const std::string& id, Duration timeout,
                          const Bytes& body);
-  void client_answered(std::size_t operation, const Result<Bytes>& result);
+  void call_answered(std::size_t operation, const Result<Bytes>& result);
   template <class Value, class Keep>
   void complete(const SimNode& node, protocol::Token token, const Result<Value>& result, Keep keep);
 

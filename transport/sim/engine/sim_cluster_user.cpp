@@ -176,14 +176,15 @@ const Operation& SimCluster::call(std::string_view name, const std::string& id, 
                                   Bytes body, Duration timeout, bool retry, protocol::TargetPtr to) {
   auto& operation = new_message(name, OpKind::call, id, timeout, body);
   if (body.starts_with('@')) operation.booking = body;
+  auto done = [this, number = operation.number](const Result<Bytes>& result) {
+    call_answered(number, result);
+  };
   if (const auto client = clients_.find(name); client != clients_.end()) {
-    client->second->call(
-        id, message, std::move(body), timeout, retry, std::move(to),
-        [this, number = operation.number](const Result<Bytes>& result) { client_answered(number, result); });
+    client->second->call(id, message, std::move(body), timeout, retry, std::move(to), done);
     return operation;
   }
   event::CallChild call;
-  call.token = operation.token;
+  call.answer = std::make_shared<CallTo>(done);
   call.id = id;
   call.message = message;
   call.body = std::move(body);
@@ -194,12 +195,13 @@ const Operation& SimCluster::call(std::string_view name, const std::string& id, 
   return operation;
 }
 
-void SimCluster::client_answered(std::size_t number, const Result<Bytes>& result) {
+void SimCluster::call_answered(std::size_t number, const Result<Bytes>& result) {
   auto& operation = operations_[number - 1];
   if (++operation.completions > 1)
     return report("I6", fmt::format("call #{} of {} was answered {} times", number, operation.node.str(),
                                     operation.completions));
   operation.completed = now();
+  if (has_node(operation.node.name())) operation.paused_after = node(operation.node.name()).paused_for();
   if (result)
     operation.answer = *result;
   else

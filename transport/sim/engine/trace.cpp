@@ -134,9 +134,27 @@ struct EventText {
   std::string operator()(const event::ResetClusterSize& e) { return fmt::format("reset_size #{}", e.token); }
   std::string operator()(const event::ForgetNode& e) { return fmt::format("forget #{} {}", e.token, e.node); }
   std::string operator()(const event::CallChild& e) {
-    return fmt::format("call #{} {} {}({})", e.token, e.id, e.message, e.body);
+    return fmt::format("call {} {}({})", e.id, e.message, e.body);
   }
-  std::string operator()(const event::AdoptCall& e) { return "adopt " + (*this)(e.call); }
+  std::string operator()(const event::SendMessages& e) {
+    std::vector<std::string> messages;
+    CallView one;
+    for (auto rest = e.batch.parts(); !rest.empty();) {
+      rest.remove_prefix(read_first(rest, one).size());
+      messages.push_back(
+          fmt::format("{} {} {}({})", one.token != 0 ? "call" : "cast", one.id, one.message, one.body));
+    }
+    return fmt::format("{}", fmt::join(messages, ", "));
+  }
+  std::string operator()(const event::SendAnswers& e) {
+    std::vector<std::string> answers;
+    e.batch.each_run([&](NodeId origin, std::string_view parts) {
+      each_reply(parts, [&](const ReplyView& reply) {
+        answers.push_back((*this)(event::WorkerAnswer{{origin, reply.token}, Bytes(reply.body)}));
+      });
+    });
+    return fmt::format("{}", fmt::join(answers, ", "));
+  }
   std::string operator()(const event::CastChild& e) {
     return fmt::format("cast {} {}({})", e.id, e.message, e.body);
   }
@@ -277,9 +295,11 @@ struct EffectText {
     return fmt::format("complete #{} {}", e.token,
                        e.result ? describe(*e.result) : describe(e.result.error()));
   }
-  std::string operator()(const effect::CompleteCall& e) {
-    return fmt::format("complete #{} {}", e.token, text(e.result));
+  std::string operator()(const effect::CompleteCall& e) { return "complete a call " + text(e.result); }
+  std::string operator()(const effect::CompleteCalls& e) {
+    return fmt::format("complete {} calls", e.size());
   }
+  std::string operator()(const effect::PostMessages& /*each is shown as a Post*/) { return "post a batch"; }
   std::string operator()(const effect::CompleteVoid& e) {
     return fmt::format("complete #{} {}", e.token, e.result ? "ok" : describe(e.result.error()));
   }

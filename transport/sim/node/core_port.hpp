@@ -39,6 +39,8 @@ class CorePort {
   virtual Time turns_until() const { return kNever; }
   virtual std::vector<protocol::RegistryChange> take_registry_changes() = 0;
   virtual std::optional<protocol::ClusterSnapshot> take_cluster_change() = 0;
+  /// Null: a stand-in, which gets every message as an event of the control path.
+  virtual protocol::DirectCalls* direct_calls() { return nullptr; }
   virtual HubStats stats() const { return {}; }
   virtual protocol::Meters meters() { return {}; }
   virtual CoreView view() const { return {}; }

@@ -27,6 +27,7 @@ class HubCorePort : public CorePort {
   std::optional<protocol::ClusterSnapshot> take_cluster_change() override {
     return core_.take_cluster_change();
   }
+  protocol::DirectCalls* direct_calls() override { return &core_.direct_calls(); }
   HubStats stats() const override { return core_.stats(); }
   protocol::Meters meters() override { return core_.meters(); }
   CoreView view() const override {

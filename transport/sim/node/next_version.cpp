@@ -99,6 +99,7 @@ class NextVersionPort : public CorePort {
   Time turns_until() const override { return core_->turns_until(); }
   HubStats stats() const override { return core_->stats(); }
   protocol::Meters meters() override { return core_->meters(); }
+  DirectCalls* direct_calls() override { return core_->direct_calls(); }
   CoreView view() const override { return core_->view(); }
 
  private:

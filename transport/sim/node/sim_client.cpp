@@ -5,7 +5,6 @@
 #include <utility>
 #include <variant>
 
-#include "processhub/future.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::sim {
@@ -24,18 +23,6 @@ struct MemberLine {
 struct MemberLines {
   std::vector<MemberLine> lines{};
   PROCESSHUB_FIELDS(lines)
-};
-
-class Sink final : public processhub::detail::CallSink {
- public:
-  explicit Sink(SimClient::Done done) : done_(std::move(done)) {}
-  bool finish(Result<Bytes>& answer, bool) override {
-    done_(answer);
-    return true;
-  }
-
- private:
-  SimClient::Done done_;
 };
 
 std::vector<std::string> endpoints(const std::vector<std::string>& nodes) {
@@ -82,7 +69,7 @@ void SimClient::call(std::string id, std::string message, Bytes body, Duration t
                                   std::move(body),
                                   false,
                                   scheduler_.now() + timeout,
-                                  std::make_shared<Sink>(std::move(done))};
+                                  std::make_shared<CallTo>(std::move(done))};
   if (retry) request.retry.emplace();
   request.to = std::move(to);
   submit(std::move(request));
@@ -109,7 +96,15 @@ void SimClient::subscribe(std::vector<std::string> patterns) {
 }
 
 void SimClient::submit(protocol::ClientRequest request) {
-  fresh_.push_back(std::move(request));
+  using Kind = protocol::ClientRequest::Kind;
+  const protocol::CallView message{request.child, request.name, request.body, 0,
+                                   request.deadline - scheduler_.now()};
+  const bool is_usual =
+      (request.kind == Kind::call || request.kind == Kind::cast) && !request.retry && !request.to;
+  if (is_usual && protocol::MessageBatch::takes(message))
+    protocol::add_to_batch(fresh_, message, std::move(request.answer));
+  else
+    fresh_.push_back(std::move(request));
   wake();
 }
 
@@ -163,8 +158,6 @@ std::optional<std::map<NodeId, protocol::ClientMember>> SimClient::read_members(
   return out;
 }
 
-void SimClient::finish(const protocol::ClientAnswer& answer, Result<Bytes> result) {
-  answer->finish(result, false);
-}
+void SimClient::finish(const CallAnswer& answer, Result<Bytes> result) { answer->finish(result, false); }
 
 }  // namespace processhub::sim

@@ -46,7 +46,7 @@ class SimClient : private protocol::ClientPort {
   void send(LinkId link, const Bytes& frame) override;
   std::uint64_t fresh_nonce() override { return rng_.next() >> 1; }
   std::optional<std::map<NodeId, protocol::ClientMember>> read_members(const Bytes& answer) override;
-  void finish(const protocol::ClientAnswer& answer, Result<Bytes> result) override;
+  void finish(const CallAnswer& answer, Result<Bytes> result) override;
   void on_gateway(protocol::Gateway gateway) override { gateway_ = gateway.node; }
   protocol::SubscribeArgs subscriptions(bool) override { return {patterns_}; }
   void on_news(protocol::TopicNews news) override { heard_.push_back(std::move(news)); }

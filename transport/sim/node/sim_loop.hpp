@@ -29,6 +29,13 @@ class SimLoop {
 
   void deliver(protocol::Event event);
   const std::deque<protocol::Event>& inbox() const { return inbox_; }
+  /// The batch of the last event, or of a new one, for one more message.
+  template <class E>
+  auto& open_batch() {
+    const auto* last = inbox_.empty() ? nullptr : get_if<E>(&inbox_.back());
+    if (last == nullptr || last->batch.full()) deliver(E{});
+    return get<E>(inbox_.back()).batch;
+  }
   /// The first event; there must be one.
   protocol::Event take();
 

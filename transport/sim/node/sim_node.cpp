@@ -19,6 +19,13 @@ void offer_types(const WorkerTypes& types, const HubConfig& config, protocol::Id
   identity.types = protocol::offers_of(types, identity.entities, identity.store);
 }
 
+bool has_one_for(const std::string& id, const protocol::MessageBatch& batch) {
+  protocol::CallView message;
+  for (auto rest = batch.parts(); !rest.empty() && message.id != id;)
+    rest.remove_prefix(protocol::read_first(rest, message).size());
+  return message.id == id;
+}
+
 }  // namespace
 
 SimNode::SimNode(Services services, std::string name, const std::string& host, HubConfig config, Rng rng)
@@ -46,7 +53,6 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   loop_.boot();
   views_.clear();
   closed_.clear();
-  direct_.emplace(id_, clock_.now() - services_.scheduler.now());
   services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
   open_stores();
   workers_ = std::make_unique<SimWorkers>(
@@ -141,6 +147,8 @@ std::uint64_t SimNode::direct_target(const std::string& id) const {
   const auto on_its_way = [&](const protocol::Event& event) {
     if (const auto* cast = get_if<protocol::event::CastChild>(&event)) return cast->id == id;
     if (const auto* call = get_if<protocol::event::CallChild>(&event)) return call->id == id;
+    if (const auto* messages = get_if<protocol::event::SendMessages>(&event))
+      return has_one_for(id, messages->batch);
     return holds_alternative<protocol::event::Broadcast>(event);
   };
   const auto& inbox = loop_.inbox();
@@ -159,9 +167,32 @@ void SimNode::cast(protocol::event::CastChild cast) {
 void SimNode::call(protocol::event::CallChild call) {
   const auto serial = call.retry || call.to || call.message == kSendMessage ? 0 : direct_target(call.id);
   if (serial == 0 || !registry().at(call.id)->spec->spec.kind->durable) return submit(std::move(call));
-  const auto id = call.id;
-  post(serial, id, direct_->open(std::move(call), {}, clock_.now()));
+  protocol::PostedMessage message{std::move(call.message), std::move(call.body), call.named_reply};
+  core_->direct_calls()->open({call.id, true, clock_.now(), call.timeout}, message, std::move(call.answer));
+  post(serial, call.id, std::move(message));
   loop_.wake();  // for its deadline
+}
+
+/// As the threads of a HubNode do. False: no batch takes it.
+bool SimNode::write_into_batch(protocol::Event& event) {
+  if (!core_ || core_->direct_calls() == nullptr) return false;
+  if (auto* call = get_if<protocol::event::CallChild>(&event)) {
+    const protocol::CallView view{call->id, call->message, call->body, 0, call->timeout};
+    if (call->retry || call->to || call->trace || call->named_reply || !protocol::MessageBatch::takes(view))
+      return false;
+    loop_.open_batch<protocol::event::SendMessages>().add(view, std::move(call->answer));
+    return true;
+  }
+  if (const auto* cast = get_if<protocol::event::CastChild>(&event)) {
+    const protocol::CallView view{cast->id, cast->message, cast->body, 0, protocol::kCastPatience};
+    if (cast->to || cast->trace || !protocol::MessageBatch::takes(view)) return false;
+    loop_.open_batch<protocol::event::SendMessages>().add(view, nullptr);
+    return true;
+  }
+  const auto* said = get_if<protocol::event::WorkerAnswer>(&event);
+  if (said == nullptr || !protocol::AnswerBatch::takes(said->answer)) return false;
+  loop_.open_batch<protocol::event::SendAnswers>().add(said->to.origin, said->to.token, *said->answer);
+  return true;
 }
 
 void SimNode::post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message) {
@@ -170,14 +201,22 @@ void SimNode::post(std::uint64_t serial, const std::string& id, protocol::Posted
   workers_->post(std::move(get<protocol::effect::Post>(post)));
 }
 
+void SimNode::carry_out(protocol::effect::PostMessages& e) {
+  for (; !e.empty(); e.pop()) {
+    protocol::Effect post = std::move(e.front());
+    services_.observer.on_effect(*this, post);
+    carry_out(get<protocol::effect::Post>(post));
+  }
+}
+
 void SimNode::from_worker(protocol::Event event) {
   auto* said = get_if<protocol::event::WorkerAnswer>(&event);
-  if (said == nullptr || said->to.origin != id_ ||
-      !direct_->answered(said->to.token, said->answer, clock_.now()))
-    return deliver(std::move(event));
+  auto* direct = said != nullptr && core_ ? core_->direct_calls() : nullptr;
+  const auto caller =
+      direct != nullptr ? direct->answered(said->to, said->answer, [this] { return clock_.now(); }) : nullptr;
+  if (!caller) return deliver(std::move(event));
   services_.observer.on_event(*this, event);
-  services_.observer.on_effect(*this,
-                               protocol::effect::CompleteCall{said->to.token, std::move(said->answer)});
+  caller->finish(said->answer, true);
 }
 
 void SimNode::step(protocol::Event event) {
@@ -187,12 +226,7 @@ void SimNode::step(protocol::Event event) {
 }
 
 void SimNode::turn() {
-  for (std::size_t taken = 0; taken < kTurnBatch && !loop_.inbox().empty(); ++taken) {
-    auto event = loop_.take();
-    for (auto& adopted : direct_->needed_for(event)) step(std::move(adopted));
-    step(std::move(event));
-  }
-  for (auto& adopted : direct_->overdue(clock_.now())) step(std::move(adopted));
+  for (std::size_t taken = 0; taken < kTurnBatch && !loop_.inbox().empty(); ++taken) step(loop_.take());
   const bool more = core_->run(clock_.now(), effects_);
   perform();
   core_->flush(clock_.now(), effects_);
@@ -202,7 +236,7 @@ void SimNode::turn() {
   services_.observer.on_turn(*this);
   if (const auto ending = process_.ending()) return end_life(*ending, SimNetwork::Detach::closed);
   if (more || !loop_.inbox().empty()) loop_.wake();
-  loop_.arm(std::min(core_->next_deadline(), direct_->earliest()));
+  loop_.arm(core_->next_deadline());
 }
 
 const protocol::ClusterSnapshot& SimNode::look() {

@@ -9,7 +9,6 @@
 #include <optional>
 #include <set>
 #include <string>
-#include <variant>
 #include <vector>
 
 #include "core/protocol/messaging/direct_calls.hpp"
@@ -120,9 +119,12 @@ class SimNode final {
   void complete(Complete& e) {
     workers_->complete(e.token, std::move(e.result));
   }
-  void deliver(protocol::Event event) { loop_.deliver(std::move(event)); }
+  void deliver(protocol::Event event) {
+    if (!write_into_batch(event)) loop_.deliver(std::move(event));
+  }
   std::uint64_t direct_target(const std::string& id) const;
   void post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message);
+  bool write_into_batch(protocol::Event& event);
   void from_worker(protocol::Event event);
   void step(protocol::Event event);
   void turn();
@@ -153,6 +155,7 @@ class SimNode final {
   void carry_out(protocol::effect::MergeState& e) { workers_->engine().merge(e); }
   void carry_out(protocol::effect::ResumeWorker& e) { workers_->resume(e); }
   void carry_out(protocol::effect::Post& e) { workers_->post(std::move(e)); }
+  void carry_out(protocol::effect::PostMessages& e);
   void carry_out(protocol::effect::DirectWay& e) {
     if (e.open)
       closed_.erase(e.id);
@@ -182,9 +185,9 @@ class SimNode final {
   }
   void carry_out(protocol::effect::CompleteStart& e) { complete(e); }
   void carry_out(protocol::effect::CompleteStop& e) { complete(e); }
-  void carry_out(protocol::effect::CompleteCall& e) {
-    direct_->end(e.token);
-    complete(e);
+  void carry_out(protocol::effect::CompleteCall& e) { e.answer->finish(e.result, true); }
+  void carry_out(protocol::effect::CompleteCalls& e) {
+    e.each([](const CallAnswer& answer, Result<Bytes>& result) { answer->finish(result, true); });
   }
   void carry_out(protocol::effect::CompleteLock& e) { complete(e); }
   void carry_out(protocol::effect::RunHook&) {}
@@ -205,8 +208,7 @@ class SimNode final {
   SimLoop loop_;
   SimViews views_{};
   LoadSample load_{};
-  std::set<std::string> closed_{};                                 ///< ids that casts reach by the core only
-  std::optional<protocol::DirectCalls<std::monostate>> direct_{};  ///< of this life
+  std::set<std::string> closed_{};  ///< ids that casts reach by the core only
   protocol::Effects effects_{};
   std::shared_ptr<SimStore> store_{};          ///< of this life
   std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process

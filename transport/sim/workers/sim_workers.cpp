@@ -4,7 +4,6 @@
 #include <stdexcept>
 #include <utility>
 
-#include "core/runtime/calls/open_answers.hpp"
 #include "core/runtime/views/snapshot.hpp"
 #include "transport/sim/workers/test_workers.hpp"
 
@@ -206,10 +205,9 @@ void SimWorkers::broadcast_from_worker(std::string_view tag, std::string_view me
 
 void SimWorkers::call_from_worker(std::string_view to, std::string_view message, Bytes body,
                                   const CallOptions& options, std::function<void(Result<Bytes>)> done) {
-  answers_.emplace(++last_token_, std::make_shared<runtime::CallTo>(std::move(done)));
   site_.deliver(protocol::event::CallChild{
-      last_token_, std::string(to), std::string(message), std::move(body), in_range(options.timeout), false,
-      trace_of_sender(), options.retry, protocol::target_of(options.to)});
+      std::make_shared<CallTo>(std::move(done)), std::string(to), std::string(message), std::move(body),
+      in_range(options.timeout), false, trace_of_sender(), options.retry, protocol::target_of(options.to)});
 }
 
 Result<void> SimWorkers::submit(request::Any request, runtime::Answer answer) {

@@ -14,9 +14,8 @@
 
 namespace processhub::sim {
 
-/// Tokens of the calls and requests of workers carry this bit: they are no operations of the user. The core
-/// has the highest bit for the calls of clients.
-inline constexpr protocol::Token kWorkerCall = 1ULL << 62;
+/// Tokens of the requests of workers carry this bit: they are no operations of the user.
+inline constexpr protocol::Token kWorkerRequest = 1ULL << 62;
 
 /// The classes of a user of the test kit, shared by all nodes of a cluster.
 struct UserClasses {
@@ -76,15 +75,11 @@ class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort
   void resume(const protocol::effect::ResumeWorker& resume);
   void post(protocol::effect::Post post);
   void set_gates_open(bool open);
-  /// The answer to a call or request of a worker.
+  /// The answer to a request of a worker.
   template <class T>
   void complete(protocol::Token token, Result<T>&& result) {
     auto open = answers_.extract(token);
-    if (!open) return;
-    if constexpr (std::is_same_v<T, Bytes>)
-      std::get<runtime::CallAnswer>(open.mapped())->finish(result, true);
-    else
-      std::get<Promise<T>>(open.mapped()).complete(std::move(result));
+    if (open) std::get<Promise<T>>(open.mapped()).complete(std::move(result));
   }
   /// The registry shows a change of this child.
   void child_changed(const std::string& id) {
@@ -152,7 +147,7 @@ class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort
   std::shared_ptr<runtime::WorkerEngine> engine_{};
   std::map<std::uint64_t, Entry> workers_{};  ///< by serial
   std::map<protocol::Token, runtime::Answer> answers_{};
-  protocol::Token last_token_ = kWorkerCall;
+  protocol::Token last_token_ = kWorkerRequest;
   bool gates_open_ = true;
 };
 

@@ -25,7 +25,7 @@ struct SilentPort : ClientPort {
   void send(LinkId, const Bytes&) override {}
   std::uint64_t fresh_nonce() override { return since.size() + 1; }
   std::optional<std::map<NodeId, ClientMember>> read_members(const Bytes&) override { return {}; }
-  void finish(const ClientAnswer&, Result<Bytes>) override {}
+  void finish(const CallAnswer&, Result<Bytes>) override {}
   void on_gateway(Gateway) override {}
   SubscribeArgs subscriptions(bool) override { return {}; }
   void on_news(TopicNews) override {}

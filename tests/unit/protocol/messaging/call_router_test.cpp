@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/protocol/hub/hub_core.hpp"
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "strategies/builtin.hpp"
 
 namespace processhub::protocol::call_router_test {
@@ -19,6 +20,9 @@ struct Joining {
                std::move(*builtin_strategies().build(config))};
   Effects fx{};
   std::map<Token, Time> timed_out{};
+  std::string why{};
+  Time last_run{};
+  bool direct = false;  ///< calls are in a mailbox, and the core has not seen them
 
   Joining() { core.start(Time(0), fx); }
   static HubConfig make_config() {
@@ -32,22 +36,27 @@ struct Joining {
     return c;
   }
   void call(Token token, Time now, Duration timeout) {
-    core.step(now, event::CallChild{token, "c", "m", {}, timeout, false}, fx);
+    const auto ended = std::make_shared<CallTo>([this, token](const Result<Bytes>& result) {
+      REQUIRE_FALSE(result);
+      CHECK(result.error().code == ErrorCode::timeout);
+      CHECK(timed_out.emplace(token, last_run).second);
+      why = result.error().message;
+    });
+    if (!direct) return core.step(now, event::CallChild{ended, "c", "m", {}, timeout, false}, fx);
+    PostedMessage message;
+    core.direct_calls().open({"c", false, now, timeout}, message, ended);
   }
   void run(Time now) {
-    core.run(now, fx);
-    for (auto& e : std::exchange(fx, {})) {
-      const auto* done = get_if<effect::CompleteCall>(&e);
-      if (done == nullptr) continue;
-      REQUIRE_FALSE(done->result);
-      CHECK(done->result.error().code == ErrorCode::timeout);
-      CHECK(timed_out.emplace(done->token, now).second);
-    }
+    core.run(last_run = now, fx);
+    for (auto& e : std::exchange(fx, {}))
+      if (auto* done = get_if<effect::CompleteCall>(&e)) done->answer->finish(done->result, true);
   }
 };
 
 TEST_CASE("call router: every call ends at its own deadline, once") {
   Joining node;
+  SUBCASE("through the loop") {}
+  SUBCASE("direct") { node.direct = true; }
   for (Token token = 1; token <= 100; ++token) node.call(token, milliseconds(token / 10), milliseconds(50));
   node.call(200, milliseconds(10), milliseconds(20));  // a shorter one behind longer ones
   for (Time now = milliseconds(10); now <= milliseconds(100); now += milliseconds(1)) node.run(now);
@@ -59,10 +68,13 @@ TEST_CASE("call router: every call ends at its own deadline, once") {
 
 TEST_CASE("call router: the loop may sleep until the first deadline of an open call") {
   Joining node;
+  SUBCASE("through the loop") {}
+  SUBCASE("direct") { node.direct = true; }
   node.call(1, milliseconds(1), milliseconds(5));
   CHECK(node.core.next_deadline() <= milliseconds(6));
   node.run(milliseconds(6));
   CHECK(node.timed_out.size() == 1);
+  CHECK(node.why == (node.direct ? "child 'c' did not answer within 5 ms" : "no answer from 'c' in time"));
 }
 
 }  // namespace

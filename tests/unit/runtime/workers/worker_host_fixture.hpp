@@ -9,6 +9,7 @@
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
+#include <deque>
 #include <functional>
 #include <map>
 #include <memory>
@@ -94,9 +95,11 @@ bool eventually(F condition) {
 }
 
 /// The answer to a call made straight from this process; a second answer is a failure.
-class CaughtAnswer : public ReplySink {
+class CaughtAnswer {
  public:
-  void finish(Result<Bytes> answer) override {
+  protocol::Token token = 0;
+
+  void finish(Result<Bytes> answer) {
     std::lock_guard lock(mutex_);
     ++times_;
     if (!answer_) answer_ = std::move(answer);
@@ -136,8 +139,19 @@ class Recorder : public WorkerEvents {
     if (auto* down = get_if<WorkerDown>(&event)) downs_.push_back(std::move(*down));
     changed_.notify_all();
   }
+  /// For a call whose answer goes to `done`, and not to wait_answer().
+  protocol::ReplyRef open(std::function<void(Result<Bytes>)> done) {
+    const std::lock_guard lock(mutex_);
+    callers_.push_back(std::move(done));
+    return {NodeId::of("caller", 1), kCallers + callers_.size() - 1};
+  }
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override {
-    std::lock_guard lock(mutex_);
+    std::unique_lock lock(mutex_);
+    if (to.token >= kCallers) {
+      const auto done = callers_.at(to.token - kCallers);
+      lock.unlock();
+      return done(std::move(answer));
+    }
     answers_[to.token].push_back(answer ? "ok" : std::string(to_string(answer.error().code)));
     changed_.notify_all();
   }
@@ -150,16 +164,9 @@ class Recorder : public WorkerEvents {
   }
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions&,
                         std::function<void(Result<Bytes>)> done) override {
-    struct Back : ReplySink {
-      explicit Back(std::function<void(Result<Bytes>)> d) : done(std::move(d)) {}
-      void finish(Result<Bytes> answer) override { done(std::move(answer)); }
-      std::function<void(Result<Bytes>)> done;
-    };
-    PostedMessage m{
-        std::string(message), std::move(body), false, {}, std::make_shared<Back>(std::move(done))};
-    auto sink = m.sink;
-    if (!host->deliver(routes.at(std::string(to)), std::move(m)))
-      sink->finish({ErrorCode::no_such_child, "not here"});
+    const auto reply = open(std::move(done));
+    if (!host->deliver(routes.at(std::string(to)), {std::string(message), std::move(body), false, reply}))
+      on_answer(reply, Error{ErrorCode::no_such_child, "not here"});
   }
   void on_dead_letter(std::string_view child, std::string_view message, std::string_view why) override {
     on_report({},
@@ -249,6 +256,8 @@ class Recorder : public WorkerEvents {
   }
   mutable std::mutex mutex_{};
   std::condition_variable changed_{};
+  static constexpr protocol::Token kCallers = 1ULL << 40U;
+  std::deque<std::function<void(Result<Bytes>)>> callers_{};
   std::vector<std::uint64_t> ups_{};
   std::vector<std::pair<std::uint64_t, Role>> roles_{};
   std::vector<protocol::event::WorkerFrozen> frozen_{};
@@ -319,7 +328,9 @@ struct Hosted {
   template <class M>
   std::shared_ptr<CaughtAnswer> call(std::uint64_t serial, const M& message) {
     auto caught = std::make_shared<CaughtAnswer>();
-    PostedMessage m{std::string(message_name<M>()), encode(message), false, {}, caught};
+    const auto reply = events.open([caught](Result<Bytes> answer) { caught->finish(std::move(answer)); });
+    caught->token = reply.token;
+    PostedMessage m{std::string(message_name<M>()), encode(message), false, reply};
     if (!host->deliver(serial, std::move(m))) caught->finish({ErrorCode::no_such_child, "not delivered"});
     return caught;
   }

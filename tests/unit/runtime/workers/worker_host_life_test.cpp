@@ -135,7 +135,7 @@ TEST_CASE(
     CHECK(down.why == "asked to throw");
     REQUIRE(down.leftovers.size() == 2);
     CHECK(down.leftovers[0].message == "say");
-    CHECK(down.leftovers[0].sink == after);
+    CHECK(down.leftovers[0].reply.token == after->token);
     CHECK(down.leftovers[1].reply.token == 42);
     CHECK(decode<Say>(down.leftovers[1].body).value().text == "posted");
     CHECK(after->times() == 0);

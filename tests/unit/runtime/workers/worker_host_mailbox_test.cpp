@@ -154,9 +154,8 @@ TEST_CASE("a raw handler takes what no other handler takes") {
   t.start_up(1, "raw");
   CHECK(t.call(1, Unknown{})->wait() == "ok");
   CHECK(t.call(1, Say{"typed"})->wait() == "ok");
-  auto failed = std::make_shared<CaughtAnswer>();
-  CHECK(t.host->deliver(1, {"any", "", false, {}, failed}));
-  CHECK(failed->wait() == "invalid");
+  CHECK(t.host->deliver(1, {"any", "", false, {Hosted::node(), 7}}));
+  CHECK(t.events.wait_answer(7) == "invalid");
   CHECK(t.log->lines() == std::vector<std::string>{"raw unknown", "typed", "raw any"});
 }
 

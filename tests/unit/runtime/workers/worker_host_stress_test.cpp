@@ -206,7 +206,7 @@ TEST_CASE(
   CHECK(eventually([&] { return t.events.downs() == newest; }));
   for (std::uint64_t serial = 1; serial <= newest; ++serial) {
     for (auto& m : t.events.wait_down(serial).leftovers) {
-      if (m.sink) m.sink->finish({ErrorCode::stopped, "handed back"});
+      if (m.reply) t.events.on_answer(m.reply, Error{ErrorCode::stopped, "handed back"});
     }
   }
   std::size_t wrong = 0;

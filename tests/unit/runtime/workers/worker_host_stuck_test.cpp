@@ -83,7 +83,7 @@ TEST_CASE("a worker whose turn does not return is reported, ended and its pool t
   CHECK(down.exit == WorkerExit::stopped);
   CHECK(down.why == "did not stop within 30 ms");
   REQUIRE(down.leftovers.size() == 1);
-  CHECK(down.leftovers[0].sink == waiting);
+  CHECK(down.leftovers[0].reply.token == waiting->token);
   CHECK(stuck->wait() == "unknown");
   CHECK(other->wait() == "ok");
   CHECK(t.events.reports_with("child 'handler-1'") == 1);

@@ -51,6 +51,18 @@ protocol::Effect to(std::uint64_t serial, const M& message, protocol::Token toke
       serial, {std::string(message_name<M>()), encode(message), false, {Hosted::node(), token}, {}}, {}};
 }
 
+/// The same messages as the data path posts them.
+protocol::Effect as_batch(const protocol::Effects& posts) {
+  protocol::effect::PostMessages batch(Hosted::node(), Time(0));
+  for (const auto& effect : posts) {
+    const auto& post = get<protocol::effect::Post>(effect);
+    protocol::PartBuffer part;
+    part.add(protocol::CallView{"id", post.message.message, post.message.body, post.message.reply.token});
+    batch.add(post.serial, post.child, part.view());
+  }
+  return batch;
+}
+
 struct Listeners : Hosted {
   std::size_t before = 0;  ///< lines
 
@@ -72,7 +84,8 @@ struct Listeners : Hosted {
   std::size_t perform(protocol::Effects effects) {
     std::size_t asked = 0;
     for (EffectsLeft left(effects); !left.empty(); ++asked) {
-      auto& post = get<protocol::effect::Post>(left.take());
+      auto& post = *left.next_post();
+      left.pop_post();
       host->post(post.serial, post.message, left);
     }
     return asked;
@@ -86,13 +99,33 @@ struct Listeners : Hosted {
 }  // namespace
 
 TEST_CASE("messages together: one inline turn takes those for its worker and handler, up to turn_batch") {
-  Listeners t;
-  t.config.turn_batch = 3;
-  t.begin();
-  CHECK(t.perform({to(1, Say{"a"}), to(1, Say{"b"}), to(2, Say{"c"}), to(1, Say{"d"}), to(1, Say{"e"}),
-                   to(1, Say{"f"}), to(1, Say{"g"}), to(1, Other{"h"})}) == 5);
-  REQUIRE(t.log->wait_for("h"));
-  CHECK(t.said() == Lines{"+a", "+b", "+c", "+d", "+e", "+f", "+g", "h"});
+  const protocol::Effects posts{to(1, Say{"a"}), to(1, Say{"b"}), to(2, Say{"c"}), to(1, Say{"d"}),
+                                to(1, Say{"e"}), to(1, Say{"f"}), to(1, Say{"g"}), to(1, Other{"h"})};
+  for (const auto& effects : {posts, protocol::Effects{as_batch(posts)}}) {
+    Listeners t;
+    t.config.turn_batch = 3;
+    t.begin();
+    CHECK(t.perform(effects) == 5);
+    REQUIRE(t.log->wait_for("h"));
+    CHECK(t.said() == Lines{"+a", "+b", "+c", "+d", "+e", "+f", "+g", "h"});
+  }
+}
+
+TEST_CASE("messages together: a thread that takes over the loop goes on behind the message in its handler") {
+  protocol::Effects effects{as_batch({to(1, Say{"a"}), to(1, Say{"b"}, 7), to(2, Say{"c"})}),
+                            to(2, Say{"d"})};
+  EffectsLeft left(effects);
+  const auto* in_handler = left.next_post();
+  left.pop_post();
+  auto rest = left.take_all();
+  Lines taken;
+  for (EffectsLeft next(rest); !next.empty(); next.pop_post()) {
+    const auto& post = *next.next_post();
+    taken.push_back(std::to_string(post.serial) + decode<Say>(post.message.body).value().text +
+                    std::to_string(post.message.reply.token));
+  }
+  CHECK(taken == Lines{"1b7", "2c0", "2d0"});
+  CHECK(decode<Say>(in_handler->message.body).value().text == "a");
 }
 
 TEST_CASE("messages together: none runs behind the one that ends the worker") {

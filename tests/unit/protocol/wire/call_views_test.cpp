@@ -7,7 +7,7 @@
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
-namespace processhub::protocol::flat_calls_test {
+namespace processhub::protocol::call_views_test {
 namespace {
 
 template <class M>
@@ -91,4 +91,4 @@ TEST_CASE("flat calls: what is cut short or claims too much is refused") {
 }
 
 }  // namespace
-}  // namespace processhub::protocol::flat_calls_test
+}  // namespace processhub::protocol::call_views_test

@@ -1,0 +1,184 @@
+#include "core/protocol/wire/call_views.hpp"
+
+#include <array>
+#include <memory>
+
+#include "core/protocol/wire/messages.hpp"
+
+namespace processhub::protocol {
+
+static_assert(kCallKind == message_kind<CallRequest>() && kReplyKind == message_kind<CallReply>());
+
+namespace {
+
+constexpr std::size_t kMaxOriginName = 255;
+constexpr std::size_t kMaxPlaceName = 200;  // within the header, whose length is one byte
+constexpr unsigned kAgain = 1;
+constexpr unsigned kOfALife = 2;
+constexpr unsigned kStrict = 4;
+constexpr unsigned kBegun = 8;
+
+Bytes node_bytes(NodeId node) {
+  Bytes out;
+  if (!node) return out;
+  put_u64(out, node.incarnation());
+  return out.append(node.name().substr(0, kMaxOriginName));
+}
+
+NodeId node_in(std::string_view bytes) {
+  if (bytes.size() <= CallView::kIncarnationSize) return {};
+  return NodeId::of(bytes.substr(CallView::kIncarnationSize), load_le<std::uint64_t>(bytes.data()));
+}
+
+unsigned flag_of(const TargetPtr& to) {
+  if (!to || to->which == To::Which::active) return 0;
+  if (to->which == To::Which::any) return CallView::kToAny;
+  return to->which == To::Which::node ? CallView::kToNode : CallView::kToAll;
+}
+
+/// The end of a call's header.
+class HeaderOptions {
+ public:
+  explicit HeaderOptions(const CallRequest& call) : flags_(flag_of(call.to)) {
+    if (call.trace) add(*call.trace);
+    if (call.number && !call.to) add(*call.number);
+    if (call.to) size_ += call.to->node.copy(end(), kMaxPlaceName);
+  }
+  std::string_view view() const { return {bytes_.data(), size_}; }
+  unsigned flags() const { return flags_; }
+
+ private:
+  char* end() { return bytes_.data() + size_; }
+  void add(const Trace& trace) {
+    std::memcpy(end(), trace.id.data(), trace.id.size());
+    std::memcpy(end() + trace.id.size(), trace.span.data(), trace.span.size());
+    end()[CallView::kTraceSize - 1] = static_cast<char>(trace.flags);
+    size_ += CallView::kTraceSize;
+    flags_ |= CallView::kTraced;
+  }
+  void add(const CallNumber& number) {
+    store_le(end(), number.caller);
+    store_le(end() + 8, number.number);
+    store_le(end() + 16, number.settled);
+    end()[CallView::kNumberSize - 1] =
+        static_cast<char>((number.again ? kAgain : 0) | (number.of_a_life ? kOfALife : 0) |
+                          (number.strict ? kStrict : 0) | (number.begun ? kBegun : 0));
+    size_ += CallView::kNumberSize;
+    flags_ |= CallView::kNumbered;
+  }
+
+  std::array<char, CallView::kTraceSize + kMaxPlaceName> bytes_{};
+  std::size_t size_ = 0;
+  unsigned flags_;
+};
+
+unsigned number_flags(const CallView& call) {
+  return static_cast<std::uint8_t>(call.options[call.known_options() - 1]);
+}
+
+}  // namespace
+
+TracePtr CallView::trace() const {
+  if (!has(kTraced)) return nullptr;
+  auto trace = std::make_shared<Trace>();
+  std::memcpy(trace->id.data(), options.data(), trace->id.size());
+  std::memcpy(trace->span.data(), options.data() + trace->id.size(), trace->span.size());
+  trace->flags = static_cast<std::uint8_t>(options[kTraceSize - 1]);
+  return *trace ? trace : nullptr;
+}
+
+CallNumberPtr CallView::number() const {
+  if (!has(kNumbered)) return nullptr;
+  const char* at = options.data() + known_options() - kNumberSize;
+  const auto is = [bits = number_flags(*this)](unsigned bit) { return (bits & bit) != 0; };
+  return std::make_shared<const CallNumber>(
+      CallNumber{load_le<std::uint64_t>(at), load_le<std::uint64_t>(at + 8), load_le<std::uint64_t>(at + 16),
+                 is(kAgain), is(kOfALife), is(kStrict), is(kBegun)});
+}
+
+bool CallView::is_strict() const { return has(kNumbered) && (number_flags(*this) & kStrict) != 0; }
+
+TargetPtr CallView::target() const {
+  if (has(kToNode))
+    return std::make_shared<const Target>(
+        Target{To::Which::node, std::string(options.substr(known_options()))});
+  if (!has(kToAny | kToAll)) return nullptr;
+  return std::make_shared<const Target>(Target{has(kToAny) ? To::Which::any : To::Which::all, {}});
+}
+
+Bytes place_bytes(NodeId node) { return node.name().size() <= kMaxPlaceName ? node_bytes(node) : Bytes(); }
+
+/// A single message gets a block that malloc keeps at hand. The third size holds a full batch.
+void PartBuffer::grow(std::size_t more) {
+  constexpr std::size_t kFirst = 192;
+  constexpr std::size_t kFastUntil = 16 * 1024;
+  capacity_ = std::max({kFirst, capacity_ * (capacity_ < kFastUntil ? 10 : 2), size_ + more});
+  auto larger = std::make_unique_for_overwrite<char[]>(capacity_);
+  copy(larger.get(), view());
+  bytes_ = std::move(larger);
+}
+
+namespace detail {
+
+void Codec<CallRequest>::put(Writer& w, const CallRequest& v) {
+  const HeaderOptions options(v);
+  const auto origin = node_bytes(v.origin);
+  const unsigned flags =
+      options.flags() | (v.named_reply ? CallView::kNamedReply : 0) | (v.flush ? CallView::kFlush : 0);
+  const CallView call{v.id,
+                      v.message,
+                      v.body,
+                      v.token,
+                      v.timeout,
+                      static_cast<std::uint8_t>(flags),
+                      static_cast<std::uint8_t>(std::min<std::uint32_t>(v.hops, 255)),
+                      options.view(),
+                      origin};
+  std::array<char, CallView::kHeader> header{};
+  call.write_header(header.data());
+  w.raw({header.data(), header.size()});
+  for (const auto bytes : {call.options, call.origin, call.id, call.message, call.body})
+    if (!bytes.empty()) w.raw(bytes);
+}
+
+void Codec<CallRequest>::get(Reader& r, CallRequest& v) {
+  CallView call;
+  if (!call.read(r.rest())) return r.fail();
+  v.origin = node_in(call.origin);
+  v.token = call.token;
+  v.id = call.id;
+  v.message = call.message;
+  v.named_reply = call.has(CallView::kNamedReply);
+  v.timeout = call.timeout;
+  v.hops = call.hops;
+  v.flush = call.has(CallView::kFlush);
+  v.trace = call.trace();
+  v.to = call.target();
+  v.number = call.number();
+  r.raw(r.left() - call.body.size());
+  r.take_rest(v.body);
+}
+
+void Codec<CallReply>::put(Writer& w, const CallReply& v) {
+  const auto place = place_bytes(v.at);
+  const unsigned code = static_cast<std::uint8_t>(v.code) | (v.answered ? ReplyView::kAnswered : 0U);
+  std::array<char, ReplyView::kHeader> header{};
+  ReplyView{v.token, v.body, static_cast<std::uint8_t>(code), place}.write_header(header.data());
+  w.raw({header.data(), header.size()});
+  w.raw(place);
+  w.raw(v.body);
+}
+
+void Codec<CallReply>::get(Reader& r, CallReply& v) {
+  ReplyView reply;
+  if (!reply.read(r.rest())) return r.fail();
+  v.token = reply.token;
+  v.code = static_cast<ErrorCode>(reply.code & ~ReplyView::kAnswered);
+  v.answered = (reply.code & ReplyView::kAnswered) != 0;
+  v.at = node_in(reply.place);
+  r.raw(r.left() - reply.body.size());
+  r.take_rest(v.body);
+}
+
+}  // namespace detail
+}  // namespace processhub::protocol
