@@ -13,12 +13,13 @@ from functools import cache
 
 COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
-    ("local", "call"): (3.6, 4_600, 1),
-    ("remote", "call"): (23, 68_000, 80),
-    ("remote", "calls"): (4, 13_500, 2),
-    ("remote", "cast"): (1, 7_400, 1),
+    ("local", "call"): (2.6, 4_000, 1),
+    # The slower valgrind runs, the more calls share their turn with housekeeping, which costs more.
+    ("remote", "call"): (19, 50_000, 80),
+    ("remote", "calls"): (2, 5_800, 2),
+    ("remote", "cast"): (0.5, 2_900, 1),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
-    ("local", "client"): (40, 80_000, 120),
+    ("local", "client"): (40, 66_000, 120),
     ("local", "start"): (12, 48_000, 3),
     # Of a node's file. To compare each with all earlier ones would be 7,000 comparisons more.
     ("local", "section"): (30, 72_000, 1),

@@ -71,7 +71,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::forgets_crash_marks, "forgets_crash_marks", 400},
     {Mutation::takes_over_at_once, "takes_over_at_once", 0, "quorum_static"},
     {Mutation::overtakes_moves, "overtakes_moves", 0, "hot_swap_in_order"},
-    {Mutation::data_path_overtakes, "data_path_overtakes", 400},
+    {Mutation::data_path_overtakes, "data_path_overtakes", 0, "data_path_in_order"},
     {Mutation::direct_at_once, "direct_at_once", 0, "hot_swap_in_order_at_home"},
     {Mutation::merges_twice, "merges_twice", 0, "hot_swap_merge_repeated"},
     {Mutation::activates_without_state, "activates_without_state", 0, "hot_swap_join"},
