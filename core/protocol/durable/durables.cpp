@@ -272,7 +272,10 @@ void Durables::take(const store::Answer& news) {
     const bool lives = child != nullptr && child->spec;
     unreadable_.erase(row.uid);
     if (row.erased) {
-      if (lives) registry_.remove_spec(row.uid);
+      if (lives) {
+        events_.on_erased_elsewhere(row.id);
+        registry_.remove_spec(row.uid);
+      }
       awaited_.on_erased(row.uid);
       const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row);
       if (record && events_.on_stopped_before(record->spec.whole(), row.uid.origin) && format_ >= 2)

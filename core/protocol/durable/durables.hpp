@@ -31,6 +31,8 @@ class DurableEvents {
   virtual void on_erased(const Uid& uid) = 0;
   /// The store has a change of metadata.
   virtual void on_edit_stored() = 0;
+  /// The store is the first to show that this child has been removed.
+  virtual void on_erased_elsewhere(const std::string& id) = 0;
   /// A static child of this file was stopped by hand.
   /// False: no file of this node declares it.
   virtual bool on_stopped_before(const ChildSpec& spec, NodeId by) = 0;

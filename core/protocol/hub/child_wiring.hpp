@@ -98,6 +98,7 @@ class ChildWiring final : public ChildEvents {
   // -- DurableEvents
   void on_erased(const Uid& uid) override;
   void on_edit_stored() override { hub_.requests.on_acknowledged(); }
+  void on_erased_elsewhere(const std::string& id) override { hub_.statics.on_erased_elsewhere(id); }
   bool on_stopped_before(const ChildSpec& spec, NodeId by) override {
     return hub_.statics.on_stopped_before(spec, by);
   }

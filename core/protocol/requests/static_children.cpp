@@ -44,6 +44,7 @@ void StaticChildren::merge(const StaticValue& value) {
   if (std::pair(value.version, value.writer) <= std::pair(mine.version, mine.writer)) return;
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
+  erased_elsewhere_.erase(value.id);
   digest_ += value_hash(mine);
   changed_ = true;
 }
@@ -89,6 +90,10 @@ bool StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
   if (!declares(spec.id)) return false;
   stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
   return true;
+}
+
+void StaticChildren::on_erased_elsewhere(const std::string& id) {
+  if (declares(id) && is_wanted(id)) erased_elsewhere_.insert(id);
 }
 
 bool StaticChildren::ours_to_start(const std::string& id) const {
@@ -303,7 +308,8 @@ void StaticChildren::start_if_missing(std::size_t index) {
   const auto hash = spec_hashes_[index];
   const auto known = values_.find(spec.id);
   const bool same = known != values_.end() && known->second.spec_hash == hash;
-  if ((same && known->second.stopped) || (spec.durable && durables_.look_for(spec.id))) return;
+  const bool stopped = same && (known->second.stopped || erased_elsewhere_.contains(spec.id));
+  if (stopped || (spec.durable && durables_.look_for(spec.id))) return;
   if (requests_.create(ChildSpec(spec), 0) == nullptr) {
     if (unable_.insert(spec.id).second)
       ctx_.log(LogPart::children, LogLevel::error,

@@ -37,6 +37,9 @@ class StaticChildren {
   /// The same, of a durable one, before any node of this cluster was there: `by` had started it. False:
   /// this node's file does not declare it.
   bool on_stopped_before(const ChildSpec& spec, NodeId by);
+  /// The store shows that a durable child which lived here has been removed. Across a network partition the
+  /// value that says why arrives later, and until then it is not started again.
+  void on_erased_elsewhere(const std::string& id);
   /// A file has declared it, and nobody has stopped it.
   bool is_wanted(std::string_view id) const;
   /// Something happened that one may have waited for.
@@ -114,6 +117,7 @@ class StaticChildren {
   std::map<std::string, StaticValue, std::less<>> values_{};
   std::map<std::string, StaticValue>
       stopped_before_{};                         ///< unless it lives again, which is known a little later
+  std::set<std::string> erased_elsewhere_{};     ///< since their values last changed
   std::set<std::string, std::less<>> unable_{};  ///< reported: no node can run them, or no parent is there
   std::uint64_t digest_ = 0;
 };

@@ -10,8 +10,10 @@ namespace processhub::runtime {
 namespace effect = protocol::effect;
 
 void InlineAnswers::add_event(protocol::ReplyRef to, Result<Bytes>& answer) {
-  if (!protocol::AnswerBatch::takes(answer))
-    return others_.push_back(protocol::event::WorkerAnswer{to, std::move(answer)});
+  if (!protocol::AnswerBatch::takes(answer)) {
+    others_.emplace_back(protocol::event::WorkerAnswer{to, std::move(answer)});
+    return;
+  }
   others_.push_back(std::exchange(open_, protocol::event::SendAnswers{}));
   batch().add(to.origin, to.token, *answer);
 }

@@ -253,7 +253,9 @@ std::optional<Violation> crash_problem(const SimCluster& cluster, const NativeCr
   for (const auto& second : crashes.all()) {
     for (const auto& first : crashes.all()) {
       const auto informed = first.informed.find(second.node);
-      if (first.child != second.child || informed == first.informed.end() || informed->second >= second.at)
+      // Two specs of one id are two children, and a mark holds only one of them.
+      if (first.child != second.child || first.spec != second.spec || informed == first.informed.end() ||
+          informed->second >= second.at)
         continue;
       if (std::ranges::any_of(cluster.operations(),
                               [&](const Operation& op) { return may_have_released(op, first, second); }))
