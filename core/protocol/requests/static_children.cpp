@@ -277,8 +277,14 @@ void StaticChildren::look_again(const std::vector<std::string>& ids) {
 }
 
 void StaticChildren::begin() {
-  for (const auto& [id, value] : std::exchange(stopped_before_, {}))
-    if (registry_.winner(id) == nullptr && !values_.contains(id)) merge(value);
+  for (const auto& [id, value] : std::exchange(stopped_before_, {})) {
+    if (registry_.winner(id) != nullptr) continue;
+    const auto known = values_.find(id);
+    if (known == values_.end())
+      merge(value);
+    else if (known->second.spec_hash == value.spec_hash)
+      on_erased_elsewhere(id);  // its peers have not learned of the stop either
+  }
   changed_ = false;
   look_ = Look{};
 }
