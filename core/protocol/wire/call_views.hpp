@@ -155,7 +155,10 @@ class PartBuffer {
   PartBuffer() = default;
   PartBuffer(const PartBuffer& other) { add(other.view()); }
   PartBuffer(PartBuffer&& other) noexcept { swap(other); }
-  PartBuffer& operator=(PartBuffer other) noexcept { return swap(other), *this; }
+  PartBuffer& operator=(PartBuffer other) noexcept {
+    swap(other);
+    return *this;
+  }
   ~PartBuffer() = default;
 
   std::string_view view() const { return {bytes_.get(), size_}; }

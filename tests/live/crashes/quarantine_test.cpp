@@ -61,7 +61,7 @@ TEST_CASE("quarantine: an entity that has crashed a node is activated again only
   CrashLab lab;
   auto flags = lab.with_store();
   const auto file = lab.cluster.directory().write("node.ini", "[entity.segfaults]\ndurable = true\n");
-  flags.insert(flags.end(), {"--config", file});
+  flags.insert(flags.end(), {"--config", file, "--plugin", live::program_path("libsegfaults.so")});
   lab.start(flags);
   REQUIRE(lab.ask({"call", "segfaults/1", "count"}).json().at("total") == 1);
   lab.send({"call", "segfaults/1", "go"});
