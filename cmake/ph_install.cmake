@@ -79,7 +79,9 @@ endforeach()
 
 install(FILES "${PROJECT_SOURCE_DIR}/docs/operations/alerts.yml" "${PROJECT_SOURCE_DIR}/docs/operations/dashboard.json"
   DESTINATION "${CMAKE_INSTALL_DATADIR}/processhub" COMPONENT programs)
-install(FILES "${PROJECT_SOURCE_DIR}/tools/python/processhub.py" "${PROJECT_SOURCE_DIR}/tools/python/processhub_session.py"
+install(DIRECTORY "${PROJECT_SOURCE_DIR}/tools/python/processhub"
+  DESTINATION "${CMAKE_INSTALL_DATADIR}/processhub/python" COMPONENT programs PATTERN __pycache__ EXCLUDE)
+install(FILES "${PROJECT_SOURCE_DIR}/tools/python/processhub_session.py"
   "${PROJECT_SOURCE_DIR}/tools/python/processhub_shared.py" "${PROJECT_SOURCE_DIR}/tools/python/processhub_dispatch.py"
   DESTINATION "${CMAKE_INSTALL_DATADIR}/processhub/python" COMPONENT programs)
 install(FILES "${PROJECT_SOURCE_DIR}/LICENSE" "${PROJECT_SOURCE_DIR}/CHANGELOG.md" "${PROJECT_SOURCE_DIR}/README.md"

@@ -19,9 +19,10 @@ from typing import Any, Callable, Coroutine, Generator
 
 import zmq
 
-from processhub import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, LONGEST_TIMEOUT, NAMED,
-                        PATIENCE_WITH_SWEEPS, RETRY_PAUSE, SWEEP, Client, Error, _call_request, _call_result,
-                        _check_size, _pack_message, _raise_unless_retried, _refused, _reply_token)
+from processhub.client import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, LONGEST_TIMEOUT, NAMED,
+                               PATIENCE_WITH_SWEEPS, RETRY_PAUSE, SWEEP, Client, _call_request, _call_result,
+                               _check_size, _pack_message, _raise_unless_retried, _refused, _reply_token)
+from processhub.errors import Error
 from processhub_session import DATA, QUIET, Broken, Session, unpack
 
 CONNECT_SLICE = 3.0  # seconds after which a thread that connects notices a cancellation

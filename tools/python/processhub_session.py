@@ -1,5 +1,5 @@
 """One conversation of a client with one node: frames, numbers and acknowledgements as
-docs/reference/wire.md describes. processhub.py is what programs use."""
+docs/reference/wire.md describes. Programs use the package processhub."""
 
 import collections
 import contextlib
@@ -9,12 +9,16 @@ import secrets
 import struct
 import time
 import weakref
-from datetime import datetime, timedelta, timezone
 from typing import Any
 
 import msgpack
 import zmq
 from zmq.utils.monitor import recv_monitor_message
+
+from processhub.times import EPOCH as EPOCH  # noqa: F401
+from processhub.times import _encode_time
+from processhub.times import to_datetime as to_datetime  # noqa: F401
+from processhub.topics import matches as matches  # noqa: F401
 
 VERSION = 1
 HELLO, REFUSAL, RESET, SESSION = 1, 2, 3, 4
@@ -29,28 +33,9 @@ QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, a
 BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nobody listens there', zmq.EVENT_DISCONNECTED: 'the connection broke',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
 NO_HANDSHAKE = "the handshake failed: is this a node's address, and are the keys right?"
-EPOCH = datetime(1970, 1, 1, tzinfo=timezone.utc)
 
 _header = struct.Struct('<2sBBQBBQQQ')
 _part = struct.Struct('<HI')
-
-
-def _encode_time(value: Any) -> int:
-    """msgpack calls this for values that it cannot encode, including integers that are too large."""
-    if isinstance(value, int):
-        raise OverflowError('Integer value out of range')
-    if isinstance(value, timedelta):
-        # The wire has only a count, so any default unit would be silently wrong for most fields.
-        raise TypeError('a timedelta has no unit on the wire: send a count in the unit of the C++ field, '
-                        'such as `value // timedelta(milliseconds=1)`')
-    if not isinstance(value, datetime):
-        raise TypeError(f'can not serialize {type(value).__name__!r} object')
-    if value.utcoffset() is None:
-        raise TypeError(f'the datetime {value} has no time zone: set tzinfo, or use value.astimezone()')
-    nanoseconds = (value - EPOCH) // timedelta(microseconds=1) * 1000
-    if not -2**63 <= nanoseconds < 2**63:
-        raise OverflowError(f'{value} is outside the range of system_clock::time_point (1677 to 2262)')
-    return nanoseconds
 
 
 def pack(value: Any) -> bytes:
@@ -65,16 +50,6 @@ def unpack(data: bytes) -> Any:
 def envelope(message: str, body: Any, after: float) -> list[Any]:
     """The body of the call `ph.send`."""
     return [message, pack({} if body is None else body), int(min(max(after, 0), 1e11) * 1e6), '']
-
-
-def to_datetime(nanoseconds: int) -> datetime:
-    """A received `std::chrono::system_clock::time_point` in UTC, rounded down to microseconds."""
-    return EPOCH + timedelta(microseconds=nanoseconds // 1000)
-
-
-def matches(pattern: str, topic: str) -> bool:
-    tokens = ({'*': '[^.]+', '>': '.+'}.get(token, re.escape(token)) for token in pattern.split('.'))
-    return re.fullmatch(r'\.'.join(tokens), topic) is not None
 
 
 class Broken(Exception):

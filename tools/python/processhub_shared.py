@@ -11,7 +11,7 @@
 Each request returns at once, with a Reply. Calls and casts to one child arrive in the order in which they
 were made.
 Calls and casts share one connection. Other requests share a second one, and each subscription has its own.
-Needs processhub.py, processhub_session.py and processhub_dispatch.py beside it.
+Needs the package processhub, processhub_session.py and processhub_dispatch.py beside it.
 """
 
 import _thread

@@ -43,10 +43,10 @@ def first_steps(client):
     check('broadcast', client.call('p', 'get') == {'total': 15})
     client.start(*({'id': f'listed-{i}', 'type': 'counter'} for i in range(9)))
     whole = client.list()
-    with_pages = processhub.FIRST_PAGE, processhub.LONGEST_PAGE
-    processhub.FIRST_PAGE, processhub.LONGEST_PAGE = 1, 4
+    with_pages = processhub.client.FIRST_PAGE, processhub.client.LONGEST_PAGE
+    processhub.client.FIRST_PAGE, processhub.client.LONGEST_PAGE = 1, 4
     check('list', 'p' in [child['id'] for child in whole] and client.list() == whole)
-    processhub.FIRST_PAGE, processhub.LONGEST_PAGE = with_pages
+    processhub.client.FIRST_PAGE, processhub.client.LONGEST_PAGE = with_pages
     client.stop(*(f'listed-{i}' for i in range(9)))
     check('lookup', client.lookup('p')['metadata'] == {'k': 'v'} and client.lookup('nobody') is None)
     check('no such child', code_of(lambda: client.call('nobody', 'get', {})) == 'no_such_child')
@@ -71,11 +71,11 @@ def start_in_parts(client):
             answer = error.answer
         return answer['status'], [child.get('code') for child in answer['children']]
 
-    whole, processhub.LONGEST_PART = processhub.LONGEST_PART, 2
+    whole, processhub.client.LONGEST_PART = processhub.client.LONGEST_PART, 2
     check('parts', start('a', 'b', 'c') == ('ok', [None] * 3))
     check('a child of a part fails', start('a', 'd', 'e') == ('partial', ['already_started', None, None]))
     check('a part is refused', start('f', 'g', '', 'h', 'i') == ('partial', [None] * 2 + ['invalid'] * 3))
-    processhub.LONGEST_PART = whole
+    processhub.client.LONGEST_PART = whole
     client.stop(*'abcdefg')
 
 

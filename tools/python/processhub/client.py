@@ -4,7 +4,7 @@
     with processhub.Client(['tcp://127.0.0.1:7001', 'tcp://127.0.0.1:7101']) as client:
         print(client.call('c1', 'add', {'by': 2}))      # {'total': 7}
 
-Needs processhub_session.py beside it, pyzmq and msgpack (Debian: python3-zmq, python3-msgpack). Used by
+Needs processhub_session.py beside the package, pyzmq and msgpack (Debian: python3-zmq, python3-msgpack). Used by
 one thread of one process at a time; processhub_shared.py is for many, and for asyncio. Talks to one node,
 and to the next one when it dies, hangs or leaves. No request is handled twice.
 Every request ends no later than its timeout, with a value or an Error whose `delivered` is 'no', 'yes' or 'unknown'.
@@ -21,6 +21,8 @@ from typing import Any, Callable
 import msgpack
 import zmq
 
+from processhub.errors import CODES as CODES  # noqa: F401
+from processhub.errors import Error, _code_name
 from processhub_session import CONTROL, DATA, Broken, Route, Session, envelope, pack, matches, unpack
 from processhub_session import to_datetime as to_datetime  # noqa: F401
 
@@ -37,44 +39,15 @@ LONGEST_PART = 100_000  # children of one start
 MOST_NUMBERS = 100_000  # topics whose messages are counted
 CLOSED = 'this client is closed, or this process was forked: make a client of its own here'
 
-CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_down', 'overloaded', 'partitioned', 'moved',
-         'stopped', 'unknown', 'worker_crashed', 'no_reply', 'no_such_message', 'would_block', 'start_failed',
-         'rolled_back', 'refused', 'system', 'discarded']
-
 _END_OF_REASON = ':\x1f '
 _call = struct.Struct('<BBBBIIQQ')
 _reply_token = struct.Struct('<2xQ')
 _number = struct.Struct('<QQQB')
 
 
-class Error(Exception):
-    """Why a request failed. `code` is the name of an error code; `answer` is what a start or stop that was done in
-    part said. `answered`: it is what the child's handler answered.
-    `reason`: that handler's own code, or ''."""
-
-    def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False,
-                 reason: str = '') -> None:
-        super().__init__(f'{code}: {reason}: {text}' if reason else f'{code}: {text}')
-        self.code, self.text, self.answer, self.answered = code, text, answer, answered
-        self.reason = reason
-
-    def __reduce__(self) -> Any:
-        return type(self), (self.code, self.text, self.answer, self.answered, self.reason)
-
-    @property
-    def delivered(self) -> str:
-        if self.answered or self.code in ('worker_crashed', 'no_reply'):
-            return 'yes'
-        return 'unknown' if self.code in ('timeout', 'node_down', 'unknown', 'system') else 'no'
-
-
 # What was published. `body`: its fields in their order; `publisher`: name and incarnation of a node; `missed`: how many under
 # this topic were lost right before.
 TopicMessage = collections.namedtuple('TopicMessage', 'topic message body publisher number missed reliable')
-
-
-def _code_name(number: int) -> str:
-    return CODES[number] if number < len(CODES) else 'unknown'
 
 
 def _pack_message(body: Any) -> bytes:

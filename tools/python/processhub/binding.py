@@ -1,0 +1,349 @@
+"""Checks decoded values against type hints, and binds the fields of a message to parameters.
+
+Hints are compiled once into readers. A reader returns the value as the hint describes it, or raises Misfit.
+"""
+
+import collections.abc
+import dataclasses
+import enum
+import inspect
+import typing
+from datetime import datetime
+from types import GenericAlias, NoneType, UnionType
+from typing import Any, Callable
+
+from processhub.encoding import TEXT_ERRORS, decode
+from processhub.times import to_datetime
+
+LABEL = 'ph.fields'  # C++ appends {LABEL: [names]} to the structs in args, sent messages and reminders
+LONGEST_QUOTE = 60
+
+Reader = Callable[[Any], Any]
+
+_COLLECTIONS = {list: list, set: set, frozenset: frozenset, collections.abc.Sequence: list}
+
+
+class Misfit(ValueError):
+    """A value does not fit its hint. `path` leads to the value, such as `.items[2].price`."""
+
+    def __init__(self, why: str) -> None:
+        super().__init__(why)
+        self.why, self.path = why, ''
+
+    def inside(self, step: str) -> 'Misfit':
+        self.path = step + self.path
+        return self
+
+    def __str__(self) -> str:
+        return f"field '{self.path.removeprefix('.')}': {self.why}" if self.path else self.why
+
+
+def hints_of(owner: Any) -> dict[str, Any]:
+    """Like typing.get_type_hints, which in Python 3.10 does not resolve the string in `list['Item']`."""
+    def resolve(hint: Any) -> Any:
+        if isinstance(hint, str):
+            return resolve(eval(hint, vars(inspect.getmodule(owner))))
+        origin: Any = typing.get_origin(hint)
+        if isinstance(hint, GenericAlias):
+            return GenericAlias(origin, tuple(map(resolve, typing.get_args(hint))))
+        if origin in (typing.Union, UnionType):
+            return typing.Union[tuple(map(resolve, typing.get_args(hint)))]
+        return hint
+
+    return {name: resolve(hint) for name, hint in typing.get_type_hints(owner).items()}
+
+
+def _quote(value: Any) -> str:
+    return repr(value)[:LONGEST_QUOTE]
+
+
+def _expected(what: str, value: Any) -> Misfit:
+    return Misfit(f'expected {what}, not {"None" if value is None else type(value).__name__}')
+
+
+def _by_label(value: Any) -> dict[str, Any] | None:
+    """The fields of a labelled C++ struct by name, or None for any other value."""
+    if type(value) is not list or not value or type(value[-1]) is not dict or len(value[-1]) != 1:
+        return None
+    names = value[-1].get(LABEL)
+    if type(names) is not list or len(names) != len(value) - 1 or any(type(n) is not str for n in names):
+        return None
+    return dict(zip(names, value))
+
+
+def _unchanged(value: Any) -> Any:
+    return value
+
+
+def _exactly(cls: type) -> Reader:
+    def read(value: Any) -> Any:
+        if type(value) is not cls:
+            raise _expected('None' if cls is NoneType else cls.__name__, value)
+        return value
+
+    return read
+
+
+def _read_int(value: Any) -> int:
+    if type(value) is int or type(value) is float and value.is_integer():  # JSON may have 2.0 for 2
+        return int(value)
+    raise _expected('int', value)
+
+
+def _read_float(value: Any) -> float:
+    if type(value) in (float, int):
+        return float(value)
+    raise _expected('float', value)
+
+
+def _read_bytes(value: Any) -> bytes:
+    if type(value) is str:  # the Python client and ph::Bytes send bytes as msgpack strings
+        return value.encode(errors=TEXT_ERRORS)
+    if type(value) is not bytes:
+        raise _expected('bytes', value)
+    return value
+
+
+def _read_datetime(value: Any) -> datetime:
+    if type(value) is not int:
+        raise _expected('nanoseconds since 1970', value)
+    return to_datetime(value)
+
+
+_SCALARS: dict[Any, Reader] = {int: _read_int, float: _read_float, bytes: _read_bytes, str: _exactly(str),
+                               bool: _exactly(bool), NoneType: _exactly(NoneType)}
+
+
+def _enum(cls: type[enum.Enum]) -> Reader:
+    def read(value: Any) -> Any:
+        try:
+            return cls(value)
+        except (ValueError, TypeError):
+            raise Misfit(f'{_quote(value)} is not a {cls.__name__}') from None
+
+    return read
+
+
+def _literal(allowed: tuple[Any, ...]) -> Reader:
+    def read(value: Any) -> Any:
+        if not any(type(value) is type(one) and value == one for one in allowed):
+            raise Misfit(f'expected one of {", ".join(map(repr, allowed))}, not {_quote(value)}')
+        return value
+
+    return read
+
+
+def _read_elements(value: Any, readers: collections.abc.Iterable[Reader]) -> list[Any]:
+    elements: list[Any] = []
+    try:
+        for read, element in zip(readers, value):
+            elements.append(read(element))
+    except Misfit as misfit:
+        raise misfit.inside(f'[{len(elements)}]')
+    return elements
+
+
+def _collection(cls: type, element: Reader) -> Reader:
+    def read(value: Any) -> Any:
+        if type(value) not in (list, tuple):
+            raise _expected('a list', value)
+        elements = value if element is _unchanged else _read_elements(value, [element] * len(value))
+        try:
+            return cls(elements)
+        except TypeError as error:  # a set of lists
+            raise Misfit(str(error)) from None
+
+    return read
+
+
+def _tuple(elements: list[Reader]) -> Reader:
+    def read(value: Any) -> Any:
+        if type(value) not in (list, tuple) or len(value) != len(elements):
+            raise Misfit(f'expected a list of {len(elements)} elements')
+        return tuple(_read_elements(value, elements))
+
+    return read
+
+
+def _mapping(read_key: Reader, read_item: Reader) -> Reader:
+    def read(value: Any) -> Any:
+        entries = value if type(value) is dict else _by_label(value)
+        if entries is None:
+            raise _expected('a dict', value)
+        result = {}
+        for key, item in entries.items():
+            try:
+                result[read_key(key)] = read_item(item)
+            except Misfit as misfit:
+                raise misfit.inside(f'[{_quote(key)}]')
+        return result
+
+    return read
+
+
+def _optional(present: Reader) -> Reader:
+    return lambda value: None if value is None else present(value)
+
+
+def _first_that_fits(hints: list[Any], readers: list[Reader]) -> Reader:
+    exact = [hint for hint in hints if hint in _SCALARS]  # so that `float | int` leaves an int as it is
+    names = ' or '.join(getattr(hint, '__name__', str(hint)) for hint in hints)
+
+    def read(value: Any) -> Any:
+        if type(value) in exact:
+            return value
+        for reader in readers:
+            try:
+                return reader(value)
+            except Misfit:
+                continue
+        raise _expected(names, value)
+
+    return read
+
+
+class Fields:
+    """The parameters of a function or the fields of a dataclass, to which maps and arrays are bound."""
+
+    def __init__(self, readers: 'Readers', hints: dict[str, Any], required: list[str]) -> None:
+        self._readers = {name: readers.of_field(name, hint) for name, hint in hints.items()}
+        self._required, self._skips_unknown = required, readers.for_state
+        self._names = tuple(hints)
+        # A value that has exactly its field's scalar type needs no reader, which is the common case.
+        self._scalars = {name: hint for name, hint in hints.items() if hint in _SCALARS}
+
+    def bind_encoded(self, body: bytes) -> dict[str, Any]:
+        try:
+            value = decode(body)
+        except (ValueError, TypeError) as error:
+            raise Misfit(f'the body is not valid msgpack: {error!r}') from None
+        try:
+            return self.bind({} if value is None else value)
+        except RecursionError:
+            raise Misfit('the body is nested too deeply') from None
+
+    def bind(self, value: Any) -> dict[str, Any]:
+        """Returns keyword arguments. May reuse `value` for them."""
+        if type(value) is list:
+            labelled = _by_label(value) if value and type(value[-1]) is dict else None
+            value = dict(zip(self._names, value)) if labelled is None else self._known(labelled)
+        elif type(value) is not dict:
+            raise _expected('a map or a list of fields', value)
+        elif self._skips_unknown:
+            value = self._known(value)
+        scalars = self._scalars
+        for name, item in value.items():
+            if type(item) is not scalars.get(name):
+                value = self._read(value)
+                break
+        if len(value) < len(self._names):
+            for name in self._required:
+                if name not in value:
+                    raise Misfit('is missing').inside(f'.{name}')
+        return value
+
+    def _known(self, fields: dict[str, Any]) -> dict[str, Any]:
+        return {name: item for name, item in fields.items() if name in self._readers}
+
+    def _read(self, fields: dict[Any, Any]) -> dict[str, Any]:
+        result = {}
+        for name, item in fields.items():
+            if name not in self._readers:
+                known = f'are: {", ".join(self._names)}' if self._names else 'is none'
+                raise Misfit(f'unknown field {_quote(name)}; there {known}')
+            try:
+                result[name] = self._readers[name](item)
+            except Misfit as misfit:
+                raise misfit.inside(f'.{name}')
+        return result
+
+
+class Readers:
+    """Compiles hints. Raises TypeError for a hint that msgpack cannot carry.
+
+    `for_state`: unknown fields are skipped, and scalars are not checked. Python does not enforce hints when a
+    handler assigns to the state, and a state that was saved must remain loadable.
+    """
+
+    def __init__(self, for_state: bool = False) -> None:
+        self.for_state = for_state
+        self._dataclasses: dict[type, Reader] = {}
+        self._strict = Readers() if for_state else self
+
+    def of_parameters(self, method: Callable[..., Any]) -> Fields:
+        parameters = list(inspect.signature(method).parameters.values())[1:]
+        for one in parameters:
+            if one.kind not in (one.POSITIONAL_OR_KEYWORD, one.KEYWORD_ONLY):
+                raise TypeError(f"the {one.kind.description} parameter '{one.name}' cannot be a field")
+        hints = hints_of(method)
+        return Fields(self, {one.name: hints.get(one.name, Any) for one in parameters},
+                      [one.name for one in parameters if one.default is one.empty])
+
+    def of_field(self, name: str, hint: Any) -> Reader:
+        try:
+            return self.of(hint)
+        except TypeError as error:
+            raise TypeError(f"field '{name}': {error}") from None
+
+    def of(self, hint: Any) -> Reader:
+        if hint in _SCALARS:
+            return _unchanged if self.for_state else _SCALARS[hint]
+        if hint is Any or hint is object:
+            return _unchanged
+        if isinstance(hint, typing.NewType):  # type: ignore[arg-type]
+            return self.of(hint.__supertype__)
+        reader = self._of_structure(typing.get_origin(hint) or hint, typing.get_args(hint))
+        if reader is None:
+            raise TypeError(f'{hint!r} is not a supported type; see docs/guide/python-workers.md')
+        return _optional(reader) if self.for_state else reader
+
+    def _of_structure(self, cls: Any, arguments: tuple[Any, ...]) -> Reader | None:
+        if cls in (typing.Union, UnionType):
+            return self._of_union(arguments)
+        if cls is typing.Literal:
+            return _unchanged if self.for_state else _literal(arguments)
+        if cls is tuple and arguments and arguments[-1] is not ...:
+            return _tuple([self.of(one) for one in arguments])
+        if cls is tuple or cls in _COLLECTIONS:
+            return _collection(_COLLECTIONS.get(cls, tuple), self.of(arguments[0] if arguments else Any))
+        if cls in (dict, collections.abc.Mapping):
+            return _mapping(*map(self.of, arguments or (Any, Any)))
+        if cls is datetime:
+            return _read_datetime
+        if isinstance(cls, enum.EnumMeta):
+            return _enum(typing.cast(type[enum.Enum], cls))
+        if dataclasses.is_dataclass(cls):
+            return self._dataclasses.get(cls) or self._of_dataclass(cls)
+        return None
+
+    def _of_union(self, arguments: tuple[Any, ...]) -> Reader:
+        hints = [one for one in arguments if one is not NoneType]
+        if len(hints) == 1:
+            return _optional(self.of(hints[0]))
+        reader = _first_that_fits(hints, [self._strict.of(one) for one in hints])
+        return reader if len(hints) == len(arguments) else _optional(reader)
+
+    def _of_dataclass(self, cls: Any) -> Reader:
+        members, hints = dataclasses.fields(cls), hints_of(cls)
+        assigned_later = [one.name for one in members if not one.init]
+
+        def read(value: Any) -> Any:
+            arguments = dict(fields.bind(value))
+            later = {name: arguments.pop(name) for name in assigned_later if name in arguments}
+            try:
+                result = cls(**arguments)
+            except ValueError as error:  # __post_init__ validates
+                raise Misfit(str(error)) from error
+            for name, item in later.items():
+                object.__setattr__(result, name, item)  # the class may be frozen
+            return result
+
+        self._dataclasses[cls] = read  # before its fields are compiled, because they may contain the class
+        required = [one.name for one in members if one.init and one.default is dataclasses.MISSING
+                    and one.default_factory is dataclasses.MISSING]
+        try:
+            fields = Fields(self, {one.name: hints[one.name] for one in members}, required)
+        except Exception:
+            self._dataclasses.clear()  # other readers may refer to the incomplete one
+            raise
+        return read

@@ -1,0 +1,174 @@
+"""`self.ctx`: a worker's access to the cluster."""
+
+import functools
+import math
+from datetime import datetime, timedelta
+from typing import TYPE_CHECKING, Any, Callable, NamedTuple, TypeVar
+
+from processhub.channel import padded
+from processhub.coroutines import Pending, complete
+from processhub.encoding import decode
+from processhub.times import _encode_time
+
+if TYPE_CHECKING:
+    from processhub.activation import Activation
+
+T = TypeVar('T')
+Duration = float | timedelta  # a number is seconds
+
+LONGEST_DELAY = 100 * 365 * 24 * 3600.0  # seconds; the node counts nanoseconds in 64 bits
+ROLES = 'none', 'active', 'passive'
+
+
+class Generation(NamedTuple):
+    """Distinguishes the activations of a child. A later activation compares greater."""
+
+    epoch: int
+    restarts: int
+
+
+def milliseconds(duration: Duration) -> int:
+    seconds = duration.total_seconds() if isinstance(duration, timedelta) else duration
+    return math.ceil(round(min(max(seconds, 0), LONGEST_DELAY) * 1000, 3))
+
+
+def _text(value: str) -> str:
+    """The node would kill the host, with all its workers, for a frame with another type."""
+    if not isinstance(value, str):
+        raise TypeError(f'ids, names and topics are strings, not {type(value).__name__}')
+    return value
+
+
+class Context:
+    """Available from `on_start` on, in the worker's handlers, hooks and timers. Not for other threads.
+
+    A `body` is a dict or a dataclass with the message's fields. A duration is seconds or a timedelta.
+    """
+
+    def __init__(self, activation: 'Activation') -> None:
+        self._activation = activation
+
+    @property
+    def id(self) -> str:
+        return self._activation.id
+
+    @property
+    def node(self) -> str:
+        """The name of the node that runs this worker."""
+        return self._activation.environment.node
+
+    @property
+    def role(self) -> str:
+        """'active' or 'passive' under replication, else 'none'."""
+        role = self._details()[0] or 0
+        return role if isinstance(role, str) else ROLES[role]
+
+    @property
+    def generation(self) -> Generation:
+        epoch, restarts = self._details()[1:3]
+        return Generation(epoch or 0, restarts or 0)
+
+    @property
+    def recovered(self) -> bool:
+        """Whether the state was loaded from the store, or after a passivation."""
+        return bool(self._details()[3])
+
+    @property
+    def call_id(self) -> str:
+        """In a durable child, the same for each retry of the current call. Read it before any `await`."""
+        return self._details()[4] or ''
+
+    @property
+    def metadata(self) -> dict[str, str]:
+        flat = self._details()[5] or []
+        return dict(zip(flat[::2], flat[1::2]))
+
+    def now(self) -> datetime:
+        """The wall clock in UTC. In processhub.testing it is virtual."""
+        return self._activation.environment.now()
+
+    def _details(self) -> list[Any]:
+        return padded(decode(self._activation.ask('context')), 6)
+
+    def _message(self, name: str, body: Any) -> tuple[str, bytes]:
+        self._activation.check_thread()  # the encoder is for one thread
+        return _text(name), self._activation.environment.encode({} if body is None else body)
+
+    # -- messages
+    def cast(self, child: str, message: str, body: Any = None) -> None:
+        """Sends without waiting and without an answer."""
+        self._activation.request('cast', _text(child), *self._message(message, body), None)
+
+    def broadcast(self, tag: str, message: str, body: Any = None) -> None:
+        """Casts to every child with the tag."""
+        self._activation.request('broadcast', _text(tag), *self._message(message, body), False)
+
+    def call(self, child: str, message: str, body: Any = None, timeout: Duration = 5.0,
+             retry: bool = False) -> Pending[Any]:
+        """Starts a call. Awaiting the result returns the answer, or raises processhub.Error."""
+        return self._activation.start_call(_text(child), *self._message(message, body), milliseconds(timeout),
+                                           True, bool(retry), None)
+
+    def send(self, child: str, message: str, body: Any = None, after: Duration = 0.0) -> None:
+        """Stores a message together with the state. A durable child or entity handles it exactly once."""
+        self._activation.ask('send', _text(child), *self._message(message, body), milliseconds(after))
+
+    def publish(self, topic: str, message: str, body: Any = None, reliable: bool = False) -> None:
+        self._activation.ask('publish', _text(topic), *self._message(message, body), bool(reliable))
+
+    def subscribe(self, pattern: str) -> None:
+        """Publications then arrive like casts. The subscription ends with the object: make it in on_start."""
+        self._activation.ask('subscribe', _text(pattern))
+
+    def unsubscribe(self, pattern: str) -> None:
+        self._activation.request('unsubscribe', _text(pattern))
+
+    # -- time
+    def after(self, delay: Duration, action: Callable[[], object]) -> int:
+        """Runs `action`, which may be `async def`, once. Returns the timer for `cancel`."""
+        return self._start_timer('after', milliseconds(delay), action)
+
+    def every(self, period: Duration, action: Callable[[], object]) -> int:
+        if not milliseconds(period):
+            raise ValueError(f'the period of a timer must be positive, not {period}')
+        return self._start_timer('every', milliseconds(period), action)
+
+    def _start_timer(self, kind: str, delay: int, action: Callable[[], object]) -> int:
+        if not callable(action):
+            raise TypeError(f'{kind}() needs a function, such as self.tick, and not its result')
+        return self._activation.start_timer(kind, delay, action)
+
+    def cancel(self, timer: int) -> None:
+        self._activation.cancel_timer(timer)
+
+    def sleep(self, delay: Duration) -> Pending[None]:
+        pending: Pending[None] = Pending(self._activation)
+        self.after(delay, lambda: complete(pending))
+        return pending
+
+    def remind(self, name: str, when: datetime | timedelta, message: str, body: Any = None) -> None:
+        """Schedules a message to this durable child, which is saved with the state. It replaces an earlier
+        reminder of the same name. `when` is a datetime with a time zone, or a timedelta from now."""
+        due = self.now() + when if isinstance(when, timedelta) else when
+        if not isinstance(due, datetime):
+            raise TypeError(f'the time of a reminder is a datetime or a timedelta, not {type(when).__name__}')
+        microseconds = max(_encode_time(due) // 1000, 0)
+        self._activation.ask('remind', _text(name), microseconds, *self._message(message, body))
+
+    def forget_reminder(self, name: str) -> None:
+        self._activation.request('forget_reminder', _text(name))
+
+    def blocking(self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Pending[T]:
+        """Starts the function on another thread. Awaiting the result returns or raises what it does."""
+        return self._activation.start_blocking(functools.partial(function, *args, **kwargs))
+
+    # -- the end
+    def finish(self) -> None:
+        """Ends normally after this handler. A permanent child starts again; any other is removed."""
+        self._activation.request('finish')
+        self._activation.skips_rest = True
+
+    def stop_self(self) -> None:
+        """Removes the child after this handler, whatever its restart kind."""
+        self._activation.request('stop_self')
+        self._activation.skips_rest = True

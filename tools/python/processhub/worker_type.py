@@ -1,0 +1,126 @@
+"""What a host knows of a worker class: its handlers, its constructor and the form of its state."""
+
+import dataclasses
+import inspect
+from typing import Any, Callable, Iterable
+
+from processhub.binding import Fields, Misfit, Reader, Readers, hints_of
+from processhub.decorators import HANDLER_MARK, TYPE_MARK, HandlerOptions
+from processhub.encoding import Encoder, decode, encode_plain
+
+SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
+
+
+def _is_coroutine(function: Any) -> bool:
+    return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(inspect.unwrap(function))
+
+
+def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fields:
+    try:
+        return readers.of_parameters(method)
+    except (TypeError, NameError) as error:
+        raise TypeError(f'{where}: {error}') from None
+
+
+class Handler:
+    """One handler of a class, with its compiled parameters."""
+
+    def __init__(self, cls: type, attribute: str, options: HandlerOptions, readers: Readers) -> None:
+        where = f'{cls.__name__}.{attribute}'
+        self.name, self.reads, self.exclusive = options.name or attribute, options.reads, options.exclusive
+        self.function = getattr(cls, attribute)
+        self.is_coroutine = _is_coroutine(self.function)
+        self.bind = _fields_of(readers, self.function, where).bind_encoded
+        if self.reads and self.is_coroutine:
+            raise TypeError(f'{where}: a handler with reads=True cannot be `async def`')
+        if inspect.isgeneratorfunction(self.function) or inspect.isasyncgenfunction(self.function):
+            raise TypeError(f'{where}: a handler returns one answer, and cannot yield')
+
+
+class WorkerType:
+    """A class with `@worker`. The constructor raises TypeError for a mistake in the declaration."""
+
+    def __init__(self, cls: type) -> None:
+        if TYPE_MARK not in vars(cls):
+            raise TypeError(f'{cls.__name__} needs the decorator @processhub.worker("name")')
+        self.name: str = getattr(cls, TYPE_MARK)
+        self._class, readers = cls, Readers()
+        self.handlers = self._find_handlers(readers)
+        self.has_may_move = hasattr(cls, 'may_move')
+        constructor = getattr(cls, '__init__')
+        self._args = (Fields(readers, {}, []) if constructor is object.__init__
+                      else _fields_of(readers, constructor, f'{cls.__name__}.__init__'))
+        for hook in SYNCHRONOUS_HOOKS:
+            if _is_coroutine(getattr(cls, hook, None)):
+                raise TypeError(f'{cls.__name__}.{hook} cannot be `async def`')
+        self._state_readers = Readers(for_state=True)
+        self._annotated_state = self._find_state_annotation()
+
+    def _find_handlers(self, readers: Readers) -> dict[str, Handler]:
+        # An override without the decorator keeps the options of the method that it overrides.
+        marked = {attribute: getattr(value, HANDLER_MARK) for base in reversed(self._class.__mro__)
+                  for attribute, value in vars(base).items() if hasattr(value, HANDLER_MARK)}
+        handlers: dict[str, Handler] = {}
+        for attribute, options in marked.items():
+            handler = Handler(self._class, attribute, options, readers)
+            if handlers.setdefault(handler.name, handler) is not handler:
+                raise TypeError(f"{self._class.__name__} has two handlers for the message '{handler.name}'")
+        return handlers
+
+    def _find_state_annotation(self) -> Reader | None:
+        for base in self._class.__mro__:
+            if 'state' in (annotations := inspect.get_annotations(base)):
+                # Other annotations of the class may name what is imported only for type checkers.
+                only_state = type(base.__name__, (), {'__annotations__': {'state': annotations['state']},
+                                                      '__module__': base.__module__})
+                return self._state_readers.of_field('state', hints_of(only_state)['state'])
+        return None
+
+    def describe(self) -> list[Any]:
+        """For the `hello`. Every type has a state, because only the constructor shows whether it has none."""
+        handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive] for one in self.handlers.values()]
+        return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False]
+
+    def construct(self, args: bytes) -> Any:
+        try:
+            arguments = self._args.bind_encoded(args)
+        except Misfit as misfit:
+            raise ValueError(f'args: {misfit}') from None
+        worker = self._class(**arguments)
+        self._state_reader(worker)  # an unsupported hint must fail before a state is saved with it
+        return worker
+
+    def _state_reader(self, worker: Any) -> Reader | None:
+        state = getattr(worker, 'state', None)
+        if self._annotated_state is None and dataclasses.is_dataclass(state):
+            return self._state_readers.of(type(state))
+        return self._annotated_state
+
+    def encode_state(self, worker: Any, encode: Encoder) -> bytes:
+        state = getattr(worker, 'state', None)
+        return encode(state) if self._state_reader(worker) else encode_plain(state)
+
+    def decode_state(self, worker: Any, data: bytes) -> Any:
+        """None if the state was saved by an object without `state`."""
+        state, read = decode(data), self._state_reader(worker)
+        try:
+            return read(state) if read and state is not None else state
+        except Misfit as misfit:
+            raise ValueError(f'state: {misfit}') from None
+
+    def load_state(self, worker: Any, data: bytes) -> None:
+        state, initial = self.decode_state(worker, data), getattr(worker, 'state', None)
+        if isinstance(initial, dict) and type(initial) is not dict and isinstance(state, dict):
+            initial.clear()  # a defaultdict or Counter keeps its class
+            initial.update(state)
+        elif state is not None:
+            worker.state = state
+
+
+def types_by_name(classes: Iterable[type]) -> dict[str, WorkerType]:
+    found: dict[str, WorkerType] = {}
+    for cls in dict.fromkeys(classes):
+        one = WorkerType(cls)
+        if found.setdefault(one.name, one) is not one:
+            raise TypeError(f"two classes are declared as the worker type '{one.name}'")
+    return found
