@@ -20,4 +20,6 @@ if "$python" -c 'import mypy' 2>/dev/null; then
   "$python" -m mypy -c 'import processhub, processhub_shared; reveal_type(processhub.Client("").call_raw("c", "m"))' |
     tee /dev/stderr | grep -c 'builtins.bytes\|^Success' | grep -qx 2 || { echo "FAILED: mypy sees no hints"; exit 1; }
 fi
+"$python" -B -m processhub.host --help >/dev/null
+"$python" -B "$source/examples/tally/tally_test.py"
 exec "$python" -B "$here/python_client_test.py" "$build"

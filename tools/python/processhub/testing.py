@@ -1,0 +1,414 @@
+"""Tests worker classes without a cluster or a process, in virtual time.
+
+    node = processhub.testing.Node(Tally)
+    node.start('t1', 'tally')
+    assert node.call('t1', 'add', {'by': 2}) == {'total': 2}
+
+The workers run in the code of the real host. This module plays the node's side of the host protocol.
+"""
+
+import collections
+import dataclasses
+import functools
+import heapq
+import itertools
+import threading
+from concurrent.futures import Future
+from datetime import datetime, timedelta, timezone
+from typing import Any, Callable, NamedTuple
+
+from processhub.activation import COROUTINE_WAITS, DEFERS_MOVE, HANDLER_WAITS, Environment
+from processhub.channel import LENGTH, Channel, decode_error, encode_error, frame, padded
+from processhub.context import Duration, milliseconds
+from processhub.encoding import decode, encoder
+from processhub.errors import Error
+from processhub.steps import Steps
+from processhub.times import EPOCH
+from processhub.topics import matches
+from processhub.worker_type import types_by_name
+
+START = datetime(2030, 1, 1, tzinfo=timezone.utc)
+
+
+class Message(NamedTuple):
+    """What a worker emitted. `to` is an id, a tag or a topic."""
+
+    to: str
+    name: str
+    body: Any
+
+
+class Crash(Exception):
+    """A worker raised an exception; the text is its traceback. A worker that had started is restarted."""
+
+
+class _Letter(NamedTuple):
+    name: str
+    body: bytes
+    answer: 'Future[Any] | None' = None
+    call_id: str = ''
+
+
+@dataclasses.dataclass
+class _Object:
+    """What the node keeps for one activation."""
+
+    key: int
+    recovered: bool
+    flags: int = 0
+    call_id: str = ''
+    exclusive_step: int = 0  # of the exclusive handler that has not answered yet
+    ending: str = ''  # 'finish' or 'stop_self'
+    answers: 'dict[int, Future[Any]]' = dataclasses.field(default_factory=dict)
+    timers: set[int] = dataclasses.field(default_factory=set)
+    patterns: set[str] = dataclasses.field(default_factory=set)
+
+
+@dataclasses.dataclass
+class _Child:
+    id: str
+    type: str
+    args: bytes
+    durable: bool
+    tag: str
+    metadata: dict[str, str]
+    object: _Object
+    epoch: int = 1
+    restarts: int = 0
+    stored: bytes | None = None
+    mailbox: collections.deque[_Letter] = dataclasses.field(default_factory=collections.deque)
+    reminders: dict[str, _Letter] = dataclasses.field(default_factory=dict)
+
+
+def _run_to_end(job: Callable[[], None]) -> None:
+    """On a thread as in a host, but in a repeatable order."""
+    thread = threading.Thread(target=job)
+    thread.start()
+    thread.join()
+
+
+def _settle(answer: 'Future[Any] | None', outcome: Any) -> None:
+    if answer and not answer.done():
+        answer.set_exception(outcome) if isinstance(outcome, Error) else answer.set_result(outcome)
+
+
+class Node:
+    """Runs children of the given classes. For one thread. Each method returns when no worker has anything to
+    do at the current virtual time, and raises Crash if a worker raises an exception.
+
+    `casts`, `sends`, `broadcasts` and `publications` list what the workers emitted; each Message is also
+    delivered if its receiver runs here. `refusals` lists the errors of messages without a caller that did
+    not fit a handler.
+    """
+
+    def __init__(self, *classes: type, now: datetime = START) -> None:
+        self.now = now
+        self.casts: list[Message] = []
+        self.sends: list[Message] = []
+        self.broadcasts: list[Message] = []
+        self.publications: list[Message] = []
+        self.refusals: list[Error] = []
+        self._types, self._encode = types_by_name(classes), encoder()
+        self._children: dict[str, _Child] = {}
+        self._mocks: dict[str, Callable[[str, Any], Any]] = {}
+        self._numbers = itertools.count(1)
+        self._events: list[tuple[datetime, int, Callable[[], Any]]] = []
+        self._frames: list[list[Any]] = []  # of the current step
+        self._current: _Child | None = None
+        environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now, _run_to_end)
+        self._steps = Steps(self._types, environment, bytearray(8))
+
+    # -- children
+    def start(self, child: str, type: str, args: Any = None, durable: bool = False, tag: str = '',
+              metadata: dict[str, str] | None = None) -> None:
+        if child in self._children:
+            raise Error('already_started', f"'{child}' runs already")
+        if type not in self._types:
+            raise Error('start_failed', f"unknown type '{type}'")
+        one = _Child(child, type, self._encode(args), durable, tag, metadata or {}, _Object(0, False))
+        self._children[child] = one
+        self._activate(one, 'first', None)
+        self.advance(0)
+
+    def stop(self, child: str) -> None:
+        self._remove(self._find(child), 'user')
+        self.advance(0)
+
+    def restart(self, child: str) -> None:
+        """Recreates the worker without on_stop, as after the death of its host. Only a durable child keeps
+        its state and reminders."""
+        self._restart(self._find(child))
+        self.advance(0)
+
+    def move(self, child: str) -> bool:
+        """Recreates the worker from its encoded state, as `hot_swap` does. Returns False, and does nothing,
+        if may_move or a waiting coroutine defers the move."""
+        one = self._find(child)
+        self._step(one, 'may_move')
+        if one.object.flags & (HANDLER_WAITS | COROUTINE_WAITS | DEFERS_MOVE):
+            return False
+        state = self._step(one, 'save', one.durable, True, False)
+        self._deactivate(one, 'move')
+        one.epoch, one.restarts = one.epoch + 1, 0
+        self._activate(one, 'move', state)
+        self.advance(0)
+        return True
+
+    def worker(self, child: str) -> Any:
+        """The current object of a child."""
+        return self._steps.activations[self._find(child).object.key].worker
+
+    def mock(self, child: str, answer: Callable[[str, Any], Any]) -> None:
+        """Answers calls to this id with `answer(message, body)`, which may raise processhub.Error."""
+        self._mocks[child] = answer
+
+    # -- messages and time
+    def call(self, child: str, message: str, body: Any = None, timeout: Duration = 5.0) -> Any:
+        """Returns the answer, or raises processhub.Error. Virtual time passes while the handler waits."""
+        answer = self.begin_call(child, message, body, timeout)
+        while not answer.done():
+            self._run_until(self._events[0][0])
+        return answer.result()
+
+    def begin_call(self, child: str, message: str, body: Any = None,
+                   timeout: Duration = 5.0) -> 'Future[Any]':
+        """Starts a call without passing time, to test handlers that overlap. Use `advance` to complete it."""
+        answer = self._call(child, message, self._encode(body), milliseconds(timeout))
+        self.advance(0)
+        return answer
+
+    def cast(self, child: str, message: str, body: Any = None) -> None:
+        self._deliver(self._find(child).id, _Letter(message, self._encode(body)))
+        self.advance(0)
+
+    def publish(self, topic: str, message: str, body: Any = None) -> None:
+        self._publish(topic, _Letter(message, self._encode(body)))
+        self.advance(0)
+
+    def advance(self, duration: Duration) -> None:
+        """Passes virtual time, and runs the timers, reminders and timeouts that become due."""
+        self._run_until(self.now + timedelta(milliseconds=milliseconds(duration)))
+
+    def _run_until(self, end: datetime) -> None:
+        while self._events and self._events[0][0] <= end:
+            self.now, _, action = heapq.heappop(self._events)
+            action()
+        self.now = end
+
+    def _schedule(self, delay: float, action: Callable[..., Any], *arguments: Any) -> None:
+        """`delay` is in milliseconds."""
+        due = self.now + timedelta(milliseconds=max(delay, 0))
+        bound: Callable[[], Any] = functools.partial(action, *arguments)
+        heapq.heappush(self._events, (due, next(self._numbers), bound))
+
+    # -- the life of a child
+    def _find(self, child: str) -> _Child:
+        if child not in self._children:
+            raise Error('no_such_child', f"no child has the id '{child}'")
+        return self._children[child]
+
+    def _activate(self, child: _Child, reason: str, state: bytes | None) -> None:
+        child.object = _Object(next(self._numbers), recovered=child.stored is not None)
+        try:
+            self._step(child, 'create', child.id, child.type, child.args)
+            if state is not None:
+                self._step(child, 'load', state)
+            self._commit(child, 'start', reason)
+        except Crash:
+            self._remove(child, None)
+            raise
+        self._schedule(0, self._drain, child)
+
+    def _deactivate(self, child: _Child, reason: str | None) -> None:
+        try:
+            if reason:
+                self._step(child, 'stop', reason)
+                self._apply_frames(child)
+        finally:
+            self._step(child, 'destroy')
+            for answer in child.object.answers.values():
+                _settle(answer, Error('unknown', 'the worker ended before it answered'))
+            child.object = _Object(0, False)
+
+    def _restart(self, child: _Child, stop_reason: str | None = None) -> None:
+        self._deactivate(child, stop_reason)
+        child.restarts += 1
+        self._activate(child, 'restart', child.stored)
+
+    def _remove(self, child: _Child, stop_reason: str | None) -> None:
+        del self._children[child.id]
+        child.reminders.clear()
+        while child.mailbox:
+            _settle(child.mailbox.popleft().answer, Error('stopped', f"'{child.id}' has stopped"))
+        self._deactivate(child, stop_reason)
+
+    # -- steps
+    def _step(self, child: _Child, kind: str, *elements: Any, number: int = 0) -> bytes:
+        """Returns the state of a `save`. The other frames stay in `_frames`."""
+        self._current = child
+        self._steps.run([kind, number or next(self._numbers), child.object.key, *elements])
+        end, first, second = padded(self._frames.pop(), 3)
+        if end == 'threw':
+            self._frames.clear()
+            raise Crash(f"'{child.id}' crashed: {first}\n{second}")
+        child.object.flags = first
+        return second
+
+    def _commit(self, child: _Child, kind: str, *elements: Any, number: int = 0, reads: bool = False) -> None:
+        """Runs a step. The answers and messages of a durable child are released after its save."""
+        self._step(child, kind, *elements, number=number)
+        if child.durable and not reads:
+            child.stored = self._step(child, 'save', True, False, False)
+        self._apply_frames(child)
+
+    def _turn(self, child: _Child, target: _Object, kind: str, *elements: Any, **options: Any) -> None:
+        if child.object is not target:  # a timer or an answer for an earlier activation
+            return
+        try:
+            self._commit(child, kind, *elements, **options)
+        except Crash as crash:
+            for answer in target.answers.values():
+                _settle(answer, Error('worker_crashed', str(crash)))
+            self._restart(child)
+            raise
+        target.call_id = ''
+        if child.mailbox and not target.exclusive_step:
+            self._schedule(0, self._drain, child)
+
+    def _end(self, child: _Child, target: _Object) -> None:
+        if child.object is target:
+            self._restart(child, 'user') if target.ending == 'finish' else self._remove(child, 'user')
+
+    def _drain(self, child: _Child) -> None:
+        target = child.object
+        if not child.mailbox or target.exclusive_step or target.ending:
+            return
+        letter, number = child.mailbox.popleft(), next(self._numbers)
+        handler = self._types[child.type].handlers.get(letter.name)
+        if letter.answer:
+            target.answers[number] = letter.answer
+        if handler and handler.exclusive and handler.is_coroutine:
+            target.exclusive_step = number
+        target.call_id = letter.call_id if child.durable else ''
+        self._turn(child, target, 'messages', [[letter.name, letter.body, bool(letter.answer), True]],
+                   number=number, reads=not handler or handler.reads)
+
+    # -- delivery
+    def _deliver(self, to: str, letter: _Letter) -> None:
+        if child := self._children.get(to):
+            child.mailbox.append(letter)
+            self._schedule(0, self._drain, child)
+        else:
+            _settle(letter.answer, Error('no_such_child', f"no child has the id '{to}'"))
+
+    def _call(self, to: str, name: str, body: bytes, timeout: int) -> 'Future[Any]':
+        answer: Future[Any] = Future()
+        if to in self._mocks:
+            self._schedule(0, self._ask_mock, to, _Letter(name, body, answer))
+        else:
+            self._deliver(to, _Letter(name, body, answer, f'call-{next(self._numbers)}'))
+        self._schedule(timeout, _settle, answer, Error('timeout', 'no answer in time'))
+        return answer
+
+    def _ask_mock(self, to: str, letter: _Letter) -> None:
+        try:
+            _settle(letter.answer, self._mocks[to](letter.name, decode(letter.body)))
+        except Error as error:
+            _settle(letter.answer, error)
+
+    def _publish(self, topic: str, letter: _Letter) -> None:
+        for child in self._children.values():
+            if any(matches(pattern, topic) for pattern in child.object.patterns):
+                self._deliver(child.id, letter)
+
+    def _return_answer(self, child: _Child, target: _Object, callback: int, answer: 'Future[Any]') -> None:
+        error = answer.exception()
+        outcome = ((encode_error(error, error.answered), b'') if isinstance(error, Error)
+                   else (None, self._encode(answer.result())))
+        self._schedule(0, self._turn, child, target, 'answer', callback, *outcome)
+
+    def _fire_timer(self, child: _Child, target: _Object, callback: int, period: int) -> None:
+        if child.object is target and callback in target.timers:
+            if period:
+                self._schedule(period, self._fire_timer, child, target, callback, period)
+            self._turn(child, target, 'timer', callback)
+
+    def _fire_reminder(self, child: _Child, name: str, letter: _Letter) -> None:
+        if child.reminders.get(name) is letter:
+            self._deliver(child.id, child.reminders.pop(name))
+
+    # -- the host's frames
+    def _receive(self, data: bytes) -> None:
+        while data:
+            end = LENGTH.size + LENGTH.unpack_from(data)[0]
+            self._frames.append(decode(data[LENGTH.size:end]))
+            data = data[end:]
+
+    def _result(self) -> bytes:
+        """Answers the request that the host has just written."""
+        child = self._current
+        assert child is not None  # the host asks only during a step
+        if self._frames[-1][0] == 'remind' and not child.durable:
+            self._frames.pop()
+            return frame('result', encode_error(Error('invalid', 'the child is not durable'), False))
+        details = ['none', child.epoch, child.restarts, child.object.recovered, child.object.call_id,
+                   list(itertools.chain(*child.metadata.items()))]
+        return frame('result', None, self._encode(details))
+
+    def _apply_frames(self, child: _Child) -> None:
+        frames, self._frames = self._frames, []
+        for one in frames:
+            self._apply_message(child, one)
+            self._apply_request(child, child.object, one)
+
+    def _apply_message(self, child: _Child, request: list[Any]) -> None:
+        match request:
+            case ['cast', to, name, body, _]:
+                self.casts.append(Message(to, name, decode(body)))
+                self._deliver(to, _Letter(name, body))
+            case ['send', to, name, body, delay]:
+                self.sends.append(Message(to, name, decode(body)))
+                self._schedule(delay, self._deliver, to, _Letter(name, body, None, f'sent-{len(self.sends)}'))
+            case ['broadcast', tag, name, body, _]:
+                self.broadcasts.append(Message(tag, name, decode(body)))
+                for other in self._children.values():
+                    if other.tag == tag:
+                        self._deliver(other.id, _Letter(name, body))
+            case ['publish', topic, name, body, _]:
+                self.publications.append(Message(topic, name, decode(body)))
+                self._publish(topic, _Letter(name, body))
+            case ['call', callback, to, name, body, timeout, *_]:
+                then = functools.partial(self._return_answer, child, child.object, callback)
+                self._call(to, name, body, timeout).add_done_callback(then)
+
+    def _apply_request(self, child: _Child, target: _Object, request: list[Any]) -> None:
+        match request:
+            case ['reply', step, error, body]:
+                if step == target.exclusive_step:
+                    target.exclusive_step = 0
+                outcome = decode_error(error) if error else decode(body)
+                if error and not outcome.answered and step not in target.answers:
+                    self.refusals.append(outcome)
+                _settle(target.answers.pop(step, None), outcome)
+            case ['refuse', error]:
+                self.refusals.append(decode_error(error))
+            case ['after' | 'every' as kind, callback, delay]:
+                target.timers.add(callback)
+                self._schedule(delay, self._fire_timer, child, target, callback, delay * (kind == 'every'))
+            case ['cancel', callback]:
+                target.timers.discard(callback)
+            case ['remind', reminder, microseconds, name, body]:
+                letter = child.reminders[reminder] = _Letter(name, body)
+                delay = (EPOCH + timedelta(microseconds=microseconds) - self.now) / timedelta(milliseconds=1)
+                self._schedule(delay, self._fire_reminder, child, reminder, letter)
+            case ['forget_reminder', reminder]:
+                child.reminders.pop(reminder, None)
+            case ['subscribe', pattern]:
+                target.patterns.add(pattern)
+            case ['unsubscribe', pattern]:
+                target.patterns.discard(pattern)
+            case ['finish' | 'stop_self' as kind]:
+                target.ending = kind
+                self._schedule(0, self._end, child, target)
+            case ['wake', _]:
+                self._schedule(0, self._turn, child, target, 'resume')
