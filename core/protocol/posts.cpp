@@ -1,7 +1,5 @@
 #include "core/protocol/posts.hpp"
 
-#include <algorithm>
-
 namespace processhub::protocol::effect {
 
 void PostMessages::decode() {
@@ -17,7 +15,7 @@ void PostMessages::decode() {
   message.named_reply = call.has(CallView::kNamedReply);
   const bool is_call = call.token != 0;
   message.reply = is_call ? ReplyRef{origin_, call.token} : ReplyRef{};
-  message.until = is_call ? now_ + std::min(call.timeout, kNever - now_) : Time{};
+  message.until = is_call ? call.deadline(now_) : Time{};
   if (message.trace || call.has(CallView::kTraced)) message.trace = call.trace();
   if (message.number || call.has(CallView::kNumbered)) message.number = call.number();
 }

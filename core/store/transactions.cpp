@@ -291,7 +291,6 @@ Answer Transactions::on(const KeepTombstone& keep) {
 Answer Transactions::on(const ListEntities& list) {
   PageLimit page(list.most);
   Answer answer;
-  // No id contains a control character.
   const auto from = std::max(list.prefix, id_after(list.after));
   for (auto& row : tables_.entities(from, list, page)) {
     const auto holder = tables_.leases().find(row.lease);

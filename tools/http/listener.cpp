@@ -12,8 +12,6 @@ namespace processhub::http {
 
 namespace {
 
-using zmq_detail::UniqueFd;
-
 /// Nobody tells when a descriptor is free again, and the port is readable all the while.
 constexpr std::chrono::milliseconds kWithoutDescriptors{50};
 

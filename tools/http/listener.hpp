@@ -12,9 +12,9 @@
 #include <string>
 #include <thread>
 
+#include "core/base/unique_fd.hpp"
 #include "processhub/result.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::http {
 
@@ -51,7 +51,7 @@ class Listener {
 
   /// `host`: an address or a name, without brackets. The port 0 takes a free one. Errors: system.
   static Result<std::unique_ptr<Listener>> start(const std::string& host, std::uint16_t port, Take take);
-  Listener(zmq_detail::UniqueFd socket, Take take);
+  Listener(UniqueFd socket, Take take);
   ~Listener();
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
@@ -61,7 +61,7 @@ class Listener {
  private:
   void accept_all(const std::stop_token& stop, const Take& take) const;
 
-  const zmq_detail::UniqueFd socket_;
+  const UniqueFd socket_;
   std::jthread thread_;  // ends first
 };
 

@@ -183,14 +183,15 @@ class ProcessHubPeer final : public Peer, public Workers {
     WorkerTypes types;
     types.add<Receiver>("receiver").add<Sender>("sender").add<Idle>("idle");
     pool_ ? types.add<Counter<false>>("counter") : types.add<Counter<true>>("counter");
-    auto folder = (std::filesystem::temp_directory_path() / "peer-XXXXXX").string();
-    if (::mkdtemp(folder.data()) == nullptr) throw std::runtime_error("there is no folder for the keys");
+    std::string folder;
     if (encrypts_) {
+      folder = (std::filesystem::temp_directory_path() / "peer-XXXXXX").string();
+      if (::mkdtemp(folder.data()) == nullptr) throw std::runtime_error("there is no folder for the keys");
       must(write_key_pair(folder + "/nodes", keys_));
       config.security.secret_key_file = folder + "/nodes.key";
     }
     auto started = Hub::start(config, types);
-    std::filesystem::remove_all(folder);
+    if (encrypts_) std::filesystem::remove_all(folder);
     hub_.emplace(must(std::move(started)));
     if (!hub_->wait_joined(10s)) throw std::runtime_error("the node does not join");
   }

@@ -9,7 +9,7 @@
 #include <array>
 #include <string>
 
-#include "transport/zmq/sockets/unique_fd.hpp"
+#include "core/base/unique_fd.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
 namespace processhub {

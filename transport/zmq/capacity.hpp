@@ -4,7 +4,7 @@
 #include <chrono>
 #include <cstdint>
 
-#include "transport/zmq/sockets/unique_fd.hpp"
+#include "core/base/unique_fd.hpp"
 
 namespace processhub::zmq_detail {
 

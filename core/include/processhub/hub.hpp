@@ -35,9 +35,9 @@ class StrategyCatalog;
 struct Metrics;
 
 namespace detail {
-/// A call's future and the way its answer gets there, in one piece of memory.
+/// A call whose answer is decoded.
 template <class R>
-class TypedCall final : public FutureState<R>, public CallSink {
+class TypedCall final : public FutureCall<R> {
  public:
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
     auto result = decode_answer<R>(answer);

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -176,8 +177,9 @@ Bytes LinkSession::bare_ack() const {
 
 void LinkSession::flush(Time now, const Emit& emit) {
   bool sent = false;
-  flush_lane(now, Lane::control, emit, sent);
-  flush_lane(now, Lane::data, emit, sent);
+  for (const auto lane : {Lane::control, Lane::data})
+    if (const auto& out = lanes_[static_cast<int>(lane)]; !out.idle() || out.lost_upto != 0)
+      flush_lane(now, lane, emit, sent);
   if (now >= ask_due_) {
     ask(now, emit);
     sent = true;
@@ -252,6 +254,7 @@ void LinkSession::drain(Lane lane, const Deliver& take) {
 
 void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
   auto& out = lanes_[static_cast<int>(lane)];
+  if (out.unacked.empty() || out.unacked.front().seq > ack) return;
   Sent last;
   bool behind_loss = false;
   std::uint64_t bytes = 0;
@@ -264,7 +267,6 @@ void LinkSession::on_ack(Time now, Lane lane, std::uint64_t ack) {
     auto& queued = LaneQueue::is_fragment(last.frame) ? out.long_bytes : out.bytes;
     queued -= std::min<std::uint64_t>(queued, last.frame.size() - kSessionHeaderSize);
   }
-  if (bytes == 0) return;
   out.under_way -= bytes;
   out.waits_since = now;
   learn(now, out, last, bytes, behind_loss);
@@ -344,6 +346,28 @@ bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, c
   return true;
 }
 
+std::optional<SessionHeader> LinkSession::next_header() const {
+  if (!idle() || has_gap()) return std::nullopt;
+  return header_for(Lane::data, sent(Lane::data) + 1, 0);
+}
+
+void LinkSession::resume(Time now, const SessionHeader& next, std::string_view unanswered, Time sent_at) {
+  constexpr int kData = static_cast<int>(Lane::data);
+  auto& out = lanes_[kData];
+  PH_CHECK(idle() && next.seq > out.next_seq && next.ack[kData] >= in_[kData].received);
+  out.next_seq = next.seq;
+  in_[kData].received = next.ack[kData];
+  // Each call has acknowledged all before it, so at most the last answer is not acknowledged.
+  bytes_in_ = 0;
+  unacked_in_ = unanswered.empty() ? 1 : 0;
+  ack_due_ = unanswered.empty() ? now + limits_.ack_delay : kNever;
+  if (unanswered.empty()) return;
+  out.unacked.push_back({next.seq - 1, Bytes(unanswered), sent_at});
+  out.bytes += unanswered.size() - kSessionHeaderSize;
+  out.under_way += unanswered.size();
+  out.waits_since = sent_at;
+}
+
 void LinkSession::reconnected() {
   quickest_ = kNever;  // it may be another line
   for (auto& out : lanes_)
@@ -367,9 +391,6 @@ Time LinkSession::next_deadline() const {
   return to_answer_ != 0 ? Time::zero() : std::min(ask_due_, ack_due_);
 }
 
-bool LinkSession::idle() const {
-  return std::all_of(std::begin(lanes_), std::end(lanes_),
-                     [](const Out& o) { return o.queue.empty() && o.unacked.empty(); });
-}
+bool LinkSession::idle() const { return lanes_[0].idle() && lanes_[1].idle(); }
 
 }  // namespace processhub::protocol

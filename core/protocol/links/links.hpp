@@ -29,7 +29,9 @@ namespace processhub::protocol {
 class Relays {
  public:
   void use(NodeId peer, NodeId via, Time until) { ways_[peer] = {via, until}; }
-  void drop(NodeId peer) { ways_.erase(peer); }
+  void drop(NodeId peer) {
+    if (!ways_.empty()) ways_.erase(peer);
+  }
   bool any() const { return !ways_.empty(); }
   /// No node: the peer is reached directly, as far as is known.
   NodeId via(NodeId peer, Time now) const {
@@ -104,6 +106,13 @@ class Links {
 
   /// Null: there is none. What it is given leaves with the next flush().
   LinkSession* session_for_sending(NodeId peer);
+
+  struct IdleLink {
+    LinkId link = 0;
+    SessionHeader next{};
+  };
+  /// None, unless the peer is reached directly and its session is at rest.
+  std::optional<IdleLink> idle_link(NodeId peer) const;
 
   void on(const event::LinkFrame& frame);
   void on(const event::RouteFrame& frame);

@@ -48,7 +48,8 @@ void Links::flush_touched(bool through_others) {
 
 void Links::flush() {
   touch_due();
-  std::ranges::sort(touched_);
+  if (touched_.empty()) return clients_.flush();
+  if (touched_.size() > 1) std::ranges::sort(touched_);
   // What is relayed becomes a message of another session: first, so that it leaves in this turn.
   if (relays_.any()) flush_touched(true);
   flush_touched(false);

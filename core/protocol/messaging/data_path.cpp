@@ -1,29 +1,14 @@
 #include "core/protocol/messaging/data_path.hpp"
 
-#include <algorithm>
 #include <utility>
 
 #include "core/base/hash.hpp"
 
 namespace processhub::protocol {
 
-namespace {
-
-/// It is for the active instance, comes from its origin, and is none of the library's own messages.
-bool is_usual(const CallView& message) {
-  return !message.has(CallView::kFlush | CallView::kToAny | CallView::kToNode | CallView::kToAll) &&
-         message.origin.empty() && !message.message.starts_with("ph.");
-}
-
-}  // namespace
-
-inline Time DataPath::deadline_of(const CallView& call) const {
-  return ctx_.now + std::min(call.timeout, kNever - ctx_.now);
-}
-
 /// False: the message takes the control path. So does every message while a tap is open.
 inline bool DataPath::find_route(const CallView& message, LastRoute& last) {
-  if (!is_usual(message) || ctx_.tap != nullptr) return false;
+  if (!message.is_usual() || ctx_.tap != nullptr) return false;
   if (last.route.node && last.id == message.id) return true;
   const auto route = router_.open_route(message.id, message.hops);
   if (!route.node || route.local != nullptr) {
@@ -62,7 +47,8 @@ void DataPath::on(event::SendMessages& messages) {
   messages.batch.each([&](const CallView& message, std::string_view part, CallAnswer& answer) {
     if (char* const copy = enter(message, part, last)) {
       if (!answer) return;
-      const auto token = calls_.open(message.id, deadline_of(message), std::move(answer), remote_node(last));
+      const auto token =
+          calls_.open(message.id, message.deadline(ctx_.now), std::move(answer), remote_node(last));
       return WrittenCall(copy).set_token(token.value());
     }
     last = {};
@@ -86,20 +72,21 @@ std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal
     parts.remove_prefix(part.size());
     if (message.token == 0) continue;
     const auto token =
-        calls_.open_for(client, message.token, message.id, deadline_of(message), remote_node(last));
+        calls_.open_for(client, message.token, message.id, message.deadline(ctx_.now), remote_node(last));
     WrittenCall(copy).set_token(token.value());
     WrittenCall(copy).drop_number();  // a client numbers all calls if the cluster has a store
   }
 }
 
 inline bool DataPath::take_reply(const ReplyView& reply) {
-  return reply.code == 0 && reply.body.size() <= AnswerBatch::kLongest && ctx_.tap == nullptr &&
+  return AnswerBatch::takes(reply) && ctx_.tap == nullptr &&
          calls_.complete_in_place(CallToken(reply.token), reply.body);
 }
 
 std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
   LastRoute last;
   CallView message;
+  const auto all = parts.size();
   for (ReplyView reply;; ++handled_, ++ctx_.stats.messages_in) {
     auto part = read_first(parts, message);
     if (!part.empty()) {
@@ -110,6 +97,8 @@ std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
     } else {
       part = read_first(parts, reply);
       if (part.empty() || !take_reply(reply)) return parts;
+      if (part.size() == all && CallToken(reply.token).kind() == CallToken::Kind::program)
+        lent_link_.on_single_answer(peer);
     }
     parts.remove_prefix(part.size());
   }

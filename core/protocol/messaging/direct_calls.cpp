@@ -1,13 +1,14 @@
 #include "core/protocol/messaging/direct_calls.hpp"
 
-#include <algorithm>
 #include <memory>
 #include <utility>
+
+#include "core/protocol/wire/call_views.hpp"
 
 namespace processhub::protocol {
 
 void DirectCalls::open(const Call& call, PostedMessage& message, CallAnswer&& answer) {
-  message.until = call.now + std::min(call.timeout, kNever - call.now);
+  message.until = deadline_after(call.now, call.timeout);
   std::unique_ptr<OpenCall::Again> again;
   if (call.durable) {
     number(call, message);

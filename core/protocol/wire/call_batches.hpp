@@ -39,20 +39,26 @@ class MessageBatch {
     if (answer) answers_.push_back(std::move(answer));
   }
 
-  /// Calls visit(message, part, answer) for each. It may move from the answer, which is null for a cast.
+  /// Calls visit(message, part) for each.
   template <class Visit>
-  void each(Visit visit) {
-    auto* answer = answers_.begin();
-    CallAnswer none;
+  void each_message(Visit visit) const {
     CallView message;
     for (auto rest = parts_.view(); !rest.empty();) {
       const auto part = read_first(rest, message);
       PH_CHECK(!part.empty());
       rest.remove_prefix(part.size());
-      visit(std::as_const(message), part, message.token != 0 ? *answer++ : none);
+      visit(std::as_const(message), part);
     }
   }
-  std::string_view parts() const { return parts_.view(); }
+  /// Calls visit(message, part, answer) for each. It may move from the answer, which is null for a cast.
+  template <class Visit>
+  void each(Visit visit) {
+    auto* answer = answers_.begin();
+    CallAnswer none;
+    each_message([&](const CallView& message, std::string_view part) {
+      visit(message, part, message.token != 0 ? *answer++ : none);
+    });
+  }
 
  private:
   PartBuffer parts_{};
@@ -65,6 +71,7 @@ class AnswerBatch {
   /// Answers up to this size overtake all other messages on a link.
   static constexpr std::size_t kLongest = 1024;
   static bool takes(const Result<Bytes>& answer) { return answer && answer->size() <= kLongest; }
+  static bool takes(const ReplyView& reply) { return reply.code == 0 && reply.body.size() <= kLongest; }
   bool full() const { return parts_.size() >= kFullBatch; }
   bool empty() const { return runs_.empty(); }
   void clear() {

@@ -31,6 +31,9 @@ namespace processhub::protocol {
 inline constexpr std::uint16_t kCallKind = 16;
 inline constexpr std::uint16_t kReplyKind = 17;
 
+/// kNever if the sum would overflow.
+inline Time deadline_after(Time now, Duration timeout) { return now + std::min(timeout, kNever - now); }
+
 /// The fields of a call or cast. It owns none of its bytes.
 struct CallView {
   static constexpr std::size_t kHeader = 28;
@@ -93,6 +96,11 @@ struct CallView {
   }
 
   bool has(unsigned any_of) const { return (flags & any_of) != 0; }
+  /// It is for the active instance, comes from its origin, and is none of the library's own messages.
+  bool is_usual() const {
+    return !has(kFlush | kToAny | kToNode | kToAll) && origin.empty() && !message.starts_with("ph.");
+  }
+  Time deadline(Time now) const { return deadline_after(now, timeout); }
   std::size_t known_options() const {
     return (has(kTraced) ? kTraceSize : 0) + (has(kNumbered) ? kNumberSize : 0);
   }

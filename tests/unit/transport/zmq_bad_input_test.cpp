@@ -8,16 +8,15 @@
 
 #include <zmq.hpp>
 
+#include "core/base/unique_fd.hpp"
 #include "processhub/client.hpp"
 #include "tests/unit/transport/zmq_test_support.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/connection_table.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_test::zmq_bad_input_test {
 namespace {
 
-using zmq_detail::UniqueFd;
 using What = ClientPoller::What;
 
 zmq_detail::SocketAddress socket_address(const std::string& endpoint) {

@@ -12,8 +12,8 @@
 #include <cstdlib>
 #include <map>
 
+#include "core/base/unique_fd.hpp"
 #include "tools/zmq-monitor/top/top_screen.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 // Its macros (move, clear, erase ...) would change the names above.
 #define NCURSES_NOMACROS 1
@@ -161,7 +161,7 @@ bool wait(int news) {
 
 Result<void> run_live_top(const LookOptions& options, std::chrono::milliseconds every) {
   std::setlocale(LC_ALL, "");
-  const zmq_detail::UniqueFd news(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
+  const UniqueFd news(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC));
   wake_fd = news.get();
   Signals signals;
   TopModel model;

@@ -138,12 +138,10 @@ struct EventText {
   }
   std::string operator()(const event::SendMessages& e) {
     std::vector<std::string> messages;
-    CallView one;
-    for (auto rest = e.batch.parts(); !rest.empty();) {
-      rest.remove_prefix(read_first(rest, one).size());
+    e.batch.each_message([&](const CallView& one, std::string_view) {
       messages.push_back(
           fmt::format("{} {} {}({})", one.token != 0 ? "call" : "cast", one.id, one.message, one.body));
-    }
+    });
     return fmt::format("{}", fmt::join(messages, ", "));
   }
   std::string operator()(const event::SendAnswers& e) {

@@ -11,7 +11,7 @@ namespace processhub::sim {
 
 namespace {
 
-constexpr Duration kCastPatience = std::chrono::seconds(5);  // as of a Client
+using protocol::kCastPatience;
 
 struct MemberLine {
   std::string name{};

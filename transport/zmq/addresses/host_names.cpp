@@ -13,8 +13,8 @@
 #include <vector>
 
 #include "core/base/mutex.hpp"
+#include "core/base/unique_fd.hpp"
 #include "transport/zmq/sockets/signals_blocked.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_detail {
 

@@ -8,9 +8,9 @@
 #include <string>
 #include <utility>
 
+#include "core/base/unique_fd.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub::zmq_detail {
 

@@ -14,16 +14,14 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/unique_fd.hpp"
 #include "core/config/forms/ini_file.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/written_value.hpp"
 #include "core/config/rights_text.hpp"
-#include "transport/zmq/sockets/unique_fd.hpp"
 
 namespace processhub {
 namespace {
-
-using zmq_detail::UniqueFd;
 
 constexpr std::size_t kKeyLength = 40;  // Z85
 constexpr std::size_t kMaxFileSize =

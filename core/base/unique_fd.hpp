@@ -5,7 +5,7 @@
 
 #include <utility>
 
-namespace processhub::zmq_detail {
+namespace processhub {
 
 class UniqueFd {
  public:
@@ -31,4 +31,4 @@ class UniqueFd {
   int fd_ = -1;
 };
 
-}  // namespace processhub::zmq_detail
+}  // namespace processhub
