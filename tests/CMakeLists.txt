@@ -94,6 +94,12 @@ if(TARGET hubd AND NOT PROCESSHUB_SANITIZE)
   endforeach()
 endif()
 
+# Debian's Python, because another one on the path may lack its packages.
+add_test(NAME python/workers COMMAND /usr/bin/python3 -B -m unittest discover -s "${CMAKE_CURRENT_SOURCE_DIR}/python" -p "*_test.py")
+add_test(NAME python/tally_example COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE_DIR}/examples/tally/tally_test.py")
+set_tests_properties(python/workers python/tally_example PROPERTIES LABELS python TIMEOUT 120
+  ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
+
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
@@ -158,7 +164,7 @@ endforeach()
 
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
-        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank faulty_node)
+        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_tally faulty_node)
   if(TARGET live_tests AND TARGET ${program})
     add_dependencies(live_tests ${program})
   endif()

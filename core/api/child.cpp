@@ -45,6 +45,8 @@ Result<void> check_limits(const ChildSpec& spec) {
   if (spec.args.bytes().size() > kMaxArgs) return {ErrorCode::invalid, "args are larger than 16 MiB"};
   if (spec.restart > Restart::temporary) return {ErrorCode::invalid, "restart is no known kind"};
   if (spec.executor > Executor::dedicated) return {ErrorCode::invalid, "executor is no known kind"};
+  if (spec.hosted && spec.executor == Executor::dedicated)
+    return {ErrorCode::invalid, "a hosted child has no dedicated thread"};
   if (spec.max_seconds && spec.max_seconds->count() <= 0)
     return {ErrorCode::invalid, "max_seconds must be above 0"};
   if (spec.shutdown_timeout && spec.shutdown_timeout->count() < 0) {

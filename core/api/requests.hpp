@@ -188,10 +188,18 @@ struct Leave {
   static void fields(auto&, auto&&) {}
 };
 
+/// Ends what `on_native_crash = isolate` has done: children of this type start on threads again.
+struct Unisolate {
+  using Answer = void;
+  static constexpr Traits kTraits{"unisolate", Queueing::bypasses, true};
+  std::string type{};
+  static void fields(auto& r, auto&& f) { f("type", r.type, Field::required); }
+};
+
 /// Every request. The position in this list is part of its encoding: add new ones at the end.
 template <template <class...> class List>
 using All = List<Start, Stop, UpdateMetadata, Restart, Migrate, Join, ResetClusterSize, Forget, Operate, Lock,
-                 Unlock, Dispatch, Leave>;
+                 Unlock, Dispatch, Leave, Unisolate>;
 
 using Any = All<OneOf>;
 

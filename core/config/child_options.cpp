@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/api/executor_choice.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
 
@@ -105,7 +106,13 @@ std::string get_duration(const ChildSpec& spec) {
 }
 
 constexpr std::array kRestarts{Restart::permanent, Restart::transient, Restart::temporary};
-constexpr std::array kExecutors{Executor::pooled, Executor::dedicated};
+
+Result<void> set_executor_word(ChildSpec& spec, const std::string& text) {
+  auto choice = ExecutorChoice::pooled;
+  auto set = set_word(choice, kExecutorChoices, text);
+  if (set) set_executor(spec, choice);
+  return set;
+}
 
 const std::array kChildOptions{
     ChildOption{"type", "text", "worker type, as registered by a plugin; required",
@@ -115,10 +122,11 @@ const std::array kChildOptions{
     ChildOption{"restart", "one of permanent transient temporary", "restart policy; default: permanent",
                 [](ChildSpec& s, const std::string& t) { return set_word(s.restart, kRestarts, t); },
                 get_word<&ChildSpec::restart>},
-    ChildOption{"executor", "one of pooled dedicated",
-                "run on the thread pool, or on an own thread that may block; default: pooled",
-                [](ChildSpec& s, const std::string& t) { return set_word(s.executor, kExecutors, t); },
-                get_word<&ChildSpec::executor>},
+    ChildOption{
+        "executor", "one of pooled dedicated process",
+        "run on the thread pool, on an own thread that may block, or in a host process; default: pooled",
+        set_executor_word,
+        [](const ChildSpec& s) { return std::string(to_string(executor_choice(s.executor, s.hosted))); }},
     ChildOption{"tag", "text", "group name for lookups, broadcasts and stops", set_text<&ChildSpec::tag>,
                 get_text<&ChildSpec::tag>},
     ChildOption{"max_restarts", "count", "crashes allowed within max_seconds; default: the hub's",

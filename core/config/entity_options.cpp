@@ -4,6 +4,7 @@
 #include <array>
 #include <utility>
 
+#include "core/api/executor_choice.hpp"
 #include "core/config/child_options.hpp"
 #include "core/config/forms/values.hpp"
 
@@ -29,10 +30,17 @@ Result<milliseconds> parse_idle(std::string_view text) {
   return value && value->count() <= 0 ? expected("a duration above 0", text) : value;
 }
 
-Result<Executor> parse_executor(const std::string& text) {
+Result<void> set_entity_executor(EntityChoice& choice, const std::string& text) {
   ChildSpec spec;
-  const auto set = std::ranges::find(child_options(), "executor", &ChildOption::name)->set(spec, text);
-  return set ? Result<Executor>(spec.executor) : set.error();
+  auto set = std::ranges::find(child_options(), "executor", &ChildOption::name)->set(spec, text);
+  choice.executor = spec.executor;
+  choice.hosted = spec.hosted;
+  return set;
+}
+
+std::string get_entity_executor(const EntityChoice& choice) {
+  if (!choice.executor && !choice.hosted) return {};
+  return std::string(to_string(executor_choice(choice.executor.value_or(Executor::pooled), choice.hosted)));
 }
 
 using E = EntityChoice;
@@ -45,10 +53,8 @@ constexpr std::array kEntityOptions{
     EntityOption{"reentrant", "true or false",
                  "it takes other messages while a handler waits, unless that is exclusive; default: false",
                  set_parsed<&E::reentrant, parse_flag>, get_chosen_flag<&E::reentrant>},
-    EntityOption{
-        "executor", "pooled or dedicated", "as for a child; default: pooled",
-        set_parsed<&E::executor, parse_executor>,
-        [](const E& choice) { return std::string(choice.executor ? to_string(*choice.executor) : ""); }},
+    EntityOption{"executor", "pooled, dedicated or process", "as for a child; default: pooled",
+                 set_entity_executor, get_entity_executor},
 };
 
 }  // namespace

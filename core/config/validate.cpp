@@ -125,7 +125,8 @@ Found times(const HubConfig& c) {
 
 Found threads(const HubConfig& c) {
   for (const auto& [option, count] :
-       {std::pair("pool_threads", c.pool_threads), std::pair("blocking_threads", c.blocking_threads)}) {
+       {std::pair("pool_threads", c.pool_threads), std::pair("blocking_threads", c.blocking_threads),
+        std::pair("max_hosts", c.max_hosts)}) {
     if (count > kMostThreads)
       return problem(option,
                      expected("at most " + std::to_string(kMostThreads), std::to_string(count)).message);

@@ -68,10 +68,12 @@ struct StartWorker {
   bool tells_saves = false;  ///< of a durable one, by event::StoreAnswered: it may have passive instances
   bool reentrant = true;     ///< false: all its handlers are exclusive
   std::uint64_t lease = 0;   ///< of a durable entity
+  bool hosted = false;       ///< its spec says so, or its type is isolated
 };
 /// What of a worker's own code runs when it stops. Code that has crashed another node must not.
 enum class Teardown : std::uint8_t {
   full,             ///< on_stop, the last save of a durable child, the destructor
+  with_state,       ///< the same, and WorkerDown has the state of a child that is not durable
   destructor_only,  ///< as after an exception
   none,             ///< the object is leaked
 };

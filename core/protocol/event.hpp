@@ -146,6 +146,7 @@ using MigrateChild = Submitted<request::Migrate>;
 using JoinCluster = Submitted<request::Join>;
 using ResetClusterSize = Submitted<request::ResetClusterSize>;
 using ForgetNode = Submitted<request::Forget>;
+using Unisolate = Submitted<request::Unisolate>;
 using Operate = Submitted<request::Operate>;
 using LockQueue = Submitted<request::Lock>;
 using UnlockQueue = Submitted<request::Unlock>;
@@ -238,6 +239,9 @@ struct WorkerDown {
   Generation latest{};                            ///< … and by whom, if it is outdated
   bool in_retry = false;  ///< crashed: in the retry of a reminder, which does not count towards max_restarts
   bool undone = false;    ///< crashed: only to undo the handler of a sent message; that is no restart
+  bool is_uncounted = false;             ///< crashed: with a host in which another child may be to blame
+  bool is_bystander = false;             ///< the same, and nothing points to this child
+  std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state; null: none
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

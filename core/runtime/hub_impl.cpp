@@ -9,6 +9,8 @@
 #include "core/base/host_name.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
+#include "core/runtime/hosts/host_command.hpp"
+#include "core/runtime/hosts/hosted_types.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
 #include "core/runtime/views/snapshot.hpp"
@@ -28,6 +30,12 @@ constexpr std::size_t kCallbackThreads = 2;  // one slow callback does not hold 
 std::string default_name() {
   return host_name().value_or("node") + "-" + std::to_string(::getpid()) + "-" +
          std::to_string(runtime::random_number() % 1'000'000);
+}
+
+Result<void> prepare_hosts(WorkerTypes& types, const HubConfig& config) {
+  if (config.on_native_crash == "isolate" && !runtime::own_program_as_host())
+    return {ErrorCode::invalid, std::string("on_native_crash is isolate, but ") + runtime::kNeedsRunIfHost};
+  return runtime::add_types_of_host_command(types, config);
 }
 
 }  // namespace
@@ -54,6 +62,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (config.name.empty()) config.name = default_name();
   if (auto valid = config.validate(); !valid) return valid.error();
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
+  if (auto hosts = prepare_hosts(parts.types, config); !hosts) return hosts.error();
   const auto entities = declared_entities(parts.types, config);
   if (!entities) return entities.error();
   const runtime::SignalsBlocked for_our_threads;

@@ -66,6 +66,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::Journal& journal() const override { return log_.journal(); }
   runtime::Tap& tap() override { return node().tap(); }
   store::Store* store() const override { return node().store(); }
+  std::vector<runtime::HostInfo> hosts() const override { return node().hosts(); }
   std::vector<runtime::StuckWorker> stuck_workers() const override { return node().stuck_workers(); }
   const WorkerClass* worker_class(std::string_view type) const override { return types_->find(type).get(); }
   const std::vector<std::string>& masked() const override { return masked_; }

@@ -439,6 +439,12 @@ void HubNode::call_from_worker(std::string_view to, std::string_view message, By
        std::make_shared<CallTo>(std::move(done)));
 }
 
+void HubNode::call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
+                                    const CallOptions& options, std::function<void(Result<Bytes>)> done) {
+  call({to, message, std::move(body), in_range(options.timeout), true, options.retry, options.to},
+       std::make_shared<CallTo>(std::move(done)));
+}
+
 void HubNode::on_dead_letter(std::string_view child, std::string_view message, std::string_view why) {
   shared_.hooks.dead_letter(child, message, why);
 }

@@ -76,6 +76,7 @@ class HubNode final : private WorkerEvents {
   WorkerCounts worker_counters() const { return host_->counts(); }
   WorkerLoad load() const { return host_.threads().load(); }
   std::vector<StuckWorker> stuck_workers() const { return host_.threads().stuck(); }
+  std::vector<HostInfo> hosts() const { return host_.threads().hosts().list(); }
   store::Store* store() const { return storage_.children.get(); }
 
   protocol::Token new_token() { return ++last_token_; }
@@ -132,6 +133,8 @@ class HubNode final : private WorkerEvents {
   void on_event(protocol::Event&& event) override;
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                         std::function<void(Result<Bytes>)> done) override;
+  void call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
+                             const CallOptions& options, std::function<void(Result<Bytes>)> done) override;
   ChildWatch& watch() override { return watch_; }
   HubPort& hub() override { return shared_.hub; }
   bool alters_starts() override { return shared_.hooks.alters_starts(); }

@@ -21,6 +21,7 @@ namespace processhub::runtime {
 struct Ending {
   protocol::WorkerExit exit = protocol::WorkerExit::stopped;
   std::string why{};
+  std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state
 };
 
 /// The part that is written for each handled message. Its lock is shared by the thread in the turn and by
@@ -54,6 +55,20 @@ class alignas(128) TurnState {
     publish_size();
     in_user_code_ = item != nullptr;
     return item;
+  }
+
+  /// The next item, if `wanted(item)`. The thread stays in user code.
+  template <class Wanted>
+  std::unique_ptr<MailItem> next_item_if(Wanted wanted) {
+    const LockGuard guard(lock_);
+    auto item = !batch_.empty() && wanted(batch_.front()) ? batch_.pop_front() : nullptr;
+    publish_size();
+    return item;
+  }
+  void put_back(MailQueue&& items) {
+    const LockGuard guard(lock_);
+    batch_.prepend(std::move(items));
+    publish_size();
   }
 
   // -- the batch: what the turn took from the mailbox

@@ -51,8 +51,8 @@ void CellContext::broadcast_raw(std::string_view tag, std::string_view message, 
   send(std::mem_fn(&WorkerEvents::broadcast_from_worker), tag, message, std::move(body), false);
 }
 
-void CellContext::call_raw(std::string_view to, std::string_view message, Bytes body,
-                           const CallOptions& options, std::function<void(Result<Bytes>)> then) {
+void CellContext::call(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
+                       bool named, std::function<void(Result<Bytes>)> then) {
   if (given_up()) return;
   const auto& given = options.trace ? options.trace : present_trace();
   auto* exclusive = own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;
@@ -63,12 +63,12 @@ void CellContext::call_raw(std::string_view to, std::string_view message, Bytes 
   const auto trace = marked ? with_new_mark(given) : needs_trace ? Trace::start() : given;
   const TraceScope scope(trace);
   const auto number = expect_answer(std::move(then));
-  const auto call = [this, number](WorkerEvents& node, std::string_view id, std::string_view name,
-                                   Bytes&& bytes, const CallOptions& how) {
-    if (auto done = answer_to(number))
-      node.call_from_worker(id, name, std::move(bytes), how, std::move(done));
+  const auto ask = [this, number, named](WorkerEvents& node, std::string_view id, std::string_view name,
+                                         Bytes&& bytes, const CallOptions& how) {
+    const auto start = named ? &WorkerEvents::call_for_named_answer : &WorkerEvents::call_from_worker;
+    if (auto done = answer_to(number)) (node.*start)(id, name, std::move(bytes), how, std::move(done));
   };
-  send<true>(call, to, message, std::move(body), options);
+  send<true>(ask, to, message, std::move(body), options);
   if (marked) exclusive->note_call(number, to, message, trace);
 }
 

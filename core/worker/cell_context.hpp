@@ -40,7 +40,9 @@ class CellContext : public WorkerContext {
   void cast_raw(std::string_view to, std::string_view message, Bytes body) override;
   void broadcast_raw(std::string_view tag, std::string_view message, Bytes body) override;
   void call_raw(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
-                std::function<void(Result<Bytes>)> then) override;
+                std::function<void(Result<Bytes>)> then) override {
+    call(to, message, std::move(body), options, false, std::move(then));
+  }
   TimerId after(std::chrono::milliseconds delay, std::function<void()> action) override;
   TimerId every(std::chrono::milliseconds period, std::function<void()> action) override;
   void cancel(TimerId timer) override;
@@ -88,6 +90,9 @@ class CellContext : public WorkerContext {
     if constexpr (kIsRequest) return durable_->hold_request(pass_on, std::forward<Args>(args)...);
     durable_->hold(pass_on, std::forward<Args>(args)...);
   }
+  /// `named`: the answer has the names of its fields.
+  void call(std::string_view to, std::string_view message, Bytes body, const CallOptions& options, bool named,
+            std::function<void(Result<Bytes>)> then);
   /// Keeps a continuation, which must run or be destroyed in this worker's turns. Returns its number.
   std::uint64_t expect_answer(std::function<void(Result<Bytes>)> then);
   /// A function that any thread may call, once, to run that continuation. Null: the worker has ended.

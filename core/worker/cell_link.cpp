@@ -9,6 +9,7 @@
 namespace processhub {
 
 detail::WorkerLink* detail::current_worker_link() {
+  if (runtime::hosted_turn != nullptr) return &runtime::hosted_turn->worker_link();
   return runtime::running_code.turn != nullptr ? runtime::running_code.turn->link().get() : nullptr;
 }
 

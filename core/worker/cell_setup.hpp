@@ -1,15 +1,17 @@
 // CellSetup: what a WorkerCell is set up with. The cells of a class share one, which then never changes. A
-// cell has its own if it can be passivated, has a thread, or is seen by child_starting hooks. For the locks
-// see worker_cell.hpp.
+// cell has its own if it can be passivated, has a thread or a host, or is seen by child_starting hooks. For
+// the locks see worker_cell.hpp.
 #pragma once
 
 #include <algorithm>
 #include <atomic>
 #include <chrono>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/worker/executor.hpp"
+#include "core/worker/hosted_object.hpp"
 #include "processhub/child.hpp"
 #include "processhub/worker.hpp"
 
@@ -17,10 +19,13 @@ namespace processhub::runtime {
 
 class WorkerEngine;
 
-/// What an executor keeps for one worker, such as the means to wake its thread.
+/// How an executor reaches the thread of a worker that does not run on the pool.
 class ExecutorData {
  public:
   virtual ~ExecutorData() = default;
+  virtual void schedule(CellPtr cell) = 0;
+  /// The hub ends.
+  virtual void close() {}
 };
 
 struct Passivation {
@@ -33,10 +38,11 @@ struct Passivation {
 };
 
 struct CellSetup : CountsOwners<CellSetup> {
-  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind)
+  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind, bool in_host)
       : has_inline_handlers(type != nullptr &&
                             std::ranges::any_of(type->handlers, &HandlerEntry::run_inline)),
-        dedicated(kind.executor == Executor::dedicated),
+        dedicated(kind.executor == Executor::dedicated && !in_host),
+        hosted(in_host),
         entity(kind.entity),
         engine(std::move(of)),
         worker_class(type),
@@ -44,6 +50,7 @@ struct CellSetup : CountsOwners<CellSetup> {
 
   const bool has_inline_handlers;
   const bool dedicated;
+  const bool hosted;  ///< its object is a HostedObject
   const bool entity;
   bool all_exclusive = false;           ///< set before its first turn
   std::atomic<bool> has_thread{false};  ///< `executor_data` is set, and the thread runs
@@ -51,6 +58,7 @@ struct CellSetup : CountsOwners<CellSetup> {
   const WorkerClass* const worker_class;               ///< null: unknown type
   std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; by child_starting hooks; null: unaltered
   std::unique_ptr<ExecutorData> executor_data{};       ///< shard lock; set once
+  std::optional<HostLoss> host_loss{};                 ///< turn; once its host has died
   Passivation passivation;                             ///< shard lock
 };
 

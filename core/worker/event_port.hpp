@@ -31,6 +31,11 @@ class WorkerEvents {
   /// `done` is called exactly once, on any thread.
   virtual void call_from_worker(std::string_view to, std::string_view message, Bytes body,
                                 const CallOptions& options, std::function<void(Result<Bytes>)> done) = 0;
+  /// The same, and the answer has the names of its fields.
+  virtual void call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
+                                     const CallOptions& options, std::function<void(Result<Bytes>)> done) {
+    call_from_worker(to, message, std::move(body), options, std::move(done));
+  }
   virtual HubPort& hub() = 0;
   virtual ChildWatch& watch() = 0;
   /// A message that no handler will see, and whose sender expects no answer.

@@ -14,6 +14,10 @@
 #include "core/worker/worker_thread.hpp"
 #include "processhub/time.hpp"
 
+namespace processhub {
+struct WorkerClass;
+}
+
 namespace processhub::runtime {
 
 class WorkerCell;
@@ -80,6 +84,10 @@ class WorkerExecutor : public WorkerClock {
   virtual void abandon(const Runner&) {}
   /// The calling thread is about to run user code for the first time, and crashes are reported.
   virtual void prepare_thread() {}
+  /// The class whose objects stand in for those of `real` in a host. Null: there are no hosts. Loop thread.
+  virtual const WorkerClass* hosted_class(const WorkerClass& /*real*/) { return nullptr; }
+  /// Kills the host of a worker that does not return from its code.
+  virtual void interrupt(const WorkerCell& /*hosted*/) {}
 };
 
 }  // namespace processhub::runtime

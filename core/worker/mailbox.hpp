@@ -94,6 +94,7 @@ class MailQueue {
   ~MailQueue() { clear(); }
 
   bool empty() const { return !head_; }
+  const MailItem& front() const { return *head_; }
   std::uint32_t size() const { return size_; }
   std::uint32_t messages() const { return messages_; }
   /// Of all messages.

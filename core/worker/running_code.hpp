@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/protocol/wire/spec_record.hpp"
+#include "processhub/detail/worker_link.hpp"
 #include "processhub/export.hpp"
 
 namespace processhub::runtime {
@@ -30,6 +31,15 @@ struct RunningCode {
 /// Exported, so that a program has only one: the test kit's library contains a second copy of this folder,
 /// and the order of linking decides whose functions the program calls.
 PROCESSHUB_API inline constinit thread_local RunningCode running_code{};
+/// In a host there are no cells. This stands for the worker whose step the thread is in.
+class HostedTurn {
+ public:
+  virtual ~HostedTurn() = default;
+  virtual std::uint64_t object() const = 0;
+  virtual processhub::detail::WorkerLink& worker_link() = 0;
+};
+PROCESSHUB_API inline constinit thread_local HostedTurn* hosted_turn = nullptr;
+
 /// This thread has a signal stack, and is watched for exit().
 inline constinit thread_local bool thread_is_prepared_for_crashes = false;
 

@@ -266,7 +266,10 @@ void check_stop_deadline(const CellPtr& cell) {
   }
   if (cell->state != CellState::running) return;
   const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(shutdown_timeout_of(*cell));
-  if (give_up(shard, *cell, "did not stop within " + std::to_string(limit.count()) + " ms")) return;
+  if (cell->setup().hosted && cell->setup().executor_data)
+    engine.executor().interrupt(*cell);
+  else if (give_up(shard, *cell, "did not stop within " + std::to_string(limit.count()) + " ms"))
+    return;
   shard.unlock();
   engine.executor().arm(
       {now + kCheckAgain, cell->serial(), kStopCheck});  // it is between two pieces of user code
@@ -314,6 +317,12 @@ void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::Posted
   again.insert(again.end(), std::make_move_iterator(left.begin()), std::make_move_iterator(left.end()));
   protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), std::move(again),
                                    cell.begun.state_refused};
+  down.state = std::move(ending.state);
+  if (const auto& loss = cell.setup().host_loss) {
+    down.is_uncounted = !loss->counts;
+    down.is_bystander = !loss->is_suspect;
+    down.state_refused = down.state_refused && loss->is_suspect;
+  }
   const auto* durable = cell.durable();
   if (durable != nullptr) durable->describe_crash(down);
   if (ending.exit == protocol::WorkerExit::displaced) {

@@ -5,6 +5,7 @@
 #include <atomic>
 #include <cstdint>
 #include <string>
+#include <vector>
 
 #include "core/worker/event_port.hpp"
 #include "processhub/time.hpp"
@@ -29,6 +30,19 @@ struct StuckWorker {
   bool is_inline = false;
 };
 
+/// A host of this node.
+struct HostInfo {
+  std::string type{};
+  std::string child{};  ///< empty: all children of the type share it
+  int pid = 0;          ///< 0: it has no process just now
+  std::uint32_t workers = 0;
+  std::uint64_t memory = 0;  ///< resident bytes
+  std::uint64_t memory_limit = 0;
+  std::uint64_t restarts = 0;
+  std::string last_death{};  ///< "died of SIGSEGV"
+  std::chrono::steady_clock::time_point died_at{};
+};
+
 /// The present load of the workers of a node.
 struct WorkerLoad {
   std::uint64_t workers = 0;
@@ -42,6 +56,8 @@ struct WorkerLoad {
   std::uint32_t busy = 0;        ///< of these: in a worker's code
   std::uint32_t stuck = 0;       ///< threads in such a handler, also of workers that were replaced
   std::uint32_t replaced = 0;    ///< threads that a handler still holds, after others took their place
+  std::vector<HostInfo> hosts{};
+  std::uint64_t host_deaths = 0;
 };
 
 /// Spread over cache lines, so that counting does not make threads wait for each other.

@@ -58,8 +58,14 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
 SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, bool altered) {
   const auto& kind = *start.spec->spec.kind;
   const auto* worker_class = start.keep_state ? state_keeper().get() : options_.find_class(kind.type);
-  const auto make = [&] { return SetupPtr(new CellSetup(shared_from_this(), worker_class, kind)); };
-  if (altered || kind.passivate_after || kind.executor == Executor::dedicated) {
+  const bool wants_host =
+      worker_class != nullptr && !start.keep_state && (start.hosted || worker_class->needs_host);
+  const auto* proxy = wants_host ? executor_->hosted_class(*worker_class) : nullptr;
+  const auto make = [&] {
+    return SetupPtr(
+        new CellSetup(shared_from_this(), proxy != nullptr ? proxy : worker_class, kind, proxy != nullptr));
+  };
+  if (altered || proxy != nullptr || kind.passivate_after || kind.executor == Executor::dedicated) {
     auto own = make();
     own->all_exclusive = !start.reentrant;
     return own;

@@ -9,11 +9,11 @@
 #include <vector>
 
 #include "core/worker/cell_context.hpp"
-#include "processhub/hub_access.hpp"
+#include "core/worker/request_hub.hpp"
 
 namespace processhub::runtime {
 
-class WorkerHub final : public HubAccess {
+class WorkerHub final : public RequestHub<WorkerHub> {
  public:
   explicit WorkerHub(CellContext& context) : context_(context) {}
 
@@ -36,36 +36,6 @@ class WorkerHub final : public HubAccess {
         std::move(asked));
   }
 
-  // -- HubAccess. That interface is released and cannot grow: a new verb calls submit().
-  void start_children(std::vector<ChildSpec> specs, StartOptions options, Then<StartResult> then) override {
-    submit(request::Start{std::move(specs), std::move(options)}, std::move(then));
-  }
-  void stop_children(StopBy by, std::vector<std::string> values, StopOptions options,
-                     Then<StopResult> then) override {
-    submit(request::Stop{by, std::move(values), options}, std::move(then));
-  }
-  void migrate(std::string id, std::string node, ms timeout, Then<void> then) override {
-    submit(request::Migrate{std::move(id), std::move(node), timeout}, std::move(then));
-  }
-  void update_metadata(std::string id, Metadata metadata, Then<void> then) override {
-    submit(request::UpdateMetadata{std::move(id), std::move(metadata)}, std::move(then));
-  }
-  void restart_child(std::string id, Then<void> then) override {
-    submit(request::Restart{std::move(id)}, std::move(then));
-  }
-  void join(std::string endpoint, ms timeout, Then<void> then) override {
-    submit(request::Join{std::move(endpoint), timeout}, std::move(then));
-  }
-  void forget(std::string node, Then<void> then) override {
-    submit(request::Forget{std::move(node)}, std::move(then));
-  }
-  void reset_cluster_size(Then<void> then) override { submit(request::ResetClusterSize{}, std::move(then)); }
-  void lock(std::string reason, int level, WhileLocked below, Then<std::uint64_t> then) override {
-    submit(request::Lock{std::move(reason), level, below == WhileLocked::discard}, std::move(then));
-  }
-  void unlock(std::uint64_t token, Then<void> then) override {
-    submit(request::Unlock{token}, std::move(then));
-  }
   void dispatch(std::string name, Bytes body, Scope scope, int priority) override;
   void cast_to(std::string_view id, std::string_view message, Bytes body, To to) override;
   void broadcast_all(std::string_view tag, std::string_view message, Bytes body) override;

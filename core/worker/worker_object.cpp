@@ -97,6 +97,7 @@ void WorkerObject::start(StartReason reason) {
 
 void WorkerObject::stop_awaiting_spawned() {
   if (auto* all = tasks()) all->move_spawned_to_background();
+  if (auto* hosted = hosted_object()) hosted->stop_awaiting_spawned();
 }
 
 std::uint64_t WorkerObject::wall_clock() const {

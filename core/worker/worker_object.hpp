@@ -35,6 +35,10 @@ class WorkerObject : public CellContext {
   const WorkerClass* worker_class() const { return setup().worker_class; }
   bool constructed() const { return worker_ != nullptr; }
   Worker& worker() { return *worker_; }
+  /// Null: there is no object, or it is not in a host.
+  HostedObject* hosted_object() const {
+    return setup().hosted ? static_cast<HostedObject*>(worker_.get()) : nullptr;
+  }
 
   // -- user code: each may throw whatever the user throws
   /// Builds the object and loads `state`; if that is null, the state from the store. `state_refused`: its
@@ -84,10 +88,14 @@ class WorkerObject : public CellContext {
   virtual bool holds_messages_back() const = 0;
   std::unique_ptr<Worker> release_object() { return std::move(worker_); }
   bool expects_answers() const {
+    if (const auto* hosted = hosted_object(); hosted != nullptr && hosted->is_waiting()) return true;
     return has_open_call() || (tasks() != nullptr && !tasks()->only_background());
   }
   /// A timer, a monitor, a handle or a coroutine would be lost with the object.
-  bool has_background_work() const { return has_callbacks() || (tasks() != nullptr && tasks()->size() != 0); }
+  bool has_background_work() const {
+    if (const auto* hosted = hosted_object(); hosted != nullptr && hosted->has_background_work()) return true;
+    return has_callbacks() || (tasks() != nullptr && tasks()->size() != 0);
+  }
 
  private:
   processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }

@@ -19,7 +19,7 @@ thread_local int depth_of_turns = 0;
 }  // namespace
 
 namespace detail {
-bool inside_worker() { return runtime::running_code.turn != nullptr; }
+bool inside_worker() { return runtime::running_code.turn != nullptr || runtime::hosted_turn != nullptr; }
 }  // namespace detail
 
 namespace runtime {
@@ -171,7 +171,7 @@ WorkerTurn::Step WorkerTurn::run_batch() {
     }
     if (!item) break;
     mark_begin();
-    const bool fine = run_item(*item);
+    const bool fine = cell_->setup().hosted ? run_hosted(*item) : run_item(*item);
     MailStock::empty(*item);
     used_.push_back(std::move(item));
     if (!fine) return cell_->leave_user() ? Step::crashed : Step::given_up;
@@ -285,6 +285,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     const bool fine = run([&] { invoke(cell_->worker(), delivery); });
     if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
     if (message.topic) cell_->set_topic(nullptr);
+    if (!fine && give_back(message, nullptr)) return false;
     if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
     return fine;
   }
@@ -316,7 +317,7 @@ bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& deliver
     return true;
   }
   const bool returned = invoke();
-  if (!returned) {
+  if (!returned && !give_back(message, answer.get())) {
     const Error error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_};
     if (durable == nullptr || !durable->keep_failed(message, answer, error)) answer->finish(error);
   }

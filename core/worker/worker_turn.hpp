@@ -68,6 +68,10 @@ class WorkerTurn {
   bool took_long();
   void await_more();
   bool run_item(MailItem& item);
+  bool may_share_batch(const MailItem& item) const;
+  MailQueue send_ahead(const MailItem& first);
+  bool run_hosted(MailItem& first);
+  bool give_back(protocol::PostedMessage& message, CallerReply* answer);
   bool run_reminders();
   Step run_inbox(DurableTransactions& transactions);
   bool take_without_handler(Inbox& inbox, store::Message& message);
@@ -86,6 +90,7 @@ class WorkerTurn {
   std::optional<TurnEnd> end_durable_turn(DurableLife& durable, bool stopping);
   TurnEnd finish_turn();
   TurnEnd end_activation(Ending ending, bool call_on_stop);
+  Step save_for_next_activation(Ending& ending);
   TurnEnd come_back_late();
   void mark_begin() const {
     if (runner_ != nullptr && runner_->slot != nullptr) runner_->slot->begin(cell_->serial());
@@ -104,7 +109,8 @@ class WorkerTurn {
   std::chrono::steady_clock::time_point first_check_{};
   std::string why_{};  ///< what the user's code threw
   MailQueue used_{};
-  std::shared_ptr<CallerReply> spare_reply_{};  ///< of an earlier call in this turn
+  std::unique_ptr<protocol::PostedMessage> unhandled_{};  ///< by a host that had died before
+  std::shared_ptr<CallerReply> spare_reply_{};            ///< of an earlier call in this turn
 };
 
 /// Every entry into the worker's code. Keeps what the code throws in why_; false if it threw.

@@ -50,7 +50,10 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool s
     saves = step == Step::done;
   }
   if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
-  if (crashed || (!saves && cell_->ending() != ending)) cell_->note_crash(cell_->ending()->why);
+  const auto& loss = cell_->setup().host_loss;
+  const bool is_bystander = loss && !loss->is_suspect;
+  if (!is_bystander && (crashed || (!saves && cell_->ending() != ending)))
+    cell_->note_crash(cell_->ending()->why);
   if (saves ? durable.safe() || durable.given_up() : !durable.awaits_store()) return std::nullopt;
   close(durable);
   release_turn(cell_, std::move(used_));
@@ -59,7 +62,7 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool s
 
 TurnEnd WorkerTurn::finish_turn() {
   const bool stopping = cell_->stopping.load(std::memory_order_acquire);
-  if (stopping && cell_->teardown() != protocol::effect::Teardown::full)
+  if (stopping && cell_->teardown() >= protocol::effect::Teardown::destructor_only)
     cell_->end_with(protocol::WorkerExit::crashed, "another instance of it has crashed its node");
   if (auto* durable = cell_->durable())
     if (const auto end = end_durable_turn(*durable, stopping)) return *end;
@@ -145,10 +148,27 @@ TurnEnd WorkerTurn::passivate() {
   return TurnEnd::again;
 }
 
+/// As for a move, the state is saved before on_stop. If that throws, the next activation starts without it.
+WorkerTurn::Step WorkerTurn::save_for_next_activation(Ending& ending) {
+  const bool is_wanted = ending.exit == protocol::WorkerExit::stopped && cell_->durable() == nullptr &&
+                         cell_->teardown() == protocol::effect::Teardown::with_state;
+  if (is_wanted && cell_->passivated()) ending.state = cell_->passivation()->state;
+  if (!is_wanted || !cell_->constructed() || !cell_->worker_class()->save) return Step::done;
+  return user_code("state()", [&] {
+    ending.state = std::make_shared<const Bytes>(cell_->worker_class()->save(cell_->worker()));
+  });
+}
+
 TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   auto* const durable = cell_->durable();
+  const auto& loss = cell_->setup().host_loss;
+  const bool is_bystander = loss && !loss->is_suspect;
+  if (is_bystander && ending.exit == protocol::WorkerExit::start_failed)
+    ending.exit = protocol::WorkerExit::crashed;
+  if (save_for_next_activation(ending) == Step::given_up) return come_back_late();
   std::vector<protocol::PostedMessage> again;
   if (durable != nullptr) again = durable->undo();
+  if (unhandled_) again.push_back(std::move(*unhandled_));
   if (call_on_stop && cell_->begun.up && cell_->constructed() && (durable == nullptr || !durable->closed())) {
     if (engine_.gate().closed()) {
       ending.why = "on_stop was left out: this node does not know what it may run";
@@ -163,7 +183,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
       ending.exit == protocol::WorkerExit::crashed || ending.exit == protocol::WorkerExit::start_failed;
   protocol::event::WorkerDown cause;
   if (durable != nullptr) durable->describe_crash(cause);
-  if (crashed && !cause.undone) engine_.counters().crash();
+  if (crashed && !cause.undone && !is_bystander) engine_.counters().crash();
   const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
                     cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
                     durable != nullptr && durable->is_last(ending.exit, stop_reason())};

@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # demo.sh BUILD_DIR [TEXT]: a cluster of hubd processes counts the words of a text and loses a node; then words stream to
-# stateful children while two nodes join and all are restarted one after the other. All counts must equal what
-# `sort | uniq -c` says. Exit code 0 only if they do.
+# stateful children while a worker segfaults, two nodes join and all are restarted one after the other. All counts must
+# equal what `sort | uniq -c` says. Exit code 0 only if they do.
 # Needs the programs hubd, hubctl and example_wordcount and the plugin libwordcount.so in BUILD_DIR. Nothing it starts
 # outlives it.
 set -euo pipefail
@@ -177,7 +177,7 @@ specs() {
   awk -v file="$text" -v n="$slices" 'BEGIN {
     gsub(/["\\]/, "\\\\&", file)
     for (i = 0; i < n; i++)
-      printf "{\"id\":\"slice-%d\",\"type\":\"wordcount_slice\",\"tag\":\"text\",\"args\":{\"file\":\"%s\",\"index\":%d,\"count\":%d}}\n", i, file, i, n
+      printf "{\"id\":\"slice-%d\",\"type\":\"wordcount_slice\",\"tag\":\"text\",\"executor\":\"process\",\"args\":{\"file\":\"%s\",\"index\":%d,\"count\":%d}}\n", i, file, i, n
     printf "{\"id\":\"merge\",\"type\":\"wordcount_merge\",\"args\":{\"prefix\":\"slice\",\"count\":%d}}\n", n
   }'
 }
@@ -218,6 +218,13 @@ start_children 1 merge-words --type wordcount_merge --args "{\"prefix\":\"words\
 wait_for "every child running once" each_runs_once
 start_stream
 still_streaming "the stream is on"
+
+step "slice-0 segfaults; slices run in host processes, so its node lives"
+! hubctl call slice-0 segfault '{}' 2>"$work/crash" || die "slice-0 did not crash"
+grep SIGSEGV "$work/crash" | sed 's/^/    /'
+wait_for "every child running once" settled
+check_slices
+still_streaming "no node was lost"
 
 step "Two new nodes"
 placement >"$work/before"

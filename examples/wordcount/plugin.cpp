@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <csignal>
 #include <cstdint>
 #include <memory>
 #include <string>
@@ -43,10 +44,17 @@ TopWords top_of(const Counts& counts, std::uint64_t n) {
   return top;
 }
 
+/// Makes a slice crash, to show what a host contains.
+struct Segfault {
+  PROCESSHUB_FIELDS()
+};
+
 class Slice : public ph::Worker {
  public:
   using Args = SliceArgs;
-  static void handlers(ph::Handlers<Slice>& h) { h.on<&Slice::top>().on<&Slice::counts>(); }
+  static void handlers(ph::Handlers<Slice>& h) {
+    h.on<&Slice::top>().on<&Slice::counts>().on<&Slice::segfault>();
+  }
   explicit Slice(Args args) : args_(std::move(args)) {}
 
   /// Counted on every start: a slice that was taken over or moved needs nothing but its args.
@@ -57,6 +65,7 @@ class Slice : public ph::Worker {
  private:
   TopWords top(const Top& message) { return top_of(counts_, message.n); }
   Counts counts(const GetCounts&) { return counts_; }
+  void segfault(const Segfault&) { std::raise(SIGSEGV); }
 
   Args args_;
   Counts counts_{};

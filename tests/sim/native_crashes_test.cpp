@@ -107,6 +107,54 @@ TEST_CASE("native crash: the mark outlives all nodes, and holds the child until 
   }
 }
 
+TEST_CASE("isolate: a bug that many children share costs one node, and the others keep their state") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    auto given = options(seed, Notes::in_store);
+    given.config.on_native_crash = "isolate";
+    given.faults.loss = given.faults.duplicate = 0.01;
+    Lab lab(given);
+    Names ids;
+    for (int i = 0; i < 20; ++i)
+      lab.cluster.start("a", {{.id = ids.emplace_back("c" + std::to_string(i)), .type = "counter"}}, {});
+    lab.settle();
+    for (const auto& id : ids) lab.cluster.call("a", id, "add", "7", 5s);
+    lab.cluster.run_for(5s);
+    const auto node_of = [&](const std::string& id) {
+      return lab.cluster.node(lab.survivor()).registry().at(id)->instances.front().ref.node;
+    };
+    const auto crash_all = [&] {
+      for (const auto& id : ids) {
+        lab.cluster.cast(lab.survivor(), id, std::string(NativeCrashes::kMessage), {});
+        lab.cluster.run_for(300ms);
+      }
+    };
+    const auto doomed = node_of(ids.front());
+    Names spared;
+    std::ranges::copy_if(ids, std::back_inserter(spared),
+                         [&](const auto& id) { return node_of(id) != doomed; });
+    crash_all();
+    lab.settle();
+    CHECK(lab.crashes.all().size() == 1);
+    for (const auto& id : ids) {
+      const auto& total = lab.cluster.call(lab.survivor(), id, "get", {}, 5s);
+      lab.cluster.run_for(1s);
+      CHECK(total.answer == (std::ranges::count(spared, id) != 0 ? "7" : "0"));
+    }
+
+    lab.cluster.restart_child(lab.survivor(), ids.front());  // unlike a quarantine, this releases nothing
+    CHECK(lab.run_on() == 1);
+    lab.restart(kNodes);
+    lab.settle();
+    CHECK(lab.ensure(kFragile) == 1);
+    const auto& released = lab.cluster.unisolate(lab.survivor(), "counter");
+    lab.settle();
+    CHECK(released.ok());
+    lab.cluster.restart_child(lab.survivor(), "x");
+    CHECK(lab.run_on() == 2);
+  }
+}
+
 TEST_CASE("stored votes: however many nodes restart at once, all have a quorum again") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);

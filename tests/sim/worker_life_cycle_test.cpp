@@ -1,10 +1,11 @@
-// One suite for the worker life cycle, run on threads and in virtual time: both executors must show the same.
+// One suite for the worker life cycle, run on threads, in a host and in virtual time: all must show the same.
 #include <doctest/doctest.h>
 
 #include <condition_variable>
 #include <mutex>
 
 #include "core/runtime/executors/thread_executor.hpp"
+#include "tests/support/hosted_types.hpp"
 #include "transport/sim/workers/sim_executor.hpp"
 
 namespace worker_life_cycle_test {
@@ -101,9 +102,11 @@ class Recorder final : public Worker {
   Bytes seen_{};
 };
 
+const auto& kHostedTypes = test::hosted_types().add<Recorder>("recorder");
+
 WorkerEngine::Options engine_options() {
-  return {NodeId::of("a", 1), [type = WorkerTypes().add<Recorder>("recorder").find("recorder")](
-                                  const std::string&) { return type.get(); }};
+  return {NodeId::of("a", 1),
+          [type = kHostedTypes.find("recorder")](const std::string&) { return type.get(); }};
 }
 
 class OnThreads {
@@ -116,6 +119,10 @@ class OnThreads {
  private:
   Transcript& transcript_;
   WorkerHost host_;
+};
+
+struct InHost : OnThreads {
+  using OnThreads::OnThreads;
 };
 
 class InVirtualTime {
@@ -151,6 +158,7 @@ struct Node {
   void start(protocol::effect::StartWorker order = {}, ChildSpec spec = {}) {
     spec.id = spec.type = "recorder";
     order.serial = 1;
+    order.hosted = std::is_same_v<Driver, InHost>;
     order.spec = counted(protocol::SpecRecord{{}, protocol::SharedSpec(std::move(spec))});
     engine->start(order);
     expect({order.prepare ? "prepared" : "up"});
@@ -267,6 +275,7 @@ void run_suite() {
 }
 
 TEST_CASE("the worker life cycle on threads") { run_suite<OnThreads>(); }
+TEST_CASE("the worker life cycle in a host") { run_suite<InHost>(); }
 TEST_CASE("the worker life cycle in virtual time") { run_suite<InVirtualTime>(); }
 
 }  // namespace worker_life_cycle_test

@@ -59,6 +59,8 @@ nav:
           - guide/topics.md
           - guide/hooks.md
           - guide/when-a-worker-crashes.md
+          - guide/workers-in-processes.md
+          - guide/python-workers.md
           - guide/writing-a-strategy.md
           - guide/examples.md
       - For operators:
@@ -87,6 +89,7 @@ nav:
       - reference/metrics.md
       - reference/logs.md
       - reference/wire.md
+      - reference/host-protocol.md
       - durable-format.md
       - reference/performance.md
       - Strategies:
@@ -117,6 +120,7 @@ nav:
       - Entities: internals/entities.md
       - Runtime: internals/runtime.md
       - Crashes: internals/crashes.md
+      - Hosts: internals/hosts.md
       - Simulator: internals/simulator.md
       - Profiles: internals/profiles.md
       - Conventions: internals/conventions.md

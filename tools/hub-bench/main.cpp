@@ -17,6 +17,7 @@
 #include <regex>
 #include <sstream>
 
+#include "processhub/host.hpp"
 #include "tools/hub-bench/cases/cases.hpp"
 #include "tools/hub-bench/measure/board.hpp"
 #include "tools/hub-bench/nodes/node_program.hpp"
@@ -120,6 +121,7 @@ int list_cases() {
 }  // namespace
 
 int main(int argc, char** argv) {
+  processhub::run_if_host(argc, argv, hosted_types());
   ::signal(SIGPIPE, SIG_IGN);  // a node that ended is an error of that case
   try {
     if (argc == 4 && std::strcmp(argv[1], kNodeVerb) == 0) {

@@ -18,6 +18,7 @@
 #include "tools/hubd/arguments.hpp"
 #include "tools/hubd/check.hpp"
 #include "tools/hubd/daemon.hpp"
+#include "tools/hubd/host_mode.hpp"
 #include "tools/hubd/reload.hpp"
 #include "tools/hubd/service_manager.hpp"
 
@@ -115,6 +116,7 @@ int check(const NodeConfig& config, const config::Places& places, const std::str
 }  // namespace
 
 int main(int argc, char** argv) {
+  hubd::serve_if_host();
   const auto text = information(argc, argv);
   if (!text.empty()) {
     std::fputs(text.c_str(), stdout);

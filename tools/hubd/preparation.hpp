@@ -16,6 +16,7 @@ struct Loaded {
   HookFunctions hooks{};
 };
 
+Result<Loaded> load_plugins(const NodeConfig& config);
 /// Loads the plugins, and checks what only the whole program can.
 Result<Loaded> prepare(const NodeConfig& config, const config::Places& places);
 

@@ -45,15 +45,16 @@ std::optional<CrashContacts> read_contacts() {
   return protocol::decode_body<CrashContacts>(bytes);
 }
 
-CrashMark mark_of(NodeId node, std::span<char*> argv) {
+CrashMark mark_of(const CrashContacts& contacts, std::span<char*> argv) {
   const auto now = std::chrono::system_clock::now().time_since_epoch();
   CrashMark mark{
-      node,
+      contacts.node,
       argv[kChildArgument],
       std::strtoull(argv[kFingerprintArgument], nullptr, 16),
       argv[kCauseArgument],
       shown_text(argv[kPlaceArgument]),
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count())};
+  if (contacts.isolates) mark.isolated_type = argv[kTypeArgument];
   std::istringstream frames(argv[kStackArgument]);
   for (std::string frame; std::getline(frames, frame);) mark.stack.push_back(shown_text(frame));
   return mark;
@@ -116,7 +117,7 @@ int run(std::span<char*> argv) {
     complain("this program is started by a crashing ProcessHub node, not by hand");
     return 2;
   }
-  report(*contacts, mark_of(contacts->node, argv));
+  report(*contacts, mark_of(*contacts, argv));
   return 0;
 }
 

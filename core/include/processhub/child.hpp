@@ -96,6 +96,9 @@ struct ChildSpec {
   /// handled once. Needs HubConfig::store, and a class with a state.
   bool durable = false;
   bool entity = false;  ///< set by the hub: it is the activation of an entity
+  /// Its object lives in a host process, so a native crash does not end the node; `executor = process` in
+  /// files. The program must call run_if_host().
+  bool hosted = false;
 };
 
 struct Instance {

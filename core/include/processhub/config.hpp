@@ -136,6 +136,12 @@ struct HubConfig {
   std::uint32_t send_attempts = 6;  ///< to handle a sent message, before it is a dead letter
   ms send_backoff{1'000};           ///< before the second attempt; doubles, up to a minute
 
+  std::string host_command{};     ///< starts a host with further worker types, such as Python's; empty: none
+  std::uint32_t max_hosts = 32;   ///< host processes of this node
+  ms handler_deadline{30'000};    ///< a host that stays in a worker's code for longer is killed
+  std::uint64_t host_memory = 0;  ///< bytes that one host may allocate; 0: no limit
+  std::string on_native_crash = "quarantine";  ///< quarantine | isolate (children of its type run in hosts)
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

@@ -16,6 +16,7 @@ struct EntityOptions {
   std::chrono::milliseconds idle = std::chrono::minutes(2);  ///< without a message, until it is dormant
   bool reentrant = false;                                    ///< only the handlers that say so are exclusive
   Executor executor = Executor::pooled;
+  bool hosted = false;  ///< as in ChildSpec
 };
 
 /// A section [entity.TYPE]: it declares a registered type an entity type. What it sets overrides the code.
@@ -25,6 +26,7 @@ struct EntityChoice {
   std::optional<std::chrono::milliseconds> idle{};
   std::optional<bool> reentrant{};
   std::optional<Executor> executor{};
+  bool hosted = false;  ///< `executor = process`
   friend bool operator==(const EntityChoice&, const EntityChoice&) = default;
 };
 

@@ -11,6 +11,7 @@
 #include "processhub/future.hpp"
 #include "processhub/fwd.hpp"
 #include "processhub/hooks.hpp"
+#include "processhub/host.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/hub_access.hpp"
 #include "processhub/ids.hpp"

@@ -60,6 +60,11 @@ class TaskSet {
       if (place->origin != TaskOrigin::background) return false;
     return true;
   }
+  bool has(TaskOrigin origin) const {
+    for (const auto* place : places_)
+      if (place->origin == origin) return true;
+    return false;
+  }
   void move_spawned_to_background() {
     for (auto* place : places_)
       if (place->origin == TaskOrigin::spawned) place->origin = TaskOrigin::background;

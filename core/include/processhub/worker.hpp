@@ -41,6 +41,7 @@ struct WorkerClass {
   std::vector<detail::IncompleteType> incomplete_types{};  ///< among its messages, answers, args and state
   std::optional<EntityOptions> entity{};                   ///< it is an entity type
   bool has_table = false;                                  ///< in its state
+  bool needs_host = false;  ///< set by the hub: the class exists only in the host of host_command
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };

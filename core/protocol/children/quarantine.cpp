@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {
@@ -11,6 +12,13 @@ namespace processhub::protocol {
 namespace {
 
 std::string failure_of(const CrashMark& mark) { return std::string(kQuarantined) + mark.text(); }
+
+/// The code that has crashed one node must not run on a thread of the others.
+effect::Teardown teardown_for_host(const CrashMark& mark) {
+  if (mark.place.starts_with(kInDestructor)) return effect::Teardown::none;
+  const bool in_last_turn = mark.place.starts_with("state()") || mark.place.starts_with("on_stop");
+  return in_last_turn ? effect::Teardown::destructor_only : effect::Teardown::with_state;
+}
 
 }  // namespace
 
@@ -34,6 +42,7 @@ void Quarantine::merge(CrashMark mark, NodeId from) {
   by_child_[known.child].insert(known.node);
   changed_.insert(known.child);
   if (!known.released) log(known);
+  if (!known.isolated_type.empty()) apply_isolation(known);
   if (known.released && ++released_ > kMostReleased && drop_oldest_released(mark.node) && fresh) return;
   if (!started_) return;
   persist(mark.note());
@@ -43,6 +52,29 @@ void Quarantine::merge(CrashMark mark, NodeId from) {
   const SpecDelta delta{.crashes = {std::move(mark)}};
   for (const auto peer : membership_.up_peers())
     if (peer != from) links_.send(peer, Lane::control, delta);
+}
+
+void Quarantine::apply_isolation(const CrashMark& mark) {
+  if (!mark.released) {
+    isolating_.insert(mark.node);
+    return supervisor_.isolate(mark.isolated_type, teardown_for_host(mark));
+  }
+  isolating_.erase(mark.node);
+  const auto is_of_type = [&](NodeId node) { return marks_.at(node).isolated_type == mark.isolated_type; };
+  if (std::ranges::none_of(isolating_, is_of_type)) supervisor_.unisolate(mark.isolated_type);
+}
+
+Result<void> Quarantine::unisolate(const std::string& type) {
+  bool was_isolated = false;
+  for (const auto node : std::set(isolating_)) {
+    auto mark = marks_.at(node);
+    if (mark.isolated_type != type) continue;
+    was_isolated = mark.released = true;
+    merge(std::move(mark));
+  }
+  if (!was_isolated) return {ErrorCode::invalid, "the type '" + shortened(type) + "' is not isolated"};
+  ctx_.log(LogPart::children, LogLevel::info, "children of type '" + type + "' start on threads again");
+  return {};
 }
 
 /// True: the mark of `newest` was the oldest.
@@ -61,8 +93,11 @@ bool Quarantine::drop_oldest_released(NodeId newest) {
 void Quarantine::log(const CrashMark& mark) {
   const bool old = predates_this_node(mark);
   if (!old) ++ctx_.meters.native_crashes;
-  const auto text = old ? "is still quarantined: before this node started, it " + mark.text()
-                        : mark.text() + "; it is quarantined until it is restarted or stopped";
+  auto text = old ? "is still quarantined: before this node started, it " + mark.text()
+                  : mark.text() + "; it is quarantined until it is restarted or stopped";
+  if (!mark.isolated_type.empty())
+    text =
+        mark.text() + "; children of type '" + mark.isolated_type + "' run in hosts until hubctl unisolate";
   ctx_.emit(effect::Log{LogPart::children,
                         old ? LogLevel::warn : LogLevel::error,
                         "child '" + mark.child + "' " + text,
@@ -90,7 +125,7 @@ bool Quarantine::release_if(const std::string& id, Select select) {
   if (found == by_child_.end()) return false;
   std::vector<CrashMark> chosen;
   for (const auto node : found->second)
-    if (const auto& mark = marks_.at(node); !mark.released && select(mark)) chosen.push_back(mark);
+    if (const auto& mark = marks_.at(node); mark.holds_child() && select(mark)) chosen.push_back(mark);
   for (auto& mark : chosen) {
     mark.released = true;
     mark.stack.clear();
@@ -109,7 +144,7 @@ bool Quarantine::release(const std::string& id) {
 std::string Quarantine::why_held(const std::string& id, const ChildSpec& kind) const {
   if (const auto found = by_child_.find(id); found != by_child_.end())
     for (const auto node : found->second)
-      if (const auto& mark = marks_.at(node); !mark.released && mark.spec == spec_fingerprint(kind))
+      if (const auto& mark = marks_.at(node); mark.holds_child() && mark.spec == spec_fingerprint(kind))
         return failure_of(mark);
   return {};
 }
@@ -160,7 +195,7 @@ void Quarantine::apply(Child& child) {
   bool failed_by_released = false;
   for (const auto node : by_child_.at(child.spec->spec.id)) {
     const auto& mark = marks_.at(node);
-    if (!mark.released && mark.spec == fingerprint) active = &mark;
+    if (mark.holds_child() && mark.spec == fingerprint) active = &mark;
     if (mark.released && child.value->failed && child.value->why == failure_of(mark))
       failed_by_released = true;
   }

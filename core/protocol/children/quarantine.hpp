@@ -1,7 +1,7 @@
 // Quarantine: the children that have crashed a node. It keeps the crash marks, stores them, passes them on to
 // the other nodes, and holds every child with an active mark in the state `failed`. A mark applies to an id
-// and a spec, not to a uid: it also holds a child that is started again after a restart of all nodes. Loop
-// thread.
+// and a spec, not to a uid: it also holds a child that is started again after a restart of all nodes. A mark
+// that names a type holds no child, and has the supervisor run that type in hosts. Loop thread.
 #pragma once
 
 #include <map>
@@ -48,6 +48,9 @@ class Quarantine {
   /// Releases the marks of this id, for all nodes. False: none was active.
   bool release(const std::string& id);
 
+  /// Releases the marks that isolate this type, for all nodes.
+  Result<void> unisolate(const std::string& type);
+
   /// Why a child with this id and spec must not run; empty: it may.
   std::string why_held(const std::string& id, const ChildSpec& kind) const;
 
@@ -66,13 +69,14 @@ class Quarantine {
     if (!changed_.empty()) apply_to_changed();
   }
 
-  std::size_t active_count() const { return marks_.size() - released_; }
+  std::size_t quarantined_count() const { return marks_.size() - released_ - isolating_.size(); }
   std::vector<CrashMark> active() const;
 
  private:
   template <class Select>
   bool release_if(const std::string& id, Select select);
   bool drop_oldest_released(NodeId newest);
+  void apply_isolation(const CrashMark& mark);
   void apply_to_changed();
   void apply(Child& child);
   void log(const CrashMark& mark);
@@ -89,6 +93,7 @@ class Quarantine {
   QuarantineEvents& events_;
   std::map<NodeId, CrashMark> marks_{};
   std::map<std::string, std::set<NodeId>> by_child_{};
+  std::set<NodeId> isolating_{};  ///< the active marks that name a type
   std::size_t released_ = 0;
   std::set<std::string> changed_{};  ///< ids that apply() has yet to check
   bool started_ = false;

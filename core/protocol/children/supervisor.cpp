@@ -87,6 +87,8 @@ void Supervisor::launch(LocalChild& child, StartReason reason, std::shared_ptr<c
   start.prepare = child.only_prepared;
   start.state = std::move(state);
   start.keep_state = keep_state;
+  const auto& kind = *child.spec->spec.kind;
+  start.hosted = child.hosted = kind.hosted || isolated_.contains(kind.type);
   if (child.is_entity()) {
     events_.on_activating(start);
   } else if (child.durable()) {
@@ -155,13 +157,32 @@ bool Supervisor::restart(const Uid& uid) {
 }
 
 /// Its worker ends, and another one starts in its place.
-void Supervisor::stop_to_renew(LocalChild& child, StopReason reason) {
+void Supervisor::stop_to_renew(LocalChild& child, StopReason reason, effect::Teardown teardown) {
   child.state = LocalState::stopping;
   child.stop_reason = reason;
   PH_CHECK(!child.renewed);
   child.renewed = true;
   write_row(child, InstanceState::restarting);
-  ctx_.emit(effect::StopWorker{child.serial, reason});
+  ctx_.emit(effect::StopWorker{child.serial, reason, teardown});
+}
+
+void Supervisor::isolate(const std::string& type, effect::Teardown teardown) {
+  auto& strictest = isolated_[type];
+  strictest = std::max(strictest, teardown);
+  for (const auto& uid : all())
+    if (auto* child = find(uid)) move_to_host(*child);
+}
+
+/// If it runs on a thread although its type is isolated. A child in any other state is checked when it runs.
+void Supervisor::move_to_host(LocalChild& child) {
+  if (isolated_.empty() || child.hosted || child.state != LocalState::running) return;
+  const auto isolated = isolated_.find(child.spec->spec.kind->type);
+  if (isolated == isolated_.end()) return;
+  if (child.is_entity()) return stop(child.uid, StopReason::move, isolated->second);
+  end_demotion(child);
+  if (successors_.erase(child.uid) != 0) events_.on_prepare_failed(child, "it moves into a host", false);
+  child.reason = RunReason::move;
+  stop_to_renew(child, StopReason::move, isolated->second);
 }
 
 void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
@@ -177,7 +198,7 @@ void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
   } else {
     const auto successor = successors_.find(child.uid);
     if (successor == successors_.end())
-      launch(child, StartReason::restart);
+      launch(child, down.state ? StartReason::move : StartReason::restart, down.state);
     else
       launch(child, StartReason::move, std::move(successor->second.state), successor->second.keep_state);
   }
@@ -229,7 +250,9 @@ void Supervisor::on(const event::WorkerUp& up) {
   child.state = LocalState::running;
   child.may_defer_moves = up.may_defer_moves;
   write_row(child, InstanceState::running);
+  const auto uid = child.uid;
   events_.on_running(child);
+  if (auto* still = isolated_.empty() ? nullptr : find(uid)) move_to_host(*still);
 }
 
 void Supervisor::tell_role(const LocalChild& child, Role role) {
@@ -303,7 +326,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     write_row(child, InstanceState::restarting);
     return launch(child, StartReason::restart);
   }
-  ++ctx_.stats.worker_crashes;
+  if (!down.is_bystander) ++ctx_.stats.worker_crashes;
   events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
@@ -311,7 +334,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return events_.on_finished(child);
   }
   child.start_failed = down.exit == WorkerExit::start_failed;
-  if (!down.in_retry && over_intensity(child)) {
+  if (!down.in_retry && !down.is_uncounted && over_intensity(child)) {
     child.state = LocalState::failed;
     child.crashes->restart_at = kNever;
     write_row(child, InstanceState::failed);
@@ -319,7 +342,8 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return events_.on_failed(child, down.why);
   }
   if (!mutated(Mutation::restart_keeps_generation)) ++child.restarts;
-  ctx_.note(LogPart::children, LogLevel::warn, "crashed and restarted (" + down.why + ")", id);
+  ctx_.note(LogPart::children, LogLevel::warn,
+            (down.is_bystander ? "restarted (" : "crashed and restarted (") + down.why + ")", id);
   ctx_.hook(hook::ChildRestarted{id, {ctx_.self(), last_serial_ + 1}, down.why});
   restart_in_place(child);
 }

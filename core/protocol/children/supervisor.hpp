@@ -54,6 +54,7 @@ struct LocalChild {
   bool start_failed = false;     ///< its last worker did not come up
   bool may_defer_moves = false;  ///< its worker is asked before a planned move
   bool consented = false;        ///< to the move that begins; the worker is asked again when it freezes
+  bool hosted = false;           ///< its present worker is
   RunReason reason = RunReason::start;
   std::unique_ptr<Crashes> crashes{};        ///< null: it never crashed here
   std::unique_ptr<std::string> unstarted{};  ///< why its first start failed; null: it did not
@@ -128,6 +129,11 @@ class Supervisor {
   /// that waits after a crash starts now. What it did not get to is sent again. False: there is nothing to
   /// restart.
   bool restart(const Uid& uid);
+  /// Workers of this type run in hosts from now on, and those on threads go there. `teardown`: what of their
+  /// code may still run on a thread.
+  void isolate(const std::string& type, effect::Teardown teardown);
+  /// Workers that are in a host stay there until their next start.
+  void unisolate(const std::string& type) { isolated_.erase(type); }
   void stop_all(StopReason reason);
   /// Some of the durable workers, from that number on, save though nothing has changed. Where to go on;
   /// kNoNumber: all have.
@@ -189,7 +195,9 @@ class Supervisor {
   LocalChild& add(const Child& child, std::uint64_t epoch, Role role);
   LocalChild* running_as(std::uint64_t serial);
   void add_what_came_back(event::WorkerDown& down);
-  void stop_to_renew(LocalChild& child, StopReason reason);
+  void stop_to_renew(LocalChild& child, StopReason reason,
+                     effect::Teardown teardown = effect::Teardown::full);
+  void move_to_host(LocalChild& child);
   void renew(LocalChild& child, event::WorkerDown& down);
   bool refuses_state(const LocalChild& child, const event::WorkerDown& down);
   void launch(LocalChild& child, StartReason reason, std::shared_ptr<const Bytes> state = {},
@@ -225,6 +233,7 @@ class Supervisor {
     bool keep_state = false;
   };
   std::map<Uid, Inheritance> successors_{};
+  std::map<std::string, effect::Teardown> isolated_{};  ///< by type
 };
 
 }  // namespace processhub::protocol

@@ -76,7 +76,9 @@ void Supervisor::thaw(LocalChild& child, std::uint64_t epoch) {
   child.state = LocalState::running;
   ctx_.emit(effect::ResumeWorker{child.serial, child.generation(ctx_.self())});
   write_row(child, child.demoting ? InstanceState::moving : InstanceState::running);
+  const auto uid = child.uid;
   events_.on_thawed(child);
+  if (auto* still = find(uid)) move_to_host(*still);
 }
 
 void Supervisor::prepare(const Child& child, std::uint64_t epoch, Role role,

@@ -37,7 +37,8 @@ Activations::Activations(Context& context, Registry& registry, RegistrySync& reg
                                          .passivate_after = in_range(options.idle),
                                          .quiet = true,
                                          .durable = options.durable && durables_.on(),
-                                         .entity = true}),
+                                         .entity = true,
+                                         .hosted = options.hosted}),
                     options.reentrant};
 }
 
@@ -175,7 +176,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   if (down.exit == WorkerExit::start_failed) {
     ctx_.note(LogPart::children, LogLevel::error, "did not start (" + down.why + ")", id);
     back_off(id, down.why.empty() ? "it did not start" : down.why);
-  } else if (down.exit == WorkerExit::crashed && !down.undone) {
+  } else if (down.exit == WorkerExit::crashed && !down.undone && !down.is_bystander) {
     ++ctx_.stats.worker_crashes;
     ctx_.note(LogPart::children, LogLevel::warn, "crashed (" + down.why + ")", id);
   } else if (is_displaced && down.outcome == store::Outcome::conflict) {

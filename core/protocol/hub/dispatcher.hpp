@@ -43,6 +43,9 @@ class Dispatcher {
   void on(event::ForgetNode& e) {
     hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.membership.forget(e.node)});
   }
+  void on(event::Unisolate& e) {
+    hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.quarantine.unisolate(e.type)});
+  }
   void on(event::Operate& e) { hub_.own.maintenance.on(e); }
   void on(event::CallChild& e) { hub_.calls.on(std::move(e)); }
   void on(event::SendMessages& e) { hub_.data_path.on(e); }

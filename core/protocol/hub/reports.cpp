@@ -88,7 +88,7 @@ void measure(Parts& hub) {
   m.settled = hub.own.settlement.settled();
   m.alone = hub.membership.is_lost();
   m.unheard = hub.hearing.unheard();
-  m.quarantined = hub.quarantine.active_count();
+  m.quarantined = hub.quarantine.quarantined_count();
   m.entities_active = hub.activations.count();
   m.stored = hub.store_poll.totals();
   m.statics_differ = hub.statics.changes().count();

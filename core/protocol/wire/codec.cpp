@@ -51,6 +51,11 @@ void Writer::text(std::string_view v) {
   out_.append(v);
 }
 
+void Writer::binary(std::string_view v) {
+  v.size() <= 0xff ? big_endian('\xc4', v.size(), 1) : big_endian('\xc6', v.size(), 4);
+  out_.append(v);
+}
+
 void Writer::array(std::size_t n) {
   if (n < 16) {
     out_.push_back(static_cast<char>(0x90 | n));

@@ -28,6 +28,8 @@ class Writer {
   void boolean(bool v) { out_.push_back(v ? '\xc3' : '\xc2'); }
   void real(double v);
   void text(std::string_view v);
+  /// The same as msgpack's `bin`, for readers that tell bytes from text.
+  void binary(std::string_view v);
   /// What stands before a text of that size.
   void text_head(std::size_t size);
   void array(std::size_t n);

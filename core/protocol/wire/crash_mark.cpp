@@ -32,6 +32,7 @@ std::uint64_t spec_fingerprint(const ChildSpec& spec) {
   add(spec.executor);
   add(spec.crashes_with_parent);
   add(spec.durable);
+  if (spec.hosted) add(true);
   return sum;
 }
 

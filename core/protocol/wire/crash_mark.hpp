@@ -30,8 +30,12 @@ struct CrashMark {
   std::uint64_t time_us = 0;         ///< wall clock of that node
   bool released = false;             ///< by a restart, a stop or a changed spec
   std::vector<std::string> stack{};  ///< innermost frame first; may be missing
-  PROCESSHUB_FIELDS(node, child, spec, cause, place, time_us, released, stack)
+  /// Under `on_native_crash = isolate`: the child's type, which runs in hosts. Empty: the child is
+  /// quarantined.
+  std::string isolated_type{};
+  PROCESSHUB_FIELDS(node, child, spec, cause, place, time_us, released, stack, isolated_type)
 
+  bool holds_child() const { return !released && isolated_type.empty(); }
   /// "crashed node a/17 with SIGSEGV at address 0x0 in a handler (message 'add')"
   std::string text() const;
   /// The request that stores it. An active mark never replaces its own release.

@@ -12,8 +12,8 @@ namespace {
 bool same_kind(const ChildSpec& a, const ChildSpec& b) {
   auto key = [](const ChildSpec& s) {
     return std::tie(s.restart, s.executor, s.max_restarts, s.max_seconds, s.shutdown_timeout,
-                    s.passivate_after, s.crashes_with_parent, s.quiet, s.durable, s.entity, s.type, s.tag,
-                    s.parent, s.requires_role, s.nodes, s.args, s.metadata);
+                    s.passivate_after, s.crashes_with_parent, s.quiet, s.durable, s.entity, s.hosted, s.type,
+                    s.tag, s.parent, s.requires_role, s.nodes, s.args, s.metadata);
   };
   return key(a) == key(b);
 }

@@ -51,9 +51,10 @@ namespace processhub::protocol::detail {
 
 /// How much of a spec is written. The last fields are left out where none is set: a spec of few words is
 /// written as it ever was, and has the same hash.
-enum class SpecLength : std::uint8_t { basic, with_family, with_durable, all };
+enum class SpecLength : std::uint8_t { basic, with_family, with_durable, with_entity, all };
 inline SpecLength length_of(const ChildSpec& s) {
-  if (s.entity) return SpecLength::all;
+  if (s.hosted) return SpecLength::all;
+  if (s.entity) return SpecLength::with_entity;
   if (s.durable) return SpecLength::with_durable;
   return s.parent.empty() && !s.quiet ? SpecLength::basic : SpecLength::with_family;
 }
@@ -68,7 +69,9 @@ void with_spec_fields(Spec& s, SpecLength length, Use use) {
   if (length == SpecLength::basic) return some();
   if (length == SpecLength::with_family) return some(s.parent, s.crashes_with_parent, s.quiet);
   if (length == SpecLength::with_durable) return some(s.parent, s.crashes_with_parent, s.quiet, s.durable);
-  some(s.parent, s.crashes_with_parent, s.quiet, s.durable, s.entity);
+  if (length == SpecLength::with_entity)
+    return some(s.parent, s.crashes_with_parent, s.quiet, s.durable, s.entity);
+  some(s.parent, s.crashes_with_parent, s.quiet, s.durable, s.entity, s.hosted);
 }
 /// Travels as the ChildSpec it stands for.
 template <>

@@ -81,6 +81,16 @@ void moves(AdminAsked& r) {
   r.ok(out);
 }
 
+Json host_json(const HostInfo& host) {
+  Json out = {{"type", host.type},         {"child", host.child},
+              {"pid", host.pid},           {"workers", host.workers},
+              {"memory", host.memory},     {"memory_limit", host.memory_limit},
+              {"restarts", host.restarts}, {"last_death", host.last_death}};
+  if (host.restarts != 0)
+    out["last_death_ms"] = (std::chrono::steady_clock::now() - host.died_at) / std::chrono::milliseconds(1);
+  return out;
+}
+
 void inspect(AdminAsked& r) {
   r.args.done();
   auto out = to_json(r.report);
@@ -93,6 +103,8 @@ void inspect(AdminAsked& r) {
   for (const auto& one : r.hub.stuck_workers())
     stuck.push_back(
         {{"id", one.id}, {"ms", one.took / std::chrono::milliseconds(1)}, {"inline", one.is_inline}});
+  auto& hosts = out["hosts"] = Json::array();
+  for (const auto& host : r.hub.hosts()) hosts.push_back(host_json(host));
   r.ok(out);
 }
 

@@ -27,7 +27,10 @@
 //                                             them, peers, links, sockets, moves, digests, options, and what
 //                                             it knows to be wrong with itself: "concerns", "file_changes",
 //                                             "native_crashes" [crash], "stuck_workers"
-//                                             [{"id","ms","inline"}]; "entities": {"active","store_format",
+//                                             [{"id","ms","inline"}]; "isolated_types" [crash];
+//                                             "hosts" [{"type","child","pid","workers","memory",
+//                                             "memory_limit","restarts","last_death","last_death_ms"?}];
+//                                             "entities": {"active","store_format",
 //                                             "stored"?,"messages"?,"oldest_ms"?,"dead_letters"?}
 //   explain/ID  -                             the child as lookup has it, with "origin","first","owners",
 //                                             "distribution","candidates" (the nodes as it ranks them, each
@@ -61,6 +64,7 @@
 //   metadata  id, set? {key: value}           {key: value}, as it is afterwards; set replaces all
 //   migrate   id, node (its name),            nil when the child runs there
 //             timeout_ms=10000
+//   unisolate type                            nil; its children start on threads again
 //   forget    node (its name)                 nil; it is down, does not come back, and counts as left
 //   reset-cluster-size  -                     nil; every node that is up has been told, no other one counts
 //   restart   ids: clears `failed`, and what   {"children":[{"id","restarted","code"?,"error"?}]}; when all
@@ -145,6 +149,7 @@ class AdminHub : public HubPort {
   StagedImport& staged_import() { return staged_import_; }
   /// Null: this node does not have the type.
   virtual const WorkerClass* worker_class(std::string_view /*type*/) const { return nullptr; }
+  virtual std::vector<HostInfo> hosts() const { return {}; }
   virtual std::vector<StuckWorker> stuck_workers() const { return {}; }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;

@@ -6,6 +6,7 @@
 #include <string>
 #include <type_traits>
 
+#include "core/api/executor_choice.hpp"
 #include "core/runtime/admin/admin_fields.hpp"
 
 namespace processhub::runtime {
@@ -13,7 +14,7 @@ namespace processhub::runtime {
 template <>
 inline constexpr std::array kValuesOf<Restart>{Restart::permanent, Restart::transient, Restart::temporary};
 template <>
-inline constexpr std::array kValuesOf<Executor>{Executor::pooled, Executor::dedicated};
+inline constexpr std::array kValuesOf<ExecutorChoice>{kExecutorChoices};
 template <>
 inline constexpr std::array kValuesOf<Role>{Role::none, Role::active, Role::passive};
 template <>
@@ -42,7 +43,9 @@ struct Message<ChildSpec> {
     f("args", m.args, Field::sparse);
     f("tag", m.tag);
     f("restart", m.restart);
-    f("executor", m.executor);
+    auto executor = executor_choice(m.executor, m.hosted);
+    f("executor", executor);
+    if constexpr (kIsRead<decltype(m)>) set_executor(m, executor);
     f("metadata", m.metadata, Field::sparse);
     f("max_restarts", m.max_restarts);
     f("max_seconds", m.max_seconds);

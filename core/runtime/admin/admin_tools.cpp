@@ -145,7 +145,11 @@ Json to_json(const protocol::CrashMark& mark) {
 
 Json to_json(const protocol::Report& report) {
   Json crashes = Json::array();
-  for (const auto& mark : report.crashes) crashes.push_back(to_json(mark));
+  Json isolated = Json::array();
+  for (const auto& mark : report.crashes) {
+    auto& crash = (mark.holds_child() ? crashes : isolated).emplace_back(to_json(mark));
+    if (!mark.holds_child()) crash["type"] = mark.isolated_type;
+  }
   const auto& troubled = report.troubled;
   Json locks = Json::array();
   for (const auto& lock : report.locks) {
@@ -185,6 +189,7 @@ Json to_json(const protocol::Report& report) {
            {{"count", troubled.unmade.count}, {"one", troubled.unmade.one}, {"type", troubled.lacks}}},
           {"entities", entities_json(report.entities)},
           {"concerns", concerns_json(report.concerns)},
+          {"isolated_types", std::move(isolated)},
           {"native_crashes", std::move(crashes)},
           {"file_changes",
            {{"changed", report.file_changes.changed.first},

@@ -63,6 +63,7 @@ void CrashNote::describe_exit(int status) { cause.add("exit(").add_number(status
 void CrashNote::blame(const RunningCode& code) {
   place.add(code.place.name);
   fingerprint.add_number(protocol::spec_fingerprint(*code.child->spec.kind), 16);
+  type.add(code.child->spec.kind->type);
   child.add(code.child->spec.id);
   if (const auto* message = code.place.message != nullptr ? code.place.message : code.raw_message)
     place.add(" (message '").add(std::string_view(*message).substr(0, kLongestMessage)).add("')");

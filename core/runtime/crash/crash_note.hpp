@@ -41,6 +41,7 @@ struct CrashNote {
   static constexpr std::size_t kMostFrames = 24;
 
   FixedText<256> child{};  ///< empty: nobody is blamed
+  FixedText<256> type{};
   FixedText<24> fingerprint{};
   FixedText<96> cause{};
   FixedText<320> place{};

@@ -70,7 +70,8 @@ CrashSite::CrashSite(const HubConfig& config, NodeId node, bool keeps_notes)
                 absolute_path(config.security.secret_key_file),
                 absolute_path(config.security.server_key_file),
                 absolute_path(config.security.second_key_file),
-                {}},
+                {},
+                config.on_native_crash == "isolate"},
       fd_(in_memory_file(contacts_)) {
   if (fd_ < 0) problem_ = std::string("memfd_create: ") + std::strerror(errno);
   static const auto folder = folder_of_library();

@@ -24,6 +24,7 @@ enum ReporterArgument : unsigned {
   kCauseArgument,
   kPlaceArgument,
   kStackArgument,  ///< a line for each frame
+  kTypeArgument,
   kReporterArguments
 };
 
@@ -36,7 +37,8 @@ struct CrashContacts {
   std::string server_key_file{};
   std::string second_key_file{};
   std::vector<std::string> members{};  ///< addresses
-  PROCESSHUB_FIELDS(hub_id, node, notes, secret_key_file, server_key_file, second_key_file, members)
+  bool isolates = false;               ///< on_native_crash
+  PROCESSHUB_FIELDS(hub_id, node, notes, secret_key_file, server_key_file, second_key_file, members, isolates)
 };
 
 class CrashSite {

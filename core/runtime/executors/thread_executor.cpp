@@ -36,12 +36,13 @@ class DedicatedSignal final : public ExecutorData {
     return static_cast<DedicatedSignal*>(cell.setup().executor_data.get());
   }
 
+  void schedule(CellPtr /*cell*/) override { raise(); }
   void raise() {
     const LockGuard lock(mutex_);
     raised_ = true;
     changed_.notify_one();
   }
-  void close() {
+  void close() override {
     const LockGuard lock(mutex_);
     closed_ = true;
     changed_.notify_one();
@@ -78,6 +79,7 @@ ThreadExecutor::ThreadExecutor(const HubConfig& config)
     : pool_(config.pool_threads > 0 ? config.pool_threads
                                     : std::max(2U, std::thread::hardware_concurrency())),
       blocking_(config.blocking_threads),
+      hosts_(config, roster_),
       lanes_(pool_.threads()) {}
 
 void ThreadExecutor::run(WorkerEngine& engine) {
@@ -91,7 +93,8 @@ void ThreadExecutor::run(WorkerEngine& engine) {
 // -- turns
 
 void ThreadExecutor::schedule(CellPtr cell) {
-  if (cell->setup().has_thread.load(std::memory_order_acquire)) return DedicatedSignal::of(*cell)->raise();
+  if (const auto& setup = cell->setup(); setup.has_thread.load(std::memory_order_acquire))
+    return setup.executor_data->schedule(cell);
   pool_.push(std::move(cell));
 }
 
@@ -137,6 +140,7 @@ void ThreadExecutor::run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread
   pool_.adopt(run_queue);
   while (auto cell = pool_.take(run_queue)) {
     if (cell->setup().dedicated && hand_to_own_thread(cell, runner)) continue;
+    if (cell->setup().hosted && hand_to_host(cell, runner)) continue;
     if (WorkerTurn(*engine_, std::move(cell), &runner).run() == TurnEnd::given_up) return;
   }
 }
@@ -159,6 +163,25 @@ bool ThreadExecutor::hand_to_own_thread(const CellPtr& cell, const Runner& runne
     WorkerTurn(*engine_, cell, &runner)
         .fail_start(std::string("no thread for a dedicated worker: ") + e.what());
   }
+  return true;
+}
+
+/// False: it ends without having started.
+bool ThreadExecutor::hand_to_host(const CellPtr& cell, const Runner& runner) {
+  auto& setup = cell->setup();
+  if (!setup.has_thread.load(std::memory_order_acquire)) {
+    auto seat = hosts_.seat(*cell);
+    auto shard = engine_->table().lock(cell->serial());
+    if (engine_->closing() || cell->gone()) return true;
+    if (!setup.executor_data && cell->stopping) return false;
+    if (!setup.executor_data && !seat) {
+      shard.unlock();
+      return WorkerTurn(*engine_, cell, &runner).fail_start(seat.error().message), true;
+    }
+    if (!setup.executor_data) setup.executor_data = std::move(*seat);
+    setup.has_thread.store(true, std::memory_order_release);
+  }
+  setup.executor_data->schedule(cell);
   return true;
 }
 
@@ -307,6 +330,8 @@ WorkerLoad ThreadExecutor::load() const {
     const auto call = thread->pooled.get();
     if (call.engine == engine_ && call.serial != 0 && !thread->replaced) ++out.busy;
   }
+  out.hosts = hosts_.list();
+  out.host_deaths = hosts_.deaths();
   out.replaced = replaced_threads_.load();
   const LockGuard lock(found_mutex_);
   out.stuck = stuck_threads_;
@@ -321,8 +346,9 @@ void ThreadExecutor::shut_down() {
   pool_.close();
   for (const auto& cell : engine_->table().all()) {
     const auto shard = engine_->table().lock(cell->serial());
-    if (auto* signal = DedicatedSignal::of(*cell)) signal->close();
+    if (const auto& thread = cell->setup().executor_data) thread->close();
   }
+  hosts_.close();
   timers_.stop();
   if (!roster_.join_until(Clock::now() + engine_->limits().shutdown_timeout)) leave_stuck_behind();
   while (!engine_->drop_all()) std::this_thread::sleep_for(kTurnEnds);

@@ -1,6 +1,6 @@
 // ThreadExecutor: runs the turns of a hub's workers on a pool of threads, and gives each dedicated worker a
-// thread of its own. Its timer thread also watches for handlers that do not return, and replaces their
-// threads.
+// thread of its own, and each hosted worker to the thread of its host. Its timer thread also watches for
+// handlers that do not return, and replaces their threads.
 #pragma once
 
 #include <atomic>
@@ -19,6 +19,7 @@
 #include "core/runtime/executors/stuck_watch.hpp"
 #include "core/runtime/executors/worker_pool.hpp"
 #include "core/runtime/executors/worker_timers.hpp"
+#include "core/runtime/hosts/host_pool.hpp"
 #include "core/worker/worker_engine.hpp"
 
 namespace processhub::runtime {
@@ -35,6 +36,7 @@ class ThreadExecutor final : public WorkerExecutor {
   WorkerLoad load() const;
   /// Any thread.
   std::vector<StuckWorker> stuck() const;
+  const HostPool& hosts() const { return hosts_; }
 
   // -- WorkerExecutor
   Time now() const override { return boot_now(); }
@@ -51,6 +53,8 @@ class ThreadExecutor final : public WorkerExecutor {
   void on_mail_piling_up() override { pool_.rescue_own(); }
   void abandon(const Runner& runner) override;
   void prepare_thread() override;
+  const WorkerClass* hosted_class(const WorkerClass& real) override { return hosts_.proxy_of(real); }
+  void interrupt(const WorkerCell& hosted) override { HostSeat::host_of(hosted).interrupt(hosted.serial()); }
 
  private:
   using Clock = std::chrono::steady_clock;
@@ -67,6 +71,7 @@ class ThreadExecutor final : public WorkerExecutor {
   bool spawn_missing_threads();
   void run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread);
   bool hand_to_own_thread(const CellPtr& cell, const Runner& runner);
+  bool hand_to_host(const CellPtr& cell, const Runner& runner);
   void run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread);
   void leave_stuck_behind();
 
@@ -82,6 +87,7 @@ class ThreadExecutor final : public WorkerExecutor {
   BlockingPool blocking_;
   WorkerTimers timers_{};
   ThreadRoster roster_{};
+  HostPool hosts_;
 
   // Of the timer thread.
   std::vector<Lane> lanes_;

@@ -1,7 +1,9 @@
 #include "core/runtime/operate/hub_metrics.hpp"
 
+#include <algorithm>
 #include <array>
 #include <chrono>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -228,6 +230,24 @@ void add_executor(Builder& b, const MetricSources& from) {
             from.workers.slow_inline);
 }
 
+/// By type, because the children that have a host of their own come and go.
+void add_hosts(Builder& b, const MetricSources& from) {
+  std::map<std::string, std::uint64_t> largest;
+  std::uint64_t running = 0;
+  std::uint64_t memory = 0;
+  for (const auto& host : from.load.hosts) {
+    running += host.pid != 0 ? 1 : 0;
+    memory += host.memory;
+    largest[host.type] = std::max(largest[host.type], host.memory);
+  }
+  b.gauge("hosts", "Host processes of this node", static_cast<double>(running));
+  b.gauge("hosts_memory_bytes", "Resident memory of all hosts of this node", static_cast<double>(memory));
+  b.counter("host_restarts_total", "Hosts that have crashed or were killed", from.load.host_deaths);
+  b.begin(MetricKind::gauge, "host_largest_memory_bytes",
+          "Resident memory of the largest host of each worker type");
+  for (const auto& [type, bytes] : largest) b.add("type", type, bytes);
+}
+
 void add_store(Builder& b, const MetricSources& from) {
   if (!from.store) return;
   b.gauge("store_waiting", "Requests that the store has not answered",
@@ -275,6 +295,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_drops(b, from);
   add_links(b, from);
   add_executor(b, from);
+  add_hosts(b, from);
   add_store(b, from);
   add_entities(b, from);
   auto out = b.take();

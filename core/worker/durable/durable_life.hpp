@@ -181,6 +181,8 @@ class DurableLife {
   /// Its handler has returned, or deduplicate() has found nothing to be handled; `reply`: null for what
   /// nobody waits for.
   void keep(protocol::PostedMessage&& message, std::shared_ptr<OpenReply> reply);
+  /// The host has died through no fault of this message. The next activation handles it.
+  void keep_unhandled(protocol::PostedMessage&& message);
   /// The handler of a message has thrown.
   void note_thrown();
   /// The same of a call. True: this activation keeps the call, and answers the caller when the store

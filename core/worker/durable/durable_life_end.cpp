@@ -14,6 +14,12 @@ DurableLife::Crash& DurableLife::crash() {
 
 void DurableLife::note_thrown() { crash().in_message = true; }
 
+/// No save covers it, not even the one that is under way.
+void DurableLife::keep_unhandled(protocol::PostedMessage&& message) {
+  calls_.present = nullptr;
+  if (!reminders_.in_handler()) kept_.push_back({saves_.revision + 1, std::move(message), nullptr, false});
+}
+
 bool DurableLife::keep_failed(protocol::PostedMessage& message, std::shared_ptr<OpenReply> reply,
                               Error error) {
   note_thrown();

@@ -3,6 +3,7 @@ services:
   hub:
     image: shop:latest # yours: hubd, and the plugin with your workers
     command: [hubd, --config, /etc/processhub/hub.ini]
+    init: true # reaps the processes that a crashed host has started
     environment:
       PLUGIN: /usr/lib/shop/workers.so
     volumes:

@@ -44,6 +44,7 @@ spec:
             - {name: PROCESSHUB_SECRET_KEY_FILE, value: /keys/cluster.key}
             - {name: PROCESSHUB_PLUGIN, value: /usr/lib/shop/workers.so}
             - {name: PROCESSHUB_METRICS, value: "0.0.0.0:9464"}
+            - {name: PROCESSHUB_HOST_MEMORY, value: 1GiB} # a leak ends one host process, not the container
             - {name: PROCESSHUB_LOG_JSON, value: "true"}
           ports:
             - {name: hub, containerPort: 7001}

@@ -26,6 +26,7 @@ def main():
         page.wait('document.querySelectorAll("#map .link.ok").length === 6')
         page.wait('document.querySelectorAll("#rows tr").length === 3')
         page.wait('document.querySelectorAll("#found button").length === 12')
+        page.wait('/counter.*[0-9] MiB/s.test($("hosts").innerText)')
         page.wait('document.querySelectorAll("#stream li time").length > 3')
         for number in range(page.value('plots.length')):
             page.wait(f'/^[0-9]/.test(plots[{number}].now.textContent)')

@@ -106,7 +106,9 @@ TEST_CASE("web: the stream tells of nodes, of a death and of what moved, and ans
 TEST_CASE("web: the page in Chromium") {
   ProcessCluster cluster;
   cluster.start(Names{"a", "b", "c"});
-  live::start_counters(cluster, "a", "x", 12);
+  live::start_counters(cluster, "a", "x", 11);
+  REQUIRE(cluster.ask("a", {"start", "x-11", "--type", "counter", "--executor", "process"}).exit ==
+          live::done);
   live::require_quiet(cluster, 12);
   Page page(cluster);
   live::Process script(

@@ -47,7 +47,8 @@ std::vector<request::Any> samples() {
           request::Lock{"backup", 7, true},
           request::Unlock{1ULL << 40},
           request::Dispatch{"event", Bytes("\0\xff", 2), Scope::global, -1},
-          request::Leave{}};
+          request::Leave{},
+          request::Unisolate{"decoder"}};
 }
 
 }  // namespace

@@ -296,6 +296,19 @@ TEST_CASE("doctor: a crash that all nodes know of is one finding") {
   CHECK(crash.advice.find("hubctl restart x") != std::string::npos);
 }
 
+TEST_CASE("doctor: a host that has just died or is near its memory limit is a warning") {
+  auto of = well();
+  auto& host = inside(of.now.nodes[0])["hosts"][0];
+  host = {{"type", "t"}, {"memory", 10 << 20}, {"memory_limit", 100 << 20}};
+  CHECK(examine(of).empty());
+  host["memory"] = 90 << 20;
+  CHECK(only(examine(of)).text == "the host of type 't' uses 90 of 100 MiB");
+  host = {{"child", "x"}, {"restarts", 2}, {"last_death", "died of SIGSEGV"}, {"last_death_ms", 500}};
+  CHECK(only(examine(of)).text == "the host of child 'x' died of SIGSEGV (2 restarts)");
+  host["last_death_ms"] = 3'600'000;
+  CHECK(examine(of).empty());
+}
+
 TEST_CASE("doctor: each stuck child is a finding, also if their ids differ only in a number") {
   auto of = well();
   inside(of.now.nodes[0])["stuck_workers"] = {{{"id", "s-1"}, {"ms", 2000}}, {{"id", "s-2"}, {"ms", 3000}}};

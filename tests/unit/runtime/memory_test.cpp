@@ -19,7 +19,11 @@ std::atomic<std::int64_t> allocations{0};
 
 void* counted(std::size_t size) {
   void* memory = std::malloc(size);
-  if (memory == nullptr) throw std::bad_alloc();
+  for (; memory == nullptr; memory = std::malloc(size)) {
+    const auto handler = std::get_new_handler();  // hosts have one
+    if (handler == nullptr) throw std::bad_alloc();
+    handler();
+  }
   const auto bytes = static_cast<std::int64_t>(malloc_usable_size(memory));
   live_bytes.fetch_add(bytes, std::memory_order_relaxed);
   given_out.fetch_add(bytes, std::memory_order_relaxed);

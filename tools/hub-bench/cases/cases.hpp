@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "processhub/worker.hpp"
 #include "tools/hub-bench/measure/report.hpp"
 
 namespace processhub::hub_bench {
@@ -57,8 +58,12 @@ void add_curve_cases(std::vector<Case>& cases);
 void add_durable_cases(std::vector<Case>& cases);
 void add_entity_cases(std::vector<Case>& cases);
 void add_growth_cases(std::vector<Case>& cases);
+void add_host_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);
 void add_watch_cases(std::vector<Case>& cases);
+
+/// What this program runs when it is started as a host.
+WorkerTypes hosted_types();
 
 Floors measure_floors(const Options& options);
 

@@ -10,6 +10,7 @@
 
 #include <processhub/child.hpp>
 
+#include "core/api/executor_choice.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/values.hpp"
@@ -35,7 +36,7 @@ constexpr std::array<Field, 17> kFields{
      {"tag", Kind::text, "a string"},
      {"args", Kind::any, "any JSON"},
      {"restart", Kind::text, "permanent, transient or temporary"},
-     {"executor", Kind::text, "pooled or dedicated"},
+     {"executor", Kind::text, "pooled, dedicated or process"},
      {"metadata", Kind::object, "an object of strings"},
      {"max_restarts", Kind::number, "a whole number"},
      {"max_seconds", Kind::duration, "milliseconds or a time like \"5s\""},
@@ -102,11 +103,11 @@ Result<void> check_values(const Json& spec, const std::string& where) {
                         where + ": " + name + " is '" + text(name) + "'; it may be " + wanted);
   };
   using enum Restart;
-  using enum Executor;
+  using enum ExecutorChoice;
   if (spec.contains("restart") && !names_one_of(text("restart"), {permanent, transient, temporary}))
     return wrong("restart", "permanent, transient or temporary");
-  if (spec.contains("executor") && !names_one_of(text("executor"), {pooled, dedicated}))
-    return wrong("executor", "pooled or dedicated");
+  if (spec.contains("executor") && !names_one_of(text("executor"), {pooled, dedicated, process}))
+    return wrong("executor", "pooled, dedicated or process");
   if (text("requires_role").find(',') != std::string::npos) return wrong("requires_role", "one role only");
   ChildSpec known{.id = text("id"), .type = text("type"), .tag = text("tag"), .parent = text("parent")};
   known.crashes_with_parent = spec.value("crashes_with_parent", false);

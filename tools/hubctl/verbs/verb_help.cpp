@@ -107,6 +107,9 @@ constexpr std::array kHelp{
          "Locks the event queue of the connected node until unlock or deadlock_recovery_timeout, and "
          "prints the token for unlock."},
     Help{kMaintain, "unlock", "With a wrong token it lists the holders of locks."},
+    Help{kMaintain, "unisolate",
+         "With on_native_crash = isolate, a type runs in hosts after one of its children has crashed a node. "
+         "Children that are in a host stay there until their next start."},
     Help{kMembership, "join",
          "Both clusters keep their nodes and children. Shows what both have, asks for confirmation, "
          "and returns when all nodes agree."},

@@ -18,6 +18,7 @@ const OptionRule kYes{"yes", "", "do not ask for confirmation"};
 Result<Question> ask_lookup(const Command& c) { return Question{"lookup", {{"id", c.words[0]}}}; }
 Result<Question> ask_tag(const Command& c) { return Question{"tag", {{"tag", c.words[0]}}}; }
 Result<Question> ask_forget(const Command& c) { return Question{"forget", {{"node", c.words[0]}}}; }
+Result<Question> ask_unisolate(const Command& c) { return Question{"unisolate", {{"type", c.words[0]}}}; }
 Result<Question> ask_plain(const Command& c) { return Question{c.verb}; }
 Result<Question> ask_that_node(const Command& c) { return Question{c.verb, Json::object(), true}; }
 
@@ -284,6 +285,15 @@ std::vector<Verb> operation_verbs() {
       {{"forget", "NODE", "marks a node that is down as gone for good", 1, 1, {}, {"forget node-b"}},
        ask_forget,
        show<print_nothing>},
+      {{"unisolate",
+        "TYPE",
+        "lets children of an isolated type start on threads again",
+        1,
+        1,
+        {},
+        {"unisolate decoder"}},
+       ask_unisolate,
+       show<print_nothing>},
       join_verb(),
       apply_verb(),
       {{"freeze", "", "suspends automatic moves and takeovers", 0, 0, {kYes}, {"freeze --yes"}},
@@ -316,7 +326,7 @@ std::vector<OptionRule> start_options() {
       {"tag", "TAG", "group name for lookups, broadcasts and stops"},
       {"count", "N", "start N children PREFIX-0, PREFIX-1 ..."},
       {"restart", "KIND", "permanent (default), transient or temporary"},
-      {"executor", "KIND", "pooled (default) or dedicated"},
+      {"executor", "KIND", "pooled (default), dedicated or process"},
       {"requires-role", "ROLE", "run only on nodes with this role"},
       {"nodes", "A,B", "nodes that run the child, with distribution = guided"},
       {"passivate-after", "TIME", "passivate the worker when it has been idle this long"},

@@ -133,6 +133,7 @@ std::string_view to_string(Severity severity) {
 std::vector<Finding> examine(const Examination& of) {
   Findings out;
   check_native_crashes(of, out);
+  check_hosts(of, out);
   check_ways(of, out);
   check_others(of, out);
   for (const auto& node : of.now.nodes) {

@@ -194,6 +194,17 @@ Json locks_view(const ClusterLook& look) {
   return out;
 }
 
+Json hosts_view(const ClusterLook& look) {
+  Json out = Json::array();
+  for (const auto& node : look.nodes) {
+    for (auto host : node.answer(kInspect).value("hosts", Json::array())) {
+      host["node"] = node.name;
+      out.push_back(std::move(host));
+    }
+  }
+  return out;
+}
+
 Json links_view(const ClusterLook& look) {
   Json out = Json::array();
   for (const auto& node : look.nodes) {

@@ -38,6 +38,8 @@ Json membership_view(const ClusterLook& look);
 /// {"active","stored","messages","oldest_ms","dead_letters"} of the cluster; null if all are 0.
 Json entities_view(const ClusterLook& look);
 Json locks_view(const ClusterLook& look);
+/// The hosts of all nodes, as `inspect` lists them, each with "node".
+Json hosts_view(const ClusterLook& look);
 /// Each link with "socket" and "subscription", what ZeroMQ tells of its two connections.
 Json links_view(const ClusterLook& look);
 /// What came to each node's own addresses, and who reads what it publishes.

@@ -12,7 +12,7 @@
 namespace processhub::monitor {
 
 /// What a page shows. Those behind `children` are text.
-enum class Sight : std::uint8_t { nodes, children, child, views, locks, links, doctor, events };
+enum class Sight : std::uint8_t { nodes, children, child, views, locks, links, doctor, events, hosts };
 constexpr bool is_table(Sight sight) { return sight <= Sight::children; }
 
 /// What the cluster is asked for: a page about something.

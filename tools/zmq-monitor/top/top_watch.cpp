@@ -26,6 +26,7 @@ std::vector<Question> questions_of(const Wish& wish) {
     case Sight::views:
     case Sight::locks:
     case Sight::links:
+    case Sight::hosts:
       break;
   }
   return look_questions();
@@ -130,6 +131,9 @@ void TopWatch::fill(Picture& picture, const ClusterLook& look, double seconds) {
       break;
     case Sight::locks:
       print_locks(out, locks_view(look));
+      break;
+    case Sight::hosts:
+      print_hosts(out, hosts_view(look));
       break;
     case Sight::links:
       print_links(out, links_view(look));

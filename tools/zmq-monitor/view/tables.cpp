@@ -128,6 +128,17 @@ void print_locks(std::ostream& out, const Json& nodes) {
   table.print(out);
 }
 
+void print_hosts(std::ostream& out, const Json& hosts) {
+  TextTable table({"NODE", "TYPE", "CHILD", "PID", "WORKERS", "MiB", "RESTARTS", "LAST END"});
+  for (const auto& host : hosts) {
+    table.add({field(host, "node"), field(host, "type"), field(host, "child"),
+               host.value("pid", 0) == 0 ? "" : field(host, "pid"), field(host, "workers"),
+               cell(host.value("memory", 0.0) / (1 << 20)), field(host, "restarts"),
+               field(host, "last_death")});
+  }
+  table.print(out);
+}
+
 void print_links(std::ostream& out, const Json& links) {
   TextTable table({"FROM", "TO", "PEER IS", "QUEUED", "SENT", "RECEIVED", "RESENDS", "SOCKETS"});
   for (const auto& link : links) {

@@ -80,6 +80,7 @@ Json live_view(const Examination& of) {
           {"nodes", rows_of(of)},
           {"links", links_of(of.now)},
           {"moves", moves_of(of.now)},
+          {"hosts", hosts_view(of.now)},
           {"findings", to_json(diagnose(of))},
           {"entities", entities_view(of.now)}};
 }

@@ -15,6 +15,7 @@ NativeCrashes::NativeCrashes(SimCluster& cluster)
 
 void NativeCrashes::on_effect(const SimNode& node, const Effect& effect) {
   if (const auto* start = get_if<effect::StartWorker>(&effect)) {
+    if (start->hosted) return;  // its crashes end no node
     workers_[{node.id(), start->serial}] = start->spec;
     if (start->spec->spec.kind->tag != kTag) return;
     if (rng_.chance(0.5)) return crash_later(Duration(0), node.id(), start->serial, "the constructor");
@@ -55,6 +56,7 @@ void NativeCrashes::crash(NodeId node, std::uint64_t serial, const char* place) 
   cluster_.note(fmt::format("{} crashes {} in {}", spec.id, node.str(), place));
   dying_[node] = {node,      spec.id, spec_fingerprint(*spec.kind),
                   "SIGSEGV", place,   static_cast<std::uint64_t>(now.count())};
+  if (process->config().on_native_crash == "isolate") dying_[node].isolated_type = spec.kind->type;
   crashes_.push_back({spec.id, node, now, dying_[node].spec});
   cluster_.pause(node.name());
   cluster_.scheduler().after(rng_.between(std::chrono::milliseconds(25), std::chrono::milliseconds(125)),

@@ -175,6 +175,7 @@ class SimCluster : private NodeObserver {
   /// The cluster of `node` and that of the node at `host` become one.
   const Operation& join(std::string_view node, std::string_view host);
   const Operation& operate(std::string_view node, protocol::event::OperatorAction what);
+  const Operation& unisolate(std::string_view node, const std::string& type);
   const Operation& leave(std::string_view node);
   const std::deque<Operation>& operations() const { return operations_; }
 

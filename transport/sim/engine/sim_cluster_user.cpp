@@ -267,6 +267,12 @@ const Operation& SimCluster::forget(std::string_view name, const std::string& lo
   return operation;
 }
 
+const Operation& SimCluster::unisolate(std::string_view name, const std::string& type) {
+  auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
+  node(name).submit(event::submitted(operation.token, request::Unisolate{type}));
+  return operation;
+}
+
 const Operation& SimCluster::operate(std::string_view name, event::OperatorAction what) {
   auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
   node(name).submit(event::submitted(operation.token, request::Operate{what}));

@@ -133,6 +133,9 @@ struct EventText {
   }
   std::string operator()(const event::ResetClusterSize& e) { return fmt::format("reset_size #{}", e.token); }
   std::string operator()(const event::ForgetNode& e) { return fmt::format("forget #{} {}", e.token, e.node); }
+  std::string operator()(const event::Unisolate& e) {
+    return fmt::format("unisolate #{} {}", e.token, e.type);
+  }
   std::string operator()(const event::CallChild& e) {
     return fmt::format("call {} {}({})", e.id, e.message, e.body);
   }

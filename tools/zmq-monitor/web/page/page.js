@@ -71,6 +71,7 @@ function showLook() {
   for (const row of look.nodes) colorOf(row.node);
   showTotals(alive);
   showFindings(look.findings);
+  showHosts(look.hosts);
   map.show(look, colorOf, state.chosen);
   $('rows').replaceChildren(...look.nodes.filter((row) => row.state !== 'left').map(rowOf));
   for (const row of look.nodes) if (!row.error) state.drops.set(row.node, row.drops);
@@ -90,6 +91,14 @@ function showTotals(alive) {
   $('entities').replaceChildren(total('active', compact(entities.active)), total('stored', compact(entities.stored)),
     total('messages waiting', compact(entities.messages)), total('oldest', entities.messages ? span(entities.oldest_ms) : '–'),
     total('dead letters', compact(entities.dead_letters)));
+}
+
+function showHosts(hosts) {
+  $('hosts-card').hidden = hosts.length === 0;
+  const cell = (className, inside) => h('td', {className}, inside);
+  $('hosts').replaceChildren(...hosts.filter((host) => !state.chosen || host.node === state.chosen).map((host) => h('tr', {},
+    cell('', chip(host.node)), cell('', host.type), cell('', host.child ? childLink(host.child) : '–'), cell('n wide', compact(host.workers)),
+    cell('n', host.pid ? `${Math.round(host.memory / 2 ** 20)} MiB` : '–'), cell('n', compact(host.restarts)), cell('wide', host.last_death))));
 }
 
 function showFindings(findings) {

@@ -1,0 +1,39 @@
+// What the worker objects of one host share. It lives as long as the process.
+#pragma once
+
+#include <atomic>
+#include <cstdint>
+#include <string>
+
+#include "core/runtime/executors/blocking_pool.hpp"
+#include "core/runtime/host_side/node_connection.hpp"
+
+namespace processhub::runtime {
+
+struct HostFacilities {
+  /// From the frame `welcome`.
+  HostFacilities(NodeConnection& connection, host::Frame& welcome)
+      : node(connection),
+        hub_id(welcome.text()),
+        self(read_node(welcome)),
+        mailbox_limit(welcome.next<std::uint32_t>()),
+        blocking_threads(welcome.next<std::uint32_t>()),
+        blocking_queue(welcome.next<std::uint32_t>()) {}
+
+  NodeConnection& node;
+  const std::string hub_id;
+  const NodeId self;
+  const std::uint32_t mailbox_limit;
+  const std::uint32_t blocking_threads;
+  const std::uint32_t blocking_queue;
+  BlockingPool blocking{blocking_threads};
+  std::atomic<std::uint64_t> blocking_jobs{0};
+
+ private:
+  static NodeId read_node(host::Frame& welcome) {
+    const auto name = welcome.text();
+    return NodeId::of(name, welcome.number());
+  }
+};
+
+}  // namespace processhub::runtime

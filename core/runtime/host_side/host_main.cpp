@@ -1,0 +1,152 @@
+// The main thread of a host: says hello, and then runs one step after the other until the node is gone.
+#include <fcntl.h>
+#include <sys/prctl.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <cstdio>
+#include <cstdlib>
+#include <map>
+#include <memory>
+
+#include "core/runtime/host_side/host_crash.hpp"
+#include "core/runtime/host_side/host_object.hpp"
+#include "core/runtime/hosts/host_command.hpp"
+#include "processhub/host.hpp"
+
+namespace processhub::runtime {
+namespace {
+
+std::vector<host::TypeInfo> describe(const WorkerTypes& types) {
+  std::vector<host::TypeInfo> all;
+  for (const auto& name : types.names()) {
+    const auto type = types.find(name);
+    all.push_back({name, {}, type->save != nullptr, type->merge != nullptr, type->raw != nullptr});
+    for (const auto& handler : type->handlers)
+      all.back().handlers.push_back(
+          {handler.name, handler.reads, handler.is_coroutine, handler.exclusive, handler.answers_later});
+  }
+  return all;
+}
+
+class HostLoop {
+ public:
+  HostLoop(const WorkerTypes& types, HostFacilities& host) : types_(types), host_(host) {}
+
+  /// Returns when the node is gone, and the objects are destroyed.
+  void run() {
+    try {
+      for (;;) take(host_.node.read());
+    } catch (const host::Broken&) {
+      for (const auto& [number, object] : objects_) object->destroy();
+    }
+  }
+
+ private:
+  void take(std::string_view bytes) {
+    frame_ = bytes;  // a result would overwrite the socket's buffer
+    host::Frame frame(frame_);
+    if (frame.kind() == "trace") return static_cast<void>(trace_ = frame.trace());
+    const auto step = frame.number();
+    const auto number = frame.number();
+    const TraceScope scope(trace_);
+    if (frame.kind() == "create")
+      create(step, number, frame);
+    else if (const auto object = objects_.at(number); frame.kind() == "messages")
+      handle(step, *object, frame.next<std::vector<host::Message>>());
+    else if (frame.kind() != "destroy")
+      run_step(step, *object, [&] { return object->run(frame), false; });
+    else
+      run_step(step, *object, [&] { return objects_.erase(number), object->destroy(), false; });
+    trace_ = {};
+    if (constexpr std::size_t kKept = 1U << 20; frame_.capacity() > kKept) Bytes().swap(frame_);
+  }
+
+  void create(std::uint64_t step, std::uint64_t number, host::Frame& frame) {
+    const auto object = std::make_shared<HostObject>(host_, number, std::string(frame.text()));
+    const auto name = frame.text();
+    const Bytes args(frame.text());
+    run_step(step, *object, [&] {
+      auto type = types_.find(name);
+      if (!type)
+        throw std::runtime_error("worker type '" + std::string(name) +
+                                 "' is not among those given to run_if_host()");
+      object->construct(std::move(type), args, frame.flag());
+      objects_.emplace(number, object);
+      return false;
+    });
+  }
+
+  /// The node checks its gates and its other workers only between two lists.
+  void handle(std::uint64_t step, HostObject& object, const std::vector<host::Message>& messages) {
+    constexpr std::chrono::milliseconds kLongest{1};
+    const auto until = messages.size() > 1 ? std::chrono::steady_clock::now() + kLongest : SteadyTime::max();
+    for (const auto& message : messages) {
+      const auto number = step++;
+      const bool goes_on = run_step(number, object, [&] {
+        object.handle(number, message);
+        return object.is_ending() ||
+               (&message != &messages.back() && std::chrono::steady_clock::now() > until);
+      });
+      if (!goes_on) return;
+    }
+  }
+
+  /// `code` returns whether the rest of a list is skipped. False: it is, or the code has thrown.
+  template <class Code>
+  bool run_step(std::uint64_t step, HostObject& object, Code code) {
+    note_step_begun(step);
+    const BlamedObject blamed(object.object());
+    host_.node.begin_step(trace_);
+    hosted_turn = &object;
+    bool skips_rest = true;
+    try {
+      skips_rest = code();
+      object.end_step(skips_rest);
+    } catch (const std::exception& e) {
+      host_.node.write("threw", std::string_view(e.what()));
+    } catch (...) {
+      host_.node.write("threw", std::string_view("an exception that is no std::exception"));
+    }
+    hosted_turn = nullptr;
+    host_.node.end_step();
+    return !skips_rest;
+  }
+
+  const WorkerTypes& types_;
+  HostFacilities& host_;
+  std::map<std::uint64_t, std::shared_ptr<HostObject>> objects_{};
+  Bytes frame_{};
+  Trace trace_{};  ///< of the next step
+};
+
+[[noreturn]] void leave() {
+  std::fflush(nullptr);
+  ::_exit(EXIT_SUCCESS);
+}
+
+/// Nothing of this is ever destroyed, because other threads of the workers may run until the process ends.
+[[noreturn]] void serve_as_host(const WorkerTypes& types) {
+  ::prctl(PR_SET_NAME, "processhub-host");
+  for (const int fd : {host::kSocketFd, host::kSharedFd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
+  NodeConnection node{UniqueFd(host::kSocketFd)};
+  prepare_host_for_crashes(node);
+  node.write("hello", host::kVersion, describe(types));
+  try {
+    host::Frame welcome(node.read());
+    HostFacilities host(node, welcome);
+    HostLoop loop(types, host);
+    loop.run();
+    leave();
+  } catch (const host::Broken&) {
+    leave();  // the node has only asked for the types
+  }
+}
+
+}  // namespace
+}  // namespace processhub::runtime
+
+void processhub::run_if_host(int argc, const char* const* argv, const WorkerTypes& types) {
+  if (runtime::is_started_as_host()) runtime::serve_as_host(types);
+  runtime::allow_hosts({argv, argv + argc});
+}

@@ -1,0 +1,163 @@
+#include "core/runtime/hosts/host.hpp"
+
+#include <poll.h>
+#include <sys/eventfd.h>
+
+#include <algorithm>
+#include <array>
+#include <stdexcept>
+#include <system_error>
+#include <thread>
+#include <utility>
+
+#include "core/base/text/shown_text.hpp"
+#include "core/runtime/hosts/hosted_worker.hpp"
+#include "core/worker/worker_turn.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+constexpr std::chrono::milliseconds kUnusedFor{30'000};
+}  // namespace
+
+Host::Host(Setup setup)
+    : setup_(std::move(setup)),
+      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
+      info_{setup_.type, setup_.child} {
+  if (!wake_) throw std::system_error(errno, std::generic_category(), "eventfd");
+}
+
+std::string Host::name() const {
+  return setup_.child.empty() ? "the host of type '" + setup_.type + "'"
+                              : "the host of child '" + setup_.child + "'";
+}
+
+void Host::schedule(CellPtr cell) {
+  UniqueLock lock(mutex_);
+  if (closed_at_ != SteadyTime::max()) return;
+  queue_.push_back(std::move(cell));
+  if (!std::exchange(is_asleep_, false)) return;
+  lock.unlock();
+  ::eventfd_write(wake_.get(), 1);
+}
+
+void Host::close() {
+  std::deque<CellPtr> waiting;  // released outside the lock; they own this object
+  const LockGuard lock(mutex_);
+  closed_at_ = std::min(closed_at_, std::chrono::steady_clock::now());
+  waiting.swap(queue_);
+  ::eventfd_write(wake_.get(), 1);
+}
+
+HostInfo Host::info() const {
+  UniqueLock lock(mutex_);
+  auto info = info_;
+  lock.unlock();
+  info.workers = seats;
+  info.memory_limit = setup_.config.host_memory;
+  if (info.pid != 0) info.memory = resident_memory(info.pid);
+  return info;
+}
+
+void Host::run() {
+  const Runner runner{setup_.engine.limits().turn_batch};
+  while (auto cell = next_cell()) {
+    running_ = cell->serial();
+    WorkerTurn(setup_.engine, std::move(cell), &runner).run();
+    if (session_ && !session_->death()) session_->serve_unasked(false, false);
+    check_session();
+  }
+  if (session_) std::exchange(session_, nullptr)->close();
+}
+
+/// Null once it is closed.
+CellPtr Host::next_cell() {
+  for (;; wait()) {
+    const LockGuard lock(mutex_);
+    if (closed_at_ != SteadyTime::max()) return nullptr;
+    is_asleep_ = queue_.empty();
+    if (is_asleep_) continue;
+    auto cell = std::move(queue_.front());
+    queue_.pop_front();
+    return cell;
+  }
+}
+
+void Host::wait() {
+  std::array<pollfd, 3> sources{{{wake_.get(), POLLIN, 0}, {-1, POLLIN, 0}, {-1, POLLIN, 0}}};
+  if (session_) {
+    sources[1].fd = session_->connection().fd();
+    sources[2].fd = session_->connection().process().exit_fd();
+  }
+  const bool is_unused = !session_ || session_->objects() == 0;
+  if (::poll(sources.data(), sources.size(), is_unused ? static_cast<int>(kUnusedFor.count()) : -1) == 0) {
+    if (session_) std::exchange(session_, nullptr)->close();
+    setup_.retire();
+    const LockGuard lock(mutex_);
+    info_.pid = 0;
+    return;
+  }
+  if (eventfd_t count = 0; sources[0].revents != 0) ::eventfd_read(wake_.get(), &count);
+  if (sources[1].revents == 0 && sources[2].revents == 0) return;
+  session_->serve_unasked(sources[1].revents != 0, sources[2].revents != 0);
+  check_session();
+}
+
+/// Deaths that count for no child would otherwise repeat without a pause.
+void Host::check_session() {
+  if (!session_ || !session_->death()) return;
+  const auto death = *std::exchange(session_, nullptr)->death();
+  const auto& config = setup_.config;
+  const auto now = std::chrono::steady_clock::now();
+  if (now - started_at_ > config.max_seconds) unexplained_deaths_ = 0;
+  if (constexpr std::uint32_t kMostDoublings = 20; death.suspect == 0 && !death.from_outside) {
+    const auto pause = config.restart_backoff * ((1 << std::min(unexplained_deaths_++, kMostDoublings)) - 1);
+    next_start_ = now + std::min(pause, config.restart_backoff_max);
+  }
+  ++setup_.deaths;
+  const LockGuard lock(mutex_);
+  info_.pid = 0;
+  ++info_.restarts;
+  info_.last_death = death.cause;
+  info_.died_at = now;
+}
+
+std::shared_ptr<HostSession> Host::session() {
+  check_session();
+  if (session_) return session_;
+  if (start_error_.empty() || std::chrono::steady_clock::now() >= next_start_) start_session();
+  if (!session_) throw std::runtime_error(start_error_);
+  return session_;
+}
+
+void Host::start_session() {
+  while (std::chrono::steady_clock::now() < next_start_) {
+    check_step();
+    std::this_thread::sleep_until(
+        std::min(next_start_, std::chrono::steady_clock::now() + HostProcess::kPollInterval));
+  }
+  started_at_ = std::chrono::steady_clock::now();
+  auto connection = HostConnection::open(setup_.command, setup_.config, [this] { check_step(); });
+  start_error_ = connection ? "" : connection.error().message;
+  if (!connection) {  // the other children of the type need not each wait for the same failure
+    const auto now = std::chrono::steady_clock::now();
+    next_start_ = now + std::max<SteadyTime::duration>(now - started_at_, HostProcess::kPollInterval);
+    return;
+  }
+  const auto pid = (*connection)->process().pid();
+  session_ = std::make_shared<HostSession>(HostSession::Owner{setup_.engine, name(), setup_.child.empty(),
+                                                              setup_.isolate, &HostedWorker::on_notice},
+                                           std::move(*connection));
+  setup_.engine.report(protocol::LogLevel::debug, name() + " is process " + std::to_string(pid));
+  const LockGuard lock(mutex_);
+  info_.pid = pid;
+}
+
+void Host::check_step() const {
+  if (interrupted_ == running_) throw HostStalled("did not stop a worker within its shutdown_timeout");
+  const LockGuard lock(mutex_);
+  if (std::chrono::steady_clock::now() - setup_.config.shutdown_timeout / 2 > closed_at_)
+    throw HostStalled("did not return while its hub was being destroyed");
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,55 @@
+#include "core/runtime/hosts/host_command.hpp"
+
+#include <sys/stat.h>
+
+#include <cstdlib>
+#include <utility>
+
+#include "core/base/mutex.hpp"
+#include "core/runtime/hosts/host_frames.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+struct OwnProgram {
+  Mutex mutex{};
+  std::optional<HostCommand> command PH_GUARDED_BY(mutex){};
+};
+
+/// Never destroyed: a hub may start a host while the program exits.
+OwnProgram& own_program() {
+  static auto& program = *new OwnProgram;
+  return program;
+}
+
+}  // namespace
+
+/// /proc/self/exe is still this version after its file has been replaced.
+void allow_hosts(std::vector<std::string> arguments, std::vector<std::string> variables) {
+  auto& program = own_program();
+  const LockGuard lock(program.mutex);
+  program.command = HostCommand{"/proc/self/exe", std::move(arguments), std::move(variables)};
+}
+
+std::optional<HostCommand> own_program_as_host() {
+  auto& program = own_program();
+  const LockGuard lock(program.mutex);
+  return program.command;
+}
+
+/// With `exec`, signals and limits reach the host and not a shell.
+HostCommand shell_command(const std::string& command) {
+  return {"/bin/sh", {"sh", "-c", "exec env " + command}};
+}
+
+/// What a host starts inherits the variable, but not the descriptors.
+bool is_started_as_host() {
+  struct stat socket {};
+  struct stat shared {};
+  return std::getenv(host::kHostVariable) != nullptr && ::fstat(host::kSocketFd, &socket) == 0 &&
+         S_ISSOCK(socket.st_mode) && ::fstat(host::kSharedFd, &shared) == 0 &&
+         shared.st_size == host::Progress::kFileSize;
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,116 @@
+#include "core/runtime/hosts/host_connection.hpp"
+
+#include <algorithm>
+#include <system_error>
+#include <utility>
+
+#include "core/base/text/shown_text.hpp"
+#include "core/base/text/strings.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+constexpr std::chrono::milliseconds kShortestStart{30'000};  // an import may load a model
+constexpr std::chrono::milliseconds kExitTime{1'000};
+constexpr std::size_t kFrameOverhead = 64 * 1024;
+constexpr std::uint64_t kMostFrames = 1'000'000;
+constexpr std::uint64_t kMostBytes = 1ULL << 30;
+
+/// The end of a traceback says what went wrong.
+std::string last_words(std::string_view stack) {
+  constexpr std::size_t kLongest = 400;
+  while (stack.ends_with('\n')) stack.remove_suffix(1);
+  if (stack.size() > kLongest) stack.remove_prefix(stack.size() - kLongest);
+  return stack.empty() ? "" : ": " + shown_text(stack);
+}
+
+}  // namespace
+
+HostConnection::HostConnection(const HostCommand& command, const HubConfig& config, Watch watch)
+    : process_(command, config.host_memory),
+      socket_(process_.take_socket(), std::max(config.max_message_size, config.max_state) + kFrameOverhead),
+      watch_(std::move(watch)),
+      deadline_(std::max(config.handler_deadline, kShortestStart)) {}
+
+Result<std::unique_ptr<HostConnection>> HostConnection::open(const HostCommand& command,
+                                                             const HubConfig& config, Watch watch) {
+  std::unique_ptr<HostConnection> connection;
+  try {
+    connection = std::make_unique<HostConnection>(command, config, std::move(watch));
+    connection->read_hello();
+    connection->deadline_ = config.handler_deadline;
+    return connection;
+  } catch (const std::system_error& e) {
+    return {ErrorCode::system, std::string("the host cannot be started: ") + e.what()};
+  } catch (const HostGone&) {
+    const auto remains = connection->end(kExitTime);
+    return {ErrorCode::invalid,
+            "the host " + remains.cause + " before its hello" + last_words(remains.stack)};
+  } catch (const host::Broken& e) {
+    return {ErrorCode::invalid, std::string("at its start the host ") + e.what()};
+  }
+}
+
+void HostConnection::read_hello() {
+  auto hello = read();
+  if (hello.kind() != "hello") throw host::Broken("sent no hello");
+  if (const auto version = hello.number(); version != host::kVersion)
+    throw host::Broken("asked for version " + std::to_string(version) +
+                       " of the host protocol, and this node has " + std::to_string(host::kVersion));
+  types_ = hello.next<std::vector<host::TypeInfo>>();
+}
+
+void HostConnection::begin_step() {
+  frames_ = bytes_ = 0;
+  waited_ = {};
+  checked_at_ = {};
+}
+
+/// A pause of the whole machine is not the host's fault, so no single wait counts for much more than its
+/// timeout.
+void HostConnection::check_wait() {
+  const auto now = std::chrono::steady_clock::now();
+  if (const auto last = std::exchange(checked_at_, now); last != SteadyTime{})
+    waited_ += std::min<SteadyTime::duration>(now - last, 2 * HostProcess::kPollInterval);
+  if (waited_ < HostProcess::kPollInterval) return;
+  if (process_.has_ended()) throw HostGone();  // a process that it has started holds the socket open
+  if (waited_ >= deadline_)
+    throw HostStalled("did not answer within " + std::to_string(deadline_.count()) +
+                      " ms (handler_deadline)");
+  if (watch_) watch_();
+}
+
+/// A host that has died may have sent frames before, so only reading reports its end.
+void HostConnection::flush() {
+  for (std::string_view rest = out_; !rest.empty() && socket_.send(rest);)
+    if (!rest.empty()) check_wait();
+  if (out_.capacity() > 2 * kFrameOverhead) Bytes().swap(out_);
+  out_.clear();
+}
+
+host::Frame HostConnection::read() {
+  if (!out_.empty()) flush();
+  auto bytes = socket_.take_frame();
+  for (; !bytes; bytes = socket_.take_frame()) {
+    check_wait();
+    if (!socket_.receive()) throw HostGone();
+  }
+  bytes_ += bytes->size();
+  if (++frames_ > kMostFrames || bytes_ > kMostBytes)
+    throw host::Broken("sent more than a million frames or 1 GiB in one step");
+  return host::Frame(*bytes);
+}
+
+std::optional<host::Frame> HostConnection::read_unasked(bool is_readable) {
+  if (is_readable && !socket_.receive()) throw HostGone();
+  const auto bytes = socket_.take_frame();
+  return bytes ? std::optional(host::Frame(*bytes)) : std::nullopt;
+}
+
+HostProcess::Remains HostConnection::end(std::chrono::milliseconds patience) {
+  socket_.close();
+  return process_.end(patience);
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,81 @@
+// HostSession: one run of a host's process, and the worker objects that live in it. When the process dies, it
+// decides who is to blame, and gives every object a turn in which it learns of that. The host's thread only.
+#pragma once
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <thread>
+
+#include "core/runtime/hosts/host_blame.hpp"
+#include "core/runtime/hosts/host_connection.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub::runtime {
+
+class HostSession {
+ public:
+  struct Owner {
+    WorkerEngine& engine;
+    std::string name{};  ///< "the host of type 'x'"
+    bool is_shared = false;
+    /// Gives this child a host of its own. False: there is no room.
+    std::function<bool(const std::string& id)> isolate{};
+    /// Runs as a turn of the worker, when its object has asked for one or has lost its host.
+    std::function<void(std::uint64_t object)> on_notice{};
+  };
+  struct Death {
+    std::string cause{};  ///< "died of SIGSEGV"
+    std::uint64_t last_step = 0;
+    std::uint64_t suspect = 0;  ///< an object; 0: none
+    bool counts = false;
+    bool from_outside = false;
+  };
+
+  HostSession(Owner owner, std::unique_ptr<HostConnection> connection);
+
+  const std::optional<Death>& death() const { return death_; }
+  /// False after its death or close(), and on any thread but the host's.
+  bool is_usable() const { return std::this_thread::get_id() == thread_ && connection_ != nullptr; }
+  /// Only while it is usable.
+  HostConnection& connection() { return *connection_; }
+  std::size_t objects() const { return objects_.size(); }
+
+  std::uint64_t add_object(std::uint64_t serial);
+  void remove_object(std::uint64_t object) { objects_.erase(object); }
+  bool is_woken(std::uint64_t object) const;
+  void clear_wake(std::uint64_t object) { objects_.at(object).is_woken = false; }
+
+  /// Reserves the numbers of so many steps, and returns the first.
+  std::uint64_t number_steps(std::uint64_t count) { return std::exchange(next_step_, next_step_ + count); }
+  /// The next frame that belongs to the step. Throws host::Broken.
+  host::Frame read();
+  /// Between steps: takes what the host has sent by itself, and notices its death.
+  void serve_unasked(bool is_readable, bool has_exited);
+
+  /// Ends the process. `step`: that the node was waiting for, of `object`; 0: none.
+  void fail(const std::exception& fault, std::uint64_t step, std::uint64_t object);
+  /// Lets the process exit.
+  void close();
+  void log_stack(std::string_view stack, protocol::LogLevel level) const;
+
+ private:
+  struct Object {
+    std::uint64_t serial = 0;
+    bool is_woken = false;  ///< a `resume` step is due
+  };
+  void on_wake(host::Frame& wake);
+  void notify(std::uint64_t object, std::uint64_t serial);
+
+  const Owner owner_;
+  const std::thread::id thread_ = std::this_thread::get_id();
+  std::unique_ptr<HostConnection> connection_;
+  std::map<std::uint64_t, Object> objects_{};
+  std::uint64_t next_step_ = 1;
+  std::optional<Death> death_{};
+};
+
+}  // namespace processhub::runtime

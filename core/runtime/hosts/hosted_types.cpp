@@ -1,0 +1,69 @@
+#include "core/runtime/hosts/hosted_types.hpp"
+
+#include "core/base/text/shown_text.hpp"
+#include "core/runtime/hosts/host_pool.hpp"
+#include "core/runtime/hosts/hosted_worker.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+HostedWorker& proxy(Worker& worker) { return static_cast<HostedWorker&>(worker); }
+
+void pass_to_host(Worker& worker, Delivery& delivery) { proxy(worker).handle(delivery); }
+
+/// A factory runs in the first turn of its worker.
+std::unique_ptr<Worker> make_in_host(const Bytes& args) {
+  auto& cell = static_cast<WorkerCell&>(*running_code.turn);
+  return std::make_unique<HostedWorker>(cell, HostSeat::host_of(cell).session(), args);
+}
+
+WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, bool takes_any_message) {
+  for (auto& handler : type.handlers) {
+    handler.invoke = &pass_to_host;
+    handler.run_inline = false;
+  }
+  type.raw = takes_any_message ? &pass_to_host : nullptr;
+  type.make = &make_in_host;
+  type.may_defer_moves = [](const Worker& w) { return static_cast<const HostedWorker&>(w).has_may_move(); };
+  if (merges) type.merge = [](Worker& w, std::string_view state) { proxy(w).merge(state); };
+  if (!has_state) return type;
+  type.save = [](Worker& w) { return proxy(w).save(false); };
+  type.record = [](Worker& w) { return proxy(w).save(true); };
+  type.load = [](Worker& w, std::string_view state) { proxy(w).load(state); };
+  return type;
+}
+
+WorkerClass class_of(const host::TypeInfo& offered) {
+  WorkerClass type{.type = offered.name, .needs_host = true};
+  for (const auto& handler : offered.handlers) {
+    const bool answers_later = handler.is_coroutine || handler.takes_reply;
+    type.handlers.push_back({.name = handler.name,
+                             .reads = handler.reads && !answers_later,
+                             .is_coroutine = handler.is_coroutine,
+                             .answers_later = answers_later,
+                             .exclusive = handler.exclusive});
+  }
+  return with_proxy_functions(std::move(type), offered.has_state, offered.merges, offered.takes_any_message);
+}
+
+}  // namespace
+
+WorkerClass proxy_class(const WorkerClass& real) {
+  return with_proxy_functions(real, real.save != nullptr, real.merge != nullptr, real.raw != nullptr);
+}
+
+Result<void> add_types_of_host_command(WorkerTypes& types, const HubConfig& config) {
+  if (config.host_command.empty()) return {};
+  const auto refuse = [](const std::string& why) {
+    return Error{ErrorCode::invalid, "host_command: " + why};
+  };
+  const auto connection = HostConnection::open(shell_command(config.host_command), config, nullptr);
+  if (!connection) return refuse(connection.error().message);
+  (*connection)->end(std::chrono::seconds(1));
+  if ((*connection)->types().empty()) return refuse("the host offers no worker type");
+  for (const auto& offered : (*connection)->types()) types.add(class_of(offered));
+  return types.error().empty() ? Result<void>() : refuse(shown_text(types.error()));
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,152 @@
+#include "core/runtime/hosts/hosted_worker.hpp"
+
+#include <algorithm>
+#include <stdexcept>
+#include <utility>
+
+#include "core/base/text/strings.hpp"
+#include "core/runtime/hosts/host_requests.hpp"
+#include "processhub/detail/table_storage.hpp"
+
+namespace processhub::runtime {
+
+HostedWorker::HostedWorker(WorkerCell& cell, std::shared_ptr<HostSession> session, const Bytes& args)
+    : cell_(cell), session_(std::move(session)), object_(session_->add_object(cell.serial())) {
+  try {
+    step("create", cell.id(), cell.worker_class()->type, host::Binary{args}, cell.recovered());
+  } catch (...) {
+    session_->remove_object(object_);
+    throw;
+  }
+}
+
+HostedWorker::~HostedWorker() {
+  try {
+    if (session_->is_usable()) step("destroy");
+  } catch (const std::exception& e) {
+    cell_.engine().report(protocol::LogLevel::warn,
+                          cell_.describe() + " failed in its destructor: " + e.what());
+  }
+  if (session_->is_usable()) session_->remove_object(object_);
+  for (const auto& [number, reply] : open_replies_)
+    reply->finish({ErrorCode::no_reply, "the handler dropped its Reply"});
+}
+
+void HostedWorker::on_notice(std::uint64_t object) {
+  auto* self = static_cast<HostedWorker*>(static_cast<WorkerCell*>(running_code.turn)->hosted_object());
+  if (self == nullptr || self->object_ != object) return;
+  if (self->session_->is_usable()) self->session_->clear_wake(object);
+  self->step("resume");
+}
+
+bool HostedWorker::has_tables() { return processhub::detail::current_table_storage() != nullptr; }
+
+Bytes HostedWorker::save(bool for_store) {
+  const bool is_last = !for_store && (cell_.freeze.how != Freeze::no || cell_.stopping);
+  step("save", for_store, is_last, has_tables());
+  return std::move(state_);
+}
+
+bool HostedWorker::may_move() const {
+  if (has_may_move()) const_cast<HostedWorker*>(this)->step("may_move");
+  return !has_may_move() || (flags_ & host::kDefersMove) == 0;
+}
+
+bool HostedWorker::is_waiting() const {
+  return (flags_ & host::kHandlerWaits) != 0 || (awaits_spawned_ && (flags_ & host::kSpawnedWaits) != 0) ||
+         session_->is_woken(object_);
+}
+
+bool HostedWorker::has_background_work() const {
+  return (flags_ & (host::kHandlerWaits | host::kSpawnedWaits | host::kHasBackgroundWork)) != 0;
+}
+
+// -- messages
+
+void HostedWorker::send_ahead(const protocol::PostedMessage& message) {
+  if (batch_.messages.empty()) batch_.messages.emplace_back();
+  batch_.messages.push_back(
+      {message.message, {message.body}, !message.topic && wants_answer(message), message.named_reply});
+}
+
+std::uint32_t HostedWorker::end_batch() {
+  const auto& death = session_->death();
+  const auto end =
+      death ? std::clamp(std::min(death->last_step, batch_.end) + 1, batch_.next, batch_.end) : batch_.next;
+  const auto begun = end - batch_.next;
+  batch_.messages.clear();
+  batch_.next = batch_.end = 0;
+  return static_cast<std::uint32_t>(begun);
+}
+
+void HostedWorker::handle(Delivery& delivery) {
+  if (!has_run_ahead()) {
+    auto& messages = batch_.messages;
+    const auto count = std::max<std::size_t>(messages.size(), 1);
+    const auto first = begin_steps(count);
+    messages.resize(count);
+    messages.front() = {delivery.message, {delivery.body}, delivery.reply != nullptr, delivery.named_reply};
+    host::append_frame(session_->connection().out(), "messages", first, object_, messages);
+    messages.clear();
+    batch_.next = first;
+    batch_.end = first + count;
+  }
+  const auto number = batch_.next++;
+  await(number, &delivery);
+  if ((flags_ & host::kSkipsRest) != 0) batch_.end = batch_.next;
+  if (!delivery.reply) return;
+  const auto* handler = cell_.worker_class()->find(delivery.message);
+  if (handler != nullptr && handler->answers_later) open_replies_.emplace(number, std::move(delivery.reply));
+}
+
+// -- steps
+
+std::uint64_t HostedWorker::begin_steps(std::uint64_t count) {
+  if (!session_->is_usable()) lose(host::Progress::kNobody);
+  if (const auto& trace = present_trace()) host::append_trace(session_->connection().out(), trace);
+  return session_->number_steps(count);
+}
+
+void HostedWorker::await(std::uint64_t number, Delivery* delivery) {
+  std::optional<std::string> thrown;
+  try {
+    session_->connection().begin_step();
+    thrown = serve_until_end(number, delivery);
+  } catch (const std::exception& fault) {
+    session_->fail(fault, number, object_);
+    lose(number);
+  }
+  if (!thrown) return;
+  batch_.end = batch_.next;
+  throw std::runtime_error(*thrown);
+}
+
+/// Returns what the worker has thrown.
+std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, Delivery* delivery) {
+  Requests requests(*this, number, delivery);
+  for (;;) {
+    auto frame = session_->read();
+    if (frame.kind() == "done") {
+      flags_ = frame.next<std::uint32_t>();
+      state_ = frame.text();
+      if ((flags_ & host::kSpawnedWaits) == 0) awaits_spawned_ = true;
+      return requests.failure();
+    }
+    if (frame.kind() == "threw") {
+      auto why = shortened(frame.text(), kLongestError);
+      session_->log_stack(frame.text(), protocol::LogLevel::warn);
+      return why;
+    }
+    requests.serve(frame);
+  }
+}
+
+void HostedWorker::lose(std::uint64_t step) {
+  const auto& death = *session_->death();
+  const bool is_suspect = death.suspect == object_;
+  const bool had_begun = step != host::Progress::kNobody && death.last_step >= step;
+  cell_.setup().host_loss = HostLoss{is_suspect, is_suspect && death.counts, had_begun};
+  throw std::runtime_error("its host " + death.cause);
+}
+
+}  // namespace processhub::runtime

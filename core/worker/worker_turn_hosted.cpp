@@ -1,0 +1,66 @@
+// What a turn does differently for a worker in a host: it sends messages in batches, and gives back those
+// that a dead host has left unhandled.
+#include <utility>
+
+#include "core/worker/hosted_object.hpp"
+#include "core/worker/worker_turn.hpp"
+
+namespace processhub::runtime {
+
+/// True if nothing is decided for this message between the mailbox and its handler, or after it.
+bool WorkerTurn::may_share_batch(const MailItem& item) const {
+  const auto* message = std::get_if<protocol::PostedMessage>(&item.work);
+  if (message == nullptr || message->trace || message->message.starts_with("ph.")) return false;
+  const auto* handler = cell_->worker_class()->find(message->message);
+  if (handler == nullptr) return cell_->worker_class()->raw != nullptr;
+  return !handler->answers_later || !cell_->is_exclusive(*handler);
+}
+
+/// A durable worker's messages go one by one, because each is deduplicated first.
+MailQueue WorkerTurn::send_ahead(const MailItem& first) {
+  constexpr std::uint32_t kMostWeight = 1'024;  // 64 KiB
+  MailQueue ahead;
+  if (cell_->durable() != nullptr || cell_->freeze.how != Freeze::no || !may_share_batch(first)) return ahead;
+  while (items_ + ahead.size() + 1 < runner_->batch && ahead.weight() < kMostWeight) {
+    auto item = cell_->turn().next_item_if([this](const MailItem& next) { return may_share_batch(next); });
+    if (!item) break;
+    cell_->hosted_object()->send_ahead(std::get<protocol::PostedMessage>(item->work));
+    ahead.push_back(std::move(item));
+  }
+  return ahead;
+}
+
+bool WorkerTurn::run_hosted(MailItem& first) {
+  auto ahead = send_ahead(first);
+  bool fine = run_item(first);
+  if (ahead.empty()) return fine;
+  auto& object = *cell_->hosted_object();
+  for (; fine && object.has_run_ahead(); ++items_) {
+    auto item = ahead.pop_front();
+    fine = run_item(*item);
+    MailStock::empty(*item);
+    used_.push_back(std::move(item));
+  }
+  // A message is handled at most once, so these must not reach the next activation.
+  for (auto begun = object.end_batch(); begun > 0; --begun)
+    engine_.discard(*cell_, std::get<protocol::PostedMessage>(ahead.pop_front()->work),
+                    {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+  cell_->turn().put_back(std::move(ahead));
+  return fine;
+}
+
+/// True: the host has died through no fault of this message, and the next activation gets it.
+bool WorkerTurn::give_back(protocol::PostedMessage& message, CallerReply* answer) {
+  const auto& loss = cell_->setup().host_loss;
+  auto* const durable = cell_->durable();
+  if (!loss || loss->is_own_exception() || (loss->had_begun && durable == nullptr)) return false;
+  if (answer != nullptr && answer->done()) return false;
+  if (answer != nullptr) answer->abandon();
+  if (durable != nullptr)
+    durable->keep_unhandled(std::move(message));
+  else
+    unhandled_ = std::make_unique<protocol::PostedMessage>(std::move(message));
+  return true;
+}
+
+}  // namespace processhub::runtime
