@@ -24,6 +24,8 @@ ph_pkg_config_library(ph_dep_zmq libzmq zmq.h)
 ph_pkg_config_library(ph_dep_xxhash libxxhash xxhash.h)
 ph_pkg_config_library(ph_dep_sqlite sqlite3 sqlite3.h)
 ph_pkg_config_library(ph_dep_postgresql libpq libpq-fe.h)
+ph_pkg_config_library(ph_dep_microhttpd libmicrohttpd microhttpd.h)
+ph_pkg_config_library(ph_dep_curl libcurl curl/curl.h)
 
 find_path(cppzmq_header_dir zmq.hpp REQUIRED)  # cppzmq: one header on top of libzmq
 mark_as_advanced(cppzmq_header_dir)

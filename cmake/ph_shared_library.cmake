@@ -7,10 +7,10 @@ add_library(processhub::processhub ALIAS processhub)
 ph_needs_reporter(processhub)
 target_link_libraries(processhub
   PUBLIC msgpackc-cxx
-  PRIVATE ph_build_options ph_assembly ph_zmq ph_strategies ph_core)
+  PRIVATE ph_build_options ph_assembly ph_gateway ph_zmq ph_strategies ph_core)
 # Whole: what only a plugin uses must be in it, too.
 set_target_properties(processhub PROPERTIES
-  LINK_LIBRARY_OVERRIDE "WHOLE_ARCHIVE,ph_assembly,ph_zmq,ph_strategies,ph_core")
+  LINK_LIBRARY_OVERRIDE "WHOLE_ARCHIVE,ph_assembly,ph_gateway,ph_zmq,ph_strategies,ph_core")
 if(NOT PROCESSHUB_SANITIZE)  # a sanitizer's symbols come from the program
   target_link_options(processhub PRIVATE -Wl,--no-undefined)
 endif()

@@ -17,6 +17,3 @@ add_library(ph_dep_ncurses INTERFACE IMPORTED GLOBAL)
 set_target_properties(ph_dep_ncurses PROPERTIES
   INTERFACE_INCLUDE_DIRECTORIES "${ph_ncurses_header_dir}"
   INTERFACE_LINK_LIBRARIES "${ph_ncurses_library}")
-
-# For the ports of hubd and zmq-monitor that speak HTTP.
-ph_pkg_config_library(ph_dep_microhttpd libmicrohttpd microhttpd.h)

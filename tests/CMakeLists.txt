@@ -100,6 +100,15 @@ add_test(NAME python/tally_example COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE
 set_tests_properties(python/workers python/tally_example PROPERTIES LABELS python TIMEOUT 120
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
 
+if(TARGET hubd AND TARGET plugin_chat AND NOT PROCESSHUB_SANITIZE)
+  foreach(name IN ITEMS chat insight security traces)
+    add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
+      WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
+    set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
+      ENVIRONMENT "PH_BUILD=${PROJECT_BINARY_DIR};no_proxy=127.0.0.1")
+  endforeach()
+endif()
+
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")

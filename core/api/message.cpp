@@ -241,6 +241,8 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
     throw std::invalid_argument(begin + why.what());
   if (is_too_large(found, expected))
     throw std::invalid_argument(begin + "so large a number does not fit there");
+  if (found.type == msgpack::type::MAP && expected == kExpectsMap)
+    throw std::invalid_argument(begin + "a key or a value of this map does not fit");
   static constexpr std::string_view kinds[] = {"null",
                                                "true or false",
                                                "a number of 0 or more",

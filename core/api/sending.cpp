@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/span.hpp"
 #include "core/base/text/strings.hpp"
 #include "processhub/time.hpp"
 
@@ -11,6 +12,26 @@ namespace processhub {
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options) {
   const Duration after = std::max(in_range(options.after), std::chrono::milliseconds(0));
   return {std::string(message), std::move(body), static_cast<std::uint64_t>(after.count())};
+}
+
+namespace {
+constexpr char kBeforeTrace = '~';
+}  // namespace
+
+std::string tag_with_trace(std::string tag, const Trace& trace) {
+  if (is_sampled(trace)) tag += kBeforeTrace + trace.str();
+  return tag;
+}
+
+Trace trace_in_tag(std::string_view tag) {
+  const auto at = tag.find(kBeforeTrace);
+  if (at == std::string_view::npos) return {};
+  const auto trace = Trace::parse(tag.substr(at + 1));
+  return trace ? *trace : Trace();
+}
+
+std::string tag_without_trace(std::string_view tag) {
+  return std::string(trace_in_tag(tag) ? tag.substr(0, tag.find(kBeforeTrace)) : tag);
 }
 
 Result<void> check_stored_name(std::string_view what, std::string_view name) {

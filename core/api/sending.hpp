@@ -8,6 +8,7 @@
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
+#include "processhub/trace.hpp"
 
 namespace processhub {
 
@@ -31,6 +32,11 @@ inline constexpr const char* kSendNeedsStore = "send needs a store, and this nod
 
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);
 Result<void> check_send(std::string_view to, const SendEnvelope& envelope);
+/// A sampled trace is stored with a sent message as the end of its tag.
+std::string tag_with_trace(std::string tag, const Trace& trace);
+/// None if the tag has none.
+Trace trace_in_tag(std::string_view tag);
+std::string tag_without_trace(std::string_view tag);
 /// `what` names it in the error.
 Result<void> check_stored_name(std::string_view what, std::string_view name);
 /// As text that every store takes, and of a bounded length.

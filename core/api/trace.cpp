@@ -76,8 +76,14 @@ Trace Trace::next() const {
   return out;
 }
 
+Trace internal_trace() {
+  auto out = Trace::start();
+  out.flags = 0;
+  return out;
+}
+
 Trace with_new_mark(const Trace& trace) {
-  auto out = trace ? trace : Trace::start();
+  auto out = trace ? trace : internal_trace();
   out.span = {};
   fill(out.span);
   out.flags |= kMarked;

@@ -8,7 +8,9 @@
 
 namespace processhub {
 
-/// The same request with a new mark, or a new request if `trace` is none.
+/// A trace that the library needs for itself. It is not sampled.
+Trace internal_trace();
+/// The same request with a new mark, or an internal trace if `trace` is none.
 Trace with_new_mark(const Trace& trace);
 Trace without_mark(Trace trace);
 /// Empty if it has none.

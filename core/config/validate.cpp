@@ -109,6 +109,44 @@ Found exposure(const HubConfig& c) {
   return {};
 }
 
+/// As a browser sends it.
+bool is_origin(std::string_view text) {
+  if (text.ends_with('/')) text.remove_suffix(1);
+  const auto host = text.starts_with("https://") ? 8U : text.starts_with("http://") ? 7U : text.size();
+  return host < text.size() && text.find_first_of("/* ,", host) == std::string_view::npos;
+}
+
+Found gateway(const HubConfig& c) {
+  for (std::size_t i = 0; i < c.gateway_origins.size(); ++i)
+    if (const auto& origin = c.gateway_origins[i]; !is_origin(lower(origin)))
+      return problem("gateway_origin", expected("http://HOST[:PORT] or https://HOST[:PORT]", origin).message,
+                     i);
+  if (c.gateway_certificate.empty() != c.gateway_key.empty())
+    return c.gateway_key.empty() ? problem("gateway_certificate", "needs gateway_key")
+                                 : problem("gateway_key", "needs gateway_certificate");
+  if (c.gateway.empty()) return {};
+  const auto endpoint = parse_endpoint("tcp://" + c.gateway);
+  if (!endpoint || c.gateway.find("://") != std::string::npos)
+    return problem("gateway", expected("HOST:PORT", c.gateway).message);
+  if (endpoint->is_loopback() || !c.gateway_tokens.empty()) return {};
+  return problem("gateway", "'" + c.gateway + "' can be reached from other machines: set gateway_tokens");
+}
+
+Found tracing(const HubConfig& c) {
+  if (c.trace_sample > 1)
+    return problem("trace_sample", expected("a number from 0 to 1", format_real(c.trace_sample)).message);
+  const auto url = lower(c.otlp_endpoint);
+  if (url.empty() || url.starts_with("http://") || url.starts_with("https://")) return {};
+  return problem("otlp_endpoint", expected("a URL such as http://127.0.0.1:4318", c.otlp_endpoint).message);
+}
+
+/// With less, a host dies while it loads its libraries.
+Found host_memory(const HubConfig& c) {
+  constexpr std::uint64_t kLeast = 64U << 20;
+  if (c.host_memory == 0 || c.host_memory >= kLeast) return {};
+  return problem("host_memory", expected("0, or at least 64MiB", format_size(c.host_memory)).message);
+}
+
 Found times(const HubConfig& c) {
   if (c.heartbeat_interval * 2 > c.suspect_after) {
     return problem("heartbeat_interval", "expected at most half of suspect_after (" +
@@ -188,8 +226,8 @@ std::string name_problem(std::string_view name) {
 }
 
 std::optional<Problem> find_problem(const HubConfig& config) {
-  for (const auto& check :
-       {each_option, names, addresses, wildcards, keys, exposure, times, threads, children, hooks}) {
+  for (const auto& check : {each_option, names, addresses, wildcards, keys, exposure, times, threads,
+                            children, hooks, gateway, tracing, host_memory}) {
     if (auto found = check(config)) return found;
   }
   return std::nullopt;

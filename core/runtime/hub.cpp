@@ -38,6 +38,9 @@ Hub::~Hub() { runtime::let_go(std::move(impl_)); }
 NodeId Hub::node() const { return impl_->node().id(); }
 const std::string& Hub::hub_id() const { return impl_->hub_id(); }
 std::string Hub::endpoint() const { return impl_->node().endpoint(); }
+std::string Hub::gateway_url() const {
+  return impl_->gateway() != nullptr ? impl_->gateway()->url() : std::string();
+}
 bool Hub::wait_joined(std::chrono::milliseconds timeout) const {
   return impl_->node().cluster().wait_joined(timeout);
 }
@@ -120,14 +123,11 @@ Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes
 }
 void Hub::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                     std::shared_ptr<detail::CallSink> answered) {
-  const auto call = [&] {
-    impl_->listener().call(
-        {id, message, std::move(body), in_range(options.timeout), false, options.retry, options.to},
-        std::move(answered));
-  };
-  if (!options.trace) return call();
-  const TraceScope scope(options.trace);
-  call();
+  std::optional<TraceScope> scope;
+  if (options.trace) scope.emplace(options.trace);
+  impl_->listener().call(
+      {id, message, std::move(body), in_range(options.timeout), false, options.retry, options.to},
+      std::move(answered));
 }
 Future<void> Hub::send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options) {
   const auto envelope = envelope_of(message, std::move(body), options);

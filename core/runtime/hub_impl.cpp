@@ -81,15 +81,31 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   }
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
+  if (auto made = impl->make_http_parts(config); !made) return made.error();
   auto node = impl->make_node(std::move(config));
   if (!node) return node.error();
   impl->use(std::move(*node));
+  if (impl->gateway_) impl->gateway_->open();
   return impl;
+}
+
+Result<void> Hub::Impl::make_http_parts(const HubConfig& config) {
+  if (!config.otlp_endpoint.empty() && parts_.make_span_sink) {
+    auto spans = parts_.make_span_sink(config);
+    if (!spans) return spans.error();
+    spans_ = std::move(*spans);
+  }
+  if (config.gateway.empty() || !parts_.make_gateway) return {};
+  auto gateway = parts_.make_gateway(*this, config);
+  if (!gateway) return gateway.error();
+  gateway_ = std::move(*gateway);
+  return {};
 }
 
 Hub::Impl::~Impl() { stop_everything(); }
 
 void Hub::Impl::stop_everything() {
+  if (gateway_) gateway_->close({});
   for (auto& node : nodes_) node->stop(StopWorkers::at_once);
   hooks_.stop();
   callbacks_.stop();
@@ -111,7 +127,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
                    client, request, reply.code, std::move(reply.body), too_long.body, too_long.code});
              });
        },
-       [this] { stopped_.ring(); }, *this});
+       [this] { stopped_.ring(); }, *this, spans_});
 }
 
 /// A flood of changes is told together, as all that happens to children.
@@ -137,7 +153,8 @@ void Hub::Impl::use(std::unique_ptr<HubNode> node) {
   }
 }
 
-Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::TopicHandler handler) {
+Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(std::string_view pattern,
+                                                           Hub::TopicHandler handler) {
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
   if (home_.left()) return runtime::HomeProcess::error();
@@ -152,8 +169,14 @@ Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::Topic
   // the subscription. Commands keep their order: the answer to one that changes nothing shows that it is in
   // place.
   constexpr std::uint64_t kNoLock = 0;
-  if (check_may_wait("subscribe()")) ask(request::Unlock{kNoLock}).wait_for(std::chrono::seconds(5));
-  return id;
+  return Subscription{id, ask(request::Unlock{kNoLock})};
+}
+
+Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::TopicHandler handler) {
+  const auto begun = begin_subscribe(pattern, std::move(handler));
+  if (!begun) return begun.error();
+  if (check_may_wait("subscribe()")) begun->in_place.wait_for(std::chrono::seconds(5));
+  return begun->id;
 }
 
 /// If the node is not told, what it delivers finds no handler.
@@ -289,7 +312,9 @@ Metrics Hub::Impl::metrics() const {
     const auto cluster = of.cluster().get();
     metrics = runtime::make_metrics(
         {*cluster, of.stats(), of.meters(), of.worker_counters(), of.load(), of.commands_waiting(),
-         of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt});
+         of.config(), of.store() != nullptr ? std::optional(of.store()->load()) : std::nullopt,
+         of.workers()->figures().read(), gateway_ ? gateway_->load() : runtime::GatewayLoad(),
+         spans_ ? spans_->counts() : SpanCounts()});
   }
   metrics.node = of.id();
   metrics.hub_id = hub_id_;
@@ -312,6 +337,8 @@ Result<void> Hub::Impl::stop() {
   const LockGuard lock(life_);
   auto& last = node();
   if (std::exchange(stop_done_, true)) return {};
+  constexpr std::chrono::milliseconds kRequestsEnd{5'000};  // the default timeout of a call
+  if (gateway_) gateway_->close(std::min(kRequestsEnd, last.config().drain_timeout));
   if (const auto why = termination_reason(); !why.empty()) {
     last.stop(StopWorkers::at_once);  // its workers were stopped when it ended; this joins the loop
     return {ErrorCode::stopped, "the hub had ended: " + why};

@@ -40,7 +40,17 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::HookRunner& hooks() const { return hooks_; }
   const std::string& hub_id() const { return hub_id_; }
 
+  const runtime::Logger& log() const { return log_; }
+  // Null without their options.
+  const runtime::Gateway* gateway() const { return gateway_.get(); }
+  const std::shared_ptr<SpanSink>& spans() const { return spans_; }
+
   Result<void> promote(std::string name, std::string endpoint);
+  struct Subscription {
+    SubscriptionId id = 0;
+    Future<void> in_place{};  ///< its result means nothing
+  };
+  Result<Subscription> begin_subscribe(std::string_view pattern, Hub::TopicHandler handler);
   Result<SubscriptionId> subscribe(std::string_view pattern, Hub::TopicHandler handler);
   void unsubscribe(SubscriptionId id);
   Result<void> stop();
@@ -66,14 +76,14 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::Journal& journal() const override { return log_.journal(); }
   runtime::Tap& tap() override { return node().tap(); }
   store::Store* store() const override { return node().store(); }
-  std::vector<runtime::HostInfo> hosts() const override { return node().hosts(); }
-  std::vector<runtime::StuckWorker> stuck_workers() const override { return node().stuck_workers(); }
-  const WorkerClass* worker_class(std::string_view type) const override { return types_->find(type).get(); }
+  const runtime::WorkerHost* workers() const override { return &node().workers(); }
+  const WorkerTypes* worker_types() const override { return types_.get(); }
   const std::vector<std::string>& masked() const override { return masked_; }
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;
 
  private:
+  Result<void> make_http_parts(const HubConfig& config);
   Result<void> alter_static_children(HubConfig& config);
   void alter_and_submit(request::Start start, runtime::Answer answer);
   Result<void> submit_unaltered(request::Any request, runtime::Answer answer);
@@ -96,6 +106,8 @@ class Hub::Impl final : public runtime::AdminHub {
   runtime::Bell stopped_;
   runtime::CallbackPool callbacks_;
   runtime::HookRunner hooks_;
+  std::shared_ptr<SpanSink> spans_{};  // these two are set before the first node starts
+  std::unique_ptr<runtime::Gateway> gateway_{};
   Mutex life_{};  // stop and promote, one at a time
   bool stop_done_ PH_GUARDED_BY(life_) = false;
   // All lives of this hub; a call that began on an earlier one may still be under way in it.

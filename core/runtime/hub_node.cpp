@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/runtime/calls/traced_call.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/batch_writers.hpp"
@@ -147,8 +148,14 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
              }),
       loop_(world(std::move(network), std::move(strategies))),
       host_(config_,
-            {id_, [types = shared_.types](const std::string& type) { return types->find(type).get(); },
-             storage_.children, crash_site_, &tap_},
+            {id_,
+             [types = shared_.types](const std::string& type) { return types->find(type).get(); },
+             storage_.children,
+             crash_site_,
+             &tap_,
+             {},
+             {},
+             shared_.spans},
             *this) {}
 
 /// Where it listens, and where others find it if that is another address.
@@ -315,6 +322,7 @@ Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&
     return {};
   }
   auto trace = trace_of_call();
+  if (shared_.spans) trace_cast(*shared_.spans, trace, id, message);
   note_queued("cast", id, message, body, trace);
   const auto hash = RegistryView::hash_of(id);
   const auto bucket = LoopTraffic::bucket_of(hash);
@@ -353,6 +361,8 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
     return life->hold_request(later, request.id, request.message, std::move(request.body), request.to);
   }
   auto trace = trace_of_call();
+  if (shared_.spans)
+    answer = trace_call(shared_.spans, trace, request.id, request.message, std::move(answer));
   note_queued("call", request.id, request.message, request.body, trace);
   const auto hash = RegistryView::hash_of(request.id);
   const bool is_usual = !request.retry && request.to.which() == To::Which::active;
@@ -401,7 +411,7 @@ void HubNode::push_worker_event(Event&& event) {
   [[maybe_unused]] const auto pushed = push(command, LoopTraffic::kNone, true);
 }
 
-void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
+[[gnu::flatten]] void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
   if (const auto caller = direct_calls_.answered(to, answer, boot_now))
     return OpenAnswers::end_call(shared_.callbacks, caller, std::move(answer));
   if (loop_.take_answer(to, answer) || home_.left()) return;

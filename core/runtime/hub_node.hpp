@@ -37,9 +37,10 @@ class HubNode final : private WorkerEvents {
     HookRunner& hooks;
     const Logger& log;
     std::function<void(HubNode&, const protocol::effect::AdminQuery&)>
-        admin;                     ///< called on the callback pool
-    std::function<void()> on_end;  ///< the node was ended by its cluster; called on its loop
-    HubPort& hub;                  ///< whose node it is, as workers reach it
+        admin;                        ///< called on the callback pool
+    std::function<void()> on_end;     ///< the node was ended by its cluster; called on its loop
+    HubPort& hub;                     ///< whose node it is, as workers reach it
+    std::shared_ptr<SpanSink> spans;  ///< null: none are recorded
   };
 
   struct Network {
@@ -75,8 +76,7 @@ class HubNode final : private WorkerEvents {
   std::size_t commands_waiting() const { return commands_.size(); }
   WorkerCounts worker_counters() const { return host_->counts(); }
   WorkerLoad load() const { return host_.threads().load(); }
-  std::vector<StuckWorker> stuck_workers() const { return host_.threads().stuck(); }
-  std::vector<HostInfo> hosts() const { return host_.threads().hosts().list(); }
+  const WorkerHost& workers() const { return host_; }
   store::Store* store() const { return storage_.children.get(); }
 
   protocol::Token new_token() { return ++last_token_; }

@@ -8,6 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "core/api/span.hpp"
+#include "core/runtime/operate/gateway.hpp"
 #include "core/store/store.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
@@ -34,6 +36,10 @@ struct HubParts {
   std::function<Result<std::vector<NodeInfo>>(const HubConfig&, const std::string& endpoint,
                                               std::chrono::milliseconds timeout)>
       nodes_behind{};
+  /// Called only if `gateway` is set. The hub has no node yet, and outlives the gateway.
+  std::function<Result<std::unique_ptr<Gateway>>(Hub::Impl&, const HubConfig&)> make_gateway{};
+  /// Called only if `otlp_endpoint` is set.
+  std::function<Result<std::shared_ptr<SpanSink>>(const HubConfig&)> make_span_sink{};
 };
 
 /// Checks the config and the types, binds, and starts the threads. The hub joins its cluster in the

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <atomic>
+#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
@@ -14,6 +15,7 @@
 #include "core/worker/caller_reply.hpp"
 #include "core/worker/executor.hpp"
 #include "core/worker/mailbox.hpp"
+#include "core/worker/running_code.hpp"
 
 namespace processhub::runtime {
 
@@ -132,7 +134,21 @@ class alignas(128) TurnState {
     return owed_.empty();
   }
 
-  std::unique_ptr<Ending> ending{};  ///< turn
+  // -- which of the worker's code runs. Another thread may read the fields of two consecutive entries.
+  struct Running {
+    CodePlace place{};  ///< without a name: none
+    Time since{};
+  };
+  void show(CodePlace place, Time now) {
+    since_.store(now, std::memory_order_relaxed);
+    message_.store(place.message, std::memory_order_relaxed);
+    place_.store(place.name, std::memory_order_release);
+  }
+  void show_nothing() { place_.store(nullptr, std::memory_order_relaxed); }
+  Running running() const { return {{place_.load(), message_.load()}, since_.load()}; }
+
+  std::unique_ptr<Ending> ending{};       ///< turn
+  std::atomic<bool> is_inspected{false};  ///< the activity has inspectors
 
  private:
   void publish_size() PH_REQUIRES(lock_) {
@@ -150,7 +166,13 @@ class alignas(128) TurnState {
   std::atomic<std::uint32_t> weight_{0};
   std::shared_ptr<CallerReply> answering_ PH_GUARDED_BY(lock_){};  ///< the call in its handler
   Replies owed_ PH_GUARDED_BY(lock_){};                            ///< of handlers that kept their Reply
+  std::atomic<const char*> place_{nullptr};
+  std::atomic<const std::string*> message_{nullptr};
+  std::atomic<Time> since_{};
 };
+
+/// Reads a worker on its turn, ahead of its mail, and must not throw. Null: the worker has ended first.
+using Inspector = std::function<void(WorkerCell*)>;
 
 struct Activity {
   // Shard lock. Written for each message that is sent, so kept far from `turn`: caches fetch lines in pairs.
@@ -164,6 +186,7 @@ struct Activity {
   std::atomic<protocol::effect::Teardown> teardown{};
   std::atomic<bool> exclusive{false};  ///< an exclusive handler has not answered yet; its turns read it
   MailQueue overtaking{};              ///< meanwhile: what runs although the inbox is held back
+  std::vector<Inspector> inspectors{};
 
   TurnState turn{};
 
@@ -172,8 +195,8 @@ struct Activity {
   MailQueue& due() { return is_exclusive() ? overtaking : inbox; }
   /// Between two turns: nothing is lost if another worker gets this activity.
   bool is_over() {
-    return turn.has_answered_all() && inbox.empty() && !is_exclusive() && !first_state && !turn.ending &&
-           stop_deadline == SteadyTime{} &&
+    return turn.has_answered_all() && inbox.empty() && inspectors.empty() && !is_exclusive() &&
+           !first_state && !turn.ending && stop_deadline == SteadyTime{} &&
            teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }
 };

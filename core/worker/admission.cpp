@@ -28,6 +28,15 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
   return turn_depth() < kMaxInlineDepth ? handler : nullptr;
 }
 
+[[gnu::always_inline]] inline std::unique_ptr<MailItem> item_of(const WorkerTable::Locked& shard,
+                                                                protocol::PostedMessage& message,
+                                                                const WorkerEngine& engine) {
+  const bool is_timed = shard->sampler.is_due() || message.trace;
+  auto item = shard->stock.take(message);
+  item->queued = is_timed ? shard->sampler.note(engine.executor().now()) : Time();
+  return item;
+}
+
 void reverse(MailQueue& queue) {
   MailQueue reversed;
   while (auto item = queue.pop_front()) {
@@ -114,7 +123,7 @@ MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& 
 void Admission::hold_back(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message) {
   const bool is_probe = is_cycle_probe(message, *cell->worker_class());
   auto& activity = *cell->activity();
-  (is_probe ? activity.overtaking : activity.inbox).push_back(shard->stock.take(message));
+  (is_probe ? activity.overtaking : activity.inbox).push_back(item_of(shard, message, engine_));
   shard->note_mail(*cell);
   if (is_probe && cell->state == CellState::idle) return engine_.queue(shard, cell);
   shard.unlock();
@@ -135,12 +144,12 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
       return;
     }
   }
-  inbox.push_back(shard->stock.take(message));
+  inbox.push_back(item_of(shard, message, engine_));
   if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
   for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.pop_post()) {
     auto* next = left.next_to(cell->serial());
     if (next == nullptr || full(*cell, *next)) break;
-    inbox.push_back(shard->stock.take(*next));
+    inbox.push_back(item_of(shard, *next, engine_));
   }
   shard->note_mail(*cell);
   if (cell->state == CellState::idle) return engine_.queue(shard, cell);

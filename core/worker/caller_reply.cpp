@@ -2,6 +2,8 @@
 
 #include <exception>
 
+#include "core/worker/worker_engine.hpp"
+
 namespace processhub::runtime {
 namespace {
 
@@ -18,7 +20,15 @@ void CallerReply::finish(Result<Bytes> answer) {
   if (!answer && answer.error().code == ErrorCode::no_reply && std::uncaught_exceptions() > 0) {
     answer = Error{ErrorCode::worker_crashed, "the handler threw"};
   }
+  if (!answer && figures_ != nullptr) figures_->note_error();
+  if (timing_) [[unlikely]]
+    timing_->end(*cell, *figures_, held_at_.load(std::memory_order_relaxed),
+                 answer ? nullptr : &answer.error());
   pass_on(*port_, to_, std::move(answer));
+}
+
+void CallerReply::on_held() {
+  if (timing_) held_at_.store(timing_->engine->executor().now(), std::memory_order_relaxed);
 }
 
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer) {

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <memory>
+#include <optional>
 #include <utility>
 
 #include "core/api/sending.hpp"
@@ -11,6 +12,7 @@
 #include "core/worker/durable/open_reply.hpp"
 #include "core/worker/event_port.hpp"
 #include "core/worker/executor.hpp"
+#include "core/worker/message_timing.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -29,7 +31,14 @@ class CallerReply final : public OpenReply {
     to_ = to;
     done_.store(false, std::memory_order_relaxed);
   }
+  /// Before anybody else has this object.
+  void measure(MessageFigures& figures, const std::optional<MessageTiming>& timing) {
+    figures_ = &figures;
+    if (timing || timing_) [[unlikely]]
+      timing_ = timing;
+  }
   void finish(Result<Bytes> answer) override;
+  void on_held() override;
   bool done() const override { return done_.load(std::memory_order_relaxed); }
   void abandon() override {
     if (!done_.exchange(true)) cell_ = nullptr;
@@ -40,6 +49,9 @@ class CallerReply final : public OpenReply {
   CellPtr cell_;
   protocol::ReplyRef to_;
   std::atomic<bool> done_{false};
+  MessageFigures* figures_ = nullptr;
+  std::optional<MessageTiming> timing_{};
+  std::atomic<Time> held_at_{};  ///< only durable workers set it, and they never reopen a reply
 };
 
 inline bool wants_answer(const protocol::PostedMessage& message) { return static_cast<bool>(message.reply); }

@@ -11,6 +11,21 @@
 
 namespace processhub::runtime {
 
+namespace {
+
+/// The span lasts from now until the continuation runs.
+std::function<void(Result<Bytes>)> ending_span(WorkerEngine& engine, Span span,
+                                               std::function<void(Result<Bytes>)> then) {
+  span.begin = engine.executor().now();
+  return [&engine, span = std::move(span), then = std::move(then)](Result<Bytes> answer) mutable {
+    span.end = engine.executor().now();
+    engine.options().spans->record(std::move(span));
+    then(std::move(answer));
+  };
+}
+
+}  // namespace
+
 CellContext::CellContext(SetupPtr setup, const protocol::effect::StartWorker& start)
     : setup_(std::move(setup)),
       serial_(start.serial),
@@ -60,7 +75,12 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
   const bool marked =
       exclusive != nullptr && exclusive->in_handler() && options.to.which() == To::Which::active;
   const bool needs_trace = !given && is_asked_to_freeze();
-  const auto trace = marked ? with_new_mark(given) : needs_trace ? Trace::start() : given;
+  const auto trace = marked ? with_new_mark(given) : needs_trace ? internal_trace() : given;
+  // The mark replaces the handler's span as the parent of the call, so it has to be a span too.
+  if (marked && engine().options().spans && is_sampled(trace))
+    then = ending_span(
+        engine(), {trace, given.span, Span::Kind::internal, "await " + std::string(message), {}, {}, id()},
+        std::move(then));
   const TraceScope scope(trace);
   const auto number = expect_answer(std::move(then));
   const auto ask = [this, number, named](WorkerEvents& node, std::string_view id, std::string_view name,

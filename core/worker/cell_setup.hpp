@@ -17,6 +17,7 @@
 
 namespace processhub::runtime {
 
+class TypeFigures;
 class WorkerEngine;
 
 /// How an executor reaches the thread of a worker that does not run on the pool.
@@ -56,6 +57,7 @@ struct CellSetup : CountsOwners<CellSetup> {
   std::atomic<bool> has_thread{false};  ///< `executor_data` is set, and the thread runs
   const std::shared_ptr<WorkerEngine> engine;
   const WorkerClass* const worker_class;               ///< null: unknown type
+  TypeFigures* figures = nullptr;                      ///< set before its first turn; null: unknown type
   std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; by child_starting hooks; null: unaltered
   std::unique_ptr<ExecutorData> executor_data{};       ///< shard lock; set once
   std::optional<HostLoss> host_loss{};                 ///< turn; once its host has died

@@ -49,6 +49,7 @@ struct Runner {
   // For the executor alone.
   std::uint32_t lane = kNoLane;
   std::uint64_t thread = 0;
+  int cpu_clock = 0;  ///< of that thread
 };
 
 class WorkerClock {
@@ -84,6 +85,9 @@ class WorkerExecutor : public WorkerClock {
   virtual void abandon(const Runner&) {}
   /// The calling thread is about to run user code for the first time, and crashes are reported.
   virtual void prepare_thread() {}
+  /// Around each turn on the calling thread, while the engine is profiled. Either may come without the other.
+  virtual void on_turn_begin(const WorkerCell& /*cell*/) {}
+  virtual void on_turn_end(const WorkerCell& /*cell*/, std::uint32_t /*messages*/) {}
   /// The class whose objects stand in for those of `real` in a host. Null: there are no hosts. Loop thread.
   virtual const WorkerClass* hosted_class(const WorkerClass& /*real*/) { return nullptr; }
   /// Kills the host of a worker that does not return from its code.

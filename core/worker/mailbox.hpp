@@ -63,6 +63,7 @@ struct MailItem {
       work{};
   std::unique_ptr<MailItem> next{};
   const char* next_body = nullptr;  ///< to be prefetched with it, and never read
+  Time queued{};                    ///< of a message that is timed; otherwise zero
 
   bool is_message() const { return std::holds_alternative<protocol::PostedMessage>(work); }
   /// It runs although an exclusive handler waits. Roles and merges keep their place among the messages.

@@ -97,7 +97,7 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   const bool is_asked = cell->freeze.question.load(std::memory_order_relaxed) == MoveQuestion::now;
   const bool has_mail = cell->freeze.hold ? cell->takes_while_held() : !mail.empty();
   const bool is_due =
-      (durable != nullptr && durable->has_tasks()) ||
+      (durable != nullptr && durable->has_tasks()) || !activity.inspectors.empty() ||
       (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes || is_asked));
   cell->state = is_due ? CellState::queued : CellState::idle;
   if (auto* passivation = cell->passivation()) passivation->last_used = executor.steady_now();
@@ -194,6 +194,28 @@ bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen) {
   }
   cell.engine().notify(std::move(frozen));
   return is_frozen;
+}
+
+// -- inspection
+
+bool add_inspector(const CellPtr& cell, Inspector inspector) {
+  constexpr std::size_t kMostInspectors = 16;  // they pile up at a handler that does not return
+  auto shard = lock_shard_of(*cell);
+  if (!cell->begun.up || cell->stopping || cell->gone() || cell->state == CellState::frozen ||
+      cell->engine().closing())
+    return false;
+  auto& activity = cell->activity_from(shard->activities);
+  if (activity.inspectors.size() >= kMostInspectors) return false;
+  activity.inspectors.push_back(std::move(inspector));
+  activity.turn.is_inspected = true;
+  if (cell->state == CellState::idle) cell->engine().queue(shard, cell);
+  return true;
+}
+
+std::vector<Inspector> take_inspectors(WorkerCell& cell) {
+  const auto shard = lock_shard_of(cell);
+  cell.turn().is_inspected = false;
+  return std::exchange(cell.activity()->inspectors, {});
 }
 
 // -- passivation
@@ -296,10 +318,14 @@ bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& wh
 std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
   MailQueue left;
   CellPtr last_owner;  // released outside the lock
+  std::vector<Inspector> inspectors;
   {
     const auto shard = lock_shard_of(cell);
     cell.state = CellState::gone;
-    if (auto* activity = cell.activity()) left = take_all_mail(*activity);
+    if (auto* activity = cell.activity()) {
+      left = take_all_mail(*activity);
+      inspectors.swap(activity->inspectors);
+    }
     if (const auto found = shard->cells.find(cell.serial()); found != shard->cells.end()) {
       last_owner = std::move(found->second);
       shard->cells.erase(found);
@@ -308,6 +334,7 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
     }
     shard->wake_waiting_senders();
   }
+  for (const auto& inspector : inspectors) inspector(nullptr);
   return left.take_messages();
 }
 

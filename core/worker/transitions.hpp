@@ -45,6 +45,12 @@ bool begin_saving(WorkerCell& cell);
 /// Completes a freeze. False: the worker goes on, and its turn must be released.
 bool answer_freeze(WorkerCell& cell, protocol::event::WorkerFrozen frozen);
 
+// -- inspection
+
+/// Any thread. False: the worker does not run, or too many inspectors wait for it.
+bool add_inspector(const CellPtr& cell, Inspector inspector);
+std::vector<Inspector> take_inspectors(WorkerCell& cell);
+
 // -- passivation
 
 /// The idle timer that was armed for `due` has fired.

@@ -62,8 +62,10 @@ SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, boo
       worker_class != nullptr && !start.keep_state && (start.hosted || worker_class->needs_host);
   const auto* proxy = wants_host ? executor_->hosted_class(*worker_class) : nullptr;
   const auto make = [&] {
-    return SetupPtr(
+    SetupPtr setup(
         new CellSetup(shared_from_this(), proxy != nullptr ? proxy : worker_class, kind, proxy != nullptr));
+    if (worker_class != nullptr) setup->figures = &figures_.of(*worker_class);
+    return setup;
   };
   if (altered || proxy != nullptr || kind.passivate_after || kind.executor == Executor::dedicated) {
     auto own = make();

@@ -12,8 +12,10 @@
 #include <thread>
 #include <utility>
 
+#include "core/api/span.hpp"
 #include "core/protocol/tap.hpp"
 #include "core/worker/admission.hpp"
+#include "core/worker/figures/slow_calls.hpp"
 #include "core/worker/turn_gate.hpp"
 #include "core/worker/worker_counters.hpp"
 
@@ -31,6 +33,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     CallMemory::Limits call_memory{};
     /// For the simulator: runs as the first part of every handler, and may throw as the handler would.
     std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
+    std::shared_ptr<SpanSink> spans{};  ///< null: none are recorded
   };
   /// As the options of the same names say.
   struct Limits {
@@ -77,6 +80,14 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   /// For a worker's monitor; ignored if the worker has ended.
   void child_news(std::uint64_t serial, MonitorId monitor, ChildNews news);
   void on_timer(const WorkerTimer& timer);
+  FigureTable& figures() { return figures_; }
+  SlowCalls& slow_calls() { return slow_calls_; }
+  /// What turns read, and the executor writes.
+  struct Observation {
+    std::atomic<Time> recent_time{};       ///< costs no clock reading, and may be 100 ms old
+    std::atomic<bool> is_profiled{false};  ///< the executor wants to know of each turn
+  };
+  Observation& observation() { return observation_; }
   WorkerCounts counts() const { return counters_.read(); }
 
   // -- the end, in this order
@@ -140,7 +151,10 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   const std::unique_ptr<WorkerExecutor> executor_;
   EventPort port_;
   const DurableLife::Limits durable_limits_;
+  Observation observation_{};
   WorkerCounters counters_{};
+  FigureTable figures_{};
+  SlowCalls slow_calls_{};
   TurnGate gate_{*executor_};
   WorkerTable table_{};
   Admission admission_;

@@ -176,6 +176,18 @@ Bytes WorkerObject::record() {
   return worker_class()->record ? worker_class()->record(*worker_) : worker_class()->save(*worker_);
 }
 
+Result<Bytes> WorkerObject::state_to_show() try {
+  const auto& type = *worker_class();
+  if (!type.save) return {ErrorCode::invalid, "its class has no state"};
+  if (worker_) return type.record ? type.record(*worker_) : type.save(*worker_);
+  if (const auto& kept = setup().passivation.state; kept && !durable_) return *kept;
+  return {ErrorCode::stopped, "it has no object just now"};
+} catch (const std::exception& e) {
+  return {ErrorCode::worker_crashed, std::string("state() has thrown: ") + e.what()};
+} catch (...) {
+  return {ErrorCode::worker_crashed, "state() has thrown"};
+}
+
 void WorkerObject::run(const std::function<void()>& code) {
   if (!durable_) return code();
   durable_->run(code, [this] { return record(); });

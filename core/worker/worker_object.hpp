@@ -62,6 +62,9 @@ class WorkerObject : public CellContext {
   /// Destroys an earlier object that was pinned when it ended; see CellLink.
   static void destroy_late(std::unique_ptr<Worker> object) { end_tasks(*object); }
 
+  /// For people, with whole tables. A passivated worker's has no names of fields. It does not throw.
+  Result<Bytes> state_to_show();
+
   /// A move has waited in vain: the next one does not wait for the coroutines that are spawned by now.
   void stop_awaiting_spawned();
 

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "core/base/containers.hpp"
+#include "core/worker/figures/sampler.hpp"
 #include "core/worker/worker_cell.hpp"
 
 namespace processhub::runtime {
@@ -50,6 +51,7 @@ struct WorkerShard {
   std::condition_variable_any room{};  ///< senders wait here for room in a mailbox of this shard
   std::uint32_t waiting_for_room = 0;
   MailStock stock{};
+  Sampler sampler{};  ///< of the time in the mailbox
   ActivityStock activities{};
   std::uint64_t passivated = 0;  ///< of its workers
   /// Serials of the workers that may have messages, so that nobody walks a million idle ones.

@@ -73,7 +73,10 @@ TurnEnd WorkerTurn::resume() {
 TurnEnd WorkerTurn::run_claimed() {
   const TurnScope scope(engine_, *cell_);
   const DurableLife::Turn life(cell_->durable());
+  const auto& is_profiled = engine_.observation().is_profiled;
+  if (is_profiled.load(std::memory_order_relaxed)) engine_.executor().on_turn_begin(*cell_);
   const auto end = run_steps();
+  if (is_profiled.load(std::memory_order_relaxed)) engine_.executor().on_turn_end(*cell_, handled_);
   engine_.counters().turn(handled_);
   return end;
 }
@@ -83,7 +86,16 @@ TurnEnd WorkerTurn::fail_start(const std::string& why) {
   return end_activation({protocol::WorkerExit::start_failed, why}, false);
 }
 
+WorkerTurn::Step WorkerTurn::inspect() {
+  began_ = true;
+  return user_code("state()", [this, inspectors = take_inspectors(*cell_)] {
+    for (const auto& inspector : inspectors) inspector(cell_.get());
+  });
+}
+
 TurnEnd WorkerTurn::run_steps() {
+  if (cell_->turn().is_inspected.load(std::memory_order_relaxed) && inspect() == Step::given_up)
+    return come_back_late();
   if (auto* durable = cell_->durable()) {
     durable->begin_turn();
     if (durable->refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
@@ -138,6 +150,7 @@ WorkerTurn::Step WorkerTurn::activate() {
 bool WorkerTurn::may_go_on(std::uint32_t items) {
   if (cell_->stopping.load(std::memory_order_relaxed) || cell_->ending() || engine_.closing()) return false;
   if (items >= runner_->batch || engine_.gate().closed()) return false;
+  if (cell_->turn().is_inspected.load(std::memory_order_relaxed)) return false;
   if (const auto* durable = cell_->durable(); durable != nullptr && durable->full()) return false;
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return false;
@@ -189,7 +202,9 @@ bool WorkerTurn::run_item(MailItem& item) {
   if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;
+    queued_ = item.queued;
     const bool fine = handle(*message, nullptr);
+    queued_ = {};
     cell_->handled.store(cell_->handled.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
     return fine;
   }
@@ -244,6 +259,18 @@ bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
   return false;
 }
 
+MessageTiming WorkerTurn::begin_timing(Sampler& sampler, const protocol::PostedMessage& message) {
+  return MessageTiming::begin(engine_, sampler, queued_, trace_in_handler(message));
+}
+
+void WorkerTurn::end_cast(const Measured& cast, bool returned, const std::optional<Error>& refused) {
+  if (returned && !refused && !cast.timing) [[likely]]
+    return;
+  const auto error = returned ? refused : Error{ErrorCode::worker_crashed};
+  if (error) cast.figures.note_error();
+  if (cast.timing) cast.timing->end_cast(*cell_, cast.figures, error ? &*error : nullptr);
+}
+
 /// In user code. `known`: the handler, if the caller has looked it up.
 bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
@@ -262,9 +289,11 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (wants_answer(message)) engine_.discard(*cell_, message, durable->not_admitted());
     return true;
   }
+  const auto measured = measure(message, handler);
   // An inline handler runs in the middle of somebody else's.
   std::optional<TraceScope> scope;
-  if (message.trace || present_trace()) scope.emplace(trace_in_handler(message));
+  if (message.trace || present_trace()) [[unlikely]]
+    scope.emplace(measured.timing ? measured.timing->trace : Trace());
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
   const CodePlace here{place, handler ? &handler->name : nullptr};
   const auto run = [&](auto&& code) {
@@ -286,23 +315,25 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
     if (message.topic) cell_->set_topic(nullptr);
     if (!fine && give_back(message, nullptr)) return false;
+    end_cast(measured, fine, delivery.refused);
     if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
     return fine;
   }
-  return handle_call(message, delivery, handler,
+  return handle_call(message, delivery, handler, measured,
                      [&] { return run([&] { invoke(cell_->up_to_date(), delivery); }); });
 }
 
 /// `handler`: null for a raw one. `invoke`: runs it; false if it threw.
 template <class F>
 bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery,
-                             const HandlerEntry* handler, F invoke) {
+                             const HandlerEntry* handler, const Measured& measured, F invoke) {
   auto* const durable = cell_->durable();
   auto answer = std::move(spare_reply_);
   if (answer)
     answer->reopen(cell_, message.reply);
   else
     answer = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
+  answer->measure(measured.figures, measured.timing);
   if (!cell_->begin_call(answer)) {
     answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
     return true;
@@ -337,6 +368,8 @@ bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& 
   const auto outer = shown.get();
   auto* const tenure = left.tenure();
   bool revoked = false;  // then `left` is another thread's
+  const bool is_profiled = engine_.observation().is_profiled.load(std::memory_order_relaxed);
+  if (is_profiled) engine_.executor().on_turn_begin(*cell_);
   for (auto* message = &first;; left.pop_post()) {
     cell_->turn().enter_user();
     if (tenure != nullptr) tenure->enter_handler();
@@ -353,6 +386,7 @@ bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& 
     message = revoked ? nullptr : left.next_to(cell_->serial());
     if (message == nullptr || message->message != handler.name || !may_go_on_inline(now)) break;
   }
+  if (is_profiled) engine_.executor().on_turn_end(*cell_, handled_);
   engine_.counters().turn(handled_);
   release_turn(cell_, {});
   return !revoked;

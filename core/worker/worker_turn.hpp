@@ -78,9 +78,25 @@ class WorkerTurn {
   Step handle_sent(Inbox& inbox, store::Message& sent, const HandlerEntry* handler);
   void end_turn_of_inbox(DurableLife& durable, Inbox& inbox);
   const HandlerEntry* stop_handler(const protocol::PostedMessage& message) const;
+  /// A message that is being handled, for its figures.
+  struct Measured {
+    MessageFigures& figures;
+    std::optional<MessageTiming> timing{};
+  };
+  [[gnu::always_inline]] Measured measure(const protocol::PostedMessage& message,
+                                          const HandlerEntry* handler) {
+    auto& figures = cell_->setup().figures->of(*cell_->worker_class(), handler);
+    auto& sampler = figures.count(thread_stripe());
+    if (!sampler.is_due() && queued_ == Time() && !message.trace) [[likely]]
+      return {figures, std::nullopt};
+    return {figures, begin_timing(sampler, message)};
+  }
+  [[gnu::cold]] MessageTiming begin_timing(Sampler& sampler, const protocol::PostedMessage& message);
+  void end_cast(const Measured& cast, bool returned, const std::optional<Error>& refused);
+  Step inspect();
   template <class F>
   bool handle_call(protocol::PostedMessage& message, Delivery& delivery, const HandlerEntry* handler,
-                   F invoke);
+                   const Measured& measured, F invoke);
   bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
   bool is_for_raw_handler(protocol::PostedMessage& message);
   void note_handled(const protocol::PostedMessage& message);
@@ -107,6 +123,7 @@ class WorkerTurn {
   std::int64_t deadline_ = 0;  ///< of the gate, before it was last looked at
   std::uint32_t handled_ = 0;  ///< messages among them
   std::chrono::steady_clock::time_point first_check_{};
+  Time queued_{};      ///< of the next message, as in MailItem
   std::string why_{};  ///< what the user's code threw
   MailQueue used_{};
   std::unique_ptr<protocol::PostedMessage> unhandled_{};  ///< by a host that had died before
@@ -118,14 +135,18 @@ template <class F>
 bool WorkerTurn::guarded(CodePlace place, F&& code) {
   halt_if_dying();
   const InPlace here(place);
+  auto& turn = cell_->turn();
+  turn.show(place, engine_.observation().recent_time.load(std::memory_order_relaxed));
   try {
     code();
+    turn.show_nothing();
     return true;
   } catch (const std::exception& e) {
     why_ = e.what();
   } catch (...) {
     why_ = "an exception that is no std::exception";
   }
+  turn.show_nothing();
   return false;
 }
 

@@ -59,18 +59,26 @@ bool WorkerTurn::take_without_handler(Inbox& inbox, store::Message& message) {
 }
 
 WorkerTurn::Step WorkerTurn::handle_sent(Inbox& inbox, store::Message& sent, const HandlerEntry* handler) {
-  const protocol::PostedMessage message{sent.name, std::move(sent.body)};
+  protocol::PostedMessage message{sent.name, std::move(sent.body)};
+  if (const auto trace = trace_in_tag(sent.tag)) message.trace = std::make_shared<const Trace>(trace);
+  auto measured = measure(message, handler);
+  if (const auto now = cell_->durable()->transactions().now; measured.timing && now > sent.sent)
+    measured.timing->queued = measured.timing->began - Duration(now - sent.sent);
+  const TraceScope scope(measured.timing ? measured.timing->trace : Trace());
   Delivery delivery{message.message, message.body, false, inbox.begin(handler)};
   note_handled(message);
   ++handled_;
   const auto step = user_code("a handler", [&] {
     const InPlace here({"a handler", handler != nullptr ? &handler->name : &message.message});
+    if (handler != nullptr) cell_->turn().show(running_code.place, cell_->turn().running().since);
     if (const auto& before = engine_.options().before_handler) before(*cell_, message);
     if (handler == nullptr) return cell_->worker_class()->raw(cell_->worker(), delivery);
     if (!handler->answers_later) return handler->invoke(cell_->worker(), delivery);
     cell_->exclusive_handlers().run(*handler, message, delivery);
   });
+  if (step == Step::given_up) return step;
   if (step == Step::done) inbox.on_returned();
+  end_cast(measured, step == Step::done && inbox.failure().empty(), std::nullopt);
   return step;
 }
 

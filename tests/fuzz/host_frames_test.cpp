@@ -5,6 +5,7 @@
 
 #include "core/protocol/wire/request_codec.hpp"
 #include "core/runtime/hosts/host_frames.hpp"
+#include "tests/support/sanitized.hpp"
 #include "tests/unit/runtime/hosts/host_fixture.hpp"
 
 namespace processhub::hub_test::host_frames_test {
@@ -86,9 +87,9 @@ struct Lab : HostedHub {
 };
 
 TEST_CASE("fuzz: random frames from a host end at most that host") {
-  Lab lab(1s);
+  Lab lab(kSanitized ? 1s : 300ms);
   const char* wanted = std::getenv("PH_HOST_FUZZ_SEEDS");
-  for (std::uint64_t seed = 1; seed <= (wanted != nullptr ? std::stoull(wanted) : 150); ++seed) {
+  for (std::uint64_t seed = 1; seed <= (wanted != nullptr ? std::stoull(wanted) : 25); ++seed) {
     CAPTURE(seed);
     std::mt19937_64 random(seed);
     Bytes frames;

@@ -21,7 +21,7 @@ begin=$SECONDS
   >"$work/configure.txt" 2>&1 || { cat "$work/configure.txt"; fail configure; }
 
 diff "$build/settings_before.txt" "$build/settings_after.txt" || fail "it changes settings of the project around it"
-if grep -E '^(doctest|Python3|ph_ncurses|ph_prometheus|libmicrohttpd|CCACHE)' "$build/CMakeCache.txt"; then
+if grep -E '^(doctest|Python3|ph_ncurses|ph_prometheus|CCACHE)' "$build/CMakeCache.txt"; then
   fail "it looks for what the library does not need"
 fi
 mapfile -t objects < <(ninja -C "$build" -t inputs all | grep '\.o$')

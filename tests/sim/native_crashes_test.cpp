@@ -147,7 +147,7 @@ TEST_CASE("isolate: a bug that many children share costs one node, and the other
     lab.restart(kNodes);
     lab.settle();
     CHECK(lab.ensure(kFragile) == 1);
-    const auto& released = lab.cluster.unisolate(lab.survivor(), "counter");
+    const auto& released = lab.cluster.operate(lab.survivor(), request::Unisolate{"counter"});
     lab.settle();
     CHECK(released.ok());
     lab.cluster.restart_child(lab.survivor(), "x");

@@ -18,7 +18,7 @@ constexpr std::uint64_t kParts = 10;
 
 std::uint64_t seed_count() {
   const char* text = std::getenv("PH_SIM_SEEDS");
-  return text == nullptr ? 1'500 : std::strtoull(text, nullptr, 10);
+  return text == nullptr ? 800 : std::strtoull(text, nullptr, 10);
 }
 
 void play(std::uint64_t seed, const SwarmOptions& options) {

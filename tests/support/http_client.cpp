@@ -70,7 +70,7 @@ std::string Exchange::all(std::chrono::milliseconds limit) {
 
 std::optional<std::string> Exchange::next(const std::string& kind, std::chrono::milliseconds limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
-  const auto begin = "event: " + kind + "\ndata: ";
+  const auto begin = kind.empty() ? "data: " : "event: " + kind + "\ndata: ";
   while (true) {
     const auto at = buffer_.find(begin);
     const auto end = at == std::string::npos ? at : buffer_.find("\n\n", at);

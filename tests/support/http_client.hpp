@@ -25,7 +25,7 @@ class Exchange {
   void send(const std::string& text) const;
   /// Everything up to the end; what came so far if that takes longer than `limit`.
   std::string all(std::chrono::milliseconds limit = std::chrono::seconds(20));
-  /// The next server-sent event of this kind, its data; nothing at the end or after `limit`.
+  /// The next server-sent event of this kind (empty: any), its data; nothing at the end or after `limit`.
   std::optional<std::string> next(const std::string& kind,
                                   std::chrono::milliseconds limit = std::chrono::seconds(20));
   bool ended() const { return ended_; }

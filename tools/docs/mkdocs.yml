@@ -56,6 +56,7 @@ nav:
           - guide/testing-your-workers.md
           - guide/clients.md
           - guide/python.md
+          - guide/http.md
           - guide/topics.md
           - guide/hooks.md
           - guide/when-a-worker-crashes.md
@@ -70,6 +71,7 @@ nav:
           - operations/security.md
           - operations/monitoring.md
           - operations/troubleshooting.md
+          - guide/looking-inside.md
           - operations/maintenance.md
           - operations/backup.md
           - operations/upgrade.md
@@ -85,6 +87,7 @@ nav:
       - reference/hubd.md
       - reference/hubctl.md
       - reference/zmq-monitor.md
+      - reference/gateway.md
       - reference/doctor.md
       - reference/metrics.md
       - reference/logs.md
@@ -121,6 +124,7 @@ nav:
       - Runtime: internals/runtime.md
       - Crashes: internals/crashes.md
       - Hosts: internals/hosts.md
+      - Observation: internals/observation.md
       - Simulator: internals/simulator.md
       - Profiles: internals/profiles.md
       - Conventions: internals/conventions.md

@@ -1,2 +1,2 @@
-ph_library(ph_http GLOBS *.cpp PUBLIC ph_dep_microhttpd Threads::Threads)
+ph_library(ph_http GLOBS *.cpp PUBLIC ph_http_base ph_dep_microhttpd Threads::Threads)
 target_include_directories(ph_http PRIVATE "${PROJECT_SOURCE_DIR}/core/include")

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "tools/http/connection.hpp"
-#include "tools/http/listener.hpp"
+#include "transport/http/listener.hpp"
 
 namespace processhub::http {
 
@@ -49,10 +49,10 @@ class Server::Impl {
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
                                    MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
     if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
-    auto listener =
-        Listener::start(host, port, [this](int socket, const auto& peer) { hand_over(socket, peer); });
-    if (!listener) return listener.error();
-    listener_ = std::move(*listener);
+    auto port_socket = listen_at(host, port);
+    if (!port_socket) return port_socket.error();
+    listener_ = std::make_unique<Listener>(std::move(*port_socket),
+                                           [this](int socket, const auto& peer) { hand_over(socket, peer); });
     return {};
   }
   std::uint16_t port() const { return listener_->port(); }

@@ -35,6 +35,8 @@ std::string on_free_port(const std::string& address) {
 HubConfig silent(HubConfig hub) {
   hub.listen = on_free_port(hub.listen);
   hub.pub_listen = on_free_port(hub.pub_listen);
+  hub.gateway = on_free_port(hub.gateway);
+  hub.otlp_endpoint.clear();
   hub.seeds.clear();
   hub.static_children.clear();
   hub.entities.clear();
@@ -58,7 +60,8 @@ struct Listener {
 std::vector<Listener> listeners_of(const NodeConfig& config) {
   std::vector<Listener> all;
   for (const auto& hub : config.hubs)
-    all.insert(all.end(), {{"listen", hub.listen}, {"pub_listen", hub.pub_listen}});
+    all.insert(all.end(),
+               {{"listen", hub.listen}, {"pub_listen", hub.pub_listen}, {"gateway", "tcp://" + hub.gateway}});
   all.push_back({"metrics", "tcp://" + config.metrics});
   return all;
 }

@@ -15,6 +15,7 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/line/command_line.hpp"
+#include "tools/zmq-monitor/load/load_views.hpp"
 #include "tools/zmq-monitor/tail/tail.hpp"
 #include "tools/zmq-monitor/top/top_watch.hpp"
 #include "tools/zmq-monitor/view/asking.hpp"
@@ -45,6 +46,7 @@ constexpr std::chrono::milliseconds kPatience{1'500};
 using Clock = std::chrono::steady_clock;
 
 std::vector<hubctl::VerbRule> rules() {
+  const hubctl::OptionRule limit{"limit", "N", "show at most N rows (default: 20)"};
   std::vector<hubctl::VerbRule> all = {
       {"top",
        "",
@@ -54,6 +56,20 @@ std::vector<hubctl::VerbRule> rules() {
        {{"once", "", "a table, and no more; so it is where there is no terminal"},
         {"every", "TIME", "looks again after this (default: 1s)"}},
        {"tcp://10.0.0.1:7101", "top --once --json"}},
+      {"hot",
+       "[children|types|messages]",
+       "which of them take the most CPU time, messages or memory, measured for a second",
+       0,
+       1,
+       {{"by", "WHAT", "cpu (default), messages, mailbox, or state: the size of the encoded state"}, limit},
+       {"hot --by cpu", "hot messages"}},
+      {"slow",
+       "",
+       "the slowest calls of the last minute, with their time in mailbox, handler and store",
+       0,
+       0,
+       {limit},
+       {}},
       {"views", "", "who sees whom; disagreements and one-way links below", 0, 0, {}, {}},
       {"locks", "", "who holds the event queues, and what waits behind", 0, 0, {}, {}},
       {"hosts", "", "the processes that run workers, with their memory and restarts", 0, 0, {}, {}},
@@ -123,6 +139,37 @@ int run_view(const Command& command, const LookOptions& options) {
   if (!look) return fail(look.error(), kNobody);
   const auto view = View(*look);
   return show(command, view, [&](std::ostream& out) { Print(out, view); });
+}
+
+/// The first rows of a view.
+int show_rows(const Command& command, const Result<Json>& rows, void (*print)(std::ostream&, const Json&)) {
+  const auto limit = hubctl::parse_number(command.get("limit", "20"), "--limit", kMostHotRows);
+  if (!limit) return fail(limit.error(), kUsage);
+  if (!rows) return fail(rows.error(), kNobody);
+  const auto first = first_rows(*rows, *limit);
+  return show(command, first, [&](std::ostream& out) { print(out, first); });
+}
+
+int run_hot(const Command& command, const LookOptions& options) {
+  const auto what = command.words.empty() ? "children" : command.words[0];
+  const auto by = command.get("by", "cpu");
+  if (what != "children" && what != "types" && what != "messages")
+    return fail({ErrorCode::invalid, "hot shows children, types or messages, not '" + what + "'"}, kUsage);
+  if (by != "cpu" && by != "messages" && by != "mailbox" && (by != "state" || what == "messages"))
+    return fail(
+        {ErrorCode::invalid, "hot: --by is cpu, messages or mailbox; for children and types also state"},
+        kUsage);
+  if (what != "messages")
+    return show_rows(command, find_hottest(options, what, by), what == "types" ? print_hot_types : print_hot);
+  const auto looks = look_twice(options);
+  if (!looks) return fail(looks.error(), kNobody);
+  return show_rows(command, messages_view(looks->before, looks->now, looks->seconds, by), print_messages);
+}
+
+int run_slow(const Command& command, const LookOptions& options) {
+  const auto look = hubctl::look_at(options, {{"slow"}});
+  if (!look) return fail(look.error(), kNobody);
+  return show_rows(command, slow_view(answers_of(*look, 0)), print_slow);
 }
 
 int run_links(const Command& command, const LookOptions& options) {
@@ -217,6 +264,8 @@ const std::map<std::string, Run>& runs() {
       {"views", run_view<membership_view, print_membership>},
       {"locks", run_view<locks_view, print_locks>},
       {"hosts", run_view<hosts_view, print_hosts>},
+      {"hot", run_hot},
+      {"slow", run_slow},
       {"links", run_links},
       {"registry-diff", run_registry_diff},
       {"explain", run_explain},

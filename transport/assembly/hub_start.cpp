@@ -9,6 +9,8 @@
 #include "strategies/builtin.hpp"
 #include "transport/assembly/hub_check.hpp"
 #include "transport/assembly/open_store.hpp"
+#include "transport/gateway/gateway.hpp"
+#include "transport/otlp/exporter.hpp"
 #include "transport/zmq/security/curve_settings.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
@@ -50,6 +52,8 @@ Result<Hub> Hub::start(HubConfig config, WorkerTypes types, StrategyCatalog stra
     return store::open_crash_file(c.crash_file, c.hub_id, std::move(report));
   };
   parts.nodes_behind = nodes_behind;
+  parts.make_gateway = gateway::make_gateway;
+  parts.make_span_sink = otlp::make_exporter;
   return runtime::start_hub(std::move(config), std::move(parts));
 }
 
@@ -62,7 +66,7 @@ Result<void> check_hub(const HubConfig& config, const WorkerTypes& types, const 
   auto catalog = builtin_strategies();
   if (auto built = catalog.add(strategies).build(config); !built) return built.error();
   if (auto keys = zmq_detail::load_curve_settings(config.security); !keys) return keys.error();
-  return {};
+  return gateway::check_files(config);
 }
 
 }  // namespace processhub

@@ -111,20 +111,25 @@ std::size_t edit_distance(std::string_view a, std::string_view b) {
   return row.back();
 }
 
+/// Parsing keeps its own stack, but everything after it recurses. A parser callback could count the levels,
+/// but takes quadratic time for a list of objects.
+bool is_too_deep(std::string_view json) {
+  int depth = 0;
+  bool in_text = false;
+  for (std::size_t at = 0; at < json.size() && depth <= kMaxJsonDepth; ++at) {
+    const char c = json[at];
+    if (c == '"') in_text = !in_text;
+    if (in_text && c == '\\') ++at;
+    if (!in_text) depth += c == '[' || c == '{' ? 1 : c == ']' || c == '}' ? -1 : 0;
+  }
+  return depth > kMaxJsonDepth;
+}
+
 Result<std::string> json_to_msgpack(std::string_view text) {
   using nlohmann::json;
-  bool too_deep = false;
-  // Parsing keeps its own stack, but everything after it recurses: depth is cut off here.
-  const auto limit_depth = [&](int depth, json::parse_event_t event, json&) {
-    const bool opens =
-        event == json::parse_event_t::array_start || event == json::parse_event_t::object_start;
-    too_deep = too_deep || (opens && depth >= kMaxJsonDepth);
-    return !too_deep;
-  };
+  if (is_too_deep(text)) return {ErrorCode::invalid, "expected JSON of at most 64 levels"};
   try {
-    const json value = json::parse(text, limit_depth);
-    if (too_deep) return {ErrorCode::invalid, "expected JSON of at most 64 levels"};
-    return bytes_of(value);
+    return bytes_of(json::parse(text));
   } catch (const json::parse_error& e) {
     return {ErrorCode::invalid,
             "expected JSON; what is written breaks off or goes wrong at byte " + std::to_string(e.byte)};

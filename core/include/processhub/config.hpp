@@ -118,7 +118,7 @@ struct HubConfig {
                                           ///< larger has done nothing
   std::string log_level = "info";     ///< trace | debug | info | warn | error | off; others for components
                                       ///< behind it: "info,links=debug"
-  std::vector<std::string> masked{};  ///< names in args and metadata whose values no tool shows
+  std::vector<std::string> masked{};  ///< names in args, metadata and states whose values no tool shows
   bool adopt_options = false;  ///< join with the cluster-wide options of the others; these here count once
                                ///< all nodes have them
   bool crash_handler = true;   ///< a worker that crashes this process is reported, and is not started again
@@ -141,6 +141,18 @@ struct HubConfig {
   ms handler_deadline{30'000};    ///< a host that stays in a worker's code for longer is killed
   std::uint64_t host_memory = 0;  ///< bytes that one host may allocate; 0: no limit
   std::string on_native_crash = "quarantine";  ///< quarantine | isolate (children of its type run in hosts)
+
+  std::string gateway{};         ///< HOST:PORT of the HTTP gateway; empty: there is none
+  std::string gateway_tokens{};  ///< file of bearer tokens; empty: no authentication, and loopback only
+  std::vector<std::string> gateway_origins{};  ///< of the web pages that may call it
+  std::string gateway_certificate{};           ///< PEM file; empty: no TLS
+  std::string gateway_key{};                   ///< PEM file of the certificate's private key
+  std::uint64_t gateway_max_body = 1U << 20;   ///< bytes
+  std::uint32_t gateway_connections = 1'024;
+  std::uint32_t gateway_rate = 10'000;  ///< requests a second for each token or address; 0: no limit
+
+  std::string otlp_endpoint{};  ///< URL of an OpenTelemetry collector; empty: no spans are recorded
+  double trace_sample = 0.01;   ///< share of the requests without a trace that start one
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

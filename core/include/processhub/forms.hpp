@@ -15,6 +15,7 @@
 #include <variant>
 
 #include "processhub/detail/contents.hpp"
+#include "processhub/detail/shape.hpp"
 #include "processhub/export.hpp"
 #include "processhub/payload.hpp"
 
@@ -25,20 +26,17 @@ namespace processhub::detail {
 template <class T>
 struct Form;  ///< put() and take(); undefined: msgpack's affair, or that of an adaptor of the user's
 
-/// `enum Kind { a, b }` does not say which numbers it can hold; it may have MSGPACK_ADD_ENUM.
-template <class T>
-concept NumberedEnum = std::is_enum_v<T> && requires {
-  T{0};
-};
-
-/// As its number.
+/// As its number. People may also write its name.
 template <NumberedEnum T>
 struct Form<T> {
   using Number = std::underlying_type_t<T>;
   static void put(auto& out, T value) { out.pack(static_cast<Number>(value)); }
   static void take(const msgpack::object& from, T& value) {
     Number number{};
-    from.convert(number);
+    if (from.type == msgpack::type::STR)
+      number = static_cast<Number>(enum_value_named({from.via.str.ptr, from.via.str.size}, kEnumNames<T>));
+    else
+      from.convert(number);
     value = static_cast<T>(number);
   }
 };

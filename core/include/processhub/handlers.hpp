@@ -11,6 +11,7 @@
 
 #include "processhub/detail/contents.hpp"
 #include "processhub/detail/omitted_members.hpp"
+#include "processhub/detail/shape.hpp"
 #include "processhub/task.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -37,6 +38,9 @@ struct HandlerEntry {
   Result<void> (*check)(std::string_view body) = nullptr;  ///< whether the body fits; null: not known
   bool answers_later = false;                              ///< it is a coroutine, or takes a Reply
   bool exclusive = false;                                  ///< other messages wait until it has answered
+  detail::ShapeOf message_shape = nullptr;                 ///< null: not known
+  detail::ShapeOf answer_shape = nullptr;
+  Bytes schemas{};  ///< of a handler in another language: its JSON schemas, as the host has sent them
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
@@ -258,15 +262,17 @@ class Handlers {
   template <class Handler>
   void add(detail::HandlerMark mark, bool is_const) {
     using Message = typename Handler::Message;
+    using Answer = typename detail::ValueOf<std::remove_cvref_t<typename Handler::Answer>>::Type;
     using enum detail::HandlerKind;
     static_assert(detail::answers_as_declared<Handler>(),
                   "a handler answers with another type than the ph_answer of its message");
     entries.push_back({std::string(message_name<Message>()), &Handler::invoke, mark.run_inline,
                        detail::full_type_name<Message>(), is_const && Handler::kKind == returning,
                        Handler::kKind == coroutine, &detail::check_as<Message>, Handler::kKind != returning,
-                       mark.exclusive || all_exclusive_});
+                       mark.exclusive || all_exclusive_, &detail::shape_of<Message>,
+                       &detail::shape_of<Answer>});
     incomplete_.inspect<Message>();
-    incomplete_.inspect<typename detail::ValueOf<std::remove_cvref_t<typename Handler::Answer>>::Type>();
+    incomplete_.inspect<Answer>();
   }
   HandlerFn raw_ = nullptr;
   bool all_exclusive_ = false;

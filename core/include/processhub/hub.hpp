@@ -17,6 +17,7 @@
 #include "processhub/child.hpp"
 #include "processhub/config.hpp"
 #include "processhub/detail/answer.hpp"
+#include "processhub/detail/shape.hpp"
 #include "processhub/export.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hooks.hpp"
@@ -97,6 +98,8 @@ class PROCESSHUB_API Hub {
   const std::string& hub_id() const;
   /// The bound address ("" without a network).
   std::string endpoint() const;
+  /// Where the HTTP gateway listens, such as "http://127.0.0.1:8080"; empty without the option `gateway`.
+  std::string gateway_url() const;
   /// True once this node has exchanged snapshots with its seeds, or found itself alone.
   bool wait_joined(std::chrono::milliseconds timeout) const;
 
@@ -218,7 +221,7 @@ class PROCESSHUB_API Hub {
   /// over kMaxTopicBody), overloaded (the command queue is full; nothing was published), stopped.
   template <class M>
   Result<void> publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    return publish_raw(topic, message_name<M>(), encode(message), options);
+    return publish_raw(topic, detail::published_name<M>(), encode(message), options);
   }
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});

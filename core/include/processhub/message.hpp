@@ -77,6 +77,9 @@ class PROCESSHUB_API Unpacked {
   msgpack::object root_{};
   std::unique_ptr<msgpack::zone> own_{};  ///< while the thread's own is in use
 };
+
+inline constexpr std::string_view kExpectsMap = "a map";
+
 /// What a field takes, as a person would say it; empty for what is no simple value.
 template <class F>
 constexpr std::string_view expected_kind() {
@@ -91,9 +94,13 @@ constexpr std::string_view expected_kind() {
   } else if constexpr (std::is_same_v<F, std::string>) {
     return "a text";
   } else if constexpr (NumberedEnum<F>) {
-    return "the number of one of its values";
+    return "the name or number of one of its values";
   } else if constexpr (requires { typename F::period; }) {
     return "a number";
+  } else if constexpr (requires(F & optional) { optional.value_or(*optional); }) {
+    return expected_kind<typename F::value_type>();
+  } else if constexpr (requires { typename F::mapped_type; }) {
+    return kExpectsMap;
   } else {
     return {};
   }

@@ -39,7 +39,7 @@ enum class ErrorCode : std::uint8_t {
   stopped = 9,
   /// The connection, hub or worker ended while the request was in flight.
   unknown = 10,
-  /// The handler threw an exception.
+  /// The handler threw an exception, or its host process died or exceeded a limit.
   worker_crashed = 11,
   /// A Reply or a completion callback was dropped, or the answer has another type or could not be sent.
   no_reply = 12,

@@ -42,6 +42,7 @@ struct WorkerClass {
   std::optional<EntityOptions> entity{};                   ///< it is an entity type
   bool has_table = false;                                  ///< in its state
   bool needs_host = false;  ///< set by the hub: the class exists only in the host of host_command
+  detail::ShapeOf state_shape = nullptr;  ///< null: not known
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -245,6 +246,7 @@ class PROCESSHUB_API WorkerTypes {
       using State = std::decay_t<decltype(std::declval<W&>().state())>;
       incomplete.inspect<State>();
       c.has_table = detail::contains_table<State>();
+      c.state_shape = &detail::shape_of<State>;
       c.save = [](Worker& w) { return detail::StateAccess::complete(w, encode(static_cast<W&>(w).state())); };
       c.record = [](Worker& w) {
         return detail::StateAccess::complete(w, encode_named(static_cast<W&>(w).state()));

@@ -20,6 +20,7 @@
 #include "processhub/asked.hpp"
 #include "processhub/child.hpp"
 #include "processhub/detail/answer.hpp"
+#include "processhub/detail/shape.hpp"
 #include "processhub/hub_access.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/operation.hpp"
@@ -242,7 +243,7 @@ class PROCESSHUB_API WorkerContext {
   /// large, throws std::invalid_argument.
   template <class M>
   void publish(std::string_view topic, const M& message, PublishOptions options = {}) {
-    publish_raw(topic, message_name<M>(), encode(message), options);
+    publish_raw(topic, detail::published_name<M>(), encode(message), options);
   }
   virtual void publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options) = 0;

@@ -27,9 +27,10 @@ void Sends::store(const CallRequest& request) {
                       "too many sends wait for the store (100,000, or 256 MiB)");
   bytes_ += envelope->body.size();
   open_[++last_].call = request.token;
+  auto tag = tag_with_trace(call_id_of(*number), request.trace ? *request.trace : Trace());
   auto message = std::make_shared<const store::Message>(
-      store::Message{request.id, 0, call_id_of(*number), std::move(envelope->message),
-                     std::move(envelope->body), envelope->after_us});
+      store::Message{request.id, 0, std::move(tag), std::move(envelope->message), std::move(envelope->body),
+                     envelope->after_us});
   ctx_.emit(
       effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),
                                    std::move(message), ctx_.config.inbox_limit, last_}});

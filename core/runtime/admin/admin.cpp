@@ -81,16 +81,6 @@ void moves(AdminAsked& r) {
   r.ok(out);
 }
 
-Json host_json(const HostInfo& host) {
-  Json out = {{"type", host.type},         {"child", host.child},
-              {"pid", host.pid},           {"workers", host.workers},
-              {"memory", host.memory},     {"memory_limit", host.memory_limit},
-              {"restarts", host.restarts}, {"last_death", host.last_death}};
-  if (host.restarts != 0)
-    out["last_death_ms"] = (std::chrono::steady_clock::now() - host.died_at) / std::chrono::milliseconds(1);
-  return out;
-}
-
 void inspect(AdminAsked& r) {
   r.args.done();
   auto out = to_json(r.report);
@@ -99,12 +89,7 @@ void inspect(AdminAsked& r) {
     if (!trouble.empty() && concern["check"] == "store_silent")
       concern["text"] = concern["text"].get<std::string>() + " (" + trouble + ")";
   out["sockets"] = to_json(r.connections);
-  auto& stuck = out["stuck_workers"] = Json::array();
-  for (const auto& one : r.hub.stuck_workers())
-    stuck.push_back(
-        {{"id", one.id}, {"ms", one.took / std::chrono::milliseconds(1)}, {"inline", one.is_inline}});
-  auto& hosts = out["hosts"] = Json::array();
-  for (const auto& host : r.hub.hosts()) hosts.push_back(host_json(host));
+  out.update(insight::troubles_of_workers(r.hub));
   r.ok(out);
 }
 
@@ -326,6 +311,11 @@ constexpr Verb kWrittenVerbs[] = {{"nodes", nodes, Deed::look_around},
                                   {"metrics", metrics, Deed::look},
                                   {"events", events, Deed::look},
                                   {"tap", tap, Deed::look_inside},
+                                  {"types", insight::types, Deed::look_around},
+                                  {"hot", insight::hot, Deed::look},
+                                  {"slow", insight::slow, Deed::look},
+                                  {"inspect-child", insight::inspect_child, Deed::look_inside},
+                                  {"inspect-state", insight::inspect_state, Deed::look_inside},
                                   {"lock", lock},
                                   {"records", records, Deed::look_inside},
                                   {"stored", stored_record, Deed::look},

@@ -44,6 +44,16 @@
 //   tap       watcher (any number), most=400, {"messages":[[time µs, hop, kind, peer, child, message, topic,
 //             child, kind, topic (filters)    token, trace, size, body]],"dropped"}: since the last time; the
 //                                             first opens the tap, which ends 2 s after the last
+//   types     -                               [{"type","entity","takes_any_message","messages":[{"name",
+//                                             "reads","schema","answer"}]}], with JSON schemas
+//   hot       by="cpu", most=100,             {"window_ms","children":[usage],"types":[usage]}; the first
+//             measure_states=false            starts a profile, which ends 3 s after the last
+//   slow      -                               [{"child","type","message","ago_ms","total_ms","mailbox_ms"?,
+//                                             "handler_ms","store_ms"?,"error"?,"trace"?}]
+//   inspect-child  id                         {"id","type","node","activity","mailbox","running"?,"timers"}
+//                                             of a worker of the asked node, at once
+//   inspect-state  id, stored=false           {"state"?,"state_hex"?,"state_error"?,"state_bytes",
+//                                             "state_from","reminders"}, after the worker's next turn
 //   freeze, unfreeze  -                       nil; no child moves or is taken over, on any node
 //   drain, undrain  -                         nil; the asked node gives its children away, and stays
 //   apply-files  -                            nil; static children that run otherwise than this node's file
@@ -125,13 +135,14 @@
 #include "core/runtime/views/journal.hpp"
 #include "core/runtime/views/registry_view.hpp"
 #include "core/store/store.hpp"
-#include "core/worker/worker_counters.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/metrics.hpp"
 
 namespace processhub::runtime {
+
+class WorkerHost;
 
 /// What admin requests need of a hub; the hub itself in a program, a double in tests.
 class AdminHub : public HubPort {
@@ -147,10 +158,13 @@ class AdminHub : public HubPort {
   /// Of durable children; null: this node has none.
   virtual store::Store* store() const { return nullptr; }
   StagedImport& staged_import() { return staged_import_; }
+  // Null in tests that have no workers.
+  virtual const WorkerTypes* worker_types() const { return nullptr; }
+  virtual const WorkerHost* workers() const { return nullptr; }
   /// Null: this node does not have the type.
-  virtual const WorkerClass* worker_class(std::string_view /*type*/) const { return nullptr; }
-  virtual std::vector<HostInfo> hosts() const { return {}; }
-  virtual std::vector<StuckWorker> stuck_workers() const { return {}; }
+  const WorkerClass* worker_class(std::string_view type) const {
+    return worker_types() != nullptr ? worker_types()->find(type).get() : nullptr;
+  }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;
   /// Who changes what, for the log and the journal.

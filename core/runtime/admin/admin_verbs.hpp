@@ -92,6 +92,20 @@ void stop(AdminAsked& r);
 
 }  // namespace processhub::runtime::many
 
+namespace processhub::runtime::insight {
+
+// The verbs of admin.hpp that look at the workers of the asked node.
+
+void types(AdminAsked& r);
+void hot(AdminAsked& r);
+void slow(AdminAsked& r);
+void inspect_child(AdminAsked& r);
+void inspect_state(AdminAsked& r);
+/// {"stuck_workers", "hosts"}
+Json troubles_of_workers(const AdminHub& hub);
+
+}  // namespace processhub::runtime::insight
+
 namespace processhub::runtime::stored {
 
 // The verbs of admin.hpp for entities, sent messages, and the store as a whole.

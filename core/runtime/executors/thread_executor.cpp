@@ -84,6 +84,7 @@ ThreadExecutor::ThreadExecutor(const HubConfig& config)
 
 void ThreadExecutor::run(WorkerEngine& engine) {
   engine_ = &engine;
+  engine.observation().recent_time = now();
   handlers_.emplace(engine_);
   for (std::uint32_t lane = 0; lane < pool_.threads(); ++lane) spawn_pool_thread(lane);
   timers_.start([this](const WorkerTimer& timer) { engine_->on_timer(timer); },
@@ -136,7 +137,8 @@ void ThreadExecutor::spawn_pool_thread(std::uint32_t lane) {
 
 void ThreadExecutor::run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread) {
   auto& run_queue = pool_.run_queue(lane);
-  const Runner runner{engine_->limits().turn_batch, &WorkerThread::current().pooled, lane, thread};
+  const Runner runner{engine_->limits().turn_batch, &WorkerThread::current().pooled, lane, thread,
+                      own_cpu_clock()};
   pool_.adopt(run_queue);
   while (auto cell = pool_.take(run_queue)) {
     if (cell->setup().dedicated && hand_to_own_thread(cell, runner)) continue;
@@ -186,7 +188,7 @@ bool ThreadExecutor::hand_to_host(const CellPtr& cell, const Runner& runner) {
 }
 
 void ThreadExecutor::run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread) {
-  const Runner runner{engine_->limits().turn_batch, nullptr, Runner::kNoLane, thread};
+  const Runner runner{engine_->limits().turn_batch, nullptr, Runner::kNoLane, thread, own_cpu_clock()};
   while (DedicatedSignal::of(*cell)->wait())
     if (WorkerTurn(*engine_, cell, &runner).run() != TurnEnd::again) return;
 }
@@ -221,6 +223,7 @@ std::chrono::steady_clock::duration ThreadExecutor::watch(SteadyTime now) {
   spawn_missing_threads();
   if (now >= handlers_due_) {
     handlers_due_ = now + kHandlersEvery;
+    engine_->observation().recent_time.store(boot_now(), std::memory_order_relaxed);
     find_stuck(now);
     engine_->port().call([now](WorkerEvents& events) { events.on_watch(now); });
   }
@@ -230,6 +233,7 @@ std::chrono::steady_clock::duration ThreadExecutor::watch(SteadyTime now) {
     mailboxes_due_ = now + kMailboxesEvery;
     measure_backlogs();
     follow_wall_clock();
+    profile_.expire(*engine_);
   }
   return busy ? kTickBusy : kTickIdle;
 }

@@ -18,6 +18,7 @@
 #include "core/runtime/executors/blocking_pool.hpp"
 #include "core/runtime/executors/stuck_watch.hpp"
 #include "core/runtime/executors/worker_pool.hpp"
+#include "core/runtime/executors/worker_profile.hpp"
 #include "core/runtime/executors/worker_timers.hpp"
 #include "core/runtime/hosts/host_pool.hpp"
 #include "core/worker/worker_engine.hpp"
@@ -37,6 +38,8 @@ class ThreadExecutor final : public WorkerExecutor {
   /// Any thread.
   std::vector<StuckWorker> stuck() const;
   const HostPool& hosts() const { return hosts_; }
+  WorkerProfile& profile() { return profile_; }
+  std::vector<WorkerTimer> timers_of(std::uint64_t serial) { return timers_.of_worker(serial); }
 
   // -- WorkerExecutor
   Time now() const override { return boot_now(); }
@@ -53,6 +56,10 @@ class ThreadExecutor final : public WorkerExecutor {
   void on_mail_piling_up() override { pool_.rescue_own(); }
   void abandon(const Runner& runner) override;
   void prepare_thread() override;
+  void on_turn_begin(const WorkerCell& cell) override { profile_.begin_turn(cell, own_cpu_clock()); }
+  void on_turn_end(const WorkerCell& cell, std::uint32_t messages) override {
+    profile_.end_turn(cell, own_cpu_clock(), messages);
+  }
   const WorkerClass* hosted_class(const WorkerClass& real) override { return hosts_.proxy_of(real); }
   void interrupt(const WorkerCell& hosted) override { HostSeat::host_of(hosted).interrupt(hosted.serial()); }
 
@@ -88,6 +95,7 @@ class ThreadExecutor final : public WorkerExecutor {
   WorkerTimers timers_{};
   ThreadRoster roster_{};
   HostPool hosts_;
+  WorkerProfile profile_{};
 
   // Of the timer thread.
   std::vector<Lane> lanes_;
@@ -116,6 +124,7 @@ class WorkerHost {
   WorkerHost& operator=(const WorkerHost&) = delete;
 
   WorkerEngine* operator->() const { return engine_.get(); }
+  WorkerEngine& engine() const { return *engine_; }
   ThreadExecutor& threads() const { return static_cast<ThreadExecutor&>(engine_->executor()); }
 
  private:

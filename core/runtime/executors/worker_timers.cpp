@@ -38,6 +38,14 @@ void WorkerTimers::disarm(const Entry& entry) {
   entries_.erase(entry);
 }
 
+std::vector<WorkerTimers::Entry> WorkerTimers::of_worker(std::uint64_t serial) {
+  std::vector<Entry> found;
+  const LockGuard lock(mutex_);
+  for (const auto& entry : entries_)
+    if (entry.serial == serial) found.push_back(entry);
+  return found;
+}
+
 void WorkerTimers::fire_all(std::uint64_t id) {
   const LockGuard lock(mutex_);
   std::vector<std::uint64_t> serials;

@@ -36,6 +36,8 @@ class WorkerTimers {
   void disarm(const Entry& entry);
   /// All timers with this id are due now. O(timers).
   void fire_all(std::uint64_t id);
+  /// The earliest first. O(timers).
+  std::vector<Entry> of_worker(std::uint64_t serial);
 
  private:
   void run();

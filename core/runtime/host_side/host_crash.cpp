@@ -16,10 +16,13 @@ namespace processhub::runtime {
 
 namespace {
 
+constexpr std::size_t kReserveSize = 4U << 20;
+
 struct DyingHost {
   pid_t process = 0;
   NodeConnection* node = nullptr;
   char* shared = nullptr;
+  void* reserve = nullptr;  ///< memory for naming the frames when the limit is reached
   std::atomic<bool> is_dying{false};
   CrashNote note{};
 };
@@ -71,6 +74,7 @@ void on_exit_in_host(int status, void* /*unused*/) {
 /// An exception would leave the leaked memory in the host, and the next allocation of any worker would fail.
 void on_out_of_memory() {
   if (begin_last_words()) {
+    ::munmap(dying_host.reserve, kReserveSize);
     dying_host.note.cause.add("out of memory");
     write_stack(__builtin_return_address(0));
   }
@@ -93,8 +97,10 @@ void prepare_host_for_crashes(NodeConnection& node) {
   action.sa_flags = static_cast<int>(SA_SIGINFO | SA_ONSTACK | SA_NODEFER | SA_RESETHAND);
   for (const int signal : {SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT}) ::sigaction(signal, &action, nullptr);
   ::on_exit(on_exit_in_host, nullptr);
-  if (rlimit limit{}; ::getrlimit(RLIMIT_DATA, &limit) == 0 && limit.rlim_cur != RLIM_INFINITY)
-    std::set_new_handler(on_out_of_memory);
+  if (rlimit limit{}; ::getrlimit(RLIMIT_DATA, &limit) != 0 || limit.rlim_cur == RLIM_INFINITY) return;
+  dying_host.reserve =
+      ::mmap(nullptr, kReserveSize, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+  std::set_new_handler(on_out_of_memory);
 }
 
 void note_step_begun(std::uint64_t step) {

@@ -1,6 +1,7 @@
 #include "core/runtime/hosts/host.hpp"
 
 #include <poll.h>
+#include <pthread.h>
 #include <sys/eventfd.h>
 
 #include <algorithm>
@@ -60,7 +61,8 @@ HostInfo Host::info() const {
 }
 
 void Host::run() {
-  const Runner runner{setup_.engine.limits().turn_batch};
+  Runner runner{setup_.engine.limits().turn_batch};
+  ::pthread_getcpuclockid(::pthread_self(), &runner.cpu_clock);
   while (auto cell = next_cell()) {
     running_ = cell->serial();
     WorkerTurn(setup_.engine, std::move(cell), &runner).run();

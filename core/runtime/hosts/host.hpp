@@ -41,6 +41,11 @@ class Host {
   /// The thread ends the process and returns. A step that is under way gets half of shutdown_timeout.
   void close();
   HostInfo info() const;
+  /// 0: it has no process.
+  int pid() const {
+    const LockGuard lock(mutex_);
+    return info_.pid;
+  }
   /// The workers that belong here, with or without an object.
   std::atomic<std::uint32_t> seats{0};
 

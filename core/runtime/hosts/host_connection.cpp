@@ -17,12 +17,12 @@ constexpr std::size_t kFrameOverhead = 64 * 1024;
 constexpr std::uint64_t kMostFrames = 1'000'000;
 constexpr std::uint64_t kMostBytes = 1ULL << 30;
 
-/// The end of a traceback says what went wrong.
+/// The last line of a traceback says what went wrong.
 std::string last_words(std::string_view stack) {
   constexpr std::size_t kLongest = 400;
   while (stack.ends_with('\n')) stack.remove_suffix(1);
-  if (stack.size() > kLongest) stack.remove_prefix(stack.size() - kLongest);
-  return stack.empty() ? "" : ": " + shown_text(stack);
+  stack.remove_prefix(stack.rfind('\n') + 1);
+  return stack.empty() ? "" : ": " + shown_text(shortened(stack, kLongest));
 }
 
 }  // namespace
@@ -45,8 +45,7 @@ Result<std::unique_ptr<HostConnection>> HostConnection::open(const HostCommand& 
     return {ErrorCode::system, std::string("the host cannot be started: ") + e.what()};
   } catch (const HostGone&) {
     const auto remains = connection->end(kExitTime);
-    return {ErrorCode::invalid,
-            "the host " + remains.cause + " before its hello" + last_words(remains.stack)};
+    return {ErrorCode::invalid, "the host " + remains.cause + " at its start" + last_words(remains.stack)};
   } catch (const host::Broken& e) {
     return {ErrorCode::invalid, std::string("at its start the host ") + e.what()};
   }

@@ -87,7 +87,8 @@ struct HandlerInfo {
   bool is_coroutine = false;
   bool exclusive = false;
   bool takes_reply = false;
-  PROCESSHUB_FIELDS(name, reads, is_coroutine, exclusive, takes_reply)
+  Bytes schemas{};
+  PROCESSHUB_FIELDS(name, reads, is_coroutine, exclusive, takes_reply, schemas)
 };
 struct TypeInfo {
   std::string name{};

@@ -87,7 +87,9 @@ std::vector<HostInfo> HostPool::list() const {
   lock.unlock();
   std::vector<HostInfo> all;
   all.reserve(hosts.size());
-  for (const auto& [key, host] : hosts) all.push_back(host->info());
+  for (const auto& [key, host] : hosts)
+    if (auto info = host->info(); info.pid != 0 || info.workers != 0 || info.restarts != 0)
+      all.push_back(std::move(info));
   return all;
 }
 

@@ -42,7 +42,8 @@ WorkerClass class_of(const host::TypeInfo& offered) {
                              .reads = handler.reads && !answers_later,
                              .is_coroutine = handler.is_coroutine,
                              .answers_later = answers_later,
-                             .exclusive = handler.exclusive});
+                             .exclusive = handler.exclusive,
+                             .schemas = handler.schemas});
   }
   return with_proxy_functions(std::move(type), offered.has_state, offered.merges, offered.takes_any_message);
 }

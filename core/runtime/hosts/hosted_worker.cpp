@@ -134,7 +134,9 @@ std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, D
     }
     if (frame.kind() == "threw") {
       auto why = shortened(frame.text(), kLongestError);
-      session_->log_stack(frame.text(), protocol::LogLevel::warn);
+      const auto stack = frame.text();
+      if (!stack.empty()) cell_.engine().report(protocol::LogLevel::warn, cell_.describe() + " has thrown:");
+      session_->log_stack(stack, protocol::LogLevel::warn);
       return why;
     }
     requests.serve(frame);

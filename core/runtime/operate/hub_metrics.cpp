@@ -40,7 +40,13 @@ class Builder {
   }
   void histogram(const char* name, const char* help, const Histogram& of) {
     begin(MetricKind::histogram, name, help);
-    MetricSeries series;
+    add({}, of);
+  }
+  void add(Labels labels, std::uint64_t value) {
+    out_.all.back().series.push_back({std::move(labels), static_cast<double>(value)});
+  }
+  void add(Labels labels, const Histogram& of) {
+    MetricSeries series{std::move(labels)};
     series.value = seconds(of.sum);
     for (const auto bound : Histogram::kBounds) series.bounds.push_back(seconds(Duration(bound)));
     series.buckets.assign(of.buckets.begin(), of.buckets.end());
@@ -248,6 +254,38 @@ void add_hosts(Builder& b, const MetricSources& from) {
   for (const auto& [type, bytes] : largest) b.add("type", type, bytes);
 }
 
+void add_messages(Builder& b, const MetricSources& from) {
+  const auto add = [&](MetricKind kind, const char* name, const char* help, auto member) {
+    b.begin(kind, name, help);
+    for (const auto& row : from.messages)
+      b.add(Labels{{"type", row.type}, {"message", row.message}}, row.*member);
+  };
+  using enum MetricKind;
+  add(counter, "message_handled_total",
+      "Calls, casts and sent messages that reached a handler, by type and message", &MessageTotals::handled);
+  add(counter, "message_errors_total", "Those of them that ended with an error or a crash",
+      &MessageTotals::errors);
+  add(histogram, "message_mailbox_seconds", "Wait in the mailbox, by type and message; sampled at high rates",
+      &MessageTotals::mailbox);
+  add(histogram, "message_handler_seconds", "Time in the handler, by type and message; sampled at high rates",
+      &MessageTotals::handler);
+  add(histogram, "message_store_seconds",
+      "Wait of an answer for its save, by type and message; sampled at high rates", &MessageTotals::store);
+}
+
+void add_http(Builder& b, const MetricSources& from) {
+  b.gauge("gateway_connections", "Open connections of the HTTP gateway",
+          static_cast<double>(from.gateway.connections));
+  b.gauge("gateway_streams", "Open event streams of the HTTP gateway",
+          static_cast<double>(from.gateway.streams));
+  b.begin(MetricKind::counter, "gateway_responses_total", "Responses of the HTTP gateway");
+  for (const auto& [status, count] : from.gateway.responses) b.add("status", std::to_string(status), count);
+  b.begin(MetricKind::counter, "spans_total",
+          "Spans that the collector has accepted, and those that were dropped");
+  b.add("result", "exported", from.spans.exported);
+  b.add("result", "dropped", from.spans.dropped);
+}
+
 void add_store(Builder& b, const MetricSources& from) {
   if (!from.store) return;
   b.gauge("store_waiting", "Requests that the store has not answered",
@@ -296,6 +334,8 @@ Metrics make_metrics(const MetricSources& from) {
   add_links(b, from);
   add_executor(b, from);
   add_hosts(b, from);
+  add_messages(b, from);
+  add_http(b, from);
   add_store(b, from);
   add_entities(b, from);
   auto out = b.take();

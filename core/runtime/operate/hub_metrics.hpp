@@ -5,8 +5,11 @@
 #include <cstddef>
 #include <optional>
 
+#include "core/api/span.hpp"
+#include "core/runtime/operate/gateway.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/store/store.hpp"
+#include "core/worker/figures/message_figures.hpp"
 #include "core/worker/worker_counters.hpp"
 #include "processhub/config.hpp"
 #include "processhub/metrics.hpp"
@@ -22,6 +25,9 @@ struct MetricSources {
   std::size_t commands_waiting = 0;
   const HubConfig& config;
   std::optional<store::StoreLoad> store{};  ///< nothing: there is none
+  std::vector<MessageTotals> messages{};
+  GatewayLoad gateway{};
+  SpanCounts spans{};
 };
 
 /// Without node and hub.

@@ -3,11 +3,13 @@
 #include <algorithm>
 #include <stdexcept>
 
+#include "core/api/sending.hpp"
 #include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/durable/durable_crash.hpp"
+#include "core/worker/durable/save_request.hpp"
 
 namespace processhub::runtime {
 
@@ -143,6 +145,7 @@ void DurableLife::hold_answer(std::shared_ptr<OpenReply> to, Result<Bytes>&& ans
   if (starting_) change();
   if ((due() <= saves_.done && outbox_.empty()) || mutated(Mutation::speaks_before_it_is_safe))
     return to->finish(std::move(answer));
+  to->on_held();
   outbox_.push_back({due(), Answer{std::move(to), std::move(answer)}});
 }
 
@@ -232,7 +235,7 @@ void DurableLife::keep(protocol::PostedMessage&& message, std::shared_ptr<OpenRe
 
 std::string DurableLife::call_id() const {
   if (calls_.present) return protocol::call_id_of(*calls_.present);
-  return transactions_ ? transactions_->inbox.tag() : std::string();
+  return transactions_ ? tag_without_trace(transactions_->inbox.tag()) : std::string();
 }
 
 // -- saves
@@ -264,14 +267,6 @@ Bytes DurableLife::to_save(const State& state) {
   }
 }
 
-store::Request DurableLife::save_request(std::uint64_t revision, store::Changes changes,
-                                         bool is_transaction) const {
-  if (!is_transaction)
-    return store::Save{claim_.uid, claim_.generation, revision, std::move(changes.record), saves_.bookmark};
-  return store::Commit{transactions_->writer(), revision,
-                       std::make_shared<const store::Changes>(std::move(changes))};
-}
-
 void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
   if (!next_save() || (now < saves_.rests_until && !closed_)) return;
   PH_CHECK(!passive_);
@@ -296,7 +291,8 @@ void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
     saves_.rests_until = now + std::chrono::duration_cast<SteadyTime::duration>(kRestOfAByte * size);
   saves_.last = report_save_ ? changes.record : nullptr;
   reminders_.on_save();
-  store_->ask(save_request(saves_.revision, std::move(changes), last_table.has_value()),
+  store_->ask(save_request(claim_, saves_.bookmark, saves_.revision, std::move(changes),
+                           last_table ? transactions_.get() : nullptr),
               [this, tasks = tasks_](store::Answer answer) {
                 if (answer.outcome == store::Outcome::done) return tasks->run_or_post([this] { on_saved(); });
                 tasks->post([this, answer = std::move(answer)] { on_refused(answer); });

@@ -311,7 +311,6 @@ class DurableLife {
   bool is_saved() const { return !saves_.changed && !saves_.under_way; }
   bool is_entity() const { return transactions_ && transactions_->is_entity(); }
   Crash& crash();
-  store::Request save_request(std::uint64_t revision, store::Changes changes, bool is_transaction) const;
   void refuse(const store::Answer& answer) { refusal_ = std::make_unique<const store::Answer>(answer); }
   Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);

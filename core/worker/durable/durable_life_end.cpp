@@ -4,6 +4,7 @@
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/durable/durable_crash.hpp"
+#include "core/worker/durable/save_request.hpp"
 
 namespace processhub::runtime {
 
@@ -95,9 +96,11 @@ void DurableLife::Crash::amend(std::optional<Record> record) {
   life_.saves_.last =
       std::make_shared<const Bytes>(encode_record(record->state, memory, book.all(), record->lives,
                                                   record->publishers, record->ended, record->last_table));
-  life_.ask(life_.save_request(life_.saves_.revision + 1,
-                               {life_.saves_.last, book.earliest(), record->ended, memory.newest()},
-                               record->last_table || (life_.transactions_ && life_.transactions_->is_used())),
+  auto* const transactions = life_.transactions_.get();
+  const bool is_transaction = record->last_table || (transactions != nullptr && transactions->is_used());
+  life_.ask(save_request(life_.claim_, life_.saves_.bookmark, life_.saves_.revision + 1,
+                         {life_.saves_.last, book.earliest(), record->ended, memory.newest()},
+                         is_transaction ? transactions : nullptr),
             [this](const store::Answer& answer) { on_amended(answer); });
 }
 

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/durable/durable_life.hpp"
@@ -40,7 +41,9 @@ void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
 
 bool DurableTransactions::send(store::Message message) {
   life_.change();
-  if (message.tag.empty()) message.tag = protocol::call_id_of({life_.seen_.lives().back().life, ++last_tag_});
+  if (message.tag.empty())
+    message.tag =
+        tag_with_trace(protocol::call_id_of({life_.seen_.lives().back().life, ++last_tag_}), present_trace());
   sent_bytes_ += message.body.size();
   return rung_.insert(hash64(changes_.sent.emplace_back(std::move(message)).receiver)).second;
 }

@@ -10,6 +10,8 @@ class OpenReply : public ReplySink {
   virtual bool done() const = 0;
   /// The caller gets nothing from here: another activation of the worker answers.
   virtual void abandon() = 0;
+  /// The handler has answered, and the answer waits for the store.
+  virtual void on_held() {}
 };
 
 }  // namespace processhub::runtime

@@ -34,6 +34,8 @@ def main():
         page.wait('document.querySelectorAll("#found button").length === 3')
         page.value("document.querySelector(\"#found button\").click()")
         page.wait('$("explain").open && document.querySelector(".facts")?.innerText.includes("running")')
+        page.wait('/Mailbox.*State/s.test($("inside")?.innerText)')
+        page.wait('/counter.*get.*ms/s.test($("messages").innerText)')
         page.value('$("close").click(); $("search").value = ""; search()')
         assert fits(page), 'too wide for a desktop'
         for width in (390, 768):

@@ -3,6 +3,7 @@
 
 #include <cstdlib>
 #include <fstream>
+#include <map>
 #include <set>
 #include <sstream>
 #include <string>
@@ -32,11 +33,17 @@ std::string read(const std::string& path) {
 /// A value other than the default that the option's own check accepts.
 std::string other_value(const config::Option& option) {
   using config::Unit;
+  const std::map<std::string_view, std::string> special{{"host_memory", "300MiB"},
+                                                        {"gateway", "127.0.0.1:4712"},
+                                                        {"gateway_origin", "https://shop.example"},
+                                                        {"otlp_endpoint", "http://127.0.0.1:4318"},
+                                                        {"trace_sample", "0.5"}};
+  if (const auto found = special.find(option.name); found != special.end()) return found->second;
   switch (option.unit) {
     case Unit::address:
       return "tcp://127.0.0.1:4711";
     case Unit::choice:
-      return std::string(option.choices.substr(0, option.choices.find(' '))) == "reject" ? "block" : "debug";
+      return std::string(option.choices.substr(option.choices.rfind(' ') + 1));
     case Unit::number:
       return "2.5";
     case Unit::count:
@@ -66,6 +73,8 @@ std::string what_it_demands(const config::Option& option) {
   }
   if (option.name == "server_key_file" || option.name == "allow_dir" || option.name == "second_key_file")
     text += "secret_key_file = x\n";
+  if (option.name == "gateway_key") text += "gateway_certificate = x\n";
+  if (option.name == "gateway_certificate") text += "gateway_key = x\n";
   if (option.name == "server_key_file") text += "allow_dir = x\n";
   return text;
 }

@@ -202,12 +202,14 @@ TEST_CASE("enums are their numbers, durations and moments numbers of their unit"
   };
   CHECK(encode_named(Wait{2s, v2::Kind::card, {v2::Kind::card}}) ==
         "\x83\xa4time\x02\xa4kind\x01\xa5kinds\x91\x01");
-  const auto text = decode<Wait>(
-      "\x81\xa4kind\xa4"
-      "card");
+  const auto with_kind = [](std::string name) {
+    return encode(std::map<std::string, std::string>{{"kind", std::move(name)}});
+  };
+  CHECK(decode<Wait>(with_kind("card")).value().kind == v2::Kind::card);
+  const auto text = decode<Wait>(with_kind("cheque"));
   REQUIRE_FALSE(text);
   CHECK(text.error().message ==
-        "payload does not fit Wait: kind: expected the number of one of its values, not a text");
+        "payload does not fit Wait: kind: expected a number or one of cash, card, not 'cheque'");
 }
 
 TEST_CASE("a number may be written in any form that its value fits into") {

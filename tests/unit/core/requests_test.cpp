@@ -98,9 +98,9 @@ TEST_CASE("admin messages: a spec with more than 15 fields is read as it was wri
 }
 
 TEST_CASE("admin messages: unknown keys and names are refused in a request, and ignored in an answer") {
-  const Json later{{"id", "c"}, {"type", "counter"}, {"executor", "process"}, {"colour", "red"}};
+  const Json later{{"id", "c"}, {"type", "counter"}, {"executor", "gpu"}, {"colour", "red"}};
   CHECK_THROWS_WITH(runtime::unpacked<ChildSpec>({"spec", later}),
-                    "spec: 'executor' is 'process'; it may be pooled, dedicated");
+                    "spec: 'executor' is 'gpu'; it may be pooled, dedicated, process");
   CHECK(runtime::unpacked<ChildSpec>({"spec", later, runtime::AdminArgs::Unknown::ignored}).type ==
         "counter");
 }

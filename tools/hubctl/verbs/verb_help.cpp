@@ -30,6 +30,11 @@ constexpr std::array kHelp{
     Help{kInspect, "list", "Children are sorted by id and printed as they arrive. --json has no tree."},
     Help{kInspect, "lookup",
          "For a durable child it also shows the revision, age and size of the stored record."},
+    Help{kInspect, "inspect",
+         "Needs the right operate, is audited, and hides masked fields. For a hung worker or a dormant "
+         "entity it "
+         "shows the stored state, if there is one."},
+    Help{kInspect, "types", "Of the connected node. --json has JSON schemas."},
     Help{kInspect, "tag"},
     Help{kInspect, "entities",
          "Reads the store in pages, sorted by id, and activates no entity. --state needs the right operate. "

@@ -463,6 +463,7 @@ const std::vector<Verb>& verbs() {
     for (auto& row : child_verbs()) rows.push_back(std::move(row));
     for (auto& row : record_verbs()) rows.push_back(std::move(row));
     for (auto& row : entity_verbs()) rows.push_back(std::move(row));
+    for (auto& row : inspect_verbs()) rows.push_back(std::move(row));
     for (auto& row : local_verbs()) rows.push_back(std::move(row));
     return rows;
   }();

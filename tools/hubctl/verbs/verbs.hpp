@@ -31,10 +31,11 @@ struct Verb {
 };
 
 const std::vector<Verb>& verbs();
-std::vector<Verb> record_verbs();  ///< in record_verbs.cpp
-std::vector<Verb> entity_verbs();  ///< in entity_verbs.cpp
-std::vector<Verb> local_verbs();   ///< those that need no cluster, in local_verbs.cpp
-Verb nodes_verb();                 ///< in nodes_verb.cpp
+std::vector<Verb> record_verbs();   ///< in record_verbs.cpp
+std::vector<Verb> entity_verbs();   ///< in entity_verbs.cpp
+std::vector<Verb> inspect_verbs();  ///< in inspect_verbs.cpp
+std::vector<Verb> local_verbs();    ///< those that need no cluster, in local_verbs.cpp
+Verb nodes_verb();                  ///< in nodes_verb.cpp
 std::vector<VerbRule> verb_rules();
 /// Sorts the rules into the groups of --help and adds their details; in verb_help.cpp.
 std::vector<VerbRule> in_help_order(std::vector<VerbRule> rules);

@@ -119,6 +119,8 @@ def _enum(cls: type[enum.Enum]) -> Reader:
         try:
             return cls(value)
         except (ValueError, TypeError):
+            if type(value) is str and value in cls.__members__:
+                return cls[value]
             raise Misfit(f'{_quote(value)} is not a {cls.__name__}') from None
 
     return read

@@ -108,6 +108,15 @@ def load_types(sources: list[str]) -> dict[str, WorkerType]:
     return types_by_name(classes)
 
 
+def _one_line(error: Exception) -> str:
+    """The node shows only the last line of a host that fails to start."""
+    own = os.path.dirname(__file__)
+    frames = [frame for frame in traceback.extract_tb(error.__traceback__)
+              if not frame.filename.startswith((own, '<'))]
+    place = f' ({frames[-1].filename}, line {frames[-1].lineno})' if frames else ''
+    return f'{type(error).__name__}: {" ".join(str(error).split())}{place}\n'
+
+
 def _was_started_by_node() -> bool:
     try:
         return stat.S_ISSOCK(os.fstat(SOCKET).st_mode) and stat.S_ISREG(os.fstat(SHARED_FILE).st_mode)
@@ -139,7 +148,11 @@ def _serve(sources: list[str]) -> NoReturn:
     signal.signal(signal.SIGINT, lambda *_: None)
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # print() must reach the log before a crash
-    types = load_types(sources)
+    try:
+        types = load_types(sources)
+    except Exception as error:
+        _report(describe_exception(error)[1] + _one_line(error))
+        _exit(1)
     channel = Channel(_read, _write)
     channel.send_now(frame('hello', PROTOCOL_VERSION, [one.describe() for one in types.values()]))
     node = channel.receive()[2]

@@ -7,6 +7,7 @@ from typing import Any, Callable, Iterable
 from processhub.binding import Fields, Misfit, Reader, Readers, hints_of
 from processhub.decorators import HANDLER_MARK, TYPE_MARK, HandlerOptions
 from processhub.encoding import Encoder, decode, encode_plain
+from processhub.schemas import schemas_of
 
 SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
 
@@ -78,7 +79,8 @@ class WorkerType:
 
     def describe(self) -> list[Any]:
         """For the `hello`. Every type has a state, because only the constructor shows whether it has none."""
-        handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive] for one in self.handlers.values()]
+        handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive, False,
+                     encode_plain(schemas_of(one.function))] for one in self.handlers.values()]
         return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False]
 
     def construct(self, args: bytes) -> Any:

@@ -29,7 +29,8 @@ void check_host(const std::string& node, const Json& host, Findings& out) {
                {Severity::warning, "host_crash", node,
                 name_of_host(host) + " " + host.value("last_death", "") + " (" + number(restarts) +
                     (restarts == 1 ? " restart)" : " restarts)"),
-                "the node's log has the stack; zmq-monitor hosts lists all hosts"});
+                "the node's log names the child, and has the stack unless the host was killed; zmq-monitor "
+                "hosts lists all hosts"});
 }
 
 }  // namespace

@@ -42,9 +42,14 @@ std::string publisher_of(const Json& inside, const Json& link) {
   return {};
 }
 
+const Json& metrics_in(const NodeLook& node) {
+  const auto& answer = node.answer(kMetrics);
+  return answer.contains("metrics") ? answer.at("metrics") : answer;
+}
+
 /// The only series of a histogram; null if the node does not know it.
 Json histogram(const NodeLook& node, const std::string& name) {
-  const auto metrics = node.answer(kMetrics).value("metrics", Json::object());
+  const auto& metrics = metrics_in(node);
   const auto found = metrics.find(name);
   if (found == metrics.end() || found->at("series").empty()) return nullptr;
   return found->at("series").front();
@@ -105,7 +110,7 @@ const std::vector<Question>& look_questions() {
 double metric(const NodeLook& node, const std::string& name, const std::string& label,
               const std::string& of) {
   double sum = 0;
-  const auto metrics = node.answer(kMetrics).value("metrics", Json::object());
+  const auto& metrics = metrics_in(node);
   const auto found = metrics.find(name);
   if (found == metrics.end()) return 0;
   for (const auto& series : found->value("series", Json::array())) {

@@ -12,7 +12,19 @@
 namespace processhub::monitor {
 
 /// What a page shows. Those behind `children` are text.
-enum class Sight : std::uint8_t { nodes, children, child, views, locks, links, doctor, events, hosts };
+enum class Sight : std::uint8_t {
+  nodes,
+  children,
+  child,
+  views,
+  locks,
+  links,
+  doctor,
+  events,
+  hosts,
+  messages,
+  slow
+};
 constexpr bool is_table(Sight sight) { return sight <= Sight::children; }
 
 /// What the cluster is asked for: a page about something.

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "core/runtime/operate/signals.hpp"
+#include "tools/zmq-monitor/load/load_views.hpp"
 #include "tools/zmq-monitor/view/tables.hpp"
 
 namespace processhub::monitor {
@@ -22,7 +23,10 @@ std::vector<Question> questions_of(const Wish& wish) {
       return look_questions_and({journal_question()});
     case Sight::events:
       return look_questions_and({journal_question(wish.subject)});
+    case Sight::slow:
+      return look_questions_and({{"slow"}});
     case Sight::nodes:
+    case Sight::messages:
     case Sight::views:
     case Sight::locks:
     case Sight::links:
@@ -131,6 +135,12 @@ void TopWatch::fill(Picture& picture, const ClusterLook& look, double seconds) {
       break;
     case Sight::locks:
       print_locks(out, locks_view(look));
+      break;
+    case Sight::messages:
+      print_messages(out, messages_view(before_, look, seconds));
+      break;
+    case Sight::slow:
+      print_slow(out, slow_view(answers_of(look, look_questions().size())));
       break;
     case Sight::hosts:
       print_hosts(out, hosts_view(look));

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "tools/hubctl/ask/large_requests.hpp"
+#include "tools/zmq-monitor/load/load_views.hpp"
 
 namespace processhub::monitor {
 
@@ -74,6 +75,15 @@ Result<Json> explain(const LookOptions& options, const std::string& id) {
   auto look = hubctl::look_at(options, explain_questions(id));
   if (!look) return look.error();
   return explanation_of(id, *look, 0);
+}
+
+Result<Json> find_hottest(const LookOptions& options, const std::string& what, const std::string& by) {
+  const auto begun = hubctl::look_at(options, {{"hot", {{"most", 1}, {"measure_states", by == "state"}}}});
+  if (!begun) return begun.error();
+  std::this_thread::sleep_for(kSecondLook);
+  const auto look = hubctl::look_at(options, {{"hot", {{"by", by}, {"most", kMostHotRows}}}});
+  if (!look) return look.error();
+  return hot_view(answers_of(*look, 0), what, by);
 }
 
 Result<Examination> look_twice(const LookOptions& options) {

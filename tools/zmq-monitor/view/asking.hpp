@@ -32,6 +32,10 @@ Result<Json> explain(const LookOptions& options, const std::string& id);
 std::vector<Question> explain_questions(const std::string& id);
 Json explanation_of(const std::string& id, const ClusterLook& look, std::size_t first);
 
+inline constexpr std::uint32_t kMostHotRows = 1'000;
+/// Profiles all nodes for a second; see hot_view().
+Result<Json> find_hottest(const LookOptions& options, const std::string& what, const std::string& by);
+
 /// Two looks, the second with the journals, and the time between them: rates are differences.
 Result<Examination> look_twice(const LookOptions& options);
 

@@ -139,6 +139,46 @@ void print_hosts(std::ostream& out, const Json& hosts) {
   table.print(out);
 }
 
+void print_messages(std::ostream& out, const Json& rows) {
+  TextTable table(
+      {"TYPE", "MESSAGE", "HANDLED/s", "ERRORS/s", "BUSY %", "MAILBOX ms", "HANDLER ms", "STORE ms"});
+  for (const auto& row : rows) {
+    table.add({field(row, "type"), field(row, "message"), field(row, "per_s"), field(row, "errors_per_s"),
+               cell(100 * row.value("busy", 0.0)), field(row, "mailbox_ms"), field(row, "handler_ms"),
+               field(row, "store_ms")});
+  }
+  table.print(out);
+}
+
+void print_hot(std::ostream& out, const Json& rows) {
+  TextTable table({"CHILD", "TYPE", "NODE", "CPU %", "HANDLED/s", "MAILBOX", "STATE bytes"});
+  for (const auto& row : rows) {
+    table.add({field(row, "child"), field(row, "type"), field(row, "node"), cell(100 * row.value("cpu", 0.0)),
+               field(row, "per_s"), field(row, "mailbox"), field(row, "state_bytes")});
+  }
+  table.print(out);
+}
+
+void print_hot_types(std::ostream& out, const Json& rows) {
+  TextTable table({"TYPE", "CPU %", "HANDLED/s", "MAILBOX", "STATE bytes"});
+  for (const auto& row : rows) {
+    table.add({field(row, "type"), cell(100 * row.value("cpu", 0.0)), field(row, "per_s"),
+               field(row, "mailbox"), field(row, "state_bytes")});
+  }
+  table.print(out);
+}
+
+void print_slow(std::ostream& out, const Json& calls) {
+  TextTable table({"CHILD", "MESSAGE", "NODE", "TOTAL ms", "MAILBOX ms", "HANDLER ms", "STORE ms", "AGO",
+                   "ERROR", "TRACE"});
+  for (const auto& call : calls) {
+    table.add({field(call, "child"), field(call, "message"), field(call, "node"), field(call, "total_ms"),
+               field(call, "mailbox_ms"), field(call, "handler_ms"), field(call, "store_ms"),
+               age(call, "ago_ms"), field(call, "error"), field(call, "trace")});
+  }
+  table.print(out);
+}
+
 void print_links(std::ostream& out, const Json& links) {
   TextTable table({"FROM", "TO", "PEER IS", "QUEUED", "SENT", "RECEIVED", "RESENDS", "SOCKETS"});
   for (const auto& link : links) {

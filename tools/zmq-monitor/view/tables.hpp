@@ -11,6 +11,10 @@ void print_top(std::ostream& out, const Json& rows);
 void print_membership(std::ostream& out, const Json& view);
 void print_locks(std::ostream& out, const Json& nodes);
 void print_hosts(std::ostream& out, const Json& hosts);
+void print_messages(std::ostream& out, const Json& rows);
+void print_hot(std::ostream& out, const Json& rows);
+void print_hot_types(std::ostream& out, const Json& rows);
+void print_slow(std::ostream& out, const Json& calls);
 void print_links(std::ostream& out, const Json& links);
 /// Of what came to a node's own addresses only what went wrong.
 void print_sockets(std::ostream& out, const Json& sockets);

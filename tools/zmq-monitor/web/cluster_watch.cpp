@@ -3,9 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "tools/zmq-monitor/load/load_views.hpp"
+
 namespace processhub::monitor {
 
 namespace {
+
+constexpr std::size_t kMostMessageRows = 20;
 
 const NodeLook* same_node(const ClusterLook& look, const NodeLook& node) {
   for (const auto& other : look.nodes)
@@ -80,6 +84,7 @@ Json live_view(const Examination& of) {
           {"nodes", rows_of(of)},
           {"links", links_of(of.now)},
           {"moves", moves_of(of.now)},
+          {"messages", first_rows(messages_view(of.before, of.now, of.seconds), kMostMessageRows)},
           {"hosts", hosts_view(of.now)},
           {"findings", to_json(diagnose(of))},
           {"entities", entities_view(of.now)}};

@@ -9,6 +9,7 @@
 #include <iostream>
 
 #include "core/base/text/shown_text.hpp"
+#include "tools/hubctl/ask/child_inspection.hpp"
 #include "tools/zmq-monitor/view/asking.hpp"
 #include "tools/zmq-monitor/view/end_signals.hpp"
 #include "tools/zmq-monitor/web/cluster_watch.hpp"
@@ -41,6 +42,8 @@ Result<Json> find_children(const LookOptions& options, const WebServer::Query& q
 Result<Json> answer(const LookOptions& options, const std::string& what, const WebServer::Query& query) {
   if (what == "children") return find_children(options, query);
   if (what == "explain" && !part_of(query, "id").empty()) return explain(options, part_of(query, "id"));
+  if (what == "inspect" && !part_of(query, "id").empty())
+    return hubctl::inspect_child(options, part_of(query, "id"));
   return {ErrorCode::invalid, "there is nothing of this name"};
 }
 

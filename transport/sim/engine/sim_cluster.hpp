@@ -174,8 +174,8 @@ class SimCluster : private NodeObserver {
   const Operation& forget(std::string_view node, const std::string& lost);
   /// The cluster of `node` and that of the node at `host` become one.
   const Operation& join(std::string_view node, std::string_view host);
-  const Operation& operate(std::string_view node, protocol::event::OperatorAction what);
-  const Operation& unisolate(std::string_view node, const std::string& type);
+  using OperatorRequest = std::variant<protocol::event::OperatorAction, request::Unisolate>;
+  const Operation& operate(std::string_view node, OperatorRequest what);
   const Operation& leave(std::string_view node);
   const std::deque<Operation>& operations() const { return operations_; }
 

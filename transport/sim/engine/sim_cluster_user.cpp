@@ -267,15 +267,12 @@ const Operation& SimCluster::forget(std::string_view name, const std::string& lo
   return operation;
 }
 
-const Operation& SimCluster::unisolate(std::string_view name, const std::string& type) {
+const Operation& SimCluster::operate(std::string_view name, OperatorRequest what) {
   auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Unisolate{type}));
-  return operation;
-}
-
-const Operation& SimCluster::operate(std::string_view name, event::OperatorAction what) {
-  auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Operate{what}));
+  if (const auto* action = std::get_if<event::OperatorAction>(&what))
+    node(name).submit(event::submitted(operation.token, request::Operate{*action}));
+  else
+    node(name).submit(event::submitted(operation.token, std::get<request::Unisolate>(what)));
   return operation;
 }
 

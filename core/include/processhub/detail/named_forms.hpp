@@ -49,11 +49,6 @@ class Gathering {
   Bytes large_{};  ///< comes before
 };
 
-template <class F>
-inline constexpr bool kIsRemoved = false;
-template <class F>
-inline constexpr bool kIsRemoved<Removed<F>> = true;
-
 /// Unless its user has told msgpack to read it in another way.
 template <class T>
 concept ReadByFields = HasFields<T> && requires {

@@ -123,7 +123,7 @@ class FakeHub final : public AdminHub {
   }
 
   store::Store* store() const override { return its_store; }
-  const WorkerClass* worker_class(std::string_view type) const override { return types.find(type).get(); }
+  const WorkerTypes* worker_types() const override { return &types; }
 
   store::Store* its_store = nullptr;
   WorkerTypes types{};

@@ -181,7 +181,7 @@ TEST_CASE("hosted context: a child moves with its state under hot_swap") {
 }
 
 TEST_CASE("hosted context: a host_command that does not work refuses the start of the hub") {
-  for (const auto& one : {std::pair("false", "exited with status 1 before its hello"),
+  for (const auto& one : {std::pair("false", "exited with status 1 at its start"),
                           std::pair("no-such-program 2>/dev/null", "status 127"),
                           std::pair("sh -c 'echo garbage >&3; read -r rest <&3'", "sent a frame of")}) {
     auto c = config();

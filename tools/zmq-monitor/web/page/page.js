@@ -71,6 +71,7 @@ function showLook() {
   for (const row of look.nodes) colorOf(row.node);
   showTotals(alive);
   showFindings(look.findings);
+  showMessages(look.messages);
   showHosts(look.hosts);
   map.show(look, colorOf, state.chosen);
   $('rows').replaceChildren(...look.nodes.filter((row) => row.state !== 'left').map(rowOf));
@@ -93,9 +94,18 @@ function showTotals(alive) {
     total('dead letters', compact(entities.dead_letters)));
 }
 
+const cell = (className, inside) => h('td', {className}, inside);
+
+function showMessages(rows) {
+  $('messages-card').hidden = rows.length === 0;
+  const ms = (value) => value === null ? '–' : `${compact(value)} ms`;
+  $('messages').replaceChildren(...rows.map((row) => h('tr', {}, cell('', row.type), cell('', row.message), cell('n', compact(row.per_s)),
+    cell(row.errors_per_s ? 'n wide bad-text' : 'n wide', compact(row.errors_per_s)), cell('n wide', ms(row.mailbox_ms)),
+    cell('n', ms(row.handler_ms)), cell('n wide', ms(row.store_ms)))));
+}
+
 function showHosts(hosts) {
   $('hosts-card').hidden = hosts.length === 0;
-  const cell = (className, inside) => h('td', {className}, inside);
   $('hosts').replaceChildren(...hosts.filter((host) => !state.chosen || host.node === state.chosen).map((host) => h('tr', {},
     cell('', chip(host.node)), cell('', host.type), cell('', host.child ? childLink(host.child) : '–'), cell('n wide', compact(host.workers)),
     cell('n', host.pid ? `${Math.round(host.memory / 2 ** 20)} MiB` : '–'), cell('n', compact(host.restarts)), cell('wide', host.last_death))));
@@ -296,10 +306,29 @@ async function explain(id) {
   if (!$('explain').open) $('explain').showModal();
   try {
     const child = await ask('explain', {id});
-    if (state.explained === id) body.replaceChildren(...explanation(child));
+    if (state.explained !== id) return;
+    const [facts, ...rest] = explanation(child);
+    const inside = h('div', {id: 'inside'});
+    body.replaceChildren(facts, inside, ...rest);
+    if (child.known) inside.append(h('h3', {}, 'Inside'), await ask('inspect', {id}).then(insideOf, (error) => h('p', {className: 'aside'}, error.message)));
   } catch (error) {
     body.replaceChildren(h('p', {className: 'aside'}, `Not found out: ${error.message}`));
   }
+}
+
+/// What `hubctl inspect` shows.
+function insideOf(child) {
+  const facts = h('dl', {className: 'facts'});
+  const fact = (name, ...what) => { if (what.length) facts.append(h('dt', {}, name), h('dd', {}, ...what)); };
+  const due = (ms) => ms < 0 ? `${span(-ms)} ago` : `in ${span(ms)}`;
+  const {running} = child;
+  fact('Activity', running ? `in ${running.place}${running.message ? ` of '${running.message}'` : ''} for ${span(running.ms)}` : child.activity);
+  fact('Mailbox', String(child.mailbox ?? 0));
+  fact('Timers', ...(child.timers || []).map((timer) => h('div', {}, due(timer.due_in_ms))));
+  fact('Reminders', ...(child.reminders || []).map((one) => h('div', {}, `${one.name} (${one.message}) ${due(one.due_us / 1000 - Date.now())}`)));
+  const lines = 'state' in child ? JSON.stringify(child.state, null, 2).split('\n') : [child.state_hex ?? child.state_error ?? 'none'];
+  fact(child.state_from === 'store' ? 'Stored state' : 'State', h('pre', {}, ...lines.map((line) => h('div', {}, line))));
+  return facts;
 }
 
 function explanation(child) {

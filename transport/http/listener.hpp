@@ -27,9 +27,13 @@ class WaitingRoom {
   void enter(int socket) {
     const std::lock_guard lock(mutex_);
     sockets_.push_back(socket);
-    if (sockets_.size() <= places_) return;
-    ::shutdown(sockets_.front(), SHUT_RDWR);  // its owner closes it
-    sockets_.pop_front();
+    if (sockets_.size() > places_) cut_off_first();
+  }
+
+  /// False: nobody waits.
+  bool make_room() {
+    const std::lock_guard lock(mutex_);
+    return !sockets_.empty() && (cut_off_first(), true);
   }
 
   /// At the latest before it is closed: its number is given to another one.
@@ -39,24 +43,31 @@ class WaitingRoom {
   }
 
  private:
+  void cut_off_first() {
+    ::shutdown(sockets_.front(), SHUT_RDWR);  // its owner closes it
+    sockets_.pop_front();
+  }
+
   const std::size_t places_;
   std::mutex mutex_{};
   std::deque<int> sockets_{};
 };
+
+/// `host`: an address or a name, without brackets. The port 0 takes a free one. Errors: system.
+Result<UniqueFd> listen_at(const std::string& host, std::uint16_t port);
+std::uint16_t port_of(const UniqueFd& socket);
 
 class Listener {
  public:
   /// Owns the socket from then on.
   using Take = std::function<void(int socket, const zmq_detail::SocketAddress& peer)>;
 
-  /// `host`: an address or a name, without brackets. The port 0 takes a free one. Errors: system.
-  static Result<std::unique_ptr<Listener>> start(const std::string& host, std::uint16_t port, Take take);
   Listener(UniqueFd socket, Take take);
   ~Listener();
   Listener(const Listener&) = delete;
   Listener& operator=(const Listener&) = delete;
 
-  std::uint16_t port() const;
+  std::uint16_t port() const { return port_of(socket_); }
 
  private:
   void accept_all(const std::stop_token& stop, const Take& take) const;

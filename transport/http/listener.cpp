@@ -1,4 +1,4 @@
-#include "tools/http/listener.hpp"
+#include "transport/http/listener.hpp"
 
 #include <netdb.h>
 #include <netinet/in.h>
@@ -15,7 +15,7 @@ namespace {
 /// Nobody tells when a descriptor is free again, and the port is readable all the while.
 constexpr std::chrono::milliseconds kWithoutDescriptors{50};
 
-Result<UniqueFd> listen_at(const addrinfo& address) {
+Result<UniqueFd> listen_at_address(const addrinfo& address) {
   UniqueFd socket(::socket(address.ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
   const int yes = 1;
   if (socket && ::setsockopt(socket.get(), SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0 &&
@@ -26,7 +26,7 @@ Result<UniqueFd> listen_at(const addrinfo& address) {
 }
 
 /// Of a name with both kinds of addresses, that of IPv4.
-Result<UniqueFd> listen_at(const std::string& host, std::uint16_t port) {
+Result<UniqueFd> listen_at_host(const std::string& host, std::uint16_t port) {
   int failure = 0;
   for (const int family : {AF_INET, AF_INET6}) {
     addrinfo wanted{};
@@ -36,7 +36,7 @@ Result<UniqueFd> listen_at(const std::string& host, std::uint16_t port) {
     addrinfo* found = nullptr;
     failure = ::getaddrinfo(host.c_str(), std::to_string(port).c_str(), &wanted, &found);
     if (failure != 0) continue;
-    auto socket = listen_at(*found);
+    auto socket = listen_at_address(*found);
     ::freeaddrinfo(found);
     return socket;
   }
@@ -45,9 +45,9 @@ Result<UniqueFd> listen_at(const std::string& host, std::uint16_t port) {
 
 }  // namespace
 
-Result<std::unique_ptr<Listener>> Listener::start(const std::string& host, std::uint16_t port, Take take) {
-  auto socket = listen_at(host, port);
-  if (socket) return std::make_unique<Listener>(std::move(*socket), std::move(take));
+Result<UniqueFd> listen_at(const std::string& host, std::uint16_t port) {
+  auto socket = listen_at_host(host, port);
+  if (socket) return socket;
   const auto shown = host.find(':') == std::string::npos ? host : "[" + host + "]";
   return {ErrorCode::system,
           "cannot listen on " + shown + ":" + std::to_string(port) + ": " + socket.error().message};
@@ -62,10 +62,10 @@ Listener::~Listener() {
   ::shutdown(socket_.get(), SHUT_RDWR);  // ends accept
 }
 
-std::uint16_t Listener::port() const {
+std::uint16_t port_of(const UniqueFd& socket) {
   sockaddr_in6 address{};  // the port of IPv4 lies at the same place
   socklen_t size = sizeof address;
-  ::getsockname(socket_.get(), reinterpret_cast<sockaddr*>(&address), &size);
+  ::getsockname(socket.get(), reinterpret_cast<sockaddr*>(&address), &size);
   return ntohs(address.sin6_port);
 }
 

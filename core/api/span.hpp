@@ -1,0 +1,49 @@
+// Span: one step of a traced request, as OpenTelemetry defines it. SpanSink is where a hub's spans go.
+#pragma once
+
+#include <array>
+#include <cstdint>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "processhub/time.hpp"
+#include "processhub/trace.hpp"
+
+namespace processhub {
+
+using SpanId = std::array<std::uint8_t, 8>;
+
+struct Span {
+  /// Numbered as in OTLP.
+  enum class Kind : std::uint8_t { internal = 1, server, client, producer, consumer };
+
+  Trace trace{};    ///< its `span` identifies this one
+  SpanId parent{};  ///< all zero: none
+  Kind kind = Kind::internal;
+  std::string name{};
+  Time begin{};  ///< by the hub's clock
+  Time end{};
+  std::string child{};
+  std::string error{};  ///< empty: it has succeeded
+  std::vector<std::pair<const char*, std::string>> attributes{};
+};
+
+inline bool is_sampled(const Trace& trace) { return trace && (trace.flags & 1U) != 0; }
+
+struct SpanCounts {
+  std::uint64_t exported = 0;
+  std::uint64_t dropped = 0;
+};
+
+/// Any thread. Nothing here blocks.
+class SpanSink {
+ public:
+  virtual ~SpanSink() = default;
+  virtual void record(Span span) = 0;
+  /// For a request that has none. It is sampled as often as `trace_sample` says.
+  virtual Trace start_trace() const = 0;
+  virtual SpanCounts counts() const = 0;
+};
+
+}  // namespace processhub

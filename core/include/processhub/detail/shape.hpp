@@ -1,0 +1,166 @@
+// Shape: a description of a message's type that can be read at run time. Schemas and the names of fields and
+// enum values in JSON come from it.
+#pragma once
+
+#include <array>
+#include <cstddef>
+#include <cstdint>
+#include <iterator>
+#include <span>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+
+#include "processhub/detail/contents.hpp"
+#include "processhub/export.hpp"
+
+namespace processhub::detail {
+
+/// `enum Kind { a, b }` does not say which numbers it can hold; it may have MSGPACK_ADD_ENUM.
+template <class T>
+concept NumberedEnum = std::is_enum_v<T> && requires {
+  T{0};
+};
+
+template <class F>
+inline constexpr bool kIsRemoved = false;
+template <class F>
+inline constexpr bool kIsRemoved<Removed<F>> = true;
+
+/// Empty if no enumerator has this value: compilers then print a cast, such as "(Kind)5".
+template <class T, T kValue>
+constexpr std::string_view enumerator_name() {
+  std::string_view text = __PRETTY_FUNCTION__;
+  text.remove_prefix(text.rfind("kValue = ") + 9);
+  text = text.substr(0, text.find_first_of(";]"));
+  text.remove_prefix(text.find_last_of(":)") + 1);
+  const bool is_name = !text.empty() && (text[0] >= 'A' || text[0] < 0);
+  return is_name ? text : std::string_view();
+}
+
+/// The names of the values 0 to 127, by value.
+template <NumberedEnum T>
+inline constexpr auto kEnumNames = []<std::size_t... kNumber>(std::index_sequence<kNumber...>) {
+  return std::array{enumerator_name<T, static_cast<T>(kNumber)>()...};
+}
+(std::make_index_sequence<std::is_same_v<std::underlying_type_t<T>, bool> ? 2 : 128>());
+
+/// Throws std::invalid_argument, which lists the names.
+PROCESSHUB_API std::size_t enum_value_named(std::string_view name, std::span<const std::string_view> names);
+
+struct Shape;
+/// A function, because a type may contain itself.
+using ShapeOf = Shape (*)();
+
+struct Shape {
+  enum class Kind : std::uint8_t {
+    any,
+    nothing,
+    removed,
+    boolean,
+    integer,
+    natural,
+    number,
+    text,
+    enumeration,
+    list,      ///< of its one part
+    optional,  ///< the same
+    map,       ///< parts: key and value
+    tuple,
+    variant,
+    record,
+  };
+  Kind kind = Kind::any;
+  std::span<const ShapeOf> parts{};
+  std::string_view name{};                    ///< of a record or an enumeration
+  std::string_view fields{};                  ///< of a record: "a, b, c"
+  std::span<const std::string_view> names{};  ///< of an enumeration: as kEnumNames
+};
+
+template <class T>
+Shape shape_of();
+
+template <class... T>
+inline constexpr std::array<ShapeOf, sizeof...(T)> kShapes{&shape_of<std::remove_cvref_t<T>>...};
+
+template <class... T>
+std::span<const ShapeOf> shapes_of(TypeList<T...> /*types*/) {
+  return kShapes<T...>;
+}
+
+/// Of a type of the standard library, or a Table.
+template <class T>
+Shape shape_of_container() {
+  using Kind = Shape::Kind;
+  if constexpr (requires { typename T::mapped_type; }) {
+    return {Kind::map, kShapes<typename T::key_type, typename T::mapped_type>};
+  } else if constexpr (requires(T & value) { std::begin(value); }) {
+    using Element = typename T::value_type;
+    constexpr bool is_bytes = std::is_same_v<Element, char> || std::is_same_v<Element, unsigned char> ||
+                              std::is_same_v<Element, std::byte>;
+    return is_bytes ? Shape() : Shape{Kind::list, kShapes<Element>};
+  } else if constexpr (requires(T & value) { value.valueless_by_exception(); }) {
+    return {Kind::variant, shapes_of(ElementsOf<T>())};
+  } else if constexpr (requires { std::tuple_size<T>::value; }) {
+    return {Kind::tuple, shapes_of(ElementsOf<T>())};
+  } else if constexpr (requires(T & value) { *value; }) {
+    return {Kind::optional, kShapes<decltype(*std::declval<T&>())>};
+  } else if constexpr (requires { typename T::rep; }) {
+    return shape_of<typename T::rep>();
+  } else {
+    return {};
+  }
+}
+
+template <class T>
+Shape shape_of() {
+  using Kind = Shape::Kind;
+  if constexpr (std::is_void_v<T>) {
+    return {Kind::nothing};
+  } else if constexpr (HasCodec<T>) {
+    if constexpr (requires(const T& value) { processhub::Codec<T>::encode(value); })
+      return shape_of<
+          std::remove_cvref_t<decltype(processhub::Codec<T>::encode(std::declval<const T&>()))>>();
+    else
+      return {};
+  } else if constexpr (HasFields<T>) {
+    return {Kind::record, shapes_of(FieldTypes<T>()), raw_type_name<T>(), field_names<T>()};
+  } else if constexpr (kIsRemoved<T>) {
+    return {Kind::removed};
+  } else if constexpr (std::is_same_v<T, bool>) {
+    return {Kind::boolean};
+  } else if constexpr (std::is_arithmetic_v<T>) {
+    return {std::is_floating_point_v<T> ? Kind::number : std::is_signed_v<T> ? Kind::integer : Kind::natural};
+  } else if constexpr (NumberedEnum<T>) {
+    return {Kind::enumeration, {}, raw_type_name<T>(), {}, kEnumNames<T>};
+  } else if constexpr (std::is_enum_v<T>) {
+    return {Kind::integer};
+  } else if constexpr (requires { typename T::traits_type; } || std::is_pointer_v<T>) {
+    return {Kind::text};
+  } else if constexpr (kIsStandard<T> || requires { typename T::ph_is_table; }) {
+    return shape_of_container<T>();
+  } else {
+    return {};
+  }
+}
+
+/// A publication carries no names of fields. While this object lives, the gateway can add them.
+class PROCESSHUB_API PublishedType {
+ public:
+  PublishedType(std::string_view message, ShapeOf shape);
+  ~PublishedType();
+  PublishedType(const PublishedType&) = delete;
+  PublishedType& operator=(const PublishedType&) = delete;
+};
+
+template <class M>
+inline const PublishedType kPublishedType{message_name<M>(), &shape_of<M>};
+
+/// Like message_name(). The type is registered when the program or plugin is loaded.
+template <class M>
+std::string_view published_name() {
+  static_cast<void>(&kPublishedType<M>);
+  return message_name<M>();
+}
+
+}  // namespace processhub::detail

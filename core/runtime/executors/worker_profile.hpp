@@ -1,0 +1,66 @@
+// WorkerProfile: how much CPU time and how many messages each worker takes. It costs two system calls a turn,
+// so it runs only while somebody reads it. Any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <ctime>
+#include <map>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "core/base/mutex.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub::runtime {
+
+/// Of the calling thread. Other threads can read it, too.
+clockid_t own_cpu_clock();
+
+class WorkerProfile {
+ public:
+  struct Usage {
+    std::string id{};
+    std::string type{};
+    std::chrono::nanoseconds cpu{};
+    std::uint64_t messages = 0;
+    std::uint64_t waiting = 0;
+    std::optional<std::uint64_t> state_bytes{};
+  };
+  struct Window {
+    Duration length{};
+    std::vector<Usage> workers{};  ///< those that were busy, have mail, or whose state was measured
+  };
+
+  /// The first reading starts the profile, and is empty.
+  Window read(WorkerEngine& engine);
+  /// Has the workers encode their states on their next turn. Later readings have the sizes.
+  void measure_states(WorkerEngine& engine);
+  /// Ends the profile if nobody has read it lately.
+  void expire(WorkerEngine& engine);
+
+  void begin_turn(const WorkerCell& cell, clockid_t thread);
+  void end_turn(const WorkerCell& cell, clockid_t thread, std::uint32_t messages);
+
+ private:
+  struct OpenTurn {
+    clockid_t clock{};  ///< of its thread, or of its host
+    std::chrono::nanoseconds counted{};
+  };
+  using TurnKey = std::pair<std::uint64_t, clockid_t>;  ///< a serial and a thread
+
+  Usage& usage_of(const WorkerCell& cell) PH_REQUIRES(mutex_);
+  void count(std::uint64_t serial, OpenTurn& turn) PH_REQUIRES(mutex_);
+  void find_open_turns(WorkerEngine& engine);
+  void add_mailboxes(WorkerEngine& engine);
+
+  Mutex mutex_{};
+  std::map<std::uint64_t, Usage> usage_ PH_GUARDED_BY(mutex_){};  ///< by serial
+  std::map<TurnKey, OpenTurn> open_ PH_GUARDED_BY(mutex_){};
+  Time began_ PH_GUARDED_BY(mutex_){};  ///< zero: it is off
+  Time last_read_ PH_GUARDED_BY(mutex_){};
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,28 @@
+// Gateway: a hub's HTTP port, as the hub sees it; transport/gateway implements it. Any thread.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <map>
+#include <string>
+
+namespace processhub::runtime {
+
+struct GatewayLoad {
+  std::uint64_t connections = 0;
+  std::uint64_t streams = 0;
+  std::map<unsigned, std::uint64_t> responses{{200, 0}};  ///< by status
+};
+
+class Gateway {
+ public:
+  virtual ~Gateway() = default;
+  /// The port is bound from construction on. This begins to serve it.
+  virtual void open() = 0;
+  /// Takes no more requests, and gives those in progress this much time. May be called twice.
+  virtual void close(std::chrono::milliseconds patience) = 0;
+  virtual std::string url() const = 0;
+  virtual GatewayLoad load() const = 0;
+};
+
+}  // namespace processhub::runtime

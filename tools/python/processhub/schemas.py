@@ -1,0 +1,54 @@
+"""JSON schemas of a handler's message and answer, from its type hints."""
+
+import dataclasses
+import enum
+import inspect
+import typing
+from datetime import datetime
+from types import NoneType, UnionType
+from typing import Any, Callable
+
+from processhub.binding import hints_of
+
+Schema = dict[str, Any]
+
+_SCALARS: dict[Any, str] = {int: 'integer', float: 'number', str: 'string', bool: 'boolean', NoneType: 'null',
+                            datetime: 'integer', list: 'array', dict: 'object'}
+
+
+def _record(hints: dict[str, Any], outer: tuple[type, ...]) -> Schema:
+    return {'type': 'object', 'properties': {name: _schema(hint, outer) for name, hint in hints.items()}}
+
+
+def _schema(hint: Any, outer: tuple[type, ...]) -> Schema:
+    """`outer`: the dataclasses around it. One that contains itself accepts anything there."""
+    origin, parts = typing.get_origin(hint), typing.get_args(hint)
+    if origin is typing.Literal:
+        return {'enum': list(parts)}
+    if origin in (typing.Union, UnionType):
+        return {'anyOf': [_schema(part, outer) for part in parts]}
+    if origin is dict and parts:
+        return {'type': 'object', 'additionalProperties': _schema(parts[1], outer)}
+    if origin is tuple and ... not in parts:
+        return {'type': 'array', 'prefixItems': [_schema(part, outer) for part in parts]}
+    if origin in (list, set, frozenset, tuple) and parts:
+        return {'type': 'array', 'items': _schema(parts[0], outer)}
+    if origin is not None or not isinstance(hint, type):
+        return {}
+    if issubclass(hint, enum.Enum):
+        return {'enum': [member.name for member in hint]}
+    if dataclasses.is_dataclass(hint) and hint not in outer:
+        hints = hints_of(hint)
+        return _record({field.name: hints[field.name] for field in dataclasses.fields(hint)}, (*outer, hint))
+    return {'type': _SCALARS[hint]} if hint in _SCALARS else {}
+
+
+def schemas_of(handler: Callable[..., Any]) -> Schema:
+    try:
+        hints = hints_of(handler)
+        parameters = list(inspect.signature(handler).parameters.values())[1:]
+        fields = {one.name: hints.get(one.name, Any) for one in parameters
+                  if one.kind not in (one.VAR_POSITIONAL, one.VAR_KEYWORD)}
+        return {'schema': _record(fields, ()), 'answer': _schema(hints.get('return', Any), ())}
+    except NameError:  # a hint of the answer that only a type checker can resolve
+        return {}

@@ -1,0 +1,135 @@
+#include "transport/gateway/access.hpp"
+
+#include <algorithm>
+
+#include "core/base/text/strings.hpp"
+#include "transport/gateway/problems.hpp"
+#include "transport/http/guard.hpp"
+
+namespace processhub::gateway {
+
+namespace {
+
+constexpr std::chrono::minutes kAuditPeriod{1};
+constexpr std::size_t kMostAudited = 1'024;
+
+/// EventSource cannot set a header, so a stream may have its token in the query (RFC 6750).
+std::string_view token_in(const Exchange& exchange) {
+  constexpr std::string_view kScheme = "bearer ";
+  const auto header = exchange.header("Authorization");
+  if (lower(header.substr(0, kScheme.size())) == kScheme)
+    return header.substr(std::min(header.find_first_not_of(' ', kScheme.size()), header.size()));
+  return exchange.path.starts_with("/v1/topics/") ? exchange.parameter("access_token") : std::string_view();
+}
+
+}  // namespace
+
+Access::Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log)
+    : tokens_file_(config.gateway_tokens),
+      rate_(config.gateway_rate),
+      log_(std::move(log)),
+      tokens_(std::move(tokens)) {
+  for (const auto& origin : config.gateway_origins)
+    origins_.push_back(lower(origin.substr(0, origin.find_last_not_of('/') + 1)));
+}
+
+/// A browser names the page in Origin, except for GETs whose response the page cannot read. After DNS
+/// rebinding it takes a foreign page for ours, but then Host has the foreign name.
+std::optional<Response> Access::foreign_page(Exchange& exchange) const {
+  if (tokens_file_.empty() && !http::host_allowed(exchange.header("Host"), {}))
+    return problem(
+        421, {ErrorCode::refused, "without gateway_tokens, the Host header must be localhost or an address"});
+  const auto origin = exchange.header("Origin");
+  const auto site = exchange.header("Sec-Fetch-Site");
+  if (origin.empty() && (site.empty() || site == "none")) return std::nullopt;
+  if (std::ranges::count(origins_, origin) == 0)
+    return problem({ErrorCode::refused, "web pages of the origin '" + shortened(origin) +
+                                            "' may not call this gateway (gateway_origin)"});
+  exchange.origin = origin;
+  return std::nullopt;
+}
+
+std::optional<Response> Access::authenticate(Exchange& exchange, const std::string& peer) {
+  if (tokens_file_.empty() || exchange.method == "OPTIONS") return std::nullopt;  // a preflight has no token
+  const auto given = token_in(exchange);
+  if (const auto* token = find_token(tokens_, given)) {
+    exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights});
+    return std::nullopt;
+  }
+  auto refused = problem(
+      401, {ErrorCode::refused, given.empty() ? "a bearer token is needed" : "the token is not known"});
+  refused.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return refused;
+}
+
+std::optional<Response> Access::admit(Exchange& exchange) {
+  auto refused = foreign_page(exchange);
+  if (!refused && rate_ == 0 && tokens_file_.empty()) return std::nullopt;
+  const auto peer = exchange.peer();
+  const LockGuard lock(mutex_);
+  if (!refused) refused = authenticate(exchange, peer);
+  if (rate_ != 0 && !rates_[exchange.who ? "[" + exchange.who->key : peer].take(rate_, boot_now()))
+    refused = problem(429, {ErrorCode::overloaded,
+                            "more than " + std::to_string(rate_) + " requests a second (gateway_rate)"});
+  if (refused)
+    audit("refused a request of " + (exchange.who ? exchange.who->str() : peer) + " with status " +
+              std::to_string(refused->status),
+          exchange.path);
+  return refused;
+}
+
+std::optional<Response> Access::authorize(const Exchange& exchange, std::string_view what,
+                                          std::string_view id) {
+  if (!exchange.who) return std::nullopt;
+  auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
+  const LockGuard lock(mutex_);
+  audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
+  if (!no) return std::nullopt;
+  if (constexpr std::string_view kOfKeys = "the key"; no->message.starts_with(kOfKeys))
+    no->message.replace(0, kOfKeys.size(), "the token");
+  return problem(*no);
+}
+
+void Access::audit(const std::string& kind, std::string_view details) {
+  const bool has_room = audited_.size() < kMostAudited || audited_.contains(kind);
+  const auto [at, is_new] = audited_.try_emplace(has_room ? kind : "other callers");
+  if (!is_new) return static_cast<void>(++at->second.more);
+  at->second.since = boot_now();
+  log_.log(LogPart::clients, kind.starts_with("refused") ? LogLevel::warn : LogLevel::info,
+           "gateway: " + kind + ": " + shortened(details));
+}
+
+void Access::flush_before(Time time) {
+  std::erase_if(audited_, [&](const auto& one) {
+    const auto& [kind, audited] = one;
+    if (audited.since > time) return false;
+    if (audited.more != 0)
+      log_.info(LogPart::clients,
+                "gateway: " + kind + ": " + std::to_string(audited.more) + " more within a minute");
+    return true;
+  });
+}
+
+void Access::flush() {
+  const LockGuard lock(mutex_);
+  flush_before(kNever);
+}
+
+/// A file with a mistake changes nothing, because it may be half written.
+bool Access::tick() {
+  auto tokens = tokens_file_.empty() ? std::vector<Token>() : read_tokens(tokens_file_);
+  const auto now = boot_now();
+  const LockGuard lock(mutex_);
+  std::erase_if(rates_, [now](const auto& one) { return one.second.is_full(now); });
+  flush_before(now - kAuditPeriod);
+  const auto error = tokens ? std::string() : tokens.error().message;
+  if (std::exchange(file_error_, error) != error && !tokens)
+    log_.error(LogPart::clients, "gateway_tokens: " + error + "; the earlier tokens stay valid");
+  if (!tokens || *tokens == tokens_) return false;
+  tokens_ = std::move(*tokens);
+  log_.info(LogPart::clients,
+            "gateway: the tokens are now " + listed(tokens_, [](const Token& token) { return token.name; }));
+  return true;
+}
+
+}  // namespace processhub::gateway

@@ -1,0 +1,71 @@
+// Access: who may use the gateway, and how often. It checks origins and tokens, limits rates, and writes the
+// audit log. Any thread.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "core/base/clock.hpp"
+#include "core/runtime/operate/logging.hpp"
+#include "processhub/config.hpp"
+#include "transport/gateway/exchange.hpp"
+#include "transport/gateway/tokens.hpp"
+
+namespace processhub::gateway {
+
+/// A token bucket that holds one second of its rate.
+class RateLimit {
+ public:
+  bool take(std::uint32_t rate, Time now) {
+    const auto next = std::max(full_at_, std::chrono::nanoseconds(now)) +
+                      std::chrono::nanoseconds(std::chrono::seconds(1)) / rate;
+    if (next - now > std::chrono::seconds(1)) return false;
+    full_at_ = next;
+    return true;
+  }
+  bool is_full(Time now) const { return full_at_ <= now; }
+
+ private:
+  std::chrono::nanoseconds full_at_{};
+};
+
+class Access {
+ public:
+  Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log);
+
+  /// Sets the exchange's `who` and `origin`.
+  std::optional<Response> admit(Exchange& exchange);
+  /// `id`: of the child; empty: it concerns all.
+  std::optional<Response> authorize(const Exchange& exchange, std::string_view what, std::string_view id);
+  /// About once a second. True: the tokens have changed.
+  bool tick();
+  /// Writes the audit lines that are still being counted.
+  void flush();
+
+ private:
+  /// Requests of one kind by one caller. The first is logged at once, and the others as a count.
+  struct Audited {
+    Time since{};
+    std::uint64_t more = 0;
+  };
+  std::optional<Response> foreign_page(Exchange& exchange) const;
+  std::optional<Response> authenticate(Exchange& exchange, const std::string& peer) PH_REQUIRES(mutex_);
+  void audit(const std::string& kind, std::string_view details) PH_REQUIRES(mutex_);
+  void flush_before(Time time) PH_REQUIRES(mutex_);
+
+  const std::string tokens_file_;
+  std::vector<std::string> origins_{};
+  const std::uint32_t rate_;
+  const runtime::Logger log_;
+  Mutex mutex_{};
+  std::vector<Token> tokens_ PH_GUARDED_BY(mutex_);
+  std::string file_error_ PH_GUARDED_BY(mutex_){};  ///< that was last logged
+  std::map<std::string, RateLimit> rates_ PH_GUARDED_BY(mutex_){};
+  std::map<std::string, Audited> audited_ PH_GUARDED_BY(mutex_){};
+};
+
+}  // namespace processhub::gateway

@@ -1,0 +1,91 @@
+// Exchange: one HTTP request and its response. While it waits for the response, or for the next piece of a
+// stream, its connection is suspended and holds no thread.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "core/api/rights.hpp"
+#include "core/base/mutex.hpp"
+
+struct MHD_Connection;
+
+namespace processhub::gateway {
+
+struct Response {
+  unsigned status = 200;
+  const char* type = nullptr;  ///< null: there is no body
+  std::string body{};
+  std::vector<std::pair<const char*, std::string>> headers{};
+  bool is_stream = false;  ///< Exchange::write() supplies the body
+};
+
+/// The suspended connections of a server. Its lock also guards their exchanges, which may outlive the server.
+struct Suspended {
+  Mutex mutex{};
+  std::set<MHD_Connection*> connections PH_GUARDED_BY(mutex){};
+  bool is_closed PH_GUARDED_BY(mutex) = false;  ///< nothing waits any more
+
+  /// Resumes all.
+  void close();
+};
+
+class Exchange {
+ public:
+  /// A stream's reader may be this far behind. Beyond that, pieces are refused.
+  static constexpr std::size_t kMostUnread = 1U << 20;
+
+  Exchange(std::shared_ptr<Suspended> suspended, MHD_Connection* connection, const char* verb,
+           const char* url)
+      : method(verb), path(url), suspended_(std::move(suspended)), connection_(connection) {}
+
+  // -- the request: the server's thread, until the response
+  /// Empty if there is none.
+  std::string_view header(const char* name) const;
+  std::string_view parameter(const char* name) const;
+  std::vector<std::string_view> parameter_names() const;
+  std::string peer() const;
+  const std::string_view method;
+  const std::string_view path;
+  std::string body{};
+  std::size_t body_size = 0;  ///< with what was too much to keep
+  PrincipalPtr who{};         ///< null: there are no tokens
+  std::string origin{};       ///< of a web page that may read the response
+
+  // -- any thread
+  /// Once.
+  void respond(Response response);
+  enum class Written : std::uint8_t { yes, reader_is_behind, reader_is_gone };
+  Written write(std::string_view piece);
+  void end_stream();
+
+  // -- for the server
+  bool is_dispatched = false;
+  /// Suspends the connection if there is none yet. `if_closed` is the response when the server ends first.
+  std::optional<Response> take_response(const Response& if_closed);
+  /// Returns the size. 0: the connection is suspended. None: the stream has ended.
+  std::optional<std::size_t> read_stream(char* into, std::size_t room);
+  /// The connection must not be touched any more.
+  void complete();
+
+ private:
+  void suspend() PH_REQUIRES(suspended_->mutex);
+  void resume() PH_REQUIRES(suspended_->mutex);
+
+  const std::shared_ptr<Suspended> suspended_;
+  MHD_Connection* const connection_;
+  std::optional<Response> response_ PH_GUARDED_BY(suspended_->mutex){};
+  std::string unread_ PH_GUARDED_BY(suspended_->mutex){};
+  bool is_suspended_ PH_GUARDED_BY(suspended_->mutex) = false;
+  bool has_ended_ PH_GUARDED_BY(suspended_->mutex) = false;
+};
+
+using ExchangePtr = std::shared_ptr<Exchange>;
+
+}  // namespace processhub::gateway

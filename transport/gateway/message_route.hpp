@@ -1,0 +1,24 @@
+// The routes /v1/call, /v1/cast and /v1/send: a JSON request becomes a message, and its outcome a response.
+#pragma once
+
+#include <cstdint>
+#include <string_view>
+
+#include "core/runtime/hub_impl.hpp"
+#include "transport/gateway/exchange.hpp"
+
+namespace processhub::gateway {
+
+struct MessageRoute {
+  std::string_view verb{};  ///< call, cast or send
+  std::string_view id{};    ///< may contain slashes
+  std::string_view message{};
+
+  /// Errors: no_such_child for a path that is not of this kind, else invalid.
+  static Result<MessageRoute> parse(std::string_view path);
+};
+
+/// On the server's thread. The exchange gets its response from whichever thread has the outcome.
+void deliver(Hub::Impl& hub, const MessageRoute& route, const ExchangePtr& exchange);
+
+}  // namespace processhub::gateway

@@ -1,0 +1,81 @@
+#include "transport/gateway/tokens.hpp"
+
+#include <sys/stat.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <map>
+#include <system_error>
+
+#include "core/base/text/shown_text.hpp"
+#include "core/config/program_options.hpp"
+#include "core/config/rights_text.hpp"
+#include "transport/http/guard.hpp"
+
+namespace processhub::gateway {
+
+namespace {
+
+constexpr std::size_t kShortestToken = 16;
+
+Result<Token> token_of(const config::IniFile& file, const config::IniSection& section) {
+  const auto settings = config::parse_section(file, section, {.single = {"token", "rights", "ids"}});
+  if (!settings) return settings.error();
+  std::map<std::string, std::string> values;
+  for (const auto& setting : *settings) values[setting.key] = setting.value;
+  const auto refuse = [&](const std::string& why) {
+    return Error{ErrorCode::invalid, file.where(section) + ": " + why};
+  };
+  const auto& secret = values["token"];
+  if (secret.size() < kShortestToken ||
+      std::ranges::any_of(secret, [](unsigned char c) { return c <= ' ' || c > '~'; }))
+    return refuse(
+        "`token` needs at least 16 ASCII characters without spaces; `openssl rand -hex 16` makes one");
+  auto rights = config::read_rights(values["rights"], values["ids"]);
+  if (!rights) return refuse(rights.error().message);
+  return Token{section.name, secret, std::move(*rights)};
+}
+
+}  // namespace
+
+Result<void> check_secret_file(const std::string& path) {
+  struct stat info {};
+  if (::stat(path.c_str(), &info) != 0)
+    return {ErrorCode::invalid, path + " cannot be opened: " + std::generic_category().message(errno)};
+  const mode_t allowed = info.st_uid == 0 ? S_IRGRP : 0;
+  if ((info.st_mode & (S_IRWXG | S_IRWXO) & ~allowed) == 0) return {};
+  return {ErrorCode::invalid,
+          path + ": others than its owner may read or change it; chmod 600 " + shell_word(path)};
+}
+
+Result<std::vector<Token>> read_tokens(const std::string& path) {
+  if (const auto safe = check_secret_file(path); !safe) return safe.error();
+  const auto file = config::read_ini(path);
+  const auto needs_sections =
+      path + ": expected a section [NAME] for each token, with the line `token = SECRET`";
+  if (!file) {  // its error would quote the line
+    const auto& text = file.error().message;
+    return {ErrorCode::invalid,
+            text.substr(0, text.find(": ", path.size())) + needs_sections.substr(path.size())};
+  }
+  if (file->title.line != 0 || !file->sections.front().entries.empty())
+    return {ErrorCode::invalid, needs_sections};
+  std::vector<Token> tokens;
+  for (const auto& section : std::span(file->sections).subspan(1)) {
+    auto token = token_of(*file, section);
+    if (!token) return token.error();
+    if (const auto* same = find_token(tokens, token->secret))
+      return {ErrorCode::invalid, file->where(section) + ": has the same token as [" + same->name + "]"};
+    tokens.push_back(std::move(*token));
+  }
+  return tokens;
+}
+
+const Token* find_token(const std::vector<Token>& tokens, std::string_view secret) {
+  const Token* found = nullptr;
+  for (const auto& token : tokens)
+    if (http::same_secret(secret, token.secret)) found = &token;
+  return found;
+}
+
+}  // namespace processhub::gateway
