@@ -34,7 +34,7 @@ class Unit:
 def direct_includes(file: Path) -> list[Path]:
     names = INCLUDE.findall(file.read_text())
     places = (folder / name for name in names for folder in (ROOT, ROOT / "core/include", file.parent))
-    return [place.resolve() for place in places if place.is_file()]
+    return list(dict.fromkeys(place.resolve() for place in places if place.is_file()))
 
 
 def with_includes(files: list[Path]) -> set[Path]:

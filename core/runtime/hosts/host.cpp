@@ -61,7 +61,8 @@ HostInfo Host::info() const {
 }
 
 void Host::run() {
-  Runner runner{setup_.engine.limits().turn_batch};
+  constexpr std::uint32_t kLongerTurns = 4;  // each costs a round trip to the process
+  Runner runner{std::min(setup_.engine.limits().turn_batch, UINT32_MAX / kLongerTurns) * kLongerTurns};
   ::pthread_getcpuclockid(::pthread_self(), &runner.cpu_clock);
   while (auto cell = next_cell()) {
     running_ = cell->serial();

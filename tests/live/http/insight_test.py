@@ -6,6 +6,8 @@ import threading
 
 from nodes import NodesTest, eventually, plugin, python_host
 
+KINDS = (('plain', []), ('hosted', ['--executor', 'process']), ('durable', ['--durable']))
+
 
 class InsightTest(NodesTest):
     def setUp(self):
@@ -57,11 +59,12 @@ class InsightTest(NodesTest):
 
     def test_inspect_shows_state_and_schedule_also_of_a_hung_or_dormant_child(self):
         shown = {'note': 'hello', 'password': '***'}
-        for child, flags in (('plain', []), ('hosted', ['--executor', 'process']), ('durable', ['--durable'])):
+        for child, flags in KINDS:
             self.hubctl('start', child, '--type', 'planted', *flags)
             self.post('a', f'call/{child}/keep', {'note': 'hello', 'password': 'secret'})
             inside = self.hubctl('inspect', child)
-            self.assertEqual((inside['state'], inside['state_from'], len(inside['timers'])), (shown, 'worker', 1))
+            self.assertEqual((inside['state'], inside['state_from']), (shown, 'worker'))
+            self.assertEqual(len(inside['timers']), 1)
         for _ in range(3):
             self.post('a', 'cast/durable/spin', {'ms': 20_000})
         hung = eventually(lambda: (one := self.hubctl('inspect', 'durable')).get('running') and one)
@@ -79,10 +82,11 @@ class InsightTest(NodesTest):
         self.assertEqual(unknown['code'], 'no_such_child')
 
     def test_entries_of_a_table_have_names_and_are_masked(self):
-        for child, flags in (('vault', []), ('hosted-vault', ['--executor', 'process']), ('saved', ['--durable'])):
+        shown = {'7': {'password': '***', 'tier': 'gold'}}
+        for child, flags in KINDS:
             self.hubctl('start', child, '--type', 'vault', *flags)
             self.post('a', f'call/{child}/login', {'password': 'secret', 'tier': 'gold'})
-            self.assertEqual(self.hubctl('inspect', child)['state'], {'7': {'password': '***', 'tier': 'gold'}})
+            self.assertEqual(self.hubctl('inspect', child)['state'], shown)
 
     def test_types_lists_the_messages_of_cpp_and_python(self):
         text = self.run_tool('hubctl', 'types')

@@ -32,7 +32,8 @@ class NodesTest(unittest.TestCase):
         seeds = [f'--seed={address}' for other, address in self.addresses.items() if other != name]
         with open(self.folder / f'{name}.log', 'w') as log:
             process = subprocess.Popen(
-                [BUILD / 'hubd', '--name', name, '--listen', 'tcp://127.0.0.1:0', '--hub.id', self.folder.name,
+                [BUILD / 'hubd', '--name', name, '--listen', 'tcp://127.0.0.1:0',
+                 '--hub.id', self.folder.name,
                  '--gateway', f'127.0.0.1:{port}', '--store', f'sqlite:{self.folder}/db', *seeds, *flags],
                 stdout=subprocess.PIPE, stderr=log, text=True)
         self.enterContext(process)

@@ -1,4 +1,4 @@
-"""Reads OTLP requests from standard input, one a line, with the protocol's own schema. Unknown fields fail."""
+"""Reads OTLP requests from stdin, one a line, with the protocol's own schema. Unknown fields fail."""
 
 import base64
 import json
@@ -17,7 +17,8 @@ def with_base64_ids(fields):
 
 
 for line in sys.stdin:
-    request = json_format.ParseDict(json.loads(line, object_hook=with_base64_ids), ExportTraceServiceRequest())
+    fields = json.loads(line, object_hook=with_base64_ids)
+    request = json_format.ParseDict(fields, ExportTraceServiceRequest())
     for span in request.resource_spans[0].scope_spans[0].spans:
         assert (len(span.trace_id), len(span.span_id)) == (16, 8), span
         assert span.kind != 0 and 0 < span.start_time_unix_nano <= span.end_time_unix_nano, span

@@ -52,7 +52,8 @@ class TracesTest(NodesTest):
     def test_a_call_across_nodes_and_hosts(self):
         self.start_with_collector('--trace_sample=0')
         self.hubctl('start', 'sales', '--type', 'tally', '--durable')
-        self.hubctl('start', 'till', '--type', 'cashier', '--executor', 'process', '--args', '{"tally":"sales"}')
+        self.hubctl('start', 'till', '--type', 'cashier', '--executor', 'process',
+                    '--args', '{"tally":"sales"}')
         self.hubctl('migrate', 'till', 'b')
         self.hubctl('migrate', 'sales', 'a')
         self.post('a', 'call/till/sell', {'price': 1})
@@ -66,10 +67,12 @@ class TracesTest(NodesTest):
     def test_sent_messages_and_the_schema(self):
         self.start_with_collector('--trace_sample=1')
         self.post('a', 'call/account/ada/deposit', {'cents': 5})
-        self.post('a', 'send/account/ada/pay', {'to': 'bob', 'cents': 2}, {'traceparent': f'00-{TRACE}-{CALLER}-01'})
+        self.post('a', 'send/account/ada/pay', {'to': 'bob', 'cents': 2},
+                  {'traceparent': f'00-{TRACE}-{CALLER}-01'})
         self.expect({'POST /v1/send': {'send': {'mailbox': {}, 'save': {}, 'account/pay': {
             'mailbox': {}, 'account/deposit': {}, 'save': {}}}}})
-        self.assertEqual([span['name'] for span in self.spans() if 'parentSpanId' not in span], ['POST /v1/call'])
+        roots = [span['name'] for span in self.spans() if 'parentSpanId' not in span]
+        self.assertEqual(roots, ['POST /v1/call'])
         python = SOURCE / 'build/opentelemetry/bin/python'  # from tools/dev install
         if not python.exists():
             self.skipTest('there is no schema of OTLP')

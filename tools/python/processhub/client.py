@@ -4,9 +4,9 @@
     with processhub.Client(['tcp://127.0.0.1:7001', 'tcp://127.0.0.1:7101']) as client:
         print(client.call('c1', 'add', {'by': 2}))      # {'total': 7}
 
-Needs processhub_session.py beside the package, pyzmq and msgpack (Debian: python3-zmq, python3-msgpack). Used by
-one thread of one process at a time; processhub_shared.py is for many, and for asyncio. Talks to one node,
-and to the next one when it dies, hangs or leaves. No request is handled twice.
+Needs processhub_session.py beside the package, pyzmq and msgpack (Debian: python3-zmq, python3-msgpack).
+Used by one thread of one process at a time; processhub_shared.py is for many, and for asyncio. Talks to one
+node, and to the next one when it dies, hangs or leaves. No request is handled twice.
 Every request ends no later than its timeout, with a value or an Error whose `delivered` is 'no', 'yes' or 'unknown'.
 """
 
