@@ -40,7 +40,7 @@ Result<Json> inspect_child(const LookOptions& options, const std::string& id) {
   auto client = connect_to(options.endpoints, options.patience, options.security);
   if (!client) return client.error();
   const auto child = ask(*client, {"lookup", {{"id", id}}}, options.patience);
-  if (!child && child.error().code != ErrorCode::no_such_child) return child;
+  if (!child && child.error().code != ErrorCode::no_such_child) return child.error();
   const auto node = child ? node_to_inspect(*child) : std::string();
   auto inside = node.empty() ? Error{ErrorCode::moved} : inspect_worker(options, id, node);
   if (!inside && inside.error().code != ErrorCode::moved) return inside;

@@ -119,7 +119,7 @@ TEST_CASE("hosted context: a thread and a host give the same results") {
     CHECK(node.ask(id, Try{"sleep"}) == "ok");
     CHECK(node.ask(id, Try{"blocking"}) == "returned");
     CHECK(node.ask(id, Try{"completion"}) == "done");
-    CHECK(node.ask(id, Try{"children"}) == name + "-child faulty " + name + " 2");
+    CHECK(node.ask(id, Try{"children"}) == (name + "-child faulty ").append(name).append(" 2"));
     CHECK(node.ask(id, Try{"mistake"}) == "invalid");
     const auto trace = Trace::start();
     CHECK(node.hub->call(id, Try{"trace"}, {.trace = trace}).get().value() == trace.str().substr(3, 32));
@@ -159,7 +159,7 @@ TEST_CASE("hosted context: an entity goes dormant, and comes back with its table
 }
 
 TEST_CASE("hosted context: a child moves with its state under hot_swap") {
-  const auto on_loopback = [](std::string name, std::vector<std::string> seeds) {
+  const auto on_loopback = [](const std::string& name, const std::vector<std::string>& seeds) {
     return [=](HubConfig& c) {
       c.name = name;
       c.listen = "tcp://127.0.0.1:0";

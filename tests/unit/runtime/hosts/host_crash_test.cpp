@@ -97,6 +97,7 @@ TEST_CASE("host crash: kill -9 fails no call to a durable child") {
   for (const auto* id : {"a", "b"}) node.start({.id = id, .max_restarts = 0, .durable = true});
   const auto host = node.ask("a", Pid{});
   std::vector<Future<Total>> adds;
+  adds.reserve(1'000);
   for (int i = 0; i < 1'000; ++i)
     adds.push_back(node.hub->call<Total>(i % 2 == 0 ? "a" : "b", Add{1}, kPatience));
   REQUIRE(::kill(host, SIGKILL) == 0);
@@ -177,6 +178,7 @@ class Load {
   void run(Hub& hub, const std::stop_token& stop) {
     while (!stop.stop_requested()) {
       std::vector<Future<Total>> adds;
+      adds.reserve(kChildren);
       for (int i = 0; i < kChildren; ++i)
         adds.push_back(hub.call<Total>("d" + std::to_string(i), Add{1}, kPatience));
       ++rounds;
@@ -226,9 +228,9 @@ TEST_CASE("host crash: many in a row under load lose no change, memory or descri
   CHECK(open_descriptors() <= descriptors + kOfAllHosts);
   CHECK(::mallinfo2().uordblks <= heap + (8U << 20));
   if (wanted != nullptr)
-    MESSAGE(load.rounds * Load::kChildren << " calls; descriptors " << descriptors << " -> "
-                                          << open_descriptors() << "; heap " << heap << " -> "
-                                          << ::mallinfo2().uordblks);
+    MESSAGE((load.rounds * Load::kChildren)
+            << " calls; descriptors " << descriptors << " -> " << open_descriptors() << "; heap " << heap
+            << " -> " << ::mallinfo2().uordblks);
 }
 
 }  // namespace
