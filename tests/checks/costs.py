@@ -15,7 +15,7 @@ COUNTED = ("allocations", "instructions", "system calls")
 LIMITS = {
     ("local", "call"): (2.6, 4_000, 1),
     # The slower valgrind runs, the more calls share their turn with housekeeping, which costs more.
-    ("remote", "call"): (19, 50_000, 80),
+    ("remote", "call"): (14, 42_000, 80),
     ("remote", "calls"): (2, 5_800, 2),
     ("remote", "cast"): (0.5, 2_900, 1),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
