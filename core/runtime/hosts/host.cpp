@@ -1,7 +1,6 @@
 #include "core/runtime/hosts/host.hpp"
 
 #include <poll.h>
-#include <pthread.h>
 #include <sys/eventfd.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include <utility>
 
 #include "core/base/text/shown_text.hpp"
+#include "core/runtime/executors/worker_profile.hpp"
 #include "core/runtime/hosts/hosted_worker.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -63,7 +63,7 @@ HostInfo Host::info() const {
 void Host::run() {
   constexpr std::uint32_t kLongerTurns = 4;  // each costs a round trip to the process
   Runner runner{std::min(setup_.engine.limits().turn_batch, UINT32_MAX / kLongerTurns) * kLongerTurns};
-  ::pthread_getcpuclockid(::pthread_self(), &runner.cpu_clock);
+  runner.cpu_clock = own_cpu_clock();
   while (auto cell = next_cell()) {
     running_ = cell->serial();
     WorkerTurn(setup_.engine, std::move(cell), &runner).run();
