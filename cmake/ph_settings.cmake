@@ -81,17 +81,20 @@ if(PROCESSHUB_WERROR)
 endif()
 
 if(PROCESSHUB_SANITIZE STREQUAL "address")
-  # vptr opens a pipe for each look: a false alarm where a test leaves no descriptors. GCC's -Wmaybe-uninitialized
-  # sees false paths in the library's headers when it compiles for this sanitizer.
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize=vptr -fno-sanitize-recover=all
-                      -fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  # vptr opens a pipe for each look: a false alarm where a test leaves no descriptors.
+  add_compile_options(-fsanitize=address,undefined -fno-sanitize=vptr -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
 elseif(PROCESSHUB_SANITIZE STREQUAL "thread")
-  add_compile_options(-fsanitize=thread -fno-omit-frame-pointer)
+  add_compile_options(-fsanitize=thread)
   add_link_options(-fsanitize=thread)
   set(ph_asio_options $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)  # Asio's fences only add to what its mutexes order
 elseif(PROCESSHUB_SANITIZE)
   message(FATAL_ERROR "PROCESSHUB_SANITIZE is '${PROCESSHUB_SANITIZE}': use address, thread or nothing")
+endif()
+if(PROCESSHUB_SANITIZE)
+  # In instrumented code, GCC's -Wmaybe-uninitialized reports impossible paths in the headers of libstdc++ and Abseil.
+  # The release build keeps the warning.
+  add_compile_options(-fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
 endif()
 if(PROCESSHUB_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_compile_definitions(_GLIBCXX_ASSERTIONS)

@@ -56,7 +56,7 @@ struct Launch {
 
 /// In the child of vfork(), which shares the node's memory: only system calls. posix_spawn() cannot set the
 /// signal for the parent's death, nor a limit.
-[[noreturn, gnu::no_sanitize("address", "thread")]] void become_host(const Launch& launch) {
+[[noreturn, gnu::no_sanitize_address, gnu::no_sanitize_thread]] void become_host(const Launch& launch) {
   ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != launch.node) ::_exit(EXIT_FAILURE);
   ::setpgid(0, 0);  // Ctrl-C is for the node, which then stops its workers in order
