@@ -17,11 +17,6 @@ namespace runtime {
 
 namespace {
 
-using processhub::detail::ResumedIn;
-
-constinit const std::atomic<ResumedIn> kBlockingWork{ResumedIn::other_threads};
-constinit const std::atomic<ResumedIn> kHandOver{ResumedIn::other_threads};  // from end() to keep()
-
 /// A worker's code outside of its turns, for crash reports.
 class OutsideOfTurns {
  public:
@@ -64,70 +59,13 @@ void destroy_elsewhere(const CellPtr& cell, std::unique_ptr<Worker> object) {
 
 }  // namespace
 
-class CellLink::PendingWait final : public processhub::detail::Wait,
-                                    public std::enable_shared_from_this<PendingWait> {
- public:
-  /// `pin`: null for a completion.
-  PendingWait(std::shared_ptr<CellLink> link, PinKind pin) : link_(std::move(link)), pin_(pin) {
-    if (pin_ != nullptr) link_->pin(pin_);
-    if (pin_ == nullptr) ++link_->completions_;
-  }
-  PendingWait(const PendingWait&) = delete;
-  PendingWait& operator=(const PendingWait&) = delete;
-  ~PendingWait() override {
-    if (!over_) release();
-  }
-
-  void finish() override {
-    if (over_.exchange(true)) return;
-    auto self = shared_from_this();  // the coroutine may let go of it before this returns
-    if (const auto cell = link_->live_cell())
-      cell->engine().enqueue(cell, Posted{link_, [self] { self->resume(); }});
-    release();
-  }
-  void abandon() override {
-    if (!over_.exchange(true)) release();
-  }
-  bool in_turn() const override { return running_code.turn == link_->owner_ && !link_->ended(); }
-
-  void time_out_after(std::chrono::milliseconds timeout) {
-    timer_ = link_->owner_->after(timeout, [weak = weak_from_this()] {
-      const auto self = weak.lock();
-      if (!self || self->over_.exchange(true)) return;
-      self->release();
-      self->timed_out = true;
-      self->resume();
-    });
-  }
-
- private:
-  void release() {
-    if (pin_ != nullptr) link_->unpin(pin_);
-    if (pin_ == nullptr) --link_->completions_;
-  }
-  void resume() {
-    finished = true;
-    if (timer_ != 0) link_->owner_->cancel(timer_);
-    const TraceScope scope(trace_);
-    const InPlace continuing({"a continuation", message_});
-    if (const auto coroutine = std::exchange(waiting, nullptr)) coroutine.resume();
-  }
-
-  const std::shared_ptr<CellLink> link_;
-  const PinKind pin_;
-  const Trace trace_ = present_trace();
-  const std::string* const message_ = running_code.place.message;  ///< whose handler began it
-  TimerId timer_ = 0;
-  std::atomic<bool> over_{false};
-};
-
 /// Counts against the pool's limit, and pins the object, until its function has been destroyed.
 class CellLink::BlockingJob {
  public:
   BlockingJob(CellLink& link, std::function<void()> work)
-      : link_(link.shared_from_this()),
+      : link_(link.shared<CellLink>()),
         cell_(link.owner_),
-        wait_(std::make_shared<PendingWait>(link_, &kBlockingWork)),
+        wait_(link.begin_blocking()),
         work_(std::move(work)) {}
   BlockingJob(const BlockingJob&) = delete;
   BlockingJob& operator=(const BlockingJob&) = delete;
@@ -157,7 +95,9 @@ class CellLink::BlockingJob {
 };
 
 CellLink::CellLink(WorkerCell& cell)
-    : ended_(!cell.engine().find(cell.serial())), owner_(&cell), cell_(ended_ ? nullptr : &cell) {}
+    : PinningLink(cell, cell.engine().limits().mailbox_limit, !cell.engine().find(cell.serial())),
+      owner_(&cell),
+      cell_(ended() ? nullptr : &cell) {}
 
 CellPtr CellLink::live_cell() const {
   const LockGuard lock(mutex_);
@@ -171,7 +111,7 @@ bool CellLink::post(std::function<void()> action) {
   const auto cell = live_cell();
   if (!cell) return false;
   auto& engine = cell->engine();
-  InnerWork work = Posted{shared_from_this(), std::move(action), true};
+  InnerWork work = Posted{shared<CellLink>(), std::move(action), true};
   auto shard = engine.table().lock(cell->serial());
   if (cell->gone() || cell->stopping || engine.closing()) return false;
   const bool freezing = cell->freeze.how != Freeze::no || cell->state == CellState::frozen;
@@ -191,17 +131,11 @@ void CellLink::run(Posted& posted) {
 
 // -- operations
 
-Result<CellLink::WaitPtr> CellLink::begin_completion(std::optional<std::chrono::milliseconds> timeout) {
-  if (const auto most = owner_->engine().limits().mailbox_limit; completions_ >= most)
-    return {ErrorCode::overloaded,
-            "too many operations are open (mailbox_limit is " + std::to_string(most) + ")"};
-  auto wait = std::make_shared<PendingWait>(shared_from_this(), nullptr);
-  if (timeout) wait->time_out_after(*timeout);
-  return WaitPtr(std::move(wait));
-}
+bool CellLink::in_turn() const { return running_code.turn == owner_ && !ended(); }
 
-CellLink::WaitPtr CellLink::begin_foreign(const std::atomic<ResumedIn>& of_type) {
-  return std::make_shared<PendingWait>(shared_from_this(), &of_type);
+void CellLink::post_resumption(std::function<void()> resume) {
+  if (const auto cell = live_cell())
+    cell->engine().enqueue(cell, Posted{shared<CellLink>(), std::move(resume)});
 }
 
 Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
@@ -209,9 +143,7 @@ Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
   const auto& limits = engine.limits();
   if (++engine.blocking_jobs() > std::uint64_t{limits.blocking_threads} + limits.blocking_queue) {
     --engine.blocking_jobs();
-    return {ErrorCode::overloaded, "the pool for blocking work is full (blocking_threads is " +
-                                       std::to_string(limits.blocking_threads) + ", blocking_queue " +
-                                       std::to_string(limits.blocking_queue) + ")"};
+    return blocking_pool_is_full(limits.blocking_threads, limits.blocking_queue);
   }
   auto job = std::make_shared<BlockingJob>(*this, std::move(work));
   auto wait = job->wait();
@@ -221,32 +153,12 @@ Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
 
 // -- the end of the object
 
-void CellLink::pin(PinKind kind) {
-  const LockGuard lock(mutex_);
-  if (!ended()) ++pins_[kind];
-}
-
-void CellLink::unpin(PinKind kind) {
-  UniqueLock lock(mutex_);
-  if (const auto found = pins_.find(kind); found != pins_.end() && --found->second == 0) pins_.erase(found);
-  if (!pins_.empty() || !kept_) return;
-  auto object = std::move(kept_);
-  const auto cell = std::exchange(cell_, nullptr);
-  lock.unlock();
-  destroy_elsewhere(cell, std::move(object));
-}
-
-/// An awaitable of the program's own, which only this worker's turns resume, can never be resumed again.
 bool CellLink::end() {
   const LockGuard lock(mutex_);
-  if (ended_.exchange(true)) return false;
-  std::erase_if(pins_, [](const auto& pin) { return pin.first->load() == ResumedIn::own_turns; });
-  if (pins_.empty()) {
-    cell_ = nullptr;  // not the last owner: the caller has one
-    return false;
-  }
-  pins_[&kHandOver] = 1;
-  return true;
+  if (ended()) return false;
+  if (end_link()) return true;
+  cell_ = nullptr;  // not the last owner: the caller has one
+  return false;
 }
 
 void CellLink::keep(std::unique_ptr<Worker> object) {
@@ -254,7 +166,16 @@ void CellLink::keep(std::unique_ptr<Worker> object) {
     const LockGuard lock(mutex_);
     kept_ = std::move(object);
   }
-  unpin(&kHandOver);
+  hand_over();
+}
+
+void CellLink::release_object() {
+  UniqueLock lock(mutex_);
+  if (!kept_) return;
+  auto object = std::move(kept_);
+  const auto cell = std::exchange(cell_, nullptr);
+  lock.unlock();
+  destroy_elsewhere(cell, std::move(object));
 }
 
 }  // namespace runtime

@@ -271,7 +271,7 @@ void WorkerObject::drop_object() {
                     describe() +
                         " has ended; its object is destroyed when its blocking functions and the "
                         "awaitables of other libraries have returned");
-    const auto kept = link->shared_from_this();
+    const auto kept = link->shared<CellLink>();
     drop_callbacks();
     return kept->keep(std::move(worker_));
   }

@@ -2,38 +2,26 @@
 // they post waits here, and the node is asked for a turn in which it runs. Any thread, unless marked.
 #pragma once
 
-#include <atomic>
 #include <cstdint>
 #include <deque>
 #include <functional>
-#include <map>
 #include <memory>
 
-#include "core/base/mutex.hpp"
 #include "core/runtime/host_side/host_facilities.hpp"
-#include "processhub/worker_context.hpp"
+#include "core/worker/pinning_link.hpp"
 
 namespace processhub::runtime {
 
-class ObjectLink final : public processhub::detail::WorkerLink,
-                         public std::enable_shared_from_this<ObjectLink> {
+class ObjectLink final : public PinningLink {
  public:
-  using WaitPtr = processhub::detail::WaitPtr;
-  using PinKind = const std::atomic<processhub::detail::ResumedIn>*;
-
   ObjectLink(HostFacilities& host, std::uint64_t object, WorkerContext& context)
-      : host_(host), object_(object), context_(context) {}
+      : PinningLink(context, host.mailbox_limit, false), host_(host), object_(object) {}
 
   bool post(std::function<void()> action) override { return enqueue(std::move(action), true); }
-  bool ended() const override { return ended_; }
-  Result<WaitPtr> begin_completion(std::optional<std::chrono::milliseconds> timeout) override;
-  WaitPtr begin_foreign(const std::atomic<processhub::detail::ResumedIn>& of_type) override;
   Result<WaitPtr> run_blocking(std::function<void()> work) override;
 
   /// `by_handle`: it counts against the limit, and is refused during a move.
   bool enqueue(std::function<void()> action, bool by_handle);
-  /// The calling thread is in a step of this object.
-  bool in_turn() const;
 
   // -- steps of the object
   /// User code. `is_resume`: the node has answered the last wake.
@@ -44,20 +32,15 @@ class ObjectLink final : public processhub::detail::WorkerLink,
   void end(std::shared_ptr<void> object);
 
  private:
-  class PendingWait;
-  void pin(PinKind kind);
-  void unpin(PinKind kind);
+  bool in_turn() const override;
+  void post_resumption(std::function<void()> resume) override { enqueue(std::move(resume), false); }
+  void release_object() override;
 
   HostFacilities& host_;
   const std::uint64_t object_;
-  WorkerContext& context_;  ///< valid in its steps
-  std::atomic<bool> ended_{false};
-  std::atomic<std::uint32_t> completions_{0};
-  Mutex mutex_{};
   std::deque<std::function<void()>> posted_ PH_GUARDED_BY(mutex_){};
   bool is_woken_ PH_GUARDED_BY(mutex_) = false;
   bool is_closed_for_move_ PH_GUARDED_BY(mutex_) = false;
-  std::map<PinKind, std::uint32_t> pins_ PH_GUARDED_BY(mutex_){};
   std::shared_ptr<void> kept_ PH_GUARDED_BY(mutex_){};
 };
 
