@@ -105,7 +105,7 @@ if(TARGET hubd AND TARGET plugin_chat AND NOT PROCESSHUB_SANITIZE)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
     set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
-      ENVIRONMENT "PH_BUILD=${PROJECT_BINARY_DIR};no_proxy=127.0.0.1")
+      ENVIRONMENT "PH_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python;no_proxy=127.0.0.1")
   endforeach()
 endif()
 

@@ -7,6 +7,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/result.hpp"
 #include "processhub/time.hpp"
 #include "processhub/trace.hpp"
 
@@ -27,6 +28,12 @@ struct Span {
   std::string child{};
   std::string error{};  ///< empty: it has succeeded
   std::vector<std::pair<const char*, std::string>> attributes{};
+
+  template <class T>
+  void end_with(const Result<T>& outcome, Time now) {
+    end = now;
+    if (!outcome) error = to_string(outcome.error().code);
+  }
 };
 
 inline bool is_sampled(const Trace& trace) { return trace && (trace.flags & 1U) != 0; }

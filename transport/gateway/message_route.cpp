@@ -37,19 +37,15 @@ Result<Bytes> body_of(const Exchange& exchange) {
   return body;
 }
 
-/// Null: this node does not know the child or its type.
-const WorkerClass* class_of(const Hub::Impl& hub, std::string_view id) {
-  if (const auto child = hub.lookup(id)) return hub.worker_class(child->spec.type);
-  return hub.worker_class(entity_type_in(id));
+Result<void> check_exists(const Hub::Impl& hub, std::string_view id) {
+  if (!entity_type_in(id).empty() || hub.lookup(id) || !hub.status().joined) return {};
+  return {ErrorCode::no_such_child, "there is no child '" + shortened(id) + "'"};
 }
 
-/// Nobody would hear of a cast or a sent message that does not fit, and here somebody is still listening.
+/// The worker cannot report that a cast or a sent message does not fit, so the gateway checks it first.
 Result<void> check_fit(const Hub::Impl& hub, const MessageRoute& route, const Bytes& body) {
-  const auto* type = class_of(hub, route.id);
-  if (type == nullptr && route.verb == "cast" && !hub.lookup(route.id) && entity_type_in(route.id).empty() &&
-      hub.status().joined)
-    return {ErrorCode::no_such_child, "there is no child '" + shortened(route.id) + "'"};
-  if (type == nullptr) return {};
+  const auto* type = hub.worker_class_of(route.id);
+  if (type == nullptr) return route.verb == "cast" ? check_exists(hub, route.id) : Result<void>();
   if (const auto* handler = type->find(route.message))
     return handler->check != nullptr ? handler->check(body) : Result<void>();
   if (type->raw != nullptr) return {};
@@ -86,8 +82,7 @@ class Responder final : public processhub::detail::CallSink {
 
   bool finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) override {
     if (span_) {
-      span_->end = boot_now();
-      if (!answer) span_->error = to_string(answer.error().code);
+      span_->end_with(answer, boot_now());
       spans_->record(std::move(*span_));
     }
     exchange_->respond(response_to(answer));
@@ -144,7 +139,7 @@ void deliver(Hub::Impl& hub, const MessageRoute& route, const ExchangePtr& excha
   if (!body) return responder->finish(body.error());
   const TraceScope scope(responder->trace());
   if (route.verb == "call") {
-    const auto* type = class_of(hub, route.id);
+    const auto* type = hub.worker_class_of(route.id);
     if (const auto* handler = type != nullptr ? type->find(route.message) : nullptr)
       responder->expect(handler->answer_shape);
     return hub.listener().call({route.id, route.message, std::move(*body), options->timeout, true},

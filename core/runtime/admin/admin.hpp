@@ -46,8 +46,9 @@
 //                                             first opens the tap, which ends 2 s after the last
 //   types     -                               [{"type","entity","takes_any_message","messages":[{"name",
 //                                             "reads","schema","answer"}]}], with JSON schemas
-//   hot       by="cpu", most=100,             {"window_ms","children":[usage],"types":[usage]}; the first
-//             measure_states=false            starts a profile, which ends 3 s after the last
+//   hot-begin watcher (any number),           {"is_open"}; opens that watcher's window for `hot`, for at
+//             measure_states=false            most 30 s, unless 16 are open
+//   hot       watcher, by="cpu", most=100     {"window_ms","children":[usage],"types":[usage]}; closes it
 //   slow      -                               [{"child","type","message","ago_ms","total_ms","mailbox_ms"?,
 //                                             "handler_ms","store_ms"?,"error"?,"trace"?}]
 //   inspect-child  id                         {"id","type","node","activity","mailbox","running"?,"timers"}
@@ -126,6 +127,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/entity_declarations.hpp"
 #include "core/api/hub_port.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
@@ -164,6 +166,11 @@ class AdminHub : public HubPort {
   /// Null: this node does not have the type.
   const WorkerClass* worker_class(std::string_view type) const {
     return worker_types() != nullptr ? worker_types()->find(type).get() : nullptr;
+  }
+  /// Of a child or an entity. Null: this node does not know the child, or does not have its type.
+  const WorkerClass* worker_class_of(std::string_view id) const {
+    const auto child = lookup(id);
+    return worker_class(child ? child->spec.type : entity_type_in(id));
   }
   /// Names in args and metadata that are not shown.
   virtual const std::vector<std::string>& masked() const = 0;

@@ -92,8 +92,7 @@ void answer_from_store(const AdminAsked& r, const std::string& id) {
   if (lacks_store(r.hub.store(), r.answer)) return;
   const auto request =
       r.is_entity(id) ? store::Request(store::ListEntities{id, {}, 1, true}) : store::Read{id, 1};
-  const auto child = r.hub.lookup(id);
-  const auto* type = r.hub.worker_class(child ? child->spec.type : id.substr(0, id.find('/')));
+  const auto* type = r.hub.worker_class_of(id);
   const auto shape = type != nullptr ? type->state_shape : nullptr;
   r.hub.store()->ask(
       request, [id, shape, masks = r.hub.masked(), answer = r.answer](const store::Answer& read) {

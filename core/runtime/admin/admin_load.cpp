@@ -78,16 +78,22 @@ void types(AdminAsked& r) {
   r.ok(out);
 }
 
+void hot_begin(AdminAsked& r) {
+  const auto watcher = r.args.number_or("watcher", 0);
+  const bool measures_states = r.args.flag_or("measure_states", false);
+  r.args.done();
+  const auto& workers = workers_of(r);
+  r.ok({{"is_open", workers.threads().profile().open_window(workers.engine(), watcher, measures_states)}});
+}
+
 void hot(AdminAsked& r) {
+  const auto watcher = r.args.number_or("watcher", 0);
   const auto by = r.args.text_or("by", "cpu");
   const auto most = r.args.page_size();
-  const bool measures_states = r.args.flag_or("measure_states", false);
   r.args.done();
   if (by != "cpu" && by != "messages" && by != "mailbox" && by != "state")
     r.args.refuse("by", "must be cpu, messages, mailbox or state");
-  auto& profile = workers_of(r).threads().profile();
-  auto window = profile.read(workers_of(r).engine());
-  if (measures_states) profile.measure_states(workers_of(r).engine());
+  auto window = workers_of(r).threads().profile().close_window(workers_of(r).engine(), watcher);
   const auto heat = [key = by == "cpu"        ? 0U
                            : by == "messages" ? 1U
                            : by == "mailbox"  ? 2U

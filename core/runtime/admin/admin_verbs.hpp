@@ -97,6 +97,7 @@ namespace processhub::runtime::insight {
 // The verbs of admin.hpp that look at the workers of the asked node.
 
 void types(AdminAsked& r);
+void hot_begin(AdminAsked& r);
 void hot(AdminAsked& r);
 void slow(AdminAsked& r);
 void inspect_child(AdminAsked& r);

@@ -184,8 +184,7 @@ Json line_of_entry(const store::EntrySet& set, const store::TableEntry& entry) {
 Json line_of_message(const AdminHub& hub, const store::Message& message, bool dead) {
   Json out{
       {"to", message.receiver}, {"message", message.name}, {"tag", message.tag}, {"sent_us", message.sent}};
-  const auto child = hub.lookup(message.receiver);
-  const auto* type = hub.worker_class(child ? child->spec.type : entity_type_in(message.receiver));
+  const auto* type = hub.worker_class_of(message.receiver);
   put_bytes(out, "body", message.body, type != nullptr && type->find(message.name) != nullptr);
   if (message.delay != 0) out["delay_us"] = message.delay;
   if (message.attempts != 0) out["attempts"] = message.attempts;

@@ -18,8 +18,7 @@ class TracedCall final : public processhub::detail::CallSink {
 
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
     if (const auto spans = std::exchange(spans_, nullptr)) {
-      span_.end = boot_now();
-      if (!answer) span_.error = to_string(answer.error().code);
+      span_.end_with(answer, boot_now());
       spans->record(std::move(span_));
     }
     return caller_->finish(answer, may_run_callbacks);

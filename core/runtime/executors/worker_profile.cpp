@@ -2,8 +2,6 @@
 
 #include <pthread.h>
 
-#include <limits>
-
 #include "core/runtime/hosts/host_pool.hpp"
 #include "core/worker/transitions.hpp"
 
@@ -33,23 +31,26 @@ clockid_t own_cpu_clock() {
   return clock;
 }
 
-WorkerProfile::Usage& WorkerProfile::usage_of(const WorkerCell& cell) {
-  const auto [at, is_new] = usage_.try_emplace(cell.serial());
+WorkerProfile::Usage& WorkerProfile::OpenWindow::usage_of(const WorkerCell& cell) {
+  const auto [at, is_new] = usage.try_emplace(cell.serial());
   if (is_new) at->second = {cell.id(), cell.spec_record().spec.kind->type};
   return at->second;
 }
 
 void WorkerProfile::count(std::uint64_t serial, OpenTurn& turn) {
   const auto now = cpu_time(turn.clock);
-  if (now > turn.counted) usage_.at(serial).cpu += now - std::exchange(turn.counted, now);
+  if (now <= turn.counted) return;
+  const auto used = now - std::exchange(turn.counted, now);
+  for (auto& [watcher, window] : windows_)
+    if (const auto usage = window.usage.find(serial); usage != window.usage.end()) usage->second.cpu += used;
 }
 
 void WorkerProfile::begin_turn(const WorkerCell& cell, clockid_t thread) {
   const auto clock = clock_of_turn(cell, thread);
   const auto now = cpu_time(clock);
   const LockGuard lock(mutex_);
-  if (began_ == Time()) return;
-  usage_of(cell);
+  if (windows_.empty()) return;
+  for (auto& [watcher, window] : windows_) window.usage_of(cell);
   open_.try_emplace({cell.serial(), thread}, OpenTurn{clock, now});
 }
 
@@ -57,8 +58,8 @@ void WorkerProfile::end_turn(const WorkerCell& cell, clockid_t thread, std::uint
   const LockGuard lock(mutex_);
   auto turn = open_.extract({cell.serial(), thread});
   if (!turn) return;
+  for (auto& [watcher, window] : windows_) window.usage_of(cell).messages += messages;
   count(cell.serial(), turn.mapped());
-  usage_of(cell).messages += messages;
 }
 
 /// A handler that loops has begun its turn long before. The shard's lock keeps that turn from ending first.
@@ -71,50 +72,21 @@ void WorkerProfile::find_open_turns(WorkerEngine& engine) {
   }
 }
 
-void WorkerProfile::add_mailboxes(WorkerEngine& engine) {
+void WorkerProfile::add_mailboxes(WorkerEngine& engine, OpenWindow& window) {
   for (std::size_t number = 0; number < WorkerTable::kShards; ++number) {
     const auto shard = engine.table().lock(number);
-    shard->for_each_with_mail([this](const WorkerCell& cell, std::uint64_t waiting) {
-      const LockGuard lock(mutex_);
-      usage_of(cell).waiting = waiting;
-    });
+    shard->for_each_with_mail(
+        [&](const WorkerCell& cell, std::uint64_t waiting) { window.usage_of(cell).waiting = waiting; });
   }
 }
 
-/// A window begins with the previous reading.
-WorkerProfile::Window WorkerProfile::read(WorkerEngine& engine) {
-  add_mailboxes(engine);
-  const auto now = engine.executor().now();
-  UniqueLock lock(mutex_);
-  last_read_ = now;
-  if (began_ == Time()) {
-    began_ = now;
-    usage_.clear();
-    engine.observation().is_profiled = true;
-    lock.unlock();
-    find_open_turns(engine);
-    return {};
-  }
-  for (auto& [key, turn] : open_) count(key.first, turn);
-  Window window{now - std::exchange(began_, now)};
-  for (auto at = usage_.begin(); at != usage_.end();) {
-    auto& usage = at->second;
-    window.workers.push_back(usage);
-    usage.cpu = {};
-    usage.messages = usage.waiting = 0;
-    const auto turn = open_.lower_bound({at->first, std::numeric_limits<clockid_t>::min()});
-    const bool has_turn = turn != open_.end() && turn->first.first == at->first;
-    at = has_turn || usage.state_bytes ? std::next(at) : usage_.erase(at);
-  }
-  return window;
-}
-
-void WorkerProfile::measure_states(WorkerEngine& engine) {
+void WorkerProfile::measure_states(WorkerEngine& engine, std::uint64_t watcher) {
   constexpr std::size_t kMostMeasured = 100'000;
-  const auto measure = [this](WorkerCell* cell) {
+  const auto measure = [this, watcher](WorkerCell* cell) {
     const auto state = cell != nullptr ? cell->state_to_show() : Error();
     const LockGuard lock(mutex_);
-    if (state && began_ != Time()) usage_of(*cell).state_bytes = state->size();
+    if (const auto window = windows_.find(watcher); state && window != windows_.end())
+      window->second.usage_of(*cell).state_bytes = state->size();
   };
   std::size_t measured = 0;
   for (const auto& cell : engine.table().all())
@@ -122,13 +94,43 @@ void WorkerProfile::measure_states(WorkerEngine& engine) {
       add_inspector(cell, measure);
 }
 
+bool WorkerProfile::open_window(WorkerEngine& engine, std::uint64_t watcher, bool measures_states) {
+  constexpr std::size_t kMostWindows = 16;
+  UniqueLock lock(mutex_);
+  if (windows_.size() >= kMostWindows) return false;
+  for (auto& [key, turn] : open_) count(key.first, turn);
+  windows_[watcher] = {engine.executor().now()};
+  engine.observation().is_profiled = true;
+  lock.unlock();
+  find_open_turns(engine);
+  if (measures_states) measure_states(engine, watcher);
+  return true;
+}
+
+WorkerProfile::Window WorkerProfile::close_window(WorkerEngine& engine, std::uint64_t watcher) {
+  UniqueLock lock(mutex_);
+  for (auto& [key, turn] : open_) count(key.first, turn);
+  auto closed = windows_.extract(watcher);
+  stop_if_unwatched(engine);
+  lock.unlock();
+  if (!closed) return {};
+  Window window{engine.executor().now() - closed.mapped().began};
+  add_mailboxes(engine, closed.mapped());
+  for (auto& [serial, usage] : closed.mapped().usage) window.workers.push_back(std::move(usage));
+  return window;
+}
+
 void WorkerProfile::expire(WorkerEngine& engine) {
-  constexpr std::chrono::seconds kUnread{3};
+  constexpr std::chrono::seconds kLongestWindow{30};
+  const auto oldest = engine.executor().now() - kLongestWindow;
   const LockGuard lock(mutex_);
-  if (began_ == Time() || engine.executor().now() - last_read_ < kUnread) return;
+  if (std::erase_if(windows_, [&](const auto& one) { return one.second.began < oldest; }) != 0)
+    stop_if_unwatched(engine);
+}
+
+void WorkerProfile::stop_if_unwatched(WorkerEngine& engine) {
+  if (!windows_.empty()) return;
   engine.observation().is_profiled = false;
-  began_ = {};
-  usage_.clear();
   open_.clear();
 }
 

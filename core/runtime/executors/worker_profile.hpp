@@ -1,5 +1,5 @@
 // WorkerProfile: how much CPU time and how many messages each worker takes. It costs two system calls a turn,
-// so it runs only while somebody reads it. Any thread.
+// so it runs only while a window is open. Any thread.
 #pragma once
 
 #include <chrono>
@@ -34,11 +34,12 @@ class WorkerProfile {
     std::vector<Usage> workers{};  ///< those that were busy, have mail, or whose state was measured
   };
 
-  /// The first reading starts the profile, and is empty.
-  Window read(WorkerEngine& engine);
-  /// Has the workers encode their states on their next turn. Later readings have the sizes.
-  void measure_states(WorkerEngine& engine);
-  /// Ends the profile if nobody has read it lately.
+  /// Each watcher has a window of its own. `measures_states`: the workers encode their states on their next
+  /// turn, and the window has the sizes. False: too many are open.
+  bool open_window(WorkerEngine& engine, std::uint64_t watcher, bool measures_states);
+  /// Empty if that watcher has none.
+  Window close_window(WorkerEngine& engine, std::uint64_t watcher);
+  /// Closes the windows that watchers have abandoned.
   void expire(WorkerEngine& engine);
 
   void begin_turn(const WorkerCell& cell, clockid_t thread);
@@ -50,17 +51,23 @@ class WorkerProfile {
     std::chrono::nanoseconds counted{};
   };
   using TurnKey = std::pair<std::uint64_t, clockid_t>;  ///< a serial and a thread
+  struct OpenWindow {
+    Time began{};
+    std::map<std::uint64_t, Usage> usage{};  ///< by serial
 
-  Usage& usage_of(const WorkerCell& cell) PH_REQUIRES(mutex_);
+    Usage& usage_of(const WorkerCell& cell);
+  };
+
+  /// Adds the time since the last count to every window.
   void count(std::uint64_t serial, OpenTurn& turn) PH_REQUIRES(mutex_);
+  void stop_if_unwatched(WorkerEngine& engine) PH_REQUIRES(mutex_);
   void find_open_turns(WorkerEngine& engine);
-  void add_mailboxes(WorkerEngine& engine);
+  void measure_states(WorkerEngine& engine, std::uint64_t watcher);
+  static void add_mailboxes(WorkerEngine& engine, OpenWindow& window);
 
   Mutex mutex_{};
-  std::map<std::uint64_t, Usage> usage_ PH_GUARDED_BY(mutex_){};  ///< by serial
+  std::map<std::uint64_t, OpenWindow> windows_ PH_GUARDED_BY(mutex_){};  ///< by watcher
   std::map<TurnKey, OpenTurn> open_ PH_GUARDED_BY(mutex_){};
-  Time began_ PH_GUARDED_BY(mutex_){};  ///< zero: it is off
-  Time last_read_ PH_GUARDED_BY(mutex_){};
 };
 
 }  // namespace processhub::runtime

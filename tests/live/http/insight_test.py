@@ -4,6 +4,7 @@ import json
 import sqlite3
 import threading
 
+import processhub
 from nodes import NodesTest, eventually, plugin, python_host
 
 KINDS = (('plain', []), ('hosted', ['--executor', 'process']), ('durable', ['--durable']))
@@ -27,6 +28,30 @@ class InsightTest(NodesTest):
             self.assertEqual(rows[0]['child'], executor, rows)
             self.post('a', f'call/{executor}/spin')
             self.hubctl('stop', executor)
+
+    def test_profiles_that_overlap_do_not_take_from_each_other(self):
+        clients = [self.enterContext(processhub.Client(address)) for address in self.addresses.values()]
+
+        def begin(watcher):
+            return all([client.request('hot-begin', watcher=watcher)['is_open'] for client in clients])
+
+        def messages(watcher):
+            return sum(row['messages'] for client in clients
+                       for row in client.request('hot', watcher=watcher)['children'])
+
+        def call(times):
+            for _ in range(times):
+                self.post('a', 'call/calm-1/get')
+
+        # A turn is counted when it ends, which may be after its answer has arrived.
+        self.assertTrue(begin(1))
+        call(20)
+        self.assertTrue(begin(2))
+        call(10)
+        self.assertIn(messages(2), range(9, 12))
+        self.assertIn(messages(1), range(29, 31))
+        self.assertEqual(messages(1), 0)
+        self.assertEqual([begin(watcher) for watcher in range(17)], [True] * 16 + [False])
 
     def test_a_deep_mailbox_and_a_large_state_are_named(self):
         self.post('a', 'cast/calm-3/sleep', {'ms': 20_000})

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 #include <memory>
+#include <random>
 #include <thread>
 
 #include "tools/hubctl/ask/large_requests.hpp"
@@ -78,11 +79,19 @@ Result<Json> explain(const LookOptions& options, const std::string& id) {
 }
 
 Result<Json> find_hottest(const LookOptions& options, const std::string& what, const std::string& by) {
-  const auto begun = hubctl::look_at(options, {{"hot", {{"most", 1}, {"measure_states", by == "state"}}}});
+  const auto watcher = std::random_device()();
+  const auto begun =
+      hubctl::look_at(options, {{"hot-begin", {{"watcher", watcher}, {"measure_states", by == "state"}}}});
   if (!begun) return begun.error();
+  const auto opened = answers_of(*begun, 0);
+  const auto busy =
+      std::ranges::find_if(opened, [](const auto& one) { return !one.second.value("is_open", true); });
   std::this_thread::sleep_for(kSecondLook);
-  const auto look = hubctl::look_at(options, {{"hot", {{"by", by}, {"most", kMostHotRows}}}});
+  const auto look =
+      hubctl::look_at(options, {{"hot", {{"watcher", watcher}, {"by", by}, {"most", kMostHotRows}}}});
   if (!look) return look.error();
+  if (busy != opened.end())
+    return {ErrorCode::overloaded, "too many `hot` commands are running on the node " + busy->first};
   return hot_view(answers_of(*look, 0), what, by);
 }
 
