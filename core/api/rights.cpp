@@ -16,6 +16,10 @@ std::string begins(const Rights& rights) {
   return listed(rights.ids, [](const std::string& begin) { return begin + "*"; });
 }
 
+std::string credential_of(const Principal& who) {
+  return "the " + std::string(who.credential) + " '" + who.key + "'";
+}
+
 }  // namespace
 
 std::string_view to_string(Right right) {
@@ -43,12 +47,12 @@ std::optional<Error> node_refusal(const Principal* who, std::string_view node) {
   if (auto no = refusal(who, Right::node, "to be a node")) return no;
   if (who == nullptr || who->rights.listed.empty() || who->key == node) return std::nullopt;
   return Error{ErrorCode::refused,
-               "the key '" + who->key + "' is for the node of that name, not for '" + shortened(node) + "'"};
+               credential_of(*who) + " is for the node of that name, not for '" + shortened(node) + "'"};
 }
 
 std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what) {
   if (who == nullptr || who->rights.has(needed)) return std::nullopt;
-  return Error{ErrorCode::refused, "the key '" + who->key + "' may not do this: " + std::string(what) +
+  return Error{ErrorCode::refused, credential_of(*who) + " may not do this: " + std::string(what) +
                                        " needs the right '" + std::string(to_string(needed)) + "'"};
 }
 
@@ -56,7 +60,7 @@ std::optional<Error> refusal(const Principal* who, Right needed, std::string_vie
                              std::span<const std::string_view> ids) {
   if (auto no = refusal(who, needed, what)) return no;
   if (who == nullptr || who->rights.ids.empty()) return std::nullopt;
-  const auto reach = "the key '" + who->key + "' reaches " + begins(who->rights) + " only";
+  const auto reach = credential_of(*who) + " reaches " + begins(who->rights) + " only";
   if (ids.empty())
     return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " concerns others, too"};
   const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who->rights.reaches(id); });

@@ -37,6 +37,7 @@ struct Principal {
   std::string key{};   ///< the name of its key; empty: it has none, or the cluster's own
   std::string from{};  ///< the address it came from; empty: not known
   Rights rights{};
+  std::string_view credential = "key";  ///< what errors call `key`: "key" or "token"
 
   /// "ops (10.0.0.7)"
   std::string str() const;

@@ -53,7 +53,7 @@ std::optional<Response> Access::authenticate(Exchange& exchange, const std::stri
   if (tokens_file_.empty() || exchange.method == "OPTIONS") return std::nullopt;  // a preflight has no token
   const auto given = token_in(exchange);
   if (const auto* token = find_token(tokens_, given)) {
-    exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights});
+    exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights, "token"});
     return std::nullopt;
   }
   auto refused = problem(
@@ -81,12 +81,10 @@ std::optional<Response> Access::admit(Exchange& exchange) {
 std::optional<Response> Access::authorize(const Exchange& exchange, std::string_view what,
                                           std::string_view id) {
   if (!exchange.who) return std::nullopt;
-  auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
+  const auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
   const LockGuard lock(mutex_);
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
   if (!no) return std::nullopt;
-  if (constexpr std::string_view kOfKeys = "the key"; no->message.starts_with(kOfKeys))
-    no->message.replace(0, kOfKeys.size(), "the token");
   return problem(*no);
 }
 

@@ -21,18 +21,22 @@ constexpr std::size_t kShortestToken = 16;
 Result<Token> token_of(const config::IniFile& file, const config::IniSection& section) {
   const auto settings = config::parse_section(file, section, {.single = {"token", "rights", "ids"}});
   if (!settings) return settings.error();
-  std::map<std::string, std::string> values;
-  for (const auto& setting : *settings) values[setting.key] = setting.value;
-  const auto refuse = [&](const std::string& why) {
-    return Error{ErrorCode::invalid, file.where(section) + ": " + why};
+  std::map<std::string, config::Setting> written;
+  for (const auto& setting : *settings) written[setting.key] = setting;
+  const auto refuse = [&](const std::string& key, const std::string& why) {
+    const auto& where = written[key].where;
+    return Error{ErrorCode::invalid,
+                 (where.empty() ? file.where(section) : where.substr(0, where.rfind(": "))) + ": " + why};
   };
-  const auto& secret = values["token"];
+  const auto& secret = written["token"].value;
   if (secret.size() < kShortestToken ||
       std::ranges::any_of(secret, [](unsigned char c) { return c <= ' ' || c > '~'; }))
     return refuse(
+        "token",
         "`token` needs at least 16 ASCII characters without spaces; `openssl rand -hex 16` makes one");
-  auto rights = config::read_rights(values["rights"], values["ids"]);
-  if (!rights) return refuse(rights.error().message);
+  auto rights = config::read_rights(written["rights"].value, written["ids"].value);
+  if (!rights)
+    return refuse(rights.error().message.starts_with("`ids`") ? "ids" : "rights", rights.error().message);
   return Token{section.name, secret, std::move(*rights)};
 }
 

@@ -12,6 +12,7 @@
 #include "tests/support/http_client.hpp"
 #include "tests/support/temporary_directory.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
+#include "transport/gateway/tokens.hpp"
 
 namespace processhub::hub_test::gateway_test {
 
@@ -205,6 +206,8 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
   CHECK(status("wrong", "POST /v1/call/c/get") == 401);
   CHECK(status("reader", "GET /v1/openapi.json") == 200);
   CHECK(status("reader", "POST /v1/call/c/get") == 403);
+  CHECK(has(port.ask("POST /v1/call/c/get", "", {"Authorization: Bearer reader-0123456789abcdef"}),
+            "the token 'reader' may not"));
   CHECK(status("shops", "POST /v1/call/shop/a/get") == 200);
   CHECK(status("shops", "POST /v1/send/c/get") == 403);
   CHECK(status("shops", "GET /v1/topics/%3E") == 403);
@@ -224,6 +227,13 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
     c.gateway_tokens = port.write_tokens(text);
     const auto why = Hub::start(c, {}).error().message;
     CHECK_MESSAGE((why.starts_with("gateway_tokens: " + c.gateway_tokens) && !has(why, "secret")), why);
+  }
+  for (const auto& [text, expected] : std::map<std::string, std::string>{
+           {"[a]\n\ntoken = short\n", "tokens:3: `token` needs"},
+           {"[a]\ntoken = a-0123456789abcdef\nrights = fly\n", "tokens:3: `rights`: 'fly'"},
+           {"[a]\nrights = call\ntoken = a-0123456789abcdef\nids = a*b\n", "tokens:4: `ids` lists"}}) {
+    const auto why = gateway::read_tokens(port.write_tokens(text)).error().message;
+    CHECK_MESSAGE(has(why, expected), why);
   }
 }
 
