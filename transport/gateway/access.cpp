@@ -54,6 +54,7 @@ std::optional<Response> Access::authenticate(Exchange& exchange, const std::stri
   const auto given = token_in(exchange);
   if (const auto* token = find_token(tokens_, given)) {
     exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights, "token"});
+    exchange.tokens_version = tokens_version_;
     return std::nullopt;
   }
   auto refused = problem(
@@ -78,11 +79,15 @@ std::optional<Response> Access::admit(Exchange& exchange) {
   return refused;
 }
 
-std::optional<Response> Access::authorize(const Exchange& exchange, std::string_view what,
-                                          std::string_view id) {
+std::optional<Response> Access::authorize(Exchange& exchange, std::string_view what, std::string_view id) {
   if (!exchange.who) return std::nullopt;
-  const auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
   const LockGuard lock(mutex_);
+  if (tokens_changed_since(exchange))
+    if (auto refused = authenticate(exchange, exchange.peer())) {
+      audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
+      return refused;
+    }
+  const auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
   if (!no) return std::nullopt;
   return problem(*no);
@@ -125,6 +130,7 @@ bool Access::tick() {
     log_.error(LogPart::clients, "gateway_tokens: " + error + "; the earlier tokens stay valid");
   if (!tokens || *tokens == tokens_) return false;
   tokens_ = std::move(*tokens);
+  ++tokens_version_;
   log_.info(LogPart::clients,
             "gateway: the tokens are now " + listed(tokens_, [](const Token& token) { return token.name; }));
   return true;

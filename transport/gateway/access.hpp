@@ -2,6 +2,7 @@
 // audit log. Any thread.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -39,8 +40,12 @@ class Access {
 
   /// Sets the exchange's `who` and `origin`.
   std::optional<Response> admit(Exchange& exchange);
-  /// `id`: of the child; empty: it concerns all.
-  std::optional<Response> authorize(const Exchange& exchange, std::string_view what, std::string_view id);
+  /// `id`: of the child; empty: it concerns all. The token must still be valid: a body can arrive long after
+  /// its head.
+  std::optional<Response> authorize(Exchange& exchange, std::string_view what, std::string_view id);
+  bool tokens_changed_since(const Exchange& exchange) const {
+    return exchange.tokens_version != tokens_version_;
+  }
   /// About once a second. True: the tokens have changed.
   bool tick();
   /// Writes the audit lines that are still being counted.
@@ -61,6 +66,7 @@ class Access {
   std::vector<std::string> origins_{};
   const std::uint32_t rate_;
   const runtime::Logger log_;
+  std::atomic<std::uint32_t> tokens_version_{0};  ///< changes under the lock
   Mutex mutex_{};
   std::vector<Token> tokens_ PH_GUARDED_BY(mutex_);
   std::string file_error_ PH_GUARDED_BY(mutex_){};  ///< that was last logged

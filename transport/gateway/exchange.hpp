@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstddef>
+#include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
@@ -54,9 +55,10 @@ class Exchange {
   const std::string_view method;
   const std::string_view path;
   std::string body{};
-  std::size_t body_size = 0;  ///< with what was too much to keep
-  PrincipalPtr who{};         ///< null: there are no tokens
-  std::string origin{};       ///< of a web page that may read the response
+  std::size_t body_size = 0;         ///< with what was too much to keep
+  PrincipalPtr who{};                ///< null: there are no tokens
+  std::uint32_t tokens_version = 0;  ///< of the list in which `who` was found
+  std::string origin{};              ///< of a web page that may read the response
 
   // -- any thread
   /// Once.

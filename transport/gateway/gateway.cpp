@@ -119,6 +119,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       if (exchange->method != "GET") return wrong_method("GET");
       if (auto refused = access_.authorize(*exchange, "subscribe", {})) return refused;
       feeds_.add(std::string(path.substr(kTopics.size())), exchange);
+      if (access_.tokens_changed_since(*exchange)) exchange->end_stream();  // tick() may have missed it
       return std::nullopt;
     }
     const auto message = MessageRoute::parse(path);

@@ -166,7 +166,7 @@ TEST_CASE("gateway: topics arrive with the names of fields, and a slow reader de
   REQUIRE(port.hub->call<Item>("shop/a", Item{"tea\n\ndata: x", Size::large}).get());
   CHECK(Json::parse(quick.next("").value()) == Json::parse(R"({"topic": "sales.today", "message": "sold",
       "body": {"item": {"name": "tea\n\ndata: x", "size": "large", "extras": [], "pair": null}}})"));
-  for (int i = 0; i < 100; ++i) {
+  for (int i = 0; i < 60; ++i) {  // more than the socket buffers and the gateway hold
     REQUIRE(port.hub->publish("sales.bulk", Sold{{std::string(200'000, 'x')}}));
     REQUIRE(quick.next(""));
   }
@@ -214,9 +214,17 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
   CHECK(status("all", "POST /v1/call/c/get") == 200);
   Exchange stream(port.number, "GET /v1/topics/%3E?access_token=all-0123456789abcdef", {"Connection: close"});
   REQUIRE(port.reaches("processhub_gateway_streams", 1));
+  // The head of this request is admitted before its token is revoked, and its body comes afterwards.
+  Exchange late(port.number);
+  late.send(
+      "GET /v1/topics/a?access_token=all-0123456789abcdef HTTP/1.1\r\nHost: 127.0.0.1\r\n"
+      "Connection: close\r\nContent-Length: 1\r\n\r\n");
+  CHECK(status("all", "POST /v1/call/c/get") == 200);
   port.write_tokens("[new]\ntoken = new-0123456789abcdef\n");
   CHECK(status_of(stream.all()) == 200);
   CHECK(stream.ended());
+  late.send("x");
+  CHECK(status_of(late.all()) == 401);
   CHECK(status("all", "POST /v1/call/c/get") == 401);
   CHECK(status("new", "POST /v1/call/c/get") == 200);
 
