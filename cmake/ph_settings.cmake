@@ -20,6 +20,13 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" "${CCACHE_PROGRAM}")
     add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
   endif()
+  # GCC starts to collect its garbage at 256 MB, which costs a tenth of the time. With this, it starts at 2 GB.
+  cmake_host_system_information(RESULT ph_machine QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
+  list(JOIN ph_machine " / " ph_megabytes_per_core)
+  math(EXPR ph_megabytes_per_core "${ph_megabytes_per_core}")
+  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND ph_megabytes_per_core GREATER 4000)
+    add_compile_options(--param=ggc-min-heapsize=1048576)
+  endif()
 endif()
 # PH_CHECK is on in every build. NDEBUG turns off only the assertions of dependencies: Abseil's slow down each insertion.
 # -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
@@ -54,7 +61,9 @@ endif()
 if(NOT DEFINED CMAKE_UNITY_BUILD)
   set(CMAKE_UNITY_BUILD ON)
 endif()
-set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+if(NOT PROJECT_IS_TOP_LEVEL OR NOT DEFINED CACHE{CMAKE_UNITY_BUILD_BATCH_SIZE})
+  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
+endif()
 # Most of the time goes into templates that each unit instantiates anew. Under a sanitizer a part is one unit: that is
 # quickest, and shows each clash of names, however other builds cut their units.
 set(ph_large_units 32)  # for what gains nothing from inlining

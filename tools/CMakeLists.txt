@@ -9,6 +9,8 @@ set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_http ph_assembly ph_
 set(ph_tool_libs_hub-reference hubctl_parts ph_assembly ph_zmq ph_strategies ph_core)
 set(ph_tool_libs_default ph_assembly ph_zmq ph_strategies ph_core)
 
+set(CMAKE_UNITY_BUILD_BATCH_SIZE ${ph_large_units})
+
 # The page of zmq-monitor is part of the program.
 set(ph_web_page "${CMAKE_CURRENT_BINARY_DIR}/web_page.cpp")
 file(GLOB ph_web_files CONFIGURE_DEPENDS "zmq-monitor/web/page/*")

@@ -2,7 +2,7 @@
 
 cpp  all C++ blocks of a page, one after the other, compile and link as one file (with the includes and the alias `ph` that the
      page takes for granted in front, unless it has a program of its own)
-kit  the C++ blocks of a page about the test kit, which are tests, pass
+kit  the same for the pages about the test kit, whose blocks are tests: these pass
 ini  every INI block, and every .ini file of the examples, is read by hubd without a complaint
 sh   every block marked ```sh that starts with `cd build/release`, pasted as it stands, with other ports: each command
      of it must succeed
@@ -18,6 +18,7 @@ import sys
 import tempfile
 
 import tutorial
+from precompiled import with_precompiled
 
 PRELUDE = """#include <processhub/plugin.hpp>
 #include <processhub/processhub.hpp>
@@ -51,26 +52,33 @@ def whole_pages(pages, work):
         yield page, source
 
 
-def compiler(root, cxx):
-    return [cxx, "-std=c++20", "-Wall", "-Wextra", "-Werror", "-DMSGPACK_NO_BOOST", f"-I{root}/core/include"]
+def compiler(root, cxx, work):
+    """Every page includes processhub.hpp, so to precompile it hides no missing include."""
+    command = [cxx, "-std=c++20", "-Wall", "-Wextra", "-Werror", "-DMSGPACK_NO_BOOST", "-fPIC",
+               f"-I{root}/core/include"]
+    return with_precompiled(command, work, "processhub/processhub.hpp")
+
+
+def uses_kit(source):
+    return "#include <processhub/testing.hpp>" in source.read_text(encoding="utf-8")
 
 
 def link_pages(root, pages, build, cxx, work):
     """As a shared library in which no symbol may be missing, because most pages have no main()."""
+    command = [*compiler(root, cxx, work), "-shared", "-Wl,-z,defs", "-o", str(work / "page.so")]
     for page, source in whole_pages(pages, work):
-        libraries = [f"-L{build}", "-lprocesshub_testing", "-lprocesshub"]
-        shared = ["-O0", "-DDOCTEST_CONFIG_IMPLEMENT", "-fPIC", "-shared", "-Wl,-z,defs", "-o", str(work / "page.so")]
-        yield page, run([*compiler(root, cxx), *shared, str(source), *libraries])
+        if not uses_kit(source):
+            yield page, run([*command, str(source), f"-L{build}", "-lprocesshub"])
 
 
 def run_test_pages(root, pages, build, cxx, work):
+    program = str(work / "page")
+    command = [*compiler(root, cxx, work), "-DDOCTEST_CONFIG_IMPLEMENT_WITH_MAIN", "-o", program]
+    libraries = [f"-L{build}", f"-Wl,-rpath,{build}", "-lprocesshub_testing", "-lprocesshub"]
     for page, source in whole_pages(pages, work):
-        if "#include <processhub/testing.hpp>" not in source.read_text(encoding="utf-8"):
-            continue
-        program = work / "page"
-        libraries = [f"-L{build}", f"-Wl,-rpath,{build}", "-lprocesshub_testing", "-lprocesshub"]
-        built = run([*compiler(root, cxx), "-DDOCTEST_CONFIG_IMPLEMENT_WITH_MAIN", str(source), "-o", str(program), *libraries])
-        yield page, built if built.returncode else run([str(program)], timeout=120)
+        if uses_kit(source):
+            built = run([*command, str(source), *libraries])
+            yield page, built if built.returncode else run([program], timeout=120)
 
 
 def load_samples(root, pages, build, work):

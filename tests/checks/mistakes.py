@@ -4,7 +4,10 @@ A mistake is a macro that mistakes.cpp takes. Few errors and lines may follow th
 """
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
+
+from precompiled import with_precompiled
 
 NEEDS_FIELDS = "a type that is sent (T) needs PROCESSHUB_FIELDS"
 NEEDS_DEFAULT = "needs a default constructor"
@@ -36,17 +39,18 @@ MOST_ERRORS = 3
 MOST_LINES = 50
 
 
-def compile_with(*flags):
-    command = [sys.argv[1], "-std=c++20", "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}", "-fsyntax-only", *flags,
-               Path(__file__).with_suffix(".cpp")]
+def compile_with(compiler, *flags):
+    command = [*compiler, "-fsyntax-only", *flags, Path(__file__).with_suffix(".cpp")]
     return subprocess.run(command, capture_output=True, text=True).stderr.splitlines()
 
 
-def main():
-    failed = compile_with()
+def main(work):
+    compiler = with_precompiled([sys.argv[1], "-std=c++20", "-DMSGPACK_NO_BOOST", f"-I{sys.argv[2]}"], work,
+                                "processhub/message.hpp", "processhub/worker.hpp")
+    failed = compile_with(compiler)
     print("\n".join(failed), end="")
     for name in sys.argv[3:] or MISTAKES:
-        lines = compile_with(f"-D{name}")
+        lines = compile_with(compiler, f"-D{name}")
         errors = [line for line in lines if "error: " in line]
         print(f"{name}: {len(errors)} errors in {len(lines)} lines")
         named = errors and MISTAKES[name] in errors[0]
@@ -57,4 +61,5 @@ def main():
 
 
 if __name__ == "__main__":
-    sys.exit(main())
+    with tempfile.TemporaryDirectory() as folder:
+        sys.exit(main(Path(folder)))
