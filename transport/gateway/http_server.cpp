@@ -47,7 +47,12 @@ struct Callbacks {
     auto& self = *static_cast<HttpServer*>(server);
     if (what == MHD_CONNECTION_NOTIFY_STARTED) {
       *context = new bool(true);
-      return self.strangers_.enter(socket_of(connection));
+      self.strangers_.enter(socket_of(connection));
+      --self.arriving_;
+      if (self.evictions_due_ == 0) return;
+      --self.evictions_due_;
+      self.strangers_.make_room();
+      return;
     }
     const std::unique_ptr<bool> is_stranger(static_cast<bool*>(std::exchange(*context, nullptr)));
     if (*is_stranger) self.strangers_.leave(socket_of(connection));
@@ -140,10 +145,21 @@ void HttpServer::open() {
                                                [this](int socket, const auto& peer) { take(socket, peer); });
 }
 
+/// A burst of silent connections must make room even before libmicrohttpd's thread has seen them.
+bool HttpServer::find_room() {
+  const bool can_evict_later = arriving_ > evictions_due_;  // read first: they may arrive meanwhile
+  if (connections_ < options_.most_connections || strangers_.make_room()) return true;
+  if (can_evict_later) ++evictions_due_;
+  return can_evict_later;
+}
+
 void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
-  if (connections_ < options_.most_connections || strangers_.make_room()) {
+  if (find_room()) {
     ++connections_;
-    if (MHD_add_connection(daemon_, socket, peer.data(), peer.size) != MHD_YES) --connections_;
+    ++arriving_;
+    if (MHD_add_connection(daemon_, socket, peer.data(), peer.size) == MHD_YES) return;
+    --arriving_;
+    --connections_;
     return;
   }
   const UniqueFd refused(socket);

@@ -52,6 +52,7 @@ class HttpServer {
 
  private:
   friend struct Callbacks;
+  bool find_room();
   void take(int socket, const zmq_detail::SocketAddress& peer);
   std::optional<Response> refusal(Exchange& exchange);
   bool queue(MHD_Connection* connection, const ExchangePtr& exchange, Response response);
@@ -62,6 +63,8 @@ class HttpServer {
   const std::shared_ptr<Suspended> suspended_ = std::make_shared<Suspended>();
   /// The connections that have not had a request accepted yet. They make room for new ones.
   http::WaitingRoom strangers_;
+  std::atomic<std::size_t> arriving_{0};       ///< accepted connections that are not yet among the strangers
+  std::atomic<std::size_t> evictions_due_{0};  ///< of strangers, as soon as those connections have arrived
   std::atomic<std::size_t> connections_{0};
   std::atomic<bool> is_closing_{false};
   mutable Mutex mutex_{};
