@@ -1,7 +1,5 @@
 #include "core/runtime/executors/worker_profile.hpp"
 
-#include <pthread.h>
-
 #include "core/runtime/hosts/host_pool.hpp"
 #include "core/worker/transitions.hpp"
 
@@ -24,12 +22,6 @@ clockid_t clock_of_turn(const WorkerCell& cell, clockid_t thread) {
 }
 
 }  // namespace
-
-clockid_t own_cpu_clock() {
-  clockid_t clock = CLOCK_THREAD_CPUTIME_ID;
-  ::pthread_getcpuclockid(::pthread_self(), &clock);
-  return clock;
-}
 
 WorkerProfile::Usage& WorkerProfile::OpenWindow::usage_of(const WorkerCell& cell) {
   const auto [at, is_new] = usage.try_emplace(cell.serial());

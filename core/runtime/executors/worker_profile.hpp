@@ -11,13 +11,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/cpu_clock.hpp"
 #include "core/base/mutex.hpp"
 #include "core/worker/worker_engine.hpp"
 
 namespace processhub::runtime {
-
-/// Of the calling thread. Other threads can read it, too.
-clockid_t own_cpu_clock();
 
 class WorkerProfile {
  public:

@@ -10,8 +10,8 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/cpu_clock.hpp"
 #include "core/base/text/shown_text.hpp"
-#include "core/runtime/executors/worker_profile.hpp"
 #include "core/runtime/hosts/hosted_worker.hpp"
 #include "core/worker/worker_turn.hpp"
 
