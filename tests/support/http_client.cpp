@@ -68,6 +68,15 @@ std::string Exchange::all(std::chrono::milliseconds limit) {
   return buffer_;
 }
 
+bool Exchange::may_continue(std::chrono::milliseconds limit) {
+  const auto deadline = std::chrono::steady_clock::now() + limit;
+  const std::string interim = "HTTP/1.1 100 Continue\r\n\r\n";
+  while (buffer_.size() < interim.size() && read_more(deadline)) continue;
+  if (!buffer_.starts_with(interim)) return false;
+  buffer_.erase(0, interim.size());
+  return true;
+}
+
 std::optional<std::string> Exchange::next(const std::string& kind, std::chrono::milliseconds limit) {
   const auto deadline = std::chrono::steady_clock::now() + limit;
   const auto begin = kind.empty() ? "data: " : "event: " + kind + "\ndata: ";

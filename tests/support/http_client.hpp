@@ -28,6 +28,8 @@ class Exchange {
   /// The next server-sent event of this kind (empty: any), its data; nothing at the end or after `limit`.
   std::optional<std::string> next(const std::string& kind,
                                   std::chrono::milliseconds limit = std::chrono::seconds(20));
+  /// Waits for the interim response "100 Continue", and removes it from what all() returns.
+  bool may_continue(std::chrono::milliseconds limit = std::chrono::seconds(20));
   bool ended() const { return ended_; }
 
  private:

@@ -34,9 +34,11 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
     return refuse(
         "token",
         "`token` needs at least 16 ASCII characters without spaces; `openssl rand -hex 16` makes one");
-  auto rights = config::read_rights(written["rights"].value, written["ids"].value);
-  if (!rights)
-    return refuse(rights.error().message.starts_with("`ids`") ? "ids" : "rights", rights.error().message);
+  const auto& listed = written["rights"].value;
+  if (const auto alone = config::read_rights(listed, ""); !alone)
+    return refuse("rights", alone.error().message);
+  auto rights = config::read_rights(listed, written["ids"].value);
+  if (!rights) return refuse("ids", rights.error().message);
   return Token{section.name, secret, std::move(*rights)};
 }
 

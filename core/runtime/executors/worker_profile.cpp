@@ -37,6 +37,10 @@ void WorkerProfile::count(std::uint64_t serial, OpenTurn& turn) {
     if (const auto usage = window.usage.find(serial); usage != window.usage.end()) usage->second.cpu += used;
 }
 
+void WorkerProfile::count_open_turns() {
+  for (auto& [key, turn] : open_) count(key.first, turn);
+}
+
 void WorkerProfile::begin_turn(const WorkerCell& cell, clockid_t thread) {
   const auto clock = clock_of_turn(cell, thread);
   const auto now = cpu_time(clock);
@@ -90,7 +94,7 @@ bool WorkerProfile::open_window(WorkerEngine& engine, std::uint64_t watcher, boo
   constexpr std::size_t kMostWindows = 16;
   UniqueLock lock(mutex_);
   if (windows_.size() >= kMostWindows) return false;
-  for (auto& [key, turn] : open_) count(key.first, turn);
+  count_open_turns();
   windows_[watcher] = {engine.executor().now()};
   engine.observation().is_profiled = true;
   lock.unlock();
@@ -101,7 +105,7 @@ bool WorkerProfile::open_window(WorkerEngine& engine, std::uint64_t watcher, boo
 
 WorkerProfile::Window WorkerProfile::close_window(WorkerEngine& engine, std::uint64_t watcher) {
   UniqueLock lock(mutex_);
-  for (auto& [key, turn] : open_) count(key.first, turn);
+  count_open_turns();
   auto closed = windows_.extract(watcher);
   stop_if_unwatched(engine);
   lock.unlock();

@@ -58,6 +58,7 @@ class WorkerProfile {
 
   /// Adds the time since the last count to every window.
   void count(std::uint64_t serial, OpenTurn& turn) PH_REQUIRES(mutex_);
+  void count_open_turns() PH_REQUIRES(mutex_);
   void stop_if_unwatched(WorkerEngine& engine) PH_REQUIRES(mutex_);
   void find_open_turns(WorkerEngine& engine);
   void measure_states(WorkerEngine& engine, std::uint64_t watcher);

@@ -86,7 +86,8 @@ Result<Json> find_hottest(const LookOptions& options, const std::string& what, c
   const auto opened = answers_of(*begun, 0);
   const auto busy =
       std::ranges::find_if(opened, [](const auto& one) { return !one.second.value("is_open", true); });
-  std::this_thread::sleep_for(kSecondLook);
+  if (busy == opened.end()) std::this_thread::sleep_for(kSecondLook);
+  // Also after a refusal, because it closes the windows that other nodes have opened.
   const auto look =
       hubctl::look_at(options, {{"hot", {{"watcher", watcher}, {"by", by}, {"most", kMostHotRows}}}});
   if (!look) return look.error();
