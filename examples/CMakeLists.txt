@@ -31,6 +31,7 @@ foreach(example IN LISTS examples)
     add_executable(example_${example}_test ${test_sources} ${common_sources})
     set_target_properties(example_${example}_test PROPERTIES UNITY_BUILD OFF)
     target_link_libraries(example_${example}_test PRIVATE ph_build_options processhub::testing doctest::doctest)
+    target_compile_options(example_${example}_test PRIVATE -O0)  # compiles sooner
     add_test(NAME examples/${example} COMMAND example_${example}_test)
     set_tests_properties(examples/${example} PROPERTIES LABELS examples TIMEOUT 120)
   endif()

@@ -110,19 +110,21 @@ if(TARGET hubd AND TARGET plugin_chat AND NOT PROCESSHUB_SANITIZE)
 endif()
 
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
-# the library, which then has nothing to add. Not under sanitizers, where it would only be slower.
+# the library, which then has nothing to add. Only `tools/dev mutation` builds it.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
        "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
-  add_library(ph_mutable_protocol OBJECT ${protocol_sources})
+  add_library(ph_mutable_protocol OBJECT EXCLUDE_FROM_ALL ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
   set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)
-  ph_doctest(mutation 300 hub-sim_parts)
-  target_sources(mutation_tests PRIVATE $<TARGET_OBJECTS:ph_mutable_protocol>)
+  ph_executable(mutation_tests SOURCES mutation/mutation_test.cpp $<TARGET_OBJECTS:ph_mutable_protocol>
+                LIBS hub-sim_parts ph_test_support)
+  set_target_properties(mutation_tests PROPERTIES EXCLUDE_FROM_ALL ON)
+  target_compile_options(mutation_tests PRIVATE ${ph_test_options})
   target_compile_definitions(mutation_tests PRIVATE PROCESSHUB_MUTATIONS)
   # The library's objects hold several files each, so one that is needed may bring its own copy of what stands here:
   # these, which come first, are taken.
@@ -154,6 +156,7 @@ foreach(source IN LISTS plugin_sources)
   set_target_properties(plugin_${name} PROPERTIES OUTPUT_NAME "${name}" PREFIX "lib" UNITY_BUILD OFF)
   target_include_directories(plugin_${name} PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(plugin_${name} PRIVATE ph_build_options processhub::processhub)
+  target_compile_options(plugin_${name} PRIVATE ${ph_test_speed})
   list(APPEND test_plugins plugin_${name})
 endforeach()
 

@@ -12,6 +12,8 @@ add_test(NAME checks/coverage_can_fail
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage_test.py")
 add_test(NAME checks/dev_script
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/dev_script_test.sh" "${PROJECT_SOURCE_DIR}/tools/dev")
+add_test(NAME checks/ci_script
+  COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/ci_script_test.sh" "${PROJECT_SOURCE_DIR}/.ci/run")
 add_test(NAME checks/alerts
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/alerts.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/dashboard
@@ -54,7 +56,7 @@ set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference
 
 set_tests_properties(
   checks/includes checks/cycles checks/third_party checks/bans checks/tests_do_not_sleep checks/tests_are_namespaces checks/sizes checks/notes
-  checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script
+  checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
   checks/alerts checks/dashboard
   PROPERTIES LABELS checks TIMEOUT 60)
 
