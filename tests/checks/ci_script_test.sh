@@ -21,6 +21,7 @@ says() { grep -qE "^$1 +$2" "$box/out" || fail "the summary does not say '$2' fo
 
 run 0 1000 nothing ''
 says mutation passed
+says compat skipped
 
 # The limit does not apply to the required steps.
 run 1 0 lint 'exit 124'
