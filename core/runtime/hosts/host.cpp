@@ -117,12 +117,15 @@ void Host::check_session() {
     const auto pause = config.restart_backoff * ((1 << std::min(unexplained_deaths_++, kMostDoublings)) - 1);
     next_start_ = now + std::min(pause, config.restart_backoff_max);
   }
+}
+
+void Host::count_death(const std::string& cause) {
   ++setup_.deaths;
   const LockGuard lock(mutex_);
   info_.pid = 0;
   ++info_.restarts;
-  info_.last_death = death.cause;
-  info_.died_at = now;
+  info_.last_death = cause;
+  info_.died_at = std::chrono::steady_clock::now();
 }
 
 std::shared_ptr<HostSession> Host::session() {
@@ -148,9 +151,10 @@ void Host::start_session() {
     return;
   }
   const auto pid = (*connection)->process().pid();
-  session_ = std::make_shared<HostSession>(HostSession::Owner{setup_.engine, name(), setup_.child.empty(),
-                                                              setup_.isolate, &HostedWorker::on_notice},
-                                           std::move(*connection));
+  session_ = std::make_shared<HostSession>(
+      HostSession::Owner{setup_.engine, name(), setup_.child.empty(), setup_.isolate,
+                         &HostedWorker::on_notice, [this](const std::string& cause) { count_death(cause); }},
+      std::move(*connection));
   setup_.engine.report(protocol::LogLevel::debug, name() + " is process " + std::to_string(pid));
   const LockGuard lock(mutex_);
   info_.pid = pid;

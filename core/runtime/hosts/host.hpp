@@ -58,6 +58,7 @@ class Host {
   CellPtr next_cell();
   void wait();
   void check_session();
+  void count_death(const std::string& cause);
   void start_session();
   void check_step() const;
   std::string name() const;

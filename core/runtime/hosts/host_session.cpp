@@ -93,6 +93,7 @@ void HostSession::fail(const std::exception& fault, std::uint64_t step, std::uin
   if (is_gone && remains.stack.starts_with("out of memory")) cause = "ran out of memory (host_memory)";
   death_ = Death{cause, remains.progress.step, blame.is_proven ? blame.object : 0,
                  blame.is_certain || !is_isolated, is_gone && remains.from_outside};
+  owner_.on_death(cause);
   const auto culprit = !cell ? "" : (blame.is_proven ? " in " : " while it ran ") + cell->describe();
   owner_.engine.report(protocol::LogLevel::error, owner_.name + ", process " + std::to_string(pid) + ", " +
                                                       cause + culprit +

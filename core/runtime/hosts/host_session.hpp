@@ -26,6 +26,8 @@ class HostSession {
     std::function<bool(const std::string& id)> isolate{};
     /// Runs as a turn of the worker, when its object has asked for one or has lost its host.
     std::function<void(std::uint64_t object)> on_notice{};
+    /// Runs before any worker or caller learns that the host has died.
+    std::function<void(const std::string& cause)> on_death{};
   };
   struct Death {
     std::string cause{};  ///< "died of SIGSEGV"

@@ -42,6 +42,7 @@ TEST_CASE(
     REQUIRE(node.ask("neighbour", Pid{}) == shared);
 
     const auto error = node.crash(kind, kind);
+    CHECK(node.metric("host_restarts_total") == 2 * rounds + 1);  // counted before the caller is told
     CHECK(error.code == ErrorCode::worker_crashed);
     CHECK_MESSAGE(error.message.find(fault.second) != std::string::npos, error.message);
     CHECK_FALSE(test::has_process(shared));
