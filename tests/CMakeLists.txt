@@ -110,7 +110,8 @@ if(TARGET hubd AND TARGET plugin_chat AND NOT PROCESSHUB_SANITIZE)
 endif()
 
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
-# the library, which then has nothing to add. Only `tools/dev mutation` builds it.
+# the library, which then has nothing to add. Only `tools/dev mutation` builds it, and not under sanitizers, where it
+# would only be slower.
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
@@ -121,7 +122,8 @@ if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)
-  ph_executable(mutation_tests SOURCES mutation/mutation_test.cpp $<TARGET_OBJECTS:ph_mutable_protocol>
+  file(GLOB_RECURSE mutation_sources CONFIGURE_DEPENDS mutation/*.cpp)
+  ph_executable(mutation_tests SOURCES ${mutation_sources} $<TARGET_OBJECTS:ph_mutable_protocol>
                 LIBS hub-sim_parts ph_test_support)
   set_target_properties(mutation_tests PROPERTIES EXCLUDE_FROM_ALL ON)
   target_compile_options(mutation_tests PRIVATE ${ph_test_options})

@@ -220,6 +220,7 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
       "GET /v1/topics/a?access_token=all-0123456789abcdef HTTP/1.1\r\nHost: 127.0.0.1\r\n"
       "Connection: close\r\nContent-Length: 1\r\nExpect: 100-continue\r\n\r\n");
   REQUIRE(late.may_continue());
+  CHECK(status("all", "POST /v1/call/c/get") == 200);
   port.write_tokens("[new]\ntoken = new-0123456789abcdef\n");
   CHECK(status_of(stream.all()) == 200);
   CHECK(stream.ended());
