@@ -27,6 +27,7 @@ Result<Rights> read_rights(const std::string& rights, const std::string& ids) {
   if (!rights.empty()) {
     const auto words = words_of(rights);
     if (!words) return {ErrorCode::invalid, "`rights`: " + words.error().message};
+    if (words->empty()) return {ErrorCode::invalid, "`rights` lists nothing"};
     for (const auto& word : *words) {
       const auto right = right_of(word);
       if (!right) return right.error();
@@ -36,6 +37,7 @@ Result<Rights> read_rights(const std::string& rights, const std::string& ids) {
   if (ids.empty()) return out;
   const auto begins = words_of(ids);
   if (!begins) return {ErrorCode::invalid, "`ids`: " + begins.error().message};
+  if (begins->empty()) return {ErrorCode::invalid, "`ids` lists nothing"};
   for (auto begin : *begins) {
     if (begin.ends_with('*')) begin.pop_back();
     if (begin.empty() || begin.find('*') != std::string::npos)

@@ -33,6 +33,14 @@ bool announces_too_much(MHD_Connection* connection) {
   return length != nullptr && std::strtoull(length, nullptr, 10) > kLargestBody;
 }
 
+/// A request that is being received.
+struct Incoming {
+  std::string body{};
+  /// It has passed the checks of its head, and has no response yet. A stopping libmicrohttpd discards a
+  /// queued response, and continues with the request.
+  bool is_admitted = false;
+};
+
 }  // namespace
 
 class Server::Impl {
@@ -75,26 +83,32 @@ class Server::Impl {
     self.taken_.notify_one();
   }
 
-  /// Called with the head, with each part of the body, and at the end. `kept` is the body so far.
+  /// Called with the head, with each part of the body, and at the end.
   static MHD_Result on_input(void* self, MHD_Connection* connection, const char* path, const char* method,
                              const char*, const char* part, std::size_t* size, void** kept) try {
-    auto* body = static_cast<std::string*>(*kept);
-    if (body == nullptr) {
-      *kept = new std::string;
-      if (!announces_too_much(connection)) return MHD_YES;
-      return respond(connection,
-                     plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most"));
+    const bool is_head = *kept == nullptr;
+    if (is_head) *kept = new Incoming;
+    auto& incoming = *static_cast<Incoming*>(*kept);
+    if (is_head) {
+      if (announces_too_much(connection))
+        return respond(connection,
+                       plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most"));
+      incoming.is_admitted = true;
+      return MHD_YES;
     }
+    if (!std::exchange(incoming.is_admitted, false)) return MHD_NO;
     if (*size == 0)
-      return static_cast<Impl*>(self)->answer(connection, request_of(connection, method, path, *body));
-    body->append(part, std::exchange(*size, 0));
-    return body->size() > kLargestBody ? MHD_NO : MHD_YES;
+      return static_cast<Impl*>(self)->answer(connection,
+                                              request_of(connection, method, path, incoming.body));
+    incoming.body.append(part, std::exchange(*size, 0));
+    incoming.is_admitted = incoming.body.size() <= kLargestBody;
+    return incoming.is_admitted ? MHD_YES : MHD_NO;
   } catch (const std::exception& failure) {  // it must not pass through C
     return respond(connection, plain(kFailed, failure.what()));
   }
 
   static void on_completed(void*, MHD_Connection*, void** kept, MHD_RequestTerminationCode) {
-    delete static_cast<std::string*>(std::exchange(*kept, nullptr));
+    delete static_cast<Incoming*>(std::exchange(*kept, nullptr));
   }
 
   MHD_Result answer(MHD_Connection* connection, const Request& request) {

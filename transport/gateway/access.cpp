@@ -22,6 +22,12 @@ std::string_view token_in(const Exchange& exchange) {
   return exchange.path.starts_with("/v1/topics/") ? exchange.parameter("access_token") : std::string_view();
 }
 
+Response unauthorized(const char* why) {
+  auto refused = problem(401, {ErrorCode::refused, why});
+  refused.headers.emplace_back("WWW-Authenticate", "Bearer");
+  return refused;
+}
+
 }  // namespace
 
 Access::Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log)
@@ -57,10 +63,7 @@ std::optional<Response> Access::authenticate(Exchange& exchange, const std::stri
     exchange.tokens_version = tokens_version_;
     return std::nullopt;
   }
-  auto refused = problem(
-      401, {ErrorCode::refused, given.empty() ? "a bearer token is needed" : "the token is not known"});
-  refused.headers.emplace_back("WWW-Authenticate", "Bearer");
-  return refused;
+  return unauthorized(given.empty() ? "a bearer token is needed" : "the token is not known");
 }
 
 std::optional<Response> Access::admit(Exchange& exchange) {
@@ -80,8 +83,12 @@ std::optional<Response> Access::admit(Exchange& exchange) {
 }
 
 std::optional<Response> Access::authorize(Exchange& exchange, std::string_view what, std::string_view id) {
-  if (!exchange.who) return std::nullopt;
+  if (tokens_file_.empty()) return std::nullopt;
   const LockGuard lock(mutex_);
+  if (!exchange.who) {
+    audit("refused a request without a valid token", exchange.path);
+    return unauthorized("a bearer token is needed");
+  }
   if (tokens_changed_since(exchange))
     if (auto refused = authenticate(exchange, exchange.peer())) {
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);

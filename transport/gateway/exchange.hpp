@@ -56,7 +56,7 @@ class Exchange {
   const std::string_view path;
   std::string body{};
   std::size_t body_size = 0;         ///< with what was too much to keep
-  PrincipalPtr who{};                ///< null: there are no tokens
+  PrincipalPtr who{};                ///< null: it has shown no valid token
   std::uint32_t tokens_version = 0;  ///< of the list in which `who` was found
   std::string origin{};              ///< of a web page that may read the response
 
@@ -68,7 +68,8 @@ class Exchange {
   void end_stream();
 
   // -- for the server
-  bool is_dispatched = false;
+  enum class Stage : std::uint8_t { not_admitted, admitted, dispatched };
+  Stage stage = Stage::not_admitted;
   /// Suspends the connection if there is none yet. `if_closed` is the response when the server ends first.
   std::optional<Response> take_response(const Response& if_closed);
   /// Returns the size. 0: the connection is suspended. None: the stream has ended.

@@ -68,6 +68,7 @@ struct Callbacks {
       refused->headers.emplace_back("Connection", "close");
       return self.queue(connection, exchange, std::move(*refused));
     }
+    exchange->stage = Exchange::Stage::admitted;
     auto* is_stranger = static_cast<bool*>(
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context);
     if (exchange->method != "OPTIONS" && std::exchange(*is_stranger, false))
@@ -88,7 +89,8 @@ struct Callbacks {
         *new Response(problem({ErrorCode::unknown, "the node stopped before the answer came"}));
     if (exchange->body_size > self.options_.largest_body)
       return self.queue(connection, exchange, too_large(self.options_.largest_body));
-    if (!std::exchange(exchange->is_dispatched, true)) self.handler_.handle(exchange);
+    if (std::exchange(exchange->stage, Exchange::Stage::dispatched) == Exchange::Stage::admitted)
+      self.handler_.handle(exchange);
     auto response = exchange->take_response(if_closed);
     return !response || self.queue(connection, exchange, std::move(*response));
   }
@@ -100,6 +102,8 @@ struct Callbacks {
     if (is_head)
       *kept = new ExchangePtr(std::make_shared<Exchange>(self.suspended_, connection, method, path));
     const auto& exchange = *static_cast<ExchangePtr*>(*kept);
+    // A stopping libmicrohttpd discards a queued refusal, reports success, and continues with the request.
+    if (!is_head && exchange->stage == Exchange::Stage::not_admitted) return MHD_NO;
     const bool goes_on = is_head      ? on_head(self, connection, exchange)
                          : *size != 0 ? on_body(self, *exchange, {part, std::exchange(*size, 0)})
                                       : on_end(self, connection, exchange);

@@ -34,6 +34,9 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
     return refuse(
         "token",
         "`token` needs at least 16 ASCII characters without spaces; `openssl rand -hex 16` makes one");
+  for (const auto& setting : *settings)  // without a value, it would grant everything
+    if (setting.value.empty())
+      return refuse(setting.key, "`" + setting.key + "` is empty; to allow everything, remove the line");
   const auto& listed = written["rights"].value;
   if (const auto alone = config::read_rights(listed, ""); !alone)
     return refuse("rights", alone.error().message);

@@ -1,5 +1,8 @@
-"""TLS, and the audit log of tokens."""
+"""TLS, the audit log of tokens, and refusals during a stop."""
 
+import contextlib
+import signal
+import socket
 import ssl
 import subprocess
 import urllib.error
@@ -31,3 +34,29 @@ class SecurityTest(NodesTest):
                      'refused a request of 127.0.0.1 with status 401'):
             eventually(lambda: line in self.log('a'))
         self.assertNotIn('0123456789abcdef', self.log('a'))
+
+    def test_a_stopping_node_carries_out_no_request_that_it_refuses(self):
+        tokens = self.folder / 'tokens'
+        tokens.write_text('[shop]\ntoken = 0123456789abcdef\n')
+        tokens.chmod(0o600)
+        for header, flags in 3 * [('Authorization: Bearer unknown', [f'--gateway_tokens={tokens}']),
+                                  ('Origin: https://other.example', [])]:
+            self.start('a', plugin('counter'), *flags)
+            self.hubctl('ensure', 'c', '--type', 'counter', '--durable')
+            self.stop_during(f'POST /v1/call/c/add HTTP/1.1\r\nHost: 127.0.0.1\r\n{header}\r\n'
+                             'Content-Length: 8\r\n\r\n{"by":1}')
+        self.start('a', plugin('counter'))
+        self.assertEqual(self.hubctl('call', 'c', 'get'), {'total': 0})
+
+    def stop_during(self, request):
+        node, address = self.processes['a'], ('127.0.0.1', int(self.urls['a'].rpartition(':')[2]))
+        with contextlib.ExitStack() as stack:
+            *pool, last = (stack.enter_context(socket.create_connection(address, 20)) for _ in range(800))
+            last.sendall(request.encode())  # its response shows that all have been accepted
+            self.assertRegex(last.recv(12), rb'HTTP/1.1 40[13]')
+            node.send_signal(signal.SIGSTOP)  # so that the requests and the signal arrive together
+            for connection in pool:
+                connection.sendall(request.encode())
+            node.terminate()
+            node.send_signal(signal.SIGCONT)
+            self.assertEqual(node.wait(20), 0)
