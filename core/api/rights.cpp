@@ -43,27 +43,32 @@ std::string Principal::str() const {
   return from.empty() ? name : name + " (" + from + ")";
 }
 
-std::optional<Error> node_refusal(const Principal* who, std::string_view node) {
-  if (auto no = refusal(who, Right::node, "to be a node")) return no;
-  if (who == nullptr || who->rights.listed.empty() || who->key == node) return std::nullopt;
-  return Error{ErrorCode::refused,
-               credential_of(*who) + " is for the node of that name, not for '" + shortened(node) + "'"};
+const PrincipalPtr& anonymous_principal() {
+  static const auto& anonymous = *new PrincipalPtr(std::make_shared<const Principal>());  // outlives all hubs
+  return anonymous;
 }
 
-std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what) {
-  if (who == nullptr || who->rights.has(needed)) return std::nullopt;
-  return Error{ErrorCode::refused, credential_of(*who) + " may not do this: " + std::string(what) +
+std::optional<Error> node_refusal(const Principal& who, std::string_view node) {
+  if (auto no = refusal(who, Right::node, "to be a node")) return no;
+  if (who.rights.listed.empty() || who.key == node) return std::nullopt;
+  return Error{ErrorCode::refused,
+               credential_of(who) + " is for the node of that name, not for '" + shortened(node) + "'"};
+}
+
+std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what) {
+  if (who.rights.has(needed)) return std::nullopt;
+  return Error{ErrorCode::refused, credential_of(who) + " may not do this: " + std::string(what) +
                                        " needs the right '" + std::string(to_string(needed)) + "'"};
 }
 
-std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what,
+std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what,
                              std::span<const std::string_view> ids) {
   if (auto no = refusal(who, needed, what)) return no;
-  if (who == nullptr || who->rights.ids.empty()) return std::nullopt;
-  const auto reach = credential_of(*who) + " reaches " + begins(who->rights) + " only";
+  if (who.rights.ids.empty()) return std::nullopt;
+  const auto reach = credential_of(who) + " reaches " + begins(who.rights) + " only";
   if (ids.empty())
     return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " concerns others, too"};
-  const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who->rights.reaches(id); });
+  const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who.rights.reaches(id); });
   if (other == ids.end()) return std::nullopt;
   return Error{ErrorCode::refused, reach + ", not '" + shortened(*other) + "'"};
 }

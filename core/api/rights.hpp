@@ -43,16 +43,18 @@ struct Principal {
   std::string str() const;
   friend bool operator==(const Principal&, const Principal&) = default;
 };
-/// Null: nothing is known of it, and it may do all.
+/// Null: the sender is not identified, and may do nothing.
 using PrincipalPtr = std::shared_ptr<const Principal>;
+/// Any sender on a transport that has no keys. It may do everything.
+const PrincipalPtr& anonymous_principal();
 
 /// Why it may not be the node of this name: a key whose rights say `node` is for the node that it is named
 /// after.
-std::optional<Error> node_refusal(const Principal* who, std::string_view node);
+std::optional<Error> node_refusal(const Principal& who, std::string_view node);
 /// Why it may not do `what`, which needs this right; nothing if it may.
-std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what);
+std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what);
 /// The same for what concerns these children. None: it concerns all.
-std::optional<Error> refusal(const Principal* who, Right needed, std::string_view what,
+std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what,
                              std::span<const std::string_view> ids);
 
 }  // namespace processhub

@@ -94,7 +94,7 @@ std::optional<Response> Access::authorize(Exchange& exchange, std::string_view w
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
       return refused;
     }
-  const auto no = refusal(exchange.who.get(), Right::call, what, std::span(&id, id.empty() ? 0 : 1));
+  const auto no = refusal(*exchange.who, Right::call, what, std::span(&id, id.empty() ? 0 : 1));
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
   if (!no) return std::nullopt;
   return problem(*no);

@@ -34,9 +34,10 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
     return refuse(
         "token",
         "`token` needs at least 16 ASCII characters without spaces; `openssl rand -hex 16` makes one");
-  for (const auto& setting : *settings)  // without a value, it would grant everything
-    if (setting.value.empty())
-      return refuse(setting.key, "`" + setting.key + "` is empty; to allow everything, remove the line");
+  // The parser drops a line whose variable is empty. Here that would grant everything.
+  for (const auto& entry : section.entries)
+    if (std::ranges::count(*settings, file.where(entry), &config::Setting::where) == 0)
+      return {ErrorCode::invalid, file.where(entry) + ": is empty; to allow everything, remove the line"};
   const auto& listed = written["rights"].value;
   if (const auto alone = config::read_rights(listed, ""); !alone)
     return refuse("rights", alone.error().message);

@@ -4,15 +4,17 @@
 
 namespace processhub::zmq_detail {
 
-RouteId RouteTable::number_of(std::string_view identity) {
+RouteId RouteTable::number_of(std::string_view identity, std::string_view user_id) {
   // Frames of one connection often follow each other.
-  if (!by_age_.empty() && by_age_.front().identity == identity) return by_age_.front().id;
+  if (!by_age_.empty() && by_age_.front().identity == identity && by_age_.front().user_id == user_id)
+    return by_age_.front().id;
   if (const auto known = by_identity_.find(identity); known != by_identity_.end()) {
     by_age_.splice(by_age_.begin(), by_age_, known->second);
-    return known->second->id;
+    if (known->second->user_id == user_id) return known->second->id;
+    erase(known->second);
   }
   if (by_age_.size() >= limit_) erase(std::prev(by_age_.end()));
-  by_age_.push_front(Route{++last_id_, std::string(identity), nullptr});
+  by_age_.push_front(Route{++last_id_, std::string(identity), std::string(user_id), nullptr});
   by_identity_.emplace(by_age_.front().identity, by_age_.begin());
   by_id_.emplace(last_id_, by_age_.begin());
   return last_id_;

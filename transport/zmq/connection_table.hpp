@@ -25,13 +25,13 @@ class RouteTable {
   explicit RouteTable(std::size_t limit) : limit_(limit) {}
 
   /// The number of the connection a frame came from; a new number if it is not known (any more).
-  RouteId number_of(std::string_view identity);
+  /// A peer can choose the identity of an earlier connection, so the `user_id` of its handshake must match
+  /// too.
+  RouteId number_of(std::string_view identity, std::string_view user_id = {});
   /// Empty if the route is not known (any more). Valid until the next call that is not const.
   std::string_view identity_of(RouteId route) const;
   void forget(RouteId route);
-  /// The last number that was given.
-  RouteId newest() const { return last_id_; }
-  /// Who is at the route that number_of() gave last; to be set when its number is new.
+  /// Who is at the route that number_of() gave last; null until it is set.
   PrincipalPtr& who() { return by_age_.front().who; }
   std::size_t size() const { return by_age_.size(); }
 
@@ -39,6 +39,7 @@ class RouteTable {
   struct Route {
     RouteId id = 0;
     std::string identity{};
+    std::string user_id{};
     PrincipalPtr who{};
   };
   using Position = std::list<Route>::iterator;

@@ -178,26 +178,30 @@ bool ZmqTransport::serve_router(Turn& turn, int share) {
     }
     --turn.budget;
     turn.delivered = true;
-    const auto before = routes_.newest();
-    const auto route = routes_.number_of(view_of(identity_));
-    if (route > before) routes_.who() = who_sent(body_);
-    turn.events.on_frame_from(route, routes_.who(), view_of(body_));
+    const char* given = zap_ ? zmq_msg_gets(body_.handle(), "User-Id") : nullptr;
+    const auto user_id = given != nullptr ? std::string_view(given) : std::string_view();
+    const auto route = routes_.number_of(view_of(identity_), user_id);
+    if (!routes_.who()) routes_.who() = who_sent(body_, ZapHandler::key_in(user_id));
+    if (routes_.who())
+      turn.events.on_frame_from(route, routes_.who(), view_of(body_));
+    else
+      ++counters_.bad_messages;
   }
   return true;
 }
 
-/// The first frame of a connection says where it comes from, and which key it proved.
-PrincipalPtr ZmqTransport::who_sent(zmq::message_t& frame) {
-  const char* key = zmq_msg_gets(frame.handle(), "User-Id");
-  const char* from = zmq_msg_gets(frame.handle(), "Peer-Address");
-  auto who = zap_ && key != nullptr ? zap_->owner_of(key) : Principal();
-  if (from != nullptr) who.from = from;
-  const int fd = zmq_msg_get(frame.handle(), ZMQ_SRCFD);
-  if (zap_ && key != nullptr && fd >= 0) {
+/// Identifies a connection by its first frame. Null: this node has keys, and `key` is none that counts.
+PrincipalPtr ZmqTransport::who_sent(zmq::message_t& frame, const std::string& key) {
+  auto who = zap_ ? zap_->owner_of(key) : Principal();
+  if (!who) return nullptr;
+  if (const char* from = zmq_msg_gets(frame.handle(), "Peer-Address")) who->from = from;
+  if (zap_) {
+    const int fd = zmq_msg_get(frame.handle(), ZMQ_SRCFD);
+    if (fd < 0) return nullptr;    // its key could not be revoked
     read_server_monitor(router_);  // what it tells of an earlier connection with this descriptor comes first
-    if (!keys_.prove(fd, key)) end_connections(router_, {fd});
+    if (!keys_.prove(fd, key)) return end_connections(router_, {fd}), nullptr;
   }
-  return std::make_shared<const Principal>(std::move(who));
+  return std::make_shared<const Principal>(std::move(*who));
 }
 
 /// In the order things happened: up, frames, down. True if its share ended before its input.

@@ -125,7 +125,7 @@ class ZmqTransport final : public runtime::LendableTransport {
   void read_server_monitor(Server& server);
   void serve_readers(Turn& turn);
   bool serve_router(Turn& turn, int share);
-  PrincipalPtr who_sent(zmq::message_t& frame);
+  PrincipalPtr who_sent(zmq::message_t& frame, const std::string& key);
   void tell_notes(TransportEvents& events);
   bool serve_connection(ConnectionId id, Turn& turn, int share);
   bool deliver_frames(PeerConnection& connection, Turn& turn, int& share);

@@ -101,7 +101,7 @@ void ClusterWiring::on_peer_message(NodeId peer, Message message) { dispatcher_.
 
 /// Not left to the callback pool like other requests: users' callbacks may block that, and the reporter has a
 /// second.
-Result<void> ClusterWiring::take_crash_report(const Principal* who, std::string_view report) {
+Result<void> ClusterWiring::take_crash_report(const Principal& who, std::string_view report) {
   auto mark = decode_body<CrashMark>(report);
   if (!mark || mark->released) return {ErrorCode::invalid, "crashed: the argument is no crash mark"};
   if (auto refused = node_refusal(who, mark->node.name())) return std::move(*refused);
@@ -113,7 +113,7 @@ Result<void> ClusterWiring::take_crash_report(const Principal* who, std::string_
 
 void ClusterWiring::on_client_request(std::uint64_t client, const PrincipalPtr& who, AdminRequest request) {
   if (request.verb == kCrashedVerb) {
-    hub_.links.clients().send(client, reply_to(request, take_crash_report(who.get(), request.args)));
+    hub_.links.clients().send(client, reply_to(request, take_crash_report(*who, request.args)));
     return;
   }
   if (hub_.topics.on_client(client, request) || hub_.calls.on_client(client, request)) return;

@@ -25,7 +25,7 @@ class ClusterWiring final : public ClusterEvents {
   std::string_view on_peer_parts(NodeId peer, std::string_view parts) override {
     return hub_.data_path.on_peer_parts(peer, parts);
   }
-  std::string_view on_client_parts(std::uint64_t client, const Principal* who,
+  std::string_view on_client_parts(std::uint64_t client, const Principal& who,
                                    std::string_view parts) override {
     return hub_.data_path.on_client_parts(client, who, parts);
   }
@@ -80,7 +80,7 @@ class ClusterWiring final : public ClusterEvents {
   void on_freeze() override { hub_.own.announcer.want_view(); }  // sent to all, over their sessions
 
  private:
-  Result<void> take_crash_report(const Principal* who, std::string_view report);
+  Result<void> take_crash_report(const Principal& who, std::string_view report);
 
   Parts& hub_;
   Dispatcher& dispatcher_;

@@ -78,14 +78,18 @@ void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
   handshake_.refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(), why, 0, false});
 }
 
-bool ClientLinks::on_frame(const SessionHeader& header, std::string_view rest) {
+bool ClientLinks::on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest) {
   const auto found = clients_.find(header.session);
   if (found == clients_.end()) return false;
   auto& client = found->second;
+  // A session has the rights of its hello. A connection with another key, or with changed rights, needs its
+  // own.
+  if (&sender != client.who.get() && (sender.key != client.who->key || sender.rights != client.who->rights))
+    return false;
   client.last_heard = ctx_.now;
   const auto deliver = [this, found](const Part& part) { on_part(found->first, found->second, part); };
   const auto skim = [this, found](std::string_view parts) {
-    const auto rest_of_parts = events_.on_client_parts(found->first, found->second.who.get(), parts);
+    const auto rest_of_parts = events_.on_client_parts(found->first, *found->second.who, parts);
     if (rest_of_parts.size() != parts.size()) found->second.calls = true;
     return rest_of_parts;
   };
@@ -113,8 +117,8 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
 
 bool ClientLinks::may_send(Client& client, const CallRequest& call) {
   const std::array<std::string_view, 1> ids{call.id};
-  const auto no = call.message == kStopEntity ? refusal(client.who.get(), Right::operate, "stop", ids)
-                                              : refusal(client.who.get(), Right::call, "a message", ids);
+  const auto no = call.message == kStopEntity ? refusal(*client.who, Right::operate, "stop", ids)
+                                              : refusal(*client.who, Right::call, "a message", ids);
   if (!no) return true;
   note_refused(client, *no);
   if (call.token != 0)
@@ -126,7 +130,7 @@ bool ClientLinks::may_send(Client& client, const CallRequest& call) {
 /// read.
 bool ClientLinks::may_send(Client& client, const AdminRequest& request) {
   if (!carries_message(request) && request.verb != "subscribe") return true;
-  const auto no = refusal(client.who.get(), Right::call, request.verb, {});
+  const auto no = refusal(*client.who, Right::call, request.verb, {});
   if (!no) return true;
   note_refused(client, *no);
   client.session.send(Lane::control, reply_to(request, *no));

@@ -48,7 +48,7 @@ class ClientLinks {
 
   void on_hello(RouteId route, const PrincipalPtr& who, const Hello& hello);
   /// False: the session is not a client's.
-  bool on_frame(const SessionHeader& header, std::string_view rest);
+  bool on_frame(const Principal& sender, const SessionHeader& header, std::string_view rest);
   void on_goodbye(std::uint64_t client) { clients_.erase(client); }
   void tick();
   void flush();

@@ -32,7 +32,7 @@ class LinkEvents {
   virtual void on_peer_message(NodeId peer, Message message) = 0;
   // The data path takes what it can from the front of the parts of a frame, and returns the rest.
   virtual std::string_view on_peer_parts(NodeId peer, std::string_view parts) = 0;
-  virtual std::string_view on_client_parts(std::uint64_t client, const Principal* who,
+  virtual std::string_view on_client_parts(std::uint64_t client, const Principal& who,
                                            std::string_view parts) = 0;
   virtual void on_heard(NodeId peer) = 0;          ///< directly
   virtual void on_heard_through(NodeId peer) = 0;  ///< by way of another node

@@ -192,7 +192,7 @@ void Links::on_hello(RouteId route, const PrincipalPtr& who, std::string_view bo
   }
   if (!handshake_.acceptable(*h, route)) return;
   if (h->role == PeerRole::client) return clients_.on_hello(route, who, *h);
-  if (const auto no = node_refusal(who.get(), h->self.id.name())) {
+  if (const auto no = node_refusal(*who, h->self.id.name())) {
     handshake_.refuse(route, {ctx_.config.hub_id, h->self.id, ctx_.self(), no->message, 0});
     return handshake_.bad_frame("hello of " + h->self.id.str() + ": " + no->message);
   }
@@ -292,21 +292,20 @@ void Links::expect(NodeId id, Peer& peer) {
   if (session != 0) expected_[session] = id;
 }
 
-void Links::on_session_frame(std::optional<RouteId> route, std::string_view rest) {
+void Links::on_session_frame(RouteId route, const Principal& who, std::string_view rest) {
   auto header = rest.size() <= kMaxSessionFrame ? take_session_header(rest) : std::nullopt;
   if (!header) return handshake_.bad_frame("session frame that does not parse");
-  if (clients_.on_frame(*header, rest)) return;
-  if (auto id = peer_for_session(header->session)) {
+  if (clients_.on_frame(who, *header, rest)) return;
+  if (auto id = who.rights.has(Right::node) ? peer_for_session(header->session) : NodeId()) {
     on_heard_directly(id, *header);
     return on_peer_frame(id, *header, rest);
   }
   // The last words of a session that is over, or the first ones of a peer that takes it for alive.
-  if (!route) return;
   Bytes reset;
   put_preamble(reset, FrameType::reset);
   put_u64(reset, header->session);
   put_u64(reset, ctx_.self().hash());
-  ctx_.emit(effect::SendRoute{*route, std::move(reset)});
+  ctx_.emit(effect::SendRoute{route, std::move(reset)});
 }
 
 void Links::on_peer_frame(NodeId id, const SessionHeader& header, std::string_view rest) {
@@ -334,6 +333,7 @@ void Links::on_part(NodeId id, const Part& part) {
 }
 
 void Links::on(const event::RouteFrame& f) {
+  if (!f.who) return handshake_.bad_frame("frame of an unidentified sender");
   std::string_view in = f.frame;
   auto type = take_preamble(in);
   if (!type) return handshake_.bad_frame("not a frame of this protocol version");
@@ -341,7 +341,7 @@ void Links::on(const event::RouteFrame& f) {
     case FrameType::hello:
       return on_hello(f.route, f.who, in);
     case FrameType::session:
-      return on_session_frame(f.route, in);
+      return on_session_frame(f.route, *f.who, in);
     case FrameType::reset:
       if (auto session = take_u64(in)) clients_.on_goodbye(*session);  // its goodbye
       return;

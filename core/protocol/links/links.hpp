@@ -180,7 +180,7 @@ class Links {
   void forget_strangers();
   void adopt_seed(NodeId id, Peer& peer, std::uint64_t token);
   void establish(NodeId id, Peer& peer);
-  void on_session_frame(std::optional<RouteId> route, std::string_view rest);
+  void on_session_frame(RouteId route, const Principal& who, std::string_view rest);
   void on_peer_frame(NodeId id, const SessionHeader& header, std::string_view rest);
   void flush_peer(NodeId id, Peer& peer);
   void on_part(NodeId id, const Part& part);

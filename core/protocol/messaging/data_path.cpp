@@ -57,15 +57,15 @@ void DataPath::on(event::SendMessages& messages) {
   });
 }
 
-std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal* who,
+std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal& who,
                                            std::string_view parts) {
-  if (who != nullptr && !who->rights.has(Right::call)) return parts;
+  if (!who.rights.has(Right::call)) return parts;
   LastRoute last;
   for (CallView message;; ++ctx_.stats.messages_in) {
     const auto part = read_first(parts, message);
     // The control path corrects or refuses what a client may not ask for.
     if (part.empty() || message.hops != 0 || message.timeout > kLongestCall || message.is_strict() ||
-        (who != nullptr && !who->rights.reaches(message.id)))
+        !who.rights.reaches(message.id))
       return parts;
     char* const copy = enter(message, part, last);
     if (copy == nullptr) return parts;

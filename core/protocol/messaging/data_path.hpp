@@ -22,7 +22,7 @@ class DataPath {
   void on(const event::SendAnswers& answers);
   // Each takes what it can from the front of the parts of a frame, and returns the rest.
   std::string_view on_peer_parts(NodeId peer, std::string_view parts);
-  std::string_view on_client_parts(std::uint64_t client, const Principal* who, std::string_view parts);
+  std::string_view on_client_parts(std::uint64_t client, const Principal& who, std::string_view parts);
 
   LentLink& lent_link() { return lent_link_; }
   /// Grows whenever this path has handled a message.

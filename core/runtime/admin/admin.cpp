@@ -395,6 +395,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     const Error error{ErrorCode::invalid, why};
     answer(error_reply(error));
   };
+  if (!query.who) return answer(error_reply({ErrorCode::refused, "the sender is not identified"}));
   try {
     static const protocol::Report kNone{};
     const std::string_view verb = query.verb;
@@ -404,7 +405,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     auto args = query.args.empty() ? Json() : json_of(query.args);
     const AskedDeed asked{known.name, deed_of(known, args), subject, args};
     hub.staged_import().expire(boot_now());
-    if (const auto no = refusal(query.who.get(), asked)) {
+    if (const auto no = refusal(*query.who, asked)) {
       hub.note_refused(*query.who, *no);
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
     }
@@ -412,13 +413,13 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
         is_change(asked.deed) && boot_now() > query.deadline)
       return answer(error_reply(late));
     const RequestDeadline deadline(query.deadline);
-    auto change = is_change(asked.deed) ? change_of(query.who.get(), asked) : Change();
+    auto change = is_change(asked.deed) ? change_of(*query.who, asked) : Change();
     if (asked.deed == Deed::change) hub.note_change(std::exchange(change, {}));
     AdminAsked request{hub,
                        AdminArgs(shortened(query.verb), std::move(args)),
                        query.report ? *query.report : kNone,
                        query.connections,
-                       query.who.get(),
+                       *query.who,
                        subject,
                        answer,
                        std::move(change),

@@ -149,8 +149,7 @@ void stored::messages(AdminAsked& r) {
   const bool contents = r.args.flag_or("contents", false);
   r.args.done();
   if (storable_text(list.after_receiver) != list.after_receiver) r.args.refuse("after", "must be an id");
-  if (!lacks_store(r.hub.store(), r.answer))
-    list_messages(r.hub, list, r.who != nullptr ? r.who->rights : Rights(), contents, r.answer);
+  if (!lacks_store(r.hub.store(), r.answer)) list_messages(r.hub, list, r.who.rights, contents, r.answer);
 }
 
 void stored::resolve_message(AdminAsked& r) {

@@ -16,7 +16,7 @@ ListFilter page_of(AdminAsked& r) {
   ListFilter filter;
   filter.after = r.args.text_or("after", {});
   filter.limit = r.args.count("limit").value_or(0);
-  if (r.who != nullptr) filter.reach.ids = r.who->rights.ids;
+  filter.reach.ids = r.who.rights.ids;
   return filter;
 }
 
@@ -75,7 +75,7 @@ void list(AdminAsked& r) {
 void tree(AdminAsked& r) {
   const auto path = field_of<std::vector<std::string>>(r.args, "path");
   ListFilter top{.parent = r.args.text_or("parent", {}), .limit = r.args.count("limit").value_or(0)};
-  if (r.who != nullptr) top.reach.ids = r.who->rights.ids;
+  top.reach.ids = r.who.rights.ids;
   r.args.done();
   const auto source = [&](const ListFilter& filter) { return r.hub.list_some(filter, Scope::global); };
   r.answer({0, packed(tree_page(source, top, path))});

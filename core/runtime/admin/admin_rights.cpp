@@ -66,15 +66,14 @@ Right right_for(Deed deed) {
 
 }  // namespace
 
-std::optional<Error> refusal(const Principal* who, const AskedDeed& asked) {
+std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
   const auto right = right_for(asked.deed);
-  if (who == nullptr || who->rights.ids.empty() || asked.deed == Deed::look_around)
-    return refusal(who, right, asked.verb);
+  if (who.rights.ids.empty() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }
 
-Change change_of(const Principal* who, const AskedDeed& asked) {
-  Change change{(who != nullptr ? *who : Principal()).str() + ": " + std::string(asked.verb), {}};
+Change change_of(const Principal& who, const AskedDeed& asked) {
+  Change change{who.str() + ": " + std::string(asked.verb), {}};
   constexpr std::size_t kLongestId = 255;
   constexpr std::array<const char*, 6> kTold{"prefix", "tag", "parent", "node", "endpoint", "reason"};
   for (const char* key : kTold)

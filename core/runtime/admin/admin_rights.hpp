@@ -32,7 +32,7 @@ struct AskedDeed {
 };
 
 /// Why this is not for them; nothing if it is.
-std::optional<Error> refusal(const Principal* who, const AskedDeed& asked);
+std::optional<Error> refusal(const Principal& who, const AskedDeed& asked);
 
 /// A change, as it is written down: "ops (10.0.0.7): stop prefix=shop-", and the children that it names.
 struct Change {
@@ -41,7 +41,7 @@ struct Change {
   std::string text{};
   std::vector<std::string> ids{};
 };
-Change change_of(const Principal* who, const AskedDeed& asked);
+Change change_of(const Principal& who, const AskedDeed& asked);
 
 inline constexpr const char* kMasked = "***";
 /// That in place of what has one of these names, at any depth.

@@ -61,7 +61,7 @@ struct AdminAsked {
   AdminArgs args;
   const protocol::Report& report;
   const std::vector<ConnectionInfo>& connections;
-  const Principal* who;
+  const Principal& who;
   std::string_view subject;  ///< behind a verb's slash
   std::function<void(AdminResult)> answer;
   Change change{};  ///< of Deed::change_chosen: still to be written down

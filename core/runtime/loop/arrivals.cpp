@@ -34,7 +34,9 @@ void Arrivals::on_link_frame(LinkId link, std::string_view frame) {
   arrived(event::LinkFrame{link, Bytes(frame)});
 }
 
-void Arrivals::on_route_frame(RouteId route, std::string_view frame) { on_frame_from(route, nullptr, frame); }
+void Arrivals::on_route_frame(RouteId route, std::string_view frame) {
+  on_frame_from(route, anonymous_principal(), frame);
+}
 
 void Arrivals::on_frame_from(RouteId route, const PrincipalPtr& who, std::string_view frame) {
   arrived(event::RouteFrame{route, Bytes(frame), who});

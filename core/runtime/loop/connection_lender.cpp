@@ -20,13 +20,14 @@ class ConnectionLender::Frames final : public TransportEvents {
   bool answered() const { return answered_; }
 
   void on_frame_from(RouteId route, const PrincipalPtr& who, std::string_view frame) override {
-    const auto answer = loop_.arrivals.empty() ? link_.receive(boot_now(), frame) : std::nullopt;
+    const bool is_node = who && who->rights.has(Right::node);
+    const auto answer = is_node && loop_.arrivals.empty() ? link_.receive(boot_now(), frame) : std::nullopt;
     if (!answer) return loop_.arrivals.on_frame_from(route, who, frame);
     answered_ = true;
     OpenAnswers::end_call(loop_.callbacks, answer->caller, Bytes(answer->body));
   }
   void on_route_frame(RouteId route, std::string_view frame) override {
-    on_frame_from(route, nullptr, frame);
+    on_frame_from(route, anonymous_principal(), frame);
   }
   void on_link_frame(LinkId link, std::string_view frame) override {
     loop_.arrivals.on_link_frame(link, frame);

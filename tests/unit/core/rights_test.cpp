@@ -63,27 +63,27 @@ TEST_CASE("rights: a refusal names the key, what it wanted and what it lacks") {
   const Principal app{"app", "10.0.0.8", rights_of("call", "shop-")};
   const std::array<std::string_view, 1> own{"shop-1"};
   const std::array<std::string_view, 2> others{"shop-1", "cart-1"};
-  CHECK_FALSE(refusal(nullptr, Right::operate, "stop", others));
-  CHECK_FALSE(refusal(&ops, Right::read, "list", others));
-  CHECK(refusal(&ops, Right::operate, "stop", own)->message ==
+  CHECK_FALSE(refusal(*anonymous_principal(), Right::operate, "stop", others));
+  CHECK_FALSE(refusal(ops, Right::read, "list", others));
+  CHECK(refusal(ops, Right::operate, "stop", own)->message ==
         "the key 'ops' may not do this: stop needs the right 'operate'");
-  CHECK_FALSE(refusal(&app, Right::call, "call", own));
-  CHECK(refusal(&app, Right::call, "call", others)->message ==
+  CHECK_FALSE(refusal(app, Right::call, "call", own));
+  CHECK(refusal(app, Right::call, "call", others)->message ==
         "the key 'app' reaches shop-* only, not 'cart-1'");
-  CHECK(refusal(&app, Right::call, "broadcast", {})->message ==
+  CHECK(refusal(app, Right::call, "broadcast", {})->message ==
         "the key 'app' reaches shop-* only, and broadcast concerns others, too");
-  CHECK(refusal(&ops, Right::operate, "stop", own)->code == ErrorCode::refused);
+  CHECK(refusal(ops, Right::operate, "stop", own)->code == ErrorCode::refused);
 }
 
 TEST_CASE("rights: a key that is for a node is for the one of its name") {
   const Principal n1{"n1", {}, rights_of("node")};
   const Principal old{"n1", {}, rights_of("")};
   const Principal ops{"ops", {}, rights_of("operate")};
-  CHECK_FALSE(node_refusal(&n1, "n1"));
-  CHECK(node_refusal(&n1, "n2")->message == "the key 'n1' is for the node of that name, not for 'n2'");
-  CHECK_FALSE(node_refusal(&old, "n2"));
-  CHECK_FALSE(node_refusal(nullptr, "n2"));
-  CHECK(node_refusal(&ops, "ops")->message.find("needs the right 'node'") != std::string::npos);
+  CHECK_FALSE(node_refusal(n1, "n1"));
+  CHECK(node_refusal(n1, "n2")->message == "the key 'n1' is for the node of that name, not for 'n2'");
+  CHECK_FALSE(node_refusal(old, "n2"));
+  CHECK_FALSE(node_refusal(*anonymous_principal(), "n2"));
+  CHECK(node_refusal(ops, "ops")->message.find("needs the right 'node'") != std::string::npos);
 }
 
 }  // namespace rights_test

@@ -45,7 +45,7 @@ class FullNode {
   /// What it answers.
   std::vector<Bytes> hear(RouteId route, Bytes frame) {
     protocol::Effects effects;
-    core_.step(now, protocol::event::RouteFrame{route, std::move(frame)}, effects);
+    core_.step(now, protocol::event::RouteFrame{route, std::move(frame), sender}, effects);
     std::vector<Bytes> answers;
     for (const auto& effect : effects) {
       if (const auto* line = get_if<protocol::effect::Log>(&effect)) log += line->text;
@@ -55,7 +55,8 @@ class FullNode {
   }
 
   Time now{};
-  std::deque<Session> clients{};  ///< the one that is silent longest first
+  PrincipalPtr sender = anonymous_principal();  ///< of the frames that it receives
+  std::deque<Session> clients{};                ///< the one that is silent longest first
   std::string log{};
 
  private:

@@ -1,3 +1,5 @@
+#include <zmq.hpp>
+
 #include "tests/unit/transport/zmq_test_support.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
 
@@ -98,6 +100,34 @@ TEST_CASE("a key that is not on the allow-list gets in nowhere, neither ROUTER n
   Node member(keys.own("node-b"));
   check_is_kept_out(server, outsider, member);
   CHECK(zmq_counters(*server.transport)->denied_keys >= 2);
+}
+
+TEST_CASE("a connection that reuses a routing id does not inherit its principal") {
+  struct Server : Node {
+    using Node::Node;
+    void on_frame_from(RouteId /*route*/, const PrincipalPtr& who, std::string_view /*frame*/) override {
+      senders.push_back(who->key);
+    }
+    std::vector<std::string> senders{};
+  };
+  const Keys keys;
+  Server server(keys.shared());
+  server.listen();
+  zmq::context_t context;
+  for (const std::string name : {"node-a", "user"}) {
+    keys.allow(name);
+    const auto pair = read_key_file(keys.key(name)).value();
+    zmq::socket_t socket(context, zmq::socket_type::dealer);
+    socket.set(zmq::sockopt::linger, 0);
+    socket.set(zmq::sockopt::routing_id, "same");
+    socket.set(zmq::sockopt::curve_serverkey, read_public_key(keys.files / "cluster.pub").value());
+    socket.set(zmq::sockopt::curve_publickey, pair.public_key);
+    socket.set(zmq::sockopt::curve_secretkey, pair.secret_key);
+    socket.connect(server.address.router);
+    REQUIRE(socket.send(zmq::str_buffer("frame")));
+    REQUIRE(poll_until({&server}, [&] { return !server.senders.empty(); }));
+    CHECK(std::exchange(server.senders, {}).front() == name);
+  }
 }
 
 TEST_CASE("a node without keys gets in nowhere") {

@@ -88,7 +88,8 @@ void SimNetwork::arrive(std::uint64_t id, bool there, Frame frame) {
 void SimNetwork::deliver(const Connection& c, bool there, Frame frame) {
   ++counters_.delivered;
   if (there) {
-    hosts_[c.listener].deliver(protocol::event::RouteFrame{c.route, std::move(frame.bytes)});
+    hosts_[c.listener].deliver(
+        protocol::event::RouteFrame{c.route, std::move(frame.bytes), anonymous_principal()});
   } else if (c.subscription) {
     hosts_[c.dialer].deliver(protocol::event::Publication{std::move(frame.publication)});
   } else if (dials_.contains(c.dial)) {

@@ -57,13 +57,13 @@ std::string public_key_of(const Parts& request) {
                                                                       : std::string(key.data());
 }
 
-void answer(zmq::socket_t& socket, const Parts& request, const std::string& key, bool allowed) {
+void answer(zmq::socket_t& socket, const Parts& request, const std::string& user_id, bool allowed) {
   const std::string_view id = request.size() > kRequestId ? text_of(request[kRequestId]) : std::string_view();
   const std::array<std::string_view, 6> parts{"1.0",
                                               id,
                                               allowed ? "200" : "400",
                                               allowed ? "OK" : "not allowed",
-                                              allowed ? std::string_view(key) : std::string_view(),
+                                              allowed ? std::string_view(user_id) : std::string_view(),
                                               ""};
   for (std::size_t i = 0; i < parts.size(); ++i) {
     const int more = i + 1 < parts.size() ? ZMQ_SNDMORE : 0;
@@ -99,6 +99,7 @@ AllowList::News ZapHandler::take_news() {
 
 void ZapHandler::run() {
   Parts request;
+  std::uint64_t handshakes = 0;
   pass_on_news();
   for (auto got = Received::nothing; got != Received::end; got = receive_all(socket_, request)) {
     if (got == Received::nothing) {
@@ -116,17 +117,17 @@ void ZapHandler::run() {
                           : "it is not in allow_dir");
       else
         note_let_in(key, std::move(owner));
-      answer(socket_, request, key, allowed);
+      answer(socket_, request, key + ' ' + std::to_string(++handshakes), allowed);
     }
     pass_on_news();
   }
   socket_.close();
 }
 
-Principal ZapHandler::owner_of(const std::string& key) const {
+std::optional<Principal> ZapHandler::owner_of(const std::string& key) const {
   const LockGuard lock(mutex_);
   const auto owner = let_in_.find(key);
-  return owner == let_in_.end() ? Principal() : owner->second;
+  return owner == let_in_.end() ? std::nullopt : std::optional(owner->second);
 }
 
 void ZapHandler::note_let_in(const std::string& key, Principal owner) {

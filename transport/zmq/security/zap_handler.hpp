@@ -6,8 +6,10 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <string_view>
 #include <thread>
 #include <utility>
 #include <zmq.hpp>
@@ -49,7 +51,7 @@ class ProvenKeys {
 
 /// Listens from the constructor on: make it before the first socket is bound, for without a handler libzmq
 /// lets every client in. Its thread ends with the context: zmq_ctx_shutdown() before the destructor.
-/// Who is let in gets its key as ZeroMQ's User-Id, which all its messages then carry.
+/// All messages of an admitted connection carry ZeroMQ's User-Id: its key, a space, and a unique number.
 class ZapHandler {
  public:
   /// `on_news` is called on the handler's thread. Throws zmq::error_t.
@@ -64,8 +66,11 @@ class ZapHandler {
   bool has_news() const { return has_news_.load(std::memory_order_relaxed); }
   /// Of the folder, and who was refused.
   AllowList::News take_news();
-  /// Who proved this key, which was let in.
-  Principal owner_of(const std::string& key) const;
+  /// Who proved this key, if it was let in.
+  std::optional<Principal> owner_of(const std::string& key) const;
+  static std::string key_in(std::string_view user_id) {
+    return std::string(user_id.substr(0, user_id.find(' ')));
+  }
 
  private:
   void run();

@@ -46,7 +46,8 @@ struct Leaver {
   void hear(Time now, RouteId route, ClientSession& client) {
     std::vector<Bytes> frames;
     client.flush(now, frames);
-    for (auto& frame : frames) core.step(now, event::RouteFrame{route, std::move(frame)}, fx);
+    for (auto& frame : frames)
+      core.step(now, event::RouteFrame{route, std::move(frame), anonymous_principal()}, fx);
     run(now);
   }
 

@@ -131,7 +131,7 @@ class FakeHub final : public AdminHub {
   std::vector<std::string> hidden{};
   std::vector<Change> changes{};
   std::vector<std::string> refusals{};
-  PrincipalPtr asker{};
+  PrincipalPtr asker = anonymous_principal();
   std::vector<protocol::event::OperatorAction> operated{};
   Journal events{};
   Tap messages{};

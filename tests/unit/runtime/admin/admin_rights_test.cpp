@@ -85,6 +85,13 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
   }
 }
 
+TEST_CASE("admin: a request without a principal is refused") {
+  FakeHub hub;
+  hub.asker = nullptr;
+  for (const auto& row : rows())
+    CHECK(ask(hub, row.verb, row.args).code == static_cast<int>(ErrorCode::refused));
+}
+
 TEST_CASE("admin: changes are noted with who asks, what and which children, and nothing else is") {
   FakeHub hub;
   const auto noted = [&](std::string_view verb, const Json& args) {

@@ -302,7 +302,8 @@ TEST_CASE("admin: arguments that are no msgpack, or nested too deep, are invalid
   FakeHub hub;
   for (const auto& args : {Bytes("\xc1", 1), Bytes(100'000, '\x91'), Bytes("\xdd\xff\xff\xff\xff", 5)}) {
     int code = -1;
-    handle_admin(hub, {1, 1, "nodes", args, {}}, [&](const AdminResult& reply) { code = reply.code; });
+    handle_admin(hub, {1, 1, "nodes", args, {}, {}, hub.asker},
+                 [&](const AdminResult& reply) { code = reply.code; });
     CHECK(code == static_cast<int>(ErrorCode::invalid));
   }
 }
