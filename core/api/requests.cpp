@@ -52,7 +52,7 @@ Result<void> validate(Any& request, std::uint64_t max_message_size) {
 }
 
 Result<void> check_specs(const std::vector<ChildSpec>& specs) {
-  HashSet<std::string_view, TextHash> ids;
+  HashSet<std::string_view> ids;
   ids.reserve(specs.size());
   for (const auto& spec : specs) {
     if (auto valid = processhub::validate(spec); !valid) return valid;

@@ -8,6 +8,7 @@
 #include <absl/container/flat_hash_map.h>
 #include <absl/container/flat_hash_set.h>
 #include <absl/container/inlined_vector.h>
+#include <absl/hash/hash.h>
 
 #include <array>
 #include <cstdint>
@@ -15,6 +16,7 @@
 #include <memory>
 #include <string>
 #include <string_view>
+#include <type_traits>
 #include <utility>
 #include <vector>
 
@@ -24,20 +26,32 @@
 
 namespace processhub {
 
-struct UidHash {
-  std::size_t operator()(const Uid& u) const { return static_cast<std::size_t>(u.hash()); }
-};
+template <class State>
+State AbslHashValue(State state, NodeId node) {
+  return State::combine(std::move(state), node.hash());
+}
 
-struct NodeIdHash {
-  std::size_t operator()(NodeId n) const { return static_cast<std::size_t>(n.hash()); }
-};
+template <class State>
+State AbslHashValue(State state, const Uid& uid) {
+  return State::combine(std::move(state), uid.origin, uid.counter);
+}
 
-template <class K, class V, class H = typename absl::flat_hash_map<K, V>::hasher>
-using HashMap = absl::flat_hash_map<K, V, H>;
-
-struct TextHash {
-  std::size_t operator()(std::string_view v) const { return static_cast<std::size_t>(hash64(v)); }
+/// For hashes that are neither stored nor sent: the values differ between processes. A type takes part by
+/// defining AbslHashValue. See hash64() for all others.
+struct LocalHash {
+  template <class T>
+  std::size_t operator()(const T& value) const {
+    // Where absl::string_view is a type of its own, Abseil would fall back to std::hash.
+    if constexpr (std::is_convertible_v<T, std::string_view>)
+      return absl::HashOf(absl::string_view(value.data(), value.size()));
+    else
+      return absl::Hash<T>()(value);
+  }
 };
+inline constexpr LocalHash local_hash{};
+
+template <class K, class V>
+using HashMap = absl::flat_hash_map<K, V>;
 
 template <class T, std::size_t N>
 using SmallVector = absl::InlinedVector<T, N>;
@@ -53,8 +67,8 @@ using CompactSet = absl::btree_set<T, Bisected>;
 template <class K, class T>
 using CompactMap = absl::btree_map<K, T>;
 
-template <class T, class H, class Equal = std::equal_to<T>>
-using HashSet = absl::flat_hash_set<T, H, Equal>;
+template <class T, class H = LocalHash>
+using HashSet = absl::flat_hash_set<T, H, std::equal_to<T>>;
 
 /// First in, first out. Takes no memory while it is empty, where a deque takes half a kilobyte: most queues
 /// of a large cluster are. What was taken out is given back when the queue is empty or half of it is that.

@@ -1,5 +1,5 @@
-// One stable hash for placement, digests and tables: the same bytes give the same value on every machine and
-// version. Any thread.
+// The stable hash, for what is stored, is sent or decides an order: the same bytes give the same value on
+// every machine and version. Tables in memory use local_hash. Any thread.
 #pragma once
 
 #include <cstdint>

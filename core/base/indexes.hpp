@@ -103,10 +103,10 @@ class TextSet {
  public:
   void prefetch(std::string_view text) const { texts_.prefetch(text); }
   /// False: it was there.
-  bool insert(std::string_view text) { return texts_.edit(TextHash()(text)).insert(text).second; }
+  bool insert(std::string_view text) { return texts_.edit(local_hash(text)).insert(text).second; }
 
  private:
-  PartedTable<HashSet<std::string_view, TextHash>> texts_{};
+  PartedTable<HashSet<std::string_view>> texts_{};
 };
 
 /// Finds numbers by a key that is stored with what they number: some fifteen bytes each, where a map would
@@ -205,19 +205,19 @@ class UidIndex {
  public:
   std::uint32_t find(const Uid& uid) const {
     const auto key = run_of(uid);
-    const auto& part = runs_.part(key.hash());
+    const auto& part = runs_.part(local_hash(key));
     const auto it = part.find(key);
     return it == part.end() ? kNoNumber : it->second.numbers[uid.counter % kRun];
   }
   bool contains(const Uid& uid) const { return find(uid) != kNoNumber; }
   void set(const Uid& uid, std::uint32_t number) {
     const auto key = run_of(uid);
-    auto& place = runs_.edit(key.hash())[key].numbers[uid.counter % kRun];
+    auto& place = runs_.edit(local_hash(key))[key].numbers[uid.counter % kRun];
     if (std::exchange(place, number) == kNoNumber) ++size_;
   }
   void erase(const Uid& uid) {
     const auto key = run_of(uid);
-    auto& part = runs_.edit(key.hash());
+    auto& part = runs_.edit(local_hash(key));
     const auto it = part.find(key);
     if (it == part.end()) return;
     if (std::exchange(it->second.numbers[uid.counter % kRun], kNoNumber) != kNoNumber) --size_;
@@ -233,7 +233,7 @@ class UidIndex {
   };
   static Uid run_of(const Uid& uid) { return {uid.origin, uid.counter / kRun}; }
 
-  PartedTable<HashMap<Uid, Run, UidHash>> runs_{};
+  PartedTable<HashMap<Uid, Run>> runs_{};
   std::size_t size_ = 0;
 };
 

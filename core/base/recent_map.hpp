@@ -3,7 +3,6 @@
 #pragma once
 
 #include <algorithm>
-#include <functional>
 #include <utility>
 
 #include "core/base/containers.hpp"
@@ -11,7 +10,7 @@
 
 namespace processhub {
 
-template <class Key, class Value, class Hash = std::hash<Key>>
+template <class Key, class Value>
 class RecentMap {
  public:
   explicit RecentMap(Duration at_least) : period_(at_least) {}
@@ -34,8 +33,8 @@ class RecentMap {
  private:
   const Duration period_;
   Time period_ends_ = kNever;
-  HashMap<Key, Value, Hash> recent_{};
-  HashMap<Key, Value, Hash> older_{};
+  HashMap<Key, Value> recent_{};
+  HashMap<Key, Value> older_{};
 };
 
 }  // namespace processhub

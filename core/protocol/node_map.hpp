@@ -68,7 +68,7 @@ class NodeMap {
 
  private:
   Ordered nodes_{};
-  HashMap<NodeId, iterator, NodeIdHash> places_{};
+  HashMap<NodeId, iterator> places_{};
 };
 
 }  // namespace processhub::protocol

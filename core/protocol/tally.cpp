@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 
 namespace processhub::protocol {
@@ -25,7 +25,7 @@ void Tally::note(Time now, LogPart part, LogLevel level, std::string what, const
   if (group.count++ < kListed)
     group.some.push_back(id);
   else
-    group.others.push_back(hash64(id));
+    group.others.push_back(local_hash(id));
   if (due_ == kNever) due_ = now + kGather;
 }
 

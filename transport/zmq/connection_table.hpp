@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/api/rights.hpp"
+#include "core/base/containers.hpp"
 #include "processhub/transport.hpp"
 #include "transport/zmq/addresses/tcp_address.hpp"
 #include "transport/zmq/peer_connection.hpp"
@@ -49,7 +50,7 @@ class RouteTable {
   std::size_t limit_;
   RouteId last_id_ = 0;
   std::list<Route> by_age_{};  ///< the one used last in front
-  std::unordered_map<std::string_view, Position> by_identity_{};
+  std::unordered_map<std::string_view, Position, LocalHash> by_identity_{};
   std::unordered_map<RouteId, Position> by_id_{};
 };
 
@@ -87,7 +88,7 @@ class ConnectionTable {
 
   std::unordered_map<ConnectionId, std::unique_ptr<PeerConnection>> by_id_{};
   std::unordered_map<LinkId, PeerConnection*> links_{};
-  std::unordered_map<std::string, PeerConnection*> subscriptions_{};
+  std::unordered_map<std::string, PeerConnection*, LocalHash> subscriptions_{};
   std::vector<std::unique_ptr<PeerConnection>> retired_{};
   std::vector<LinkId> unusable_{};
   ConnectionId last_id_ = 0;

@@ -223,7 +223,7 @@ class Supervisor {
   std::map<std::uint64_t, std::vector<PostedMessage>> came_back_{};  ///< by serial, until its WorkerDown
   std::multimap<Time, Rest> rests_{};                                ///< by when their next step is due
   /// The ids of activations that have ended: a message may still come back from one.
-  RecentMap<Uid, std::string, UidHash> ended_activations_{std::chrono::seconds(10)};
+  RecentMap<Uid, std::string> ended_activations_{std::chrono::seconds(10)};
   std::uint64_t last_serial_ = 0;
   std::size_t prepared_ = 0;
   std::map<Uid, event::Brought> brought_{};

@@ -13,7 +13,6 @@
 #include <vector>
 
 #include "core/base/containers.hpp"
-#include "core/base/hash.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "processhub/time.hpp"
 
@@ -76,16 +75,16 @@ class RecentStops {
   void add(std::string_view id, Time now) {
     if (!wanted_) return;
     expire(now);
-    newer_.insert(hash64(id));
+    newer_.insert(local_hash(id));
   }
   /// A child of this id lives again.
   void remove(std::string_view id) {
     if (newer_.empty() && older_.empty()) return;
-    newer_.erase(hash64(id));
-    older_.erase(hash64(id));
+    newer_.erase(local_hash(id));
+    older_.erase(local_hash(id));
   }
   bool contains(std::string_view id) const {
-    return newer_.contains(hash64(id)) || older_.contains(hash64(id));
+    return newer_.contains(local_hash(id)) || older_.contains(local_hash(id));
   }
   void expire(Time now) {
     if (now - since_ < kKept) return;
@@ -104,10 +103,10 @@ class RecentStops {
 /// child may have the id there: the heir of one whose file was edited, or a rival that won.
 class Vacancies {
  public:
-  void add(const std::string& id) { fresh_.insert(hash64(id)); }
+  void add(const std::string& id) { fresh_.insert(local_hash(id)); }
   /// Whether it is one. If so, `close` names it.
   bool seek(const std::string& id) {
-    const auto hash = hash64(id);
+    const auto hash = local_hash(id);
     if (!fresh_.contains(hash) && !asked_.contains(hash)) return false;
     sought_.insert(id);
     return true;
@@ -127,7 +126,7 @@ class Vacancies {
 
  private:
   /// A stop may leave a million. Two ids of one hash cost a poll.
-  using Hashes = HashSet<std::uint64_t, absl::Hash<std::uint64_t>>;
+  using Hashes = HashSet<std::uint64_t>;
 
   Hashes fresh_{};
   Hashes asked_{};

@@ -89,8 +89,8 @@ class Activations {
   ActivationEvents& events_;
   LeaseKeeper leases_;
   std::map<std::string, Type, std::less<>> types_{};
-  HashMap<std::string, Uid, TextHash> active_{};
-  HashSet<Uid, UidHash> starting_{};
+  HashMap<std::string, Uid> active_{};
+  HashSet<Uid> starting_{};
   std::map<std::string, Backoff> backoffs_{};
   std::map<std::string, Time> came_back_{};  ///< since when messages wait; see comes_back()
   std::set<std::string> to_retry_{};

@@ -23,7 +23,7 @@ bool RouteDrains::keeps_order(const Child& child, NodeId to) {
 }
 
 bool RouteDrains::keeps_order(const std::string& entity, NodeId to) {
-  return follow(entity, entity_trails_.use(hash64(entity), ctx_.now), to);
+  return follow(entity, entity_trails_.use(local_hash(entity), ctx_.now), to);
 }
 
 bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {

@@ -73,7 +73,7 @@ void Reservations::give_back(std::uint64_t id) {
 void Reservations::on(NodeId from, const ReserveReply& r) {
   const auto it = batches_.find(r.batch);
   if (it == batches_.end()) return;
-  HashSet<Uid, UidHash> higher;
+  HashSet<Uid> higher;
   for (const auto& h : r.higher) {
     if (auto* child = registry_.find(h.uid)) {
       registry_.note_epoch(*child, h.epoch);

@@ -63,7 +63,7 @@ class Reservations {
   const Membership& membership_;
   ReservationEvents& events_;
   std::vector<std::pair<Uid, std::uint64_t>> now_{};  ///< of this turn
-  HashSet<Uid, UidHash> open_{};
+  HashSet<Uid> open_{};
   std::map<std::uint64_t, ReservedBatch> batches_{};
   Fifo<std::uint64_t> confirmed_{};  ///< batches that are to be used
   std::size_t budget_ = kSlice;      ///< so many may still be used in this turn

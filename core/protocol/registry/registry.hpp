@@ -187,7 +187,7 @@ class Registry {
     const Slab<Child>* slots;
     std::string_view key_at(Slot slot) const { return (*slots)[slot].spec->spec.id; }
     std::size_t hash_at(Slot slot) const { return hash(key_at(slot)); }
-    std::size_t hash(std::string_view id) const { return hash64(id); }
+    std::size_t hash(std::string_view id) const { return local_hash(id); }
   };
 
   Child& slot_for(const Uid& uid);

@@ -21,7 +21,7 @@ class SpecPool {
   }
 
  private:
-  HashMap<Uid, SpecPtr, UidHash> specs_{};
+  HashMap<Uid, SpecPtr> specs_{};
 };
 
 struct SharedPools {

@@ -1,22 +1,10 @@
 #include "core/protocol/registry/standing.hpp"
 
+#include <tuple>
+
 namespace processhub::protocol {
 
-std::uint64_t Standing::hash() const {
-  std::uint64_t x = epoch_floor + 1;
-  const auto add = [&x](std::uint64_t value) {
-    x = (x ^ value) * 0x9E3779B97F4A7C15ULL;
-    x ^= x >> 32;
-  };
-  for (const auto& e : entries) {
-    add(e.node.hash() ^ e.epoch);
-    add(e.serial);
-    add(std::uint64_t{e.restarts} << 16 | static_cast<std::uint64_t>(e.role) << 8 |
-        static_cast<std::uint64_t>(e.state));
-  }
-  for (const auto owner : owners) add(~owner.hash());
-  return x * 0xD6E8FEB86659FD93ULL;
-}
+std::uint64_t Standing::hash() const { return local_hash(std::tie(entries, owners, epoch_floor)); }
 
 const Standing& StandingPool::Ref::nothing() {
   static const Standing none{};

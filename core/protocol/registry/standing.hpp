@@ -28,6 +28,10 @@ struct Entry {
   bool runs() const { return state == InstanceState::running || state == InstanceState::starting; }
   Generation generation() const { return {epoch, restarts, node}; }
   friend bool operator==(const Entry&, const Entry&) = default;
+  template <class State>
+  friend State AbslHashValue(State hash, const Entry& e) {
+    return State::combine(std::move(hash), e.node, e.epoch, e.serial, e.restarts, e.role, e.state, e.reason);
+  }
 };
 
 struct Standing {

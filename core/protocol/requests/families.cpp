@@ -11,7 +11,7 @@ namespace processhub::protocol {
 /// With all that belongs to it, the deepest first.
 void Families::end(const Child& child, bool durable_too) {
   std::vector<Uid> all{child.uid};
-  HashSet<Uid, UidHash> met{child.uid};  // a partition can leave a cycle of parents
+  HashSet<Uid> met{child.uid};  // a partition can leave a cycle of parents
   for (std::size_t i = 0; i < all.size(); ++i) {
     for (const auto slot : registry_.children_of(registry_.find(all[i])->spec->spec.id))
       if (const auto* one = registry_.at(slot);

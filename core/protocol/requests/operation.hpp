@@ -101,7 +101,7 @@ struct OpenOperations {
 
   std::map<std::uint32_t, Operation> all{};
   /// Operations that wait for a child which another operation started or is stopping.
-  HashMap<Uid, SmallVector<std::uint32_t, 1>, UidHash> followers{};
+  HashMap<Uid, SmallVector<std::uint32_t, 1>> followers{};
   std::vector<std::uint32_t> touched{};  ///< have work to do in the next slice
   std::uint32_t last_id = 0;
 };

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 #include "core/base/mutex.hpp"
 #include "core/base/text/log_levels.hpp"
 
@@ -56,7 +56,7 @@ class Journal {
     Read out;
     out.last = last_;
     const auto first = entries_.empty() ? last_ + 1 : entries_.front().entry.number;
-    const auto hash = hash64(child);
+    const auto hash = local_hash(child);
     if (after + 1 < first) out.missed = first - after - 1;
     for (const auto& [entry, others] : entries_) {
       if (entry.number <= after) continue;

@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 #include "core/base/pooled_memory.hpp"
 
 namespace processhub::runtime {
@@ -179,7 +179,7 @@ RegistryView::~RegistryView() {
 }
 
 std::uint64_t RegistryView::hash_of(std::string_view id) {
-  const auto hash = hash64(id);
+  const auto hash = local_hash(id);
   return hash != 0 ? hash : 1;
 }
 

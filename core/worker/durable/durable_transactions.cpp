@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
@@ -45,7 +45,7 @@ bool DurableTransactions::send(store::Message message) {
     message.tag =
         tag_with_trace(protocol::call_id_of({life_.seen_.lives().back().life, ++last_tag_}), present_trace());
   sent_bytes_ += message.body.size();
-  return rung_.insert(hash64(changes_.sent.emplace_back(std::move(message)).receiver)).second;
+  return rung_.insert(local_hash(changes_.sent.emplace_back(std::move(message)).receiver)).second;
 }
 
 bool DurableTransactions::holds_back() const {

@@ -47,8 +47,8 @@ class DurableTransactions {
   DurableLife& life_;
   const std::uint64_t lease_;
   store::Changes changes_{};
-  HashSet<std::uint64_t, absl::Hash<std::uint64_t>> rung_{};  ///< hashes of the receivers in changes_
-  std::uint64_t sent_bytes_ = 0;                              ///< in changes_
+  HashSet<std::uint64_t> rung_{};  ///< hashes of the receivers in changes_
+  std::uint64_t sent_bytes_ = 0;   ///< in changes_
   std::uint64_t last_tag_ = 0;
   bool is_used_;
   bool is_loading_ = false;

@@ -2,7 +2,7 @@
 
 #include <doctest/doctest.h>
 
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 
 namespace processhub::protocol::tally_test {
 namespace {
@@ -38,7 +38,7 @@ TEST_CASE("of very many children some are named, and the others known by their h
   REQUIRE(lines.size() == 1);
   CHECK(lines[0].ids.size() == 200);
   REQUIRE(lines[0].others.size() == 5);
-  CHECK(lines[0].others.front() == hash64("x200"));
+  CHECK(lines[0].others.front() == local_hash(std::string_view("x200")));
 }
 
 TEST_CASE("a child to which the same happened several times is one child") {

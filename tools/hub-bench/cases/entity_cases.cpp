@@ -1,5 +1,5 @@
-// Entities and sent messages beside plain SQL, a large table beside a small one, and many stored entities
-// beside few.
+// Entities and sent messages beside plain SQL, a large table beside a small one, and many stored or active
+// entities beside few.
 #include <fmt/format.h>
 
 #include <array>
@@ -140,6 +140,30 @@ void measure_stored(Bench& bench, const std::string& name, const MakePlace& make
   add("memory with 10,000 active", "MiB", memory);
 }
 
+/// The node's CPU time for one more activation, while all earlier entities stay active.
+void measure_active(Bench& bench, const std::string& name, const MakePlace& make) {
+  constexpr std::array<std::uint64_t, 5> kSizes{10'000, 30'000, 100'000, 300'000, 1'000'000};
+  std::array<std::vector<double>, kSizes.size()> costs;
+  for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
+    const StoredBank bank(make, bench.amount(kSizes.back()));
+    auto cluster = bank.start();
+    for (std::uint64_t step = 0, active = 0; step < kSizes.size(); ++step) {
+      const auto count = bench.amount(kSizes.at(step)) - active;
+      const auto done = bank.activate(cluster, active, count);
+      active += count;
+      if (done.at("active") < active - std::min(active, kEntityCalls))  // the status can lag
+        throw std::runtime_error(
+            fmt::format("only {} of {} entities are active", done.at("active").dump(), active));
+      costs.at(step).push_back(done.at("cpu_us").get<double>() / static_cast<double>(count));
+    }
+  }
+  const auto floor = median(costs.front());
+  for (std::size_t step = 0; step < kSizes.size(); ++step)
+    bench.report().add({fmt::format("CPU of an activation, up to {} active entities, {}",
+                                    bench.amount(kSizes.at(step)), name),
+                        "us", Better::lower, costs.at(step), 2 * floor, floor, "floor: the first size"});
+}
+
 void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool in_quick,
                         void (*measure)(Bench&, const std::string&, const MakePlace&)) {
   cases.push_back(
@@ -156,6 +180,7 @@ void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool 
 void add_entity_cases(std::vector<Case>& cases) {
   add_for_each_store(cases, "entities", true, measure_rates);
   add_for_each_store(cases, "dormant", false, measure_stored);
+  add_for_each_store(cases, "active", false, measure_active);
 }
 
 }  // namespace processhub::hub_bench

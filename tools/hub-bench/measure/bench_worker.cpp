@@ -83,7 +83,8 @@ std::string busy_id(std::size_t number) { return "w-" + std::to_string(number); 
 WorkerTypes bench_types() {
   WorkerTypes types;
   types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book");
-  types.entity<Purse>("purse", {.durable = true}).entity<Shelf>("shelf", {.durable = true});
+  types.entity<Purse>("purse", {.durable = true, .idle = std::chrono::hours(1)})
+      .entity<Shelf>("shelf", {.durable = true});
   return types;
 }
 

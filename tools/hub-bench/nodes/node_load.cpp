@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <atomic>
 #include <cmath>
+#include <ctime>
 #include <functional>
 #include <latch>
 #include <random>
@@ -142,10 +143,14 @@ Json NodeProgram::transfers(const Json& command) {
 Json NodeProgram::activations(const Json& command) {
   Walk walk{command.at("stored"), kScatter};
   walk.at = command.at("from").get<std::uint64_t>() * kScatter % walk.rows;
+  const auto cpu_before = std::clock();
   const auto rate = pipeline(command.at("count"), kEntityCalls, [&] {
     return hub_->call<Echoed>(purse_id(walk.next()), Look{}, std::chrono::minutes(1));
   });
-  return {{"rate", rate}, {"answered", now_ns()}};
+  return {{"rate", rate},
+          {"answered", now_ns()},
+          {"cpu_us", 1e6 * static_cast<double>(std::clock() - cpu_before) / CLOCKS_PER_SEC},
+          {"active", hub_->status().children_local}};
 }
 
 /// {entries, count}: fills a table if `count` is 0, else changes one entry in each of so many calls.

@@ -8,7 +8,7 @@
 #include <future>
 #include <vector>
 
-#include "core/base/hash.hpp"
+#include "core/base/containers.hpp"
 #include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 
@@ -56,7 +56,7 @@ class NamedIds {
   }
   std::size_t size() const { return hashes_.size(); }
   bool contains(const std::string& id) const {
-    return std::binary_search(hashes_.begin(), hashes_.end(), hash64(id));
+    return std::binary_search(hashes_.begin(), hashes_.end(), local_hash(id));
   }
   /// What all begin with: the cluster then lists no others.
   const std::string& common_begin() const { return begin_; }
@@ -65,7 +65,7 @@ class NamedIds {
   void add(const std::string& id) {
     if (hashes_.empty()) begin_ = id;
     begin_.erase(std::mismatch(begin_.begin(), begin_.end(), id.begin(), id.end()).first, begin_.end());
-    hashes_.push_back(hash64(id));
+    hashes_.push_back(local_hash(id));
   }
   std::vector<std::uint64_t> hashes_{};
   std::string begin_{};

@@ -70,7 +70,7 @@ void OwnerSelector::on_strategies_changed() {
 }
 
 void OwnerSelector::note_newcomers(const HubView& view) {
-  HashSet<NodeId, NodeIdHash> members;
+  HashSet<NodeId> members;
   for (const auto& member : view.members) {
     members.insert(member.id);
     if (!in_view_.contains(member.id)) newcomers_.push_back(member.id);

@@ -91,7 +91,7 @@ class OwnerSelector {
   std::size_t replicas_ = 1;
   std::vector<NodeId> found_new_{};
   // Since the last time that all owners were known:
-  HashSet<NodeId, NodeIdHash> in_view_{};
+  HashSet<NodeId> in_view_{};
   std::vector<NodeId> newcomers_{};
   bool only_members_changed_ = false;  ///< nobody but newcomers can come before an owner that is still there
 };

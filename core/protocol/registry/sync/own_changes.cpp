@@ -70,7 +70,7 @@ std::uint64_t OwnChanges::flush_specs() {
 /// In the order of their versions, each row where it changed last: so every delta leads from one version to
 /// another by itself, and whoever missed one asks for what is newer than the last that it has.
 void OwnChanges::flush_rows() {
-  HashSet<Uid, UidHash> later;
+  HashSet<Uid> later;
   later.reserve(rows_.size());
   std::vector<std::uint64_t> versions;
   versions.reserve(rows_.size());

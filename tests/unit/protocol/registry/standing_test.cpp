@@ -2,6 +2,7 @@
 
 #include <doctest/doctest.h>
 
+#include <set>
 #include <vector>
 
 #include "core/protocol/registry/registry.hpp"
@@ -68,6 +69,20 @@ TEST_CASE("an epoch that was heard of outlives rows and owners, and never falls"
   CHECK(child.highest_epoch() == 5);
   CHECK(child.owners().size() == 2);
   CHECK(child.owners()[0] == kB);
+}
+
+TEST_CASE("standings have different hashes, whichever of their numbers count up together") {
+  constexpr std::uint32_t kCount = 2'000;
+  for (unsigned counting = 1; counting < 16; ++counting) {
+    for (const std::uint32_t lag : {0U, 1U}) {
+      std::set<std::uint64_t> hashes;
+      for (std::uint32_t n = 1; n <= kCount; ++n) {
+        const auto field = [&](unsigned bit) { return (counting >> bit & 1U) != 0 ? n : 1U; };
+        hashes.insert(Standing{{Entry{kA, field(0), field(1), field(2)}}, {kA}, field(3) - lag}.hash());
+      }
+      CHECK_MESSAGE(hashes.size() == kCount, "fields ", counting, ", lag ", lag);
+    }
+  }
 }
 
 }  // namespace standing_test

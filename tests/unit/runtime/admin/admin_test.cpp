@@ -58,7 +58,7 @@ TEST_CASE("admin: a list with specs has each child as lookup does") {
 TEST_CASE("admin: an event about very many children names the one that is asked for") {
   FakeHub hub;
   hub.events.add({0, 5, LogPart::children, LogLevel::info, "started: 3 children", {"c1"}},
-                 {hash64("c2"), hash64("c3")});
+                 {local_hash(std::string_view("c2")), local_hash(std::string_view("c3"))});
   const auto children = [&](const char* child) {
     return ask(hub, "events", {{"child", child}}).body.at("events").at(0).at("children");
   };
@@ -67,7 +67,7 @@ TEST_CASE("admin: an event about very many children names the one that is asked 
   CHECK(children("c3") == Json::array({"c1", "c3"}));
   CHECK(children("c4") == Json::array({"c1"}));
   // What is kept is bounded: the oldest entry knows its unnamed children no longer.
-  hub.events.add({}, std::vector<std::uint64_t>(Journal::kOthersKept - 1, hash64("d")));
+  hub.events.add({}, std::vector<std::uint64_t>(Journal::kOthersKept - 1, local_hash(std::string_view("d"))));
   CHECK(children("c3") == Json::array({"c1"}));
   const auto events = ask(hub, "events", {{"child", "d"}}).body.at("events");
   CHECK(events.at(1).at("children") == Json::array({"d"}));
