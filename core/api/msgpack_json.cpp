@@ -18,9 +18,6 @@ namespace {
 
 using detail::text_in;
 
-constexpr const char* kMapTag = "ph.map";
-constexpr const char* kHexTag = "ph.hex";
-
 bool is_json_text(const msgpack::object& value) {
   return value.type == msgpack::type::STR && is_utf8(text_in(value));
 }

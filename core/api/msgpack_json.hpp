@@ -123,6 +123,8 @@ struct TaggedJson {
   Json json{};
   bool has_tags = false;
 };
+inline constexpr const char* kMapTag = "ph.map";
+inline constexpr const char* kHexTag = "ph.hex";
 /// Nothing: the bytes are no msgpack, or are nested too deep for an admin reply.
 std::optional<TaggedJson> tagged_json_of(const Bytes& msgpack);
 /// Throws for a malformed tag.

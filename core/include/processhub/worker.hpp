@@ -48,6 +48,14 @@ struct WorkerClass {
 };
 
 namespace detail {
+/// The target of WorkerClass::check_args. It also carries the shape, because the layout of WorkerClass is
+/// part of the binary interface.
+struct ArgsCheck {
+  Result<void> (*check)(std::string_view) = nullptr;
+  ShapeOf shape = nullptr;
+  Result<void> operator()(const Bytes& args) const { return args.empty() ? Result<void>() : check(args); }
+};
+
 /// What an older class does not know of a state stays with the worker, and goes back into what it saves: new,
 /// old and new again loses nothing.
 struct StateAccess {
@@ -285,9 +293,7 @@ class PROCESSHUB_API WorkerTypes {
     if constexpr (takes_args) {
       incomplete.inspect<Args>();
       c.make = [shared](const Bytes& args) -> std::unique_ptr<W> { return (*shared)(read_args<Args>(args)); };
-      c.check_args = [](const Bytes& args) {
-        return args.empty() ? Result<void>() : detail::check_as<Args>(args);
-      };
+      c.check_args = detail::ArgsCheck{&detail::check_as<Args>, &detail::shape_of<Args>};
     } else if constexpr (detail::kMakes<Factory, W>) {
       c.make = [shared](const Bytes&) -> std::unique_ptr<W> { return (*shared)(); };
     }

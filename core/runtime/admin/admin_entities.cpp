@@ -29,11 +29,11 @@ void ask_store(const AdminAsked& r, store::Request request, OnStored then) {
 }
 
 /// Bytes that are no JSON cannot be masked, so they are not shown while anything is masked.
-void show_contents(Json& out, const Json& line, const std::string& name,
-                   const std::vector<std::string>& masked) {
+void show_contents(Json& out, const Json& line, const std::string& name, const Masks& masked,
+                   const std::function<void(Json&)>& mask_by_class) {
   auto contents = Json::object();
   for (const auto& key : {name, name + "_tagged"})
-    if (line.contains(key)) contents[name] = line[key];
+    if (line.contains(key)) mask_by_class(contents[name] = line[key]);
   mask(contents, masked);
   out.update(contents);
   if (line.contains(name + "_hex")) out[name + "_hex"] = masked.empty() ? line[name + "_hex"] : Json(kMasked);
@@ -53,7 +53,10 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
                                                     {"sent_us", message.sent},
                                                     {"attempts", message.attempts},
                                                     {"error", message.error}});
-      if (contents) show_contents(one, line_of_message(hub, message, false), "body", hub.masked());
+      if (contents)
+        show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
+          mask_body(body, hub.masked(), hub.worker_class_of(message.receiver), message.name);
+        });
       if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
     }
     if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
@@ -136,7 +139,10 @@ void stored::entities(AdminAsked& r) {
       auto& one = out["entities"].emplace_back(
           Json{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}});
       if (row.generation.node) one["node"] = row.generation.node.name();
-      if (row.record) show_contents(one, line_of_row(hub, row), "state", hub.masked());
+      if (row.record)
+        show_contents(one, line_of_row(hub, row), "state", hub.masked(), [&](Json& state) {
+          mask_state(state, hub.masked(), hub.worker_class(entity_type_in(row.id)));
+        });
     }
     if (read.more) out["next"] = {{"after", read.rows.back().id}};
     answer({0, bytes_of(out)});

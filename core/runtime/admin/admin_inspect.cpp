@@ -16,8 +16,6 @@ namespace {
 constexpr std::size_t kLargestShownState = 1U << 20;
 constexpr std::size_t kMostListed = 100;  // timers, and reminders
 
-using Masks = std::vector<std::string>;
-
 /// Takes the id, and writes the request to the audit log.
 std::string audited_id(AdminAsked& r, std::string_view verb) {
   auto id = r.args.text("id");
@@ -47,16 +45,14 @@ const char* activity_of(const WorkerCell& cell) {
   return cell.state == CellState::queued ? "waiting for a thread" : "idle";
 }
 
-/// What has no names of fields cannot be masked by name, so it is hidden while anything is masked.
-Json state_json(const Result<Bytes>& state, processhub::detail::ShapeOf shape, const Masks& masks) {
+Json state_json(const Result<Bytes>& state, const WorkerClass* type, const Masks& masks) {
   if (!state) return {{"state_error", state.error().message}};
   Json out{{"state_bytes", state->size()}};
-  const bool has_shape = shape != nullptr && shape().kind != processhub::detail::Shape::Kind::any;
-  const bool has_names = has_shape || processhub::detail::StateAccess::has_names(*state);
   if (state->size() > kLargestShownState) {
     out["state_error"] = "it is larger than 1 MiB";
-  } else if (auto value = json_to_show(*state); value && (has_names || masks.empty())) {
-    if (has_shape) add_names(*value, shape);
+  } else if (auto value = json_to_show(*state)) {
+    mask_state(*value, masks, type);
+    if (type != nullptr && type->state_shape != nullptr) add_names(*value, type->state_shape);
     out["state"] = std::move(*value);
   } else if (!masks.empty()) {
     out["state"] = kMasked;
@@ -78,7 +74,7 @@ Json reminders_json(const std::vector<Reminder>& reminders) {
 }
 
 Json live_state(WorkerCell& cell, const Masks& masks) {
-  auto out = state_json(cell.state_to_show(), cell.worker_class()->state_shape, masks);
+  auto out = state_json(cell.state_to_show(), cell.worker_class(), masks);
   out["state_from"] = "worker";
   std::vector<Reminder> reminders;
   if (auto* durable = cell.durable())
@@ -93,14 +89,13 @@ void answer_from_store(const AdminAsked& r, const std::string& id) {
   const auto request =
       r.is_entity(id) ? store::Request(store::ListEntities{id, {}, 1, true}) : store::Read{id, 1};
   const auto* type = r.hub.worker_class_of(id);
-  const auto shape = type != nullptr ? type->state_shape : nullptr;
   r.hub.store()->ask(
-      request, [id, shape, masks = r.hub.masked(), answer = r.answer](const store::Answer& read) {
+      request, [id, type, masks = r.hub.masked(), answer = r.answer](const store::Answer& read) {
         const bool found = !read.rows.empty() && read.rows.front().id == id && read.rows.front().record;
         const auto record = found ? decode_record(*read.rows.front().record) : std::nullopt;
         if (!record || record->ended)
           return answer(error_reply({ErrorCode::no_such_child, "the store has no state of '" + id + "'"}));
-        auto out = state_json(record->state, shape, masks);
+        auto out = state_json(record->state, type, masks);
         out["state_from"] = "store";
         out["reminders"] = reminders_json(record->reminders);
         answer({0, bytes_of(out)});

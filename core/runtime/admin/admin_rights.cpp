@@ -39,16 +39,6 @@ std::vector<std::string_view> ids_in(const AskedDeed& asked, bool touched) {
   return ids;
 }
 
-/// Removes the names of the fields from the end of typed args, and returns them. Empty: it has none.
-Json take_labels(Json& json) {
-  const std::string label(processhub::detail::kFieldsLabel);
-  if (!json.is_array() || json.empty() || !json.back().contains(label) || !json.back()[label].is_array())
-    return Json::array();
-  auto labels = std::move(json.back()[label]);
-  json.erase(json.size() - 1);
-  return labels;
-}
-
 Right right_for(Deed deed) {
   switch (deed) {
     case Deed::look_around:
@@ -81,19 +71,6 @@ Change change_of(const Principal& who, const AskedDeed& asked) {
       change.text += " " + std::string(key) + "=" + shortened(value.get_ref<const std::string&>());
   for (const auto id : ids_in(asked, false)) change.ids.push_back(shortened(id, kLongestId));
   return change;
-}
-
-void mask(Json& json, const std::vector<std::string>& names) {
-  if (!json.is_structured()) return;
-  const auto labels = take_labels(json);
-  std::size_t at = 0;
-  for (auto& [key, value] : json.items()) {
-    const auto name = json.is_object() ? Json(key) : at < labels.size() ? labels[at++] : Json();
-    if (name.is_string() && std::ranges::count(names, name.get_ref<const std::string&>()) != 0)
-      value = kMasked;
-    else
-      mask(value, names);
-  }
 }
 
 }  // namespace processhub::runtime

@@ -43,8 +43,4 @@ struct Change {
 };
 Change change_of(const Principal& who, const AskedDeed& asked);
 
-inline constexpr const char* kMasked = "***";
-/// That in place of what has one of these names, at any depth.
-void mask(Json& json, const std::vector<std::string>& names);
-
 }  // namespace processhub::runtime

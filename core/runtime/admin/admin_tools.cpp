@@ -3,7 +3,6 @@
 
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
-#include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 
 namespace processhub::runtime {

@@ -10,6 +10,7 @@
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
+#include "core/runtime/admin/masking.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/store/store.hpp"
@@ -72,6 +73,8 @@ struct AdminAsked {
   void fail(const Error& error) const { answer(error_reply(error)); }
   Json with_spec(const ChildInfo& child) const {
     auto out = to_json_with_spec(child);
+    if (auto& spec = out["spec"]; spec.contains("args"))
+      mask_args(spec["args"], hub.masked(), hub.worker_class(child.spec.type));
     mask(out, hub.masked());
     return out;
   }

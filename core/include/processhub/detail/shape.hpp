@@ -48,6 +48,22 @@ inline constexpr auto kEnumNames = []<std::size_t... kNumber>(std::index_sequenc
 /// Throws std::invalid_argument, which lists the names.
 PROCESSHUB_API std::size_t enum_value_named(std::string_view name, std::span<const std::string_view> names);
 
+/// For each entry of T::ph_renamed, its `was` and then its `is`.
+template <class T>
+inline constexpr auto kRenames = [] {
+  if constexpr (requires { T::ph_renamed; }) {
+    std::array<std::string_view, 2 * std::size(T::ph_renamed)> names{};
+    auto next = names.begin();
+    for (const Renamed& field : T::ph_renamed) {
+      *next++ = field.was;
+      *next++ = field.is;
+    }
+    return names;
+  } else {
+    return std::span<const std::string_view>();
+  }
+}();
+
 struct Shape;
 /// A function, because a type may contain itself.
 using ShapeOf = Shape (*)();
@@ -74,7 +90,7 @@ struct Shape {
   std::span<const ShapeOf> parts{};
   std::string_view name{};                    ///< of a record or an enumeration
   std::string_view fields{};                  ///< of a record: "a, b, c"
-  std::span<const std::string_view> names{};  ///< of an enumeration: as kEnumNames
+  std::span<const std::string_view> names{};  ///< of an enumeration: kEnumNames; of a record: kRenames
 };
 
 template <class T>
@@ -124,7 +140,7 @@ Shape shape_of() {
     else
       return {};
   } else if constexpr (HasFields<T>) {
-    return {Kind::record, shapes_of(FieldTypes<T>()), raw_type_name<T>(), field_names<T>()};
+    return {Kind::record, shapes_of(FieldTypes<T>()), raw_type_name<T>(), field_names<T>(), kRenames<T>};
   } else if constexpr (kIsRemoved<T>) {
     return {Kind::removed};
   } else if constexpr (std::is_same_v<T, bool>) {
