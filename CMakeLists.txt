@@ -6,6 +6,9 @@ option(PROCESSHUB_WERROR "Treat compiler warnings as errors" OFF)
 if(PROJECT_IS_TOP_LEVEL AND DEFINED ENV{PH_WERROR})
   set_property(CACHE PROCESSHUB_WERROR PROPERTY VALUE "$ENV{PH_WERROR}")
 endif()
+option(PROCESSHUB_POSTGRESQL "Build the PostgreSQL store (needs libpq-dev)" ON)
+option(PROCESSHUB_GATEWAY "Build the HTTP gateway (needs libmicrohttpd-dev)" ON)
+option(PROCESSHUB_OTLP "Build the export of traces (needs libcurl4-openssl-dev)" ON)
 # As a part of another project only the library is built, and the test kit when something links it.
 option(PROCESSHUB_TOOLS "Build hubd, hubctl, zmq-monitor and the tools of this repository" ${PROJECT_IS_TOP_LEVEL})
 option(PROCESSHUB_TESTS "Build the tests and the checks" ${PROJECT_IS_TOP_LEVEL})
@@ -23,12 +26,27 @@ include(ph_settings)      # language, output folders, warnings, sanitizers
 include(ph_dependencies)  # everything that comes from outside
 include(ph_targets)       # the helpers that the folders below use
 
+if(PROCESSHUB_TESTS AND NOT (PROCESSHUB_POSTGRESQL AND PROCESSHUB_GATEWAY AND PROCESSHUB_OTLP))
+  message(STATUS "The tests are not built: they need PROCESSHUB_POSTGRESQL, PROCESSHUB_GATEWAY and PROCESSHUB_OTLP")
+  set(PROCESSHUB_TESTS OFF)
+endif()
 if(PROCESSHUB_TESTS)
   if(NOT PROCESSHUB_TOOLS)
     message(FATAL_ERROR "PROCESSHUB_TESTS needs PROCESSHUB_TOOLS: the tests start the programs")
   endif()
   enable_testing()
 endif()
+
+# The sources of an optional part lie in a folder of its name. transport/assembly/omitted_parts.cpp replaces them.
+set(ph_omitted_sources "")
+set(ph_omitted_macros "")
+foreach(part POSTGRESQL GATEWAY OTLP)
+  if(NOT PROCESSHUB_${part})
+    string(TOLOWER "/${part}/[^/]+$" pattern)
+    list(APPEND ph_omitted_sources "${pattern}")
+    list(APPEND ph_omitted_macros PROCESSHUB_WITHOUT_${part})
+  endif()
+endforeach()
 
 # One target per box of the design; each folder picks its sources up by itself.
 add_subdirectory(core)

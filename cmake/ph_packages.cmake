@@ -14,6 +14,8 @@ set(CPACK_DEBIAN_PACKAGE_SHLIBDEPS_PRIVATE_DIRS "${PROJECT_BINARY_DIR}")  # wher
 set(CPACK_COMPONENT_LIBRARY_DESCRIPTION "${PROJECT_DESCRIPTION}: shared library")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_NAME "libprocesshub${ph_soversion}")
 set(CPACK_DEBIAN_LIBRARY_PACKAGE_SECTION libs)
+# dpkg-shlibdeps does not see the libraries that are loaded at run time.
+set(CPACK_DEBIAN_LIBRARY_PACKAGE_DEPENDS "libpq5, libmicrohttpd12, libcurl4")
 set(CPACK_DEBIAN_LIBRARY_DEBUGINFO_PACKAGE ON)
 
 set(CPACK_COMPONENT_DEVELOPMENT_DESCRIPTION "${PROJECT_DESCRIPTION}: headers and test kit")

@@ -1,11 +1,14 @@
 # Helpers for the folders: sources are found by pattern, so adding a file needs no edit of any CMake file.
 
-# ph_library(<name> GLOBS <pattern>... [PUBLIC <lib>...] [PRIVATE <lib>...])
+# ph_library(<name> GLOBS <pattern>... [EXCEPT <regex>...] [PUBLIC <lib>...] [PRIVATE <lib>...])
 # A static library that sees the repository root for internal includes ("core/protocol/x.hpp").
 # A folder without sources yet still gives a (nearly empty) library, so that others can link it.
 function(ph_library name)
-  cmake_parse_arguments(arg "" "" "GLOBS;PUBLIC;PRIVATE" ${ARGN})
+  cmake_parse_arguments(arg "" "" "GLOBS;EXCEPT;PUBLIC;PRIVATE" ${ARGN})
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS ${arg_GLOBS})
+  foreach(pattern IN LISTS arg_EXCEPT)
+    list(FILTER sources EXCLUDE REGEX "${pattern}")
+  endforeach()
   if(NOT sources)
     set(sources "${CMAKE_CURRENT_BINARY_DIR}/${name}_empty.cpp")
     file(CONFIGURE OUTPUT "${sources}" CONTENT "// No sources in this part yet.\n")

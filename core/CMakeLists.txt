@@ -1,5 +1,5 @@
 ph_library(ph_core
-  GLOBS *.cpp
+  GLOBS *.cpp EXCEPT ${ph_omitted_sources}
   PUBLIC msgpackc-cxx
   PRIVATE fmt::fmt spdlog::spdlog ph_dep_xxhash ph_dep_sqlite ph_dep_postgresql Boost::program_options nlohmann_json::nlohmann_json
           absl::flat_hash_map absl::flat_hash_set absl::symbolize Threads::Threads ${CMAKE_DL_LIBS})

@@ -3,7 +3,7 @@
 # the others link the parts they need.
 set(ph_tool_libs fmt::fmt Boost::program_options nlohmann_json::nlohmann_json)
 set(ph_tool_libs_hubd processhub ph_dep_prometheus ph_http)
-set(ph_tool_libs_hub-bench processhub ph_dep_zmq ph_dep_sqlite ph_dep_postgresql)
+set(ph_tool_libs_hub-bench processhub ph_dep_zmq ph_dep_sqlite ph_dep_postgresql_linked)
 set(ph_tool_libs_hub-sim ph_sim ph_strategies ph_core)
 set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_http ph_assembly ph_zmq ph_strategies ph_core)
 set(ph_tool_libs_hub-reference hubctl_parts ph_assembly ph_zmq ph_strategies ph_core)
@@ -21,6 +21,9 @@ add_custom_command(OUTPUT "${ph_web_page}"
 set(ph_tool_sources_zmq-monitor "${ph_web_page}")
 
 ph_subfolders(tools)
+if(NOT PROCESSHUB_POSTGRESQL)
+  list(REMOVE_ITEM tools hub-bench)  # its floors use libpq
+endif()
 foreach(tool IN LISTS tools)
   if(EXISTS "${CMAKE_CURRENT_SOURCE_DIR}/${tool}/CMakeLists.txt")
     add_subdirectory(${tool})

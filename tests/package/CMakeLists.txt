@@ -18,6 +18,10 @@ if(NOT PROCESSHUB_SANITIZE)
   set_tests_properties(package/debian_packages_hold_what_they_should PROPERTIES LABELS package TIMEOUT 600
     SKIP_RETURN_CODE 77)
 
+  add_test(NAME package/optional_libraries_are_loaded_on_demand
+    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/optional_libraries.sh" "${PROJECT_BINARY_DIR}")
+  set_tests_properties(package/optional_libraries_are_loaded_on_demand PROPERTIES LABELS package TIMEOUT 120)
+
   add_test(NAME package/python_client_is_installed_by_pip
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/python.sh" "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}")
   add_test(NAME package/there_is_one_version_number

@@ -46,7 +46,7 @@ fi
 needs() {
   dpkg-deb -f "$work/${1}_${version}_"*.deb Depends | grep -qF "$2" || fail "$1 does not depend on $2"
 }
-needs "$library" libzmq5
+for package in libzmq5 libpq5 libmicrohttpd12 libcurl4; do needs "$library" "$package"; done
 needs libprocesshub-dev "$library (= $version)"
 needs libprocesshub-dev libmsgpack-cxx-dev
 needs processhub "$library (= $version)"

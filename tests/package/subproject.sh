@@ -36,6 +36,23 @@ fi
 "$cmake" --install "$build" --prefix "$work/installed" >"$work/install.txt"
 [[ ! -e $work/installed ]] || fail "it installs itself"
 
+step "configure without the packages of the optional parts"
+cat >"$work/pkg-config" <<'END'
+#!/bin/bash
+[[ ! $* =~ libpq|libmicrohttpd|libcurl ]] && exec pkg-config "$@"
+END
+chmod +x "$work/pkg-config"
+minimal=("$cmake" -G Ninja -S "$here/parent" -B "$work/minimal" -DFETCHCONTENT_SOURCE_DIR_PROCESSHUB="$source"
+  -DPROCESSHUB_GIT=unused -DCMAKE_CXX_COMPILER="$cxx" -DPKG_CONFIG_EXECUTABLE="$work/pkg-config")
+if "${minimal[@]}" >"$work/minimal.txt" 2>&1; then fail "it does not miss the packages"; fi
+for package in libpq-dev libmicrohttpd-dev libcurl4-openssl-dev; do
+  grep -qF "$package" "$work/minimal.txt" || fail "no error names $package"
+done
+"${minimal[@]}" -DPROCESSHUB_{POSTGRESQL,GATEWAY,OTLP}=OFF >"$work/minimal.txt"
+if grep -rE --include='unity_*.cxx' '/(postgresql|gateway|otlp)/[^/]+$' "$work/minimal"; then fail "it compiles an omitted part"; fi
+"$cxx" -std=c++20 -Wall -Wextra -Werror -fsyntax-only -DMSGPACK_NO_BOOST -DPROCESSHUB_WITHOUT_{POSTGRESQL,GATEWAY,OTLP} \
+  -I"$source" -I"$source/core/include" "$source/transport/assembly/omitted_parts.cpp"
+
 if [[ $whole != whole ]]; then
   step "compile the program"
   ninja -C "$build" "$(printf '%s\n' "${objects[@]}" | grep '/program\.dir/')"
@@ -48,3 +65,6 @@ ctest --test-dir "$build" --output-on-failure
 if "$build/program" 2>&1 | grep processhub-report; then fail "the program does not find the crash reporter"; fi
 ninja -C "$build" worker_test
 "$build/worker_test"
+step "build and run without the optional parts"
+ninja -C "$work/minimal"
+ctest --test-dir "$work/minimal" --output-on-failure

@@ -36,14 +36,16 @@ MHD_Result add_posted(void* fields, MHD_ValueKind, const char* name, const char*
 }
 
 void add_form(MHD_Connection* connection, std::string_view body, Fields& fields) {
-  auto* form = MHD_create_post_processor(connection, body.size() + 256, add_posted, &fields);  // its least
+  auto* form =
+      mhd().MHD_create_post_processor(connection, body.size() + 256, add_posted, &fields);  // its least
   if (form == nullptr) return;
-  MHD_post_process(form, body.data(), body.size());
-  MHD_destroy_post_processor(form);
+  mhd().MHD_post_process(form, body.data(), body.size());
+  mhd().MHD_destroy_post_processor(form);
 }
 
 std::string peer_of(MHD_Connection* connection) {
-  const auto* address = MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+  const auto* address =
+      mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
   const socklen_t size = address->sa_family == AF_INET6 ? sizeof(sockaddr_in6) : sizeof(sockaddr_in);
   std::array<char, NI_MAXHOST> text{};
   ::getnameinfo(address, size, text.data(), text.size(), nullptr, 0, NI_NUMERICHOST);
@@ -77,10 +79,11 @@ class Pieces {
 
 MHD_Response* content_of(Response& response) {
   if (!response.stream)
-    return MHD_create_response_from_buffer(response.body.size(), response.body.data(), MHD_RESPMEM_MUST_COPY);
+    return mhd().MHD_create_response_from_buffer(response.body.size(), response.body.data(),
+                                                 MHD_RESPMEM_MUST_COPY);
   auto* pieces = new Pieces(std::move(response.stream));
-  auto* made =
-      MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, Pieces::read, pieces, Pieces::end);
+  auto* made = mhd().MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, Pieces::read, pieces,
+                                                       Pieces::end);
   if (made == nullptr) Pieces::end(pieces);
   return made;
 }
@@ -88,28 +91,29 @@ MHD_Response* content_of(Response& response) {
 }  // namespace
 
 int socket_of(MHD_Connection* connection) {
-  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+  return mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
 Request request_of(MHD_Connection* connection, const char* method, const char* path, std::string_view body) {
   Request request{method, path, peer_of(connection)};
-  MHD_get_connection_values(connection, MHD_HEADER_KIND, add_header, &request.headers);
-  MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request.parameters);
+  mhd().MHD_get_connection_values(connection, MHD_HEADER_KIND, add_header, &request.headers);
+  mhd().MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request.parameters);
   if (!body.empty()) add_form(connection, body, request.parameters);
   return request;
 }
 
 MHD_Result respond(MHD_Connection* connection, Response response) {
   const std::unique_ptr<MHD_Response, void (*)(MHD_Response*)> made(content_of(response),
-                                                                    MHD_destroy_response);
+                                                                    mhd().MHD_destroy_response);
   if (!made) return MHD_NO;
   // The connection ends with it: it must not live on as somebody's who has not shown a token.
-  MHD_set_response_options(made.get(), MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
-  MHD_add_response_header(made.get(), "Cache-Control", "no-store");
-  if (!response.type.empty()) MHD_add_response_header(made.get(), "Content-Type", response.type.c_str());
+  mhd().MHD_set_response_options(made.get(), MHD_RF_HTTP_VERSION_1_0_ONLY, MHD_RO_END);
+  mhd().MHD_add_response_header(made.get(), "Cache-Control", "no-store");
+  if (!response.type.empty())
+    mhd().MHD_add_response_header(made.get(), "Content-Type", response.type.c_str());
   for (const auto& [name, value] : response.headers)
-    MHD_add_response_header(made.get(), name.c_str(), value.c_str());
-  return MHD_queue_response(connection, response.status, made.get());
+    mhd().MHD_add_response_header(made.get(), name.c_str(), value.c_str());
+  return mhd().MHD_queue_response(connection, response.status, made.get());
 }
 
 }  // namespace processhub::http

@@ -1,11 +1,10 @@
 // Between a connection of libmicrohttpd and our requests and responses. On the connection's thread.
 #pragma once
 
-#include <microhttpd.h>
-
 #include <string_view>
 
 #include "tools/http/exchange.hpp"
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::http {
 

@@ -29,7 +29,7 @@ std::size_t places_to_wait() {
 }
 
 bool announces_too_much(MHD_Connection* connection) {
-  const char* length = MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
+  const char* length = mhd().MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
   return length != nullptr && std::strtoull(length, nullptr, 10) > kLargestBody;
 }
 
@@ -51,11 +51,11 @@ class Server::Impl {
   Result<void> start(const std::string& host, std::uint16_t port) {
     constexpr unsigned kFlags =
         MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_NO_LISTEN_SOCKET;
-    daemon_.reset(MHD_start_daemon(kFlags, 0, nullptr, nullptr, on_input, this,        //
-                                   MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,  //
-                                   MHD_OPTION_NOTIFY_COMPLETED, on_completed, this,    //
-                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
-                                   MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
+    daemon_.reset(mhd().MHD_start_daemon(kFlags, 0, nullptr, nullptr, on_input, this,        //
+                                         MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,  //
+                                         MHD_OPTION_NOTIFY_COMPLETED, on_completed, this,    //
+                                         MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
+                                         MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
     if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
     auto port_socket = listen_at(host, port);
     if (!port_socket) return port_socket.error();
@@ -69,7 +69,7 @@ class Server::Impl {
   /// One at a time: what waits for the library has a descriptor, and no place in the waiting room yet.
   void hand_over(int socket, const zmq_detail::SocketAddress& peer) {
     std::unique_lock lock(mutex_);
-    handed_over_ = MHD_add_connection(daemon_.get(), socket, peer.data(), peer.size) == MHD_YES;
+    handed_over_ = mhd().MHD_add_connection(daemon_.get(), socket, peer.data(), peer.size) == MHD_YES;
     taken_.wait_for(lock, kToTake, [this] { return !handed_over_; });
   }
 
@@ -123,11 +123,12 @@ class Server::Impl {
   std::mutex mutex_{};
   std::condition_variable taken_{};
   bool handed_over_ = false;  ///< and not taken
-  std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, MHD_stop_daemon};
+  std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, mhd().MHD_stop_daemon};
   std::unique_ptr<Listener> listener_{};  // ends first
 };
 
 Result<Server> Server::start(const std::string& host, std::uint16_t port, Handler handler) {
+  if (const auto usable = mhd().check(); !usable) return usable.error();
   auto impl = std::make_unique<Impl>(std::move(handler));
   if (auto started = impl->start(host, port); !started) return started.error();
   return Server(std::move(impl));

@@ -21,7 +21,8 @@ class Server {
   /// For each whole request, on several threads at once.
   using Handler = std::function<Response(const Request&)>;
 
-  /// `host`: an address or a name, without brackets. The port 0 takes a free one. Errors: system.
+  /// `host`: an address or a name, without brackets. The port 0 takes a free one. Errors: system; invalid
+  /// without libmicrohttpd.
   static Result<Server> start(const std::string& host, std::uint16_t port, Handler handler);
   Server(Server&&) noexcept;
   Server& operator=(Server&&) noexcept;

@@ -19,7 +19,7 @@ function(ph_add_peer name)
 endfunction()
 
 ph_add_peer(processhub processhub)
-ph_executable(peer-http SOURCES http_peer.cpp LIBS ph_dep_microhttpd)
+ph_executable(peer-http SOURCES http_peer.cpp LIBS ph_dep_microhttpd_linked)
 ph_add_peer(zeromq ph_dep_zmq)
 ph_add_peer(bare processhub ph_dep_zmq)
 if(ph_hiredis_FOUND AND ph_redis_server)

@@ -66,7 +66,9 @@ Result<void> check_hub(const HubConfig& config, const WorkerTypes& types, const 
   auto catalog = builtin_strategies();
   if (auto built = catalog.add(strategies).build(config); !built) return built.error();
   if (auto keys = zmq_detail::load_curve_settings(config.security); !keys) return keys.error();
-  return gateway::check_files(config);
+  if (auto usable = config.otlp_endpoint.empty() ? Result<void>() : otlp::check_exporter(); !usable)
+    return usable;
+  return config.gateway.empty() ? Result<void>() : gateway::check_gateway(config);
 }
 
 }  // namespace processhub

@@ -1,16 +1,17 @@
 #include "transport/gateway/exchange.hpp"
 
 #include <arpa/inet.h>
-#include <microhttpd.h>
 
 #include <array>
+
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::gateway {
 
 namespace {
 
 std::string_view value_of(MHD_Connection* connection, MHD_ValueKind kind, const char* name) {
-  const char* value = MHD_lookup_connection_value(connection, kind, name);
+  const char* value = mhd().MHD_lookup_connection_value(connection, kind, name);
   return value != nullptr ? value : "";
 }
 
@@ -19,7 +20,7 @@ std::string_view value_of(MHD_Connection* connection, MHD_ValueKind kind, const 
 void Suspended::close() {
   const LockGuard lock(mutex);
   is_closed = true;
-  for (auto* connection : std::exchange(connections, {})) MHD_resume_connection(connection);
+  for (auto* connection : std::exchange(connections, {})) mhd().MHD_resume_connection(connection);
 }
 
 std::string_view Exchange::header(const char* name) const {
@@ -36,12 +37,13 @@ std::vector<std::string_view> Exchange::parameter_names() const {
     static_cast<decltype(names)*>(to)->emplace_back(name);
     return MHD_YES;
   };
-  MHD_get_connection_values(connection_, MHD_GET_ARGUMENT_KIND, add, &names);
+  mhd().MHD_get_connection_values(connection_, MHD_GET_ARGUMENT_KIND, add, &names);
   return names;
 }
 
 std::string Exchange::peer() const {
-  const auto* address = MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
+  const auto* address =
+      mhd().MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
   std::array<char, INET6_ADDRSTRLEN> text{};
   const void* bytes = &reinterpret_cast<const sockaddr_in*>(address)->sin_addr;
   if (address->sa_family == AF_INET6) bytes = &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr;
@@ -50,14 +52,14 @@ std::string Exchange::peer() const {
 }
 
 void Exchange::suspend() {
-  MHD_suspend_connection(connection_);
+  mhd().MHD_suspend_connection(connection_);
   suspended_->connections.insert(connection_);
   is_suspended_ = true;
 }
 
 void Exchange::resume() {
   if (std::exchange(is_suspended_, false) && suspended_->connections.erase(connection_) != 0)
-    MHD_resume_connection(connection_);
+    mhd().MHD_resume_connection(connection_);
 }
 
 void Exchange::respond(Response response) {

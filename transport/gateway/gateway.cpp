@@ -13,6 +13,7 @@
 #include "transport/gateway/problems.hpp"
 #include "transport/gateway/topic_feeds.hpp"
 #include "transport/http/guard.hpp"
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::gateway {
 
@@ -156,12 +157,14 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
 
 }  // namespace
 
-Result<void> check_files(const HubConfig& config) {
-  const auto files = config.gateway.empty() ? Files() : read_files(config);
+Result<void> check_gateway(const HubConfig& config) {
+  if (auto usable = mhd().check("gateway: "); !usable) return usable;
+  const auto files = read_files(config);
   return files ? Result<void>() : files.error();
 }
 
 Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const HubConfig& config) {
+  if (const auto usable = mhd().check("gateway: "); !usable) return usable.error();
   auto files = read_files(config);
   if (!files) return files.error();
   const auto endpoint = config::parse_endpoint("tcp://" + config.gateway).value();

@@ -10,7 +10,7 @@ namespace processhub::gateway {
 
 /// Reads its files and binds its port. An error begins with the option.
 Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const HubConfig& config);
-/// Only reads the files.
-Result<void> check_files(const HubConfig& config);
+/// The same checks, without binding the port.
+Result<void> check_gateway(const HubConfig& config);
 
 }  // namespace processhub::gateway

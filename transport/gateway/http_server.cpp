@@ -1,11 +1,10 @@
 #include "transport/gateway/http_server.hpp"
 
-#include <microhttpd.h>
-
 #include <array>
 #include <cstdlib>
 
 #include "transport/gateway/problems.hpp"
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::gateway {
 
@@ -15,7 +14,7 @@ constexpr unsigned kSilenceSeconds = 30;
 constexpr std::size_t kStreamBuffer = 16U << 10;
 
 int socket_of(MHD_Connection* connection) {
-  return MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
+  return mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
 Response too_large(std::size_t limit) {
@@ -25,14 +24,15 @@ Response too_large(std::size_t limit) {
 
 MHD_Response* content_of(const ExchangePtr& exchange, Response& response) {
   if (!response.is_stream)
-    return MHD_create_response_from_buffer(response.body.size(), response.body.data(), MHD_RESPMEM_MUST_COPY);
+    return mhd().MHD_create_response_from_buffer(response.body.size(), response.body.data(),
+                                                 MHD_RESPMEM_MUST_COPY);
   const auto read = [](void* of, std::uint64_t, char* into, std::size_t room) -> ssize_t {
     const auto size = (*static_cast<ExchangePtr*>(of))->read_stream(into, room);
     return size ? static_cast<ssize_t>(*size) : MHD_CONTENT_READER_END_OF_STREAM;
   };
   const auto release = [](void* of) { delete static_cast<ExchangePtr*>(of); };
   auto* owner = new ExchangePtr(exchange);
-  auto* made = MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, read, owner, release);
+  auto* made = mhd().MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, read, owner, release);
   if (made == nullptr) release(owner);
   return made;
 }
@@ -70,7 +70,7 @@ struct Callbacks {
     }
     exchange->stage = Exchange::Stage::admitted;
     auto* is_stranger = static_cast<bool*>(
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context);
+        mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context);
     if (exchange->method != "OPTIONS" && std::exchange(*is_stranger, false))
       self.strangers_.leave(socket_of(connection));
     return true;
@@ -136,12 +136,12 @@ HttpServer::HttpServer(Options options, UniqueFd socket, RequestHandler& handler
     tls[0] = {MHD_OPTION_HTTPS_MEM_CERT, 0, const_cast<char*>(options_.certificate.c_str())};
     tls[1] = {MHD_OPTION_HTTPS_MEM_KEY, 0, const_cast<char*>(options_.key.c_str())};
   }
-  daemon_ = MHD_start_daemon(flags, 0, nullptr, nullptr, Callbacks::on_input, this,         //
-                             MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
-                             MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,    //
-                             MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                //
-                             MHD_OPTION_CONNECTION_LIMIT, ~0U,                              // take() counts
-                             MHD_OPTION_ARRAY, tls.data(), MHD_OPTION_END);
+  daemon_ = mhd().MHD_start_daemon(flags, 0, nullptr, nullptr, Callbacks::on_input, this,         //
+                                   MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
+                                   MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,    //
+                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                //
+                                   MHD_OPTION_CONNECTION_LIMIT, ~0U,  // take() counts
+                                   MHD_OPTION_ARRAY, tls.data(), MHD_OPTION_END);
 }
 
 void HttpServer::open() {
@@ -161,7 +161,7 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   if (find_room()) {
     ++connections_;
     ++arriving_;
-    if (MHD_add_connection(daemon_, socket, peer.data(), peer.size) == MHD_YES) return;
+    if (mhd().MHD_add_connection(daemon_, socket, peer.data(), peer.size) == MHD_YES) return;
     --arriving_;
     --connections_;
     return;
@@ -199,16 +199,16 @@ bool HttpServer::queue(MHD_Connection* connection, const ExchangePtr& exchange, 
     ++load_.responses[response.status];
   }
   const std::unique_ptr<MHD_Response, void (*)(MHD_Response*)> made(content_of(exchange, response),
-                                                                    MHD_destroy_response);
+                                                                    mhd().MHD_destroy_response);
   if (!made) return false;
   const auto add = [&](const char* name, const char* value) {
-    MHD_add_response_header(made.get(), name, value);
+    mhd().MHD_add_response_header(made.get(), name, value);
   };
   if (response.type != nullptr) add("Content-Type", response.type);
   if (exchange->method != "POST") add("Cache-Control", "no-store");
   if (!exchange->origin.empty()) add("Access-Control-Allow-Origin", exchange->origin.c_str());
   for (const auto& [name, value] : response.headers) add(name, value.c_str());
-  return MHD_queue_response(connection, response.status, made.get()) == MHD_YES;
+  return mhd().MHD_queue_response(connection, response.status, made.get()) == MHD_YES;
 }
 
 void HttpServer::stop_accepting() {
@@ -231,7 +231,7 @@ void HttpServer::close(std::chrono::milliseconds patience) {
   wait_for_requests(patience);
   suspended_->close();
   wait_for_requests(kLastResponses);
-  MHD_stop_daemon(std::exchange(daemon_, nullptr));
+  mhd().MHD_stop_daemon(std::exchange(daemon_, nullptr));
 }
 
 runtime::GatewayLoad HttpServer::load() const {

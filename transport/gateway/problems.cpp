@@ -1,9 +1,8 @@
 #include "transport/gateway/problems.hpp"
 
-#include <microhttpd.h>
-
 #include "core/api/msgpack_json.hpp"
 #include "core/base/text/strings.hpp"
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::gateway {
 
@@ -45,7 +44,7 @@ unsigned status_of(const Error& error) {
 /// Without `type`, the title is the phrase of the status.
 Response problem(unsigned status, const Error& error) {
   const auto how = delivered(error);
-  Json document{{"title", MHD_get_reason_phrase_for(status)},
+  Json document{{"title", mhd().MHD_get_reason_phrase_for(status)},
                 {"status", status},
                 {"detail", shortened(error.message, kLongestError)},
                 {"code", to_string(error.code)},

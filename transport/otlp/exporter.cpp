@@ -1,7 +1,5 @@
 #include "transport/otlp/exporter.hpp"
 
-#include <curl/curl.h>
-
 #include <algorithm>
 #include <atomic>
 #include <bit>
@@ -12,6 +10,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/base/mutex.hpp"
+#include "transport/otlp/libcurl.hpp"
 #include "transport/otlp/span_json.hpp"
 
 namespace processhub::otlp {
@@ -37,27 +36,28 @@ class Collector {
     const curl_write_callback discard = [](char*, std::size_t size, std::size_t count, void*) {
       return size * count;
     };
-    curl_easy_setopt(curl_.get(), CURLOPT_URL, url.c_str());
-    curl_easy_setopt(curl_.get(), CURLOPT_HTTPHEADER, headers_.get());
-    curl_easy_setopt(curl_.get(), CURLOPT_WRITEFUNCTION, discard);
-    curl_easy_setopt(curl_.get(), CURLOPT_TIMEOUT_MS, kTimeoutMs);
-    curl_easy_setopt(curl_.get(), CURLOPT_NOSIGNAL, 1L);
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_URL, url.c_str());
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_HTTPHEADER, headers_.get());
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_WRITEFUNCTION, discard);
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_TIMEOUT_MS, kTimeoutMs);
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_NOSIGNAL, 1L);
   }
 
   bool post(const std::string& body) {
     if (!curl_) return false;
-    curl_easy_setopt(curl_.get(), CURLOPT_POSTFIELDS, body.c_str());
+    libcurl().curl_easy_setopt(curl_.get(), CURLOPT_POSTFIELDS, body.c_str());
     long status = 0;
-    if (curl_easy_perform(curl_.get()) == CURLE_OK)
-      curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
+    if (libcurl().curl_easy_perform(curl_.get()) == CURLE_OK)
+      libcurl().curl_easy_getinfo(curl_.get(), CURLINFO_RESPONSE_CODE, &status);
     return status / 100 == 2;
   }
 
  private:
   const std::unique_ptr<curl_slist, void (*)(curl_slist*)> headers_{
-      curl_slist_append(curl_slist_append(nullptr, "Content-Type: application/json"), "Expect:"),
-      curl_slist_free_all};
-  const std::unique_ptr<CURL, void (*)(CURL*)> curl_{curl_easy_init(), curl_easy_cleanup};
+      libcurl().curl_slist_append(libcurl().curl_slist_append(nullptr, "Content-Type: application/json"),
+                                  "Expect:"),
+      libcurl().curl_slist_free_all};
+  const std::unique_ptr<CURL, void (*)(CURL*)> curl_{libcurl().curl_easy_init(), libcurl().curl_easy_cleanup};
 };
 
 class Exporter final : public SpanSink {
@@ -134,10 +134,13 @@ class Exporter final : public SpanSink {
 
 }  // namespace
 
+Result<void> check_exporter() { return libcurl().check("otlp_endpoint: "); }
+
 Result<std::shared_ptr<SpanSink>> make_exporter(const HubConfig& config) {
-  static const auto initialized = curl_global_init(CURL_GLOBAL_DEFAULT);
+  if (const auto usable = check_exporter(); !usable) return usable.error();
+  static const auto initialized = libcurl().curl_global_init(CURL_GLOBAL_DEFAULT);
   if (initialized != CURLE_OK)
-    return {ErrorCode::system, std::string("otlp_endpoint: ") + curl_easy_strerror(initialized)};
+    return {ErrorCode::system, std::string("otlp_endpoint: ") + libcurl().curl_easy_strerror(initialized)};
   return std::shared_ptr<SpanSink>(std::make_shared<Exporter>(config));
 }
 

@@ -10,5 +10,7 @@
 namespace processhub::otlp {
 
 Result<std::shared_ptr<SpanSink>> make_exporter(const HubConfig& config);
+/// Whether this program can export spans.
+Result<void> check_exporter();
 
 }  // namespace processhub::otlp

@@ -27,9 +27,9 @@ bool may_lie_in_statement(std::string_view state) {
 
 /// A commit whose wait for the standby is cancelled reports success, with a warning.
 void on_notice(void* warning, const PGresult* notice) {
-  const char* function = PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
+  const char* function = libpq().PQresultErrorField(notice, PG_DIAG_SOURCE_FUNCTION);
   if (function != nullptr && std::string_view(function) == "SyncRepWaitForLSN")
-    *static_cast<std::string*>(warning) = PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
+    *static_cast<std::string*>(warning) = libpq().PQresultErrorField(notice, PG_DIAG_MESSAGE_PRIMARY);
 }
 
 /// libpq would quote what it cannot read, and take the rest of a password for a host or a port.
@@ -40,27 +40,28 @@ void check_address(const std::string& where) {
   if (host != std::string_view::npos && path.find(':') < host && path.find_first_of("@/") < host)
     throw std::runtime_error("the address cannot be read: write @ and / in a password as %40 and %2F");
   char* error = nullptr;
-  PQconninfoFree(PQconninfoParse(where.c_str(), &error));
+  libpq().PQconninfoFree(libpq().PQconninfoParse(where.c_str(), &error));
   if (error == nullptr) return;
   std::string why = error;
-  PQfreemem(error);
+  libpq().PQfreemem(error);
   if (!why.starts_with("invalid URI query parameter")) why = why.substr(0, why.find('"'));
   throw std::runtime_error("the address cannot be read: " + why.substr(0, why.find_last_not_of(": \n") + 1));
 }
 
 std::string server_of(const PGconn* db) {
-  return std::string(PQhost(db)) + ' ' + PQhostaddr(db) + ' ' + PQport(db);
+  return std::string(libpq().PQhost(db)) + ' ' + libpq().PQhostaddr(db) + ' ' + libpq().PQport(db);
 }
 
 }  // namespace
 
 Connection::Connection(std::string where) : where_(std::move(where)) {
+  if (const auto usable = libpq().check(); !usable) throw std::runtime_error(usable.error().message);
   check_address(where_);
   connect();
 }
 
 void Connection::fail(std::string_view state) const {
-  std::string why = db_ ? PQerrorMessage(db_.get()) : "out of memory";
+  std::string why = db_ ? libpq().PQerrorMessage(db_.get()) : "out of memory";
   std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
@@ -82,19 +83,19 @@ Connection::Session Connection::new_session() const {
   std::array<const char*, settings.size() + 1> keys{};
   auto values = keys;
   for (std::size_t i = 0; i < settings.size(); ++i) std::tie(keys.at(i), values.at(i)) = settings.at(i);
-  return Session(PQconnectdbParams(keys.data(), values.data(), 1));
+  return Session(libpq().PQconnectdbParams(keys.data(), values.data(), 1));
 }
 
 bool Connection::leads_elsewhere() const {
   const auto other = new_session();
-  return PQstatus(other.get()) == CONNECTION_OK && server_of(other.get()) != server_of(db_.get());
+  return libpq().PQstatus(other.get()) == CONNECTION_OK && server_of(other.get()) != server_of(db_.get());
 }
 
 void Connection::connect() {
   db_ = new_session();
   if (!is_open()) fail();
-  PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
-  PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
+  libpq().PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
+  libpq().PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
 }
 
 /// The kernel of a server that hangs keeps its connections. A deadline would not do: each attempt that waits
@@ -103,9 +104,9 @@ void Connection::wait() {
   constexpr int kPollMs = 100;
   constexpr int kPatience = 5'000 / kPollMs;
   int silent = 0;
-  while (PQconsumeInput(db_.get()) != 0 && PQisBusy(db_.get()) != 0) {
+  while (libpq().PQconsumeInput(db_.get()) != 0 && libpq().PQisBusy(db_.get()) != 0) {
     if (interrupted_.load()) throw std::runtime_error("the hub ends");
-    pollfd ready{PQsocket(db_.get()), POLLIN, 0};
+    pollfd ready{libpq().PQsocket(db_.get()), POLLIN, 0};
     if (poll(&ready, 1, kPollMs) == 0 && ++silent % kPatience == 0 && leads_elsewhere()) {
       close();
       throw ServerAway("the server hangs, and another one has taken its place");
@@ -126,17 +127,17 @@ void Connection::send(const char* sql, const std::vector<std::string>& values, F
     sizes.push_back(static_cast<int>(value.size()));
   }
   const std::vector<int> forms(values.size(), form);
-  if (PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(), sizes.data(),
-                        forms.data(), text) == 0)
+  if (libpq().PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(),
+                                sizes.data(), forms.data(), text) == 0)
     fail();
 }
 
 /// The server completes a statement before it commits. So the rows count only if no error follows them, and
 /// the connection lasts until the server is ready again.
 Rows Connection::receive() {
-  const auto next_result = [this] { return wait(), PQgetResult(db_.get()); };
+  const auto next_result = [this] { return wait(), libpq().PQgetResult(db_.get()); };
   Rows rows(next_result());
-  bool good = *PQerrorMessage(db_.get()) == '\0';
+  bool good = *libpq().PQerrorMessage(db_.get()) == '\0';
   while (auto* error = next_result()) {
     Rows later(error);
     if (std::exchange(good, false)) rows = std::move(later);
@@ -149,17 +150,17 @@ Rows Connection::receive() {
 }
 
 void Connection::run(const std::string& sql) {
-  PGresult* made = PQexec(db_.get(), sql.c_str());
-  const bool good = PQresultStatus(made) == PGRES_COMMAND_OK;
-  PQclear(made);
+  PGresult* made = libpq().PQexec(db_.get(), sql.c_str());
+  const bool good = libpq().PQresultStatus(made) == PGRES_COMMAND_OK;
+  libpq().PQclear(made);
   if (!good) fail();
 }
 
 std::string Connection::quoted(const std::string& value) const {
-  auto* literal = PQescapeLiteral(db_.get(), value.data(), value.size());
+  auto* literal = libpq().PQescapeLiteral(db_.get(), value.data(), value.size());
   if (literal == nullptr) fail();
   std::string out = literal;
-  PQfreemem(literal);
+  libpq().PQfreemem(literal);
   return out;
 }
 

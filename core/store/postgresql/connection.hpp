@@ -2,8 +2,6 @@
 // thread at a time.
 #pragma once
 
-#include <libpq-fe.h>
-
 #include <atomic>
 #include <charconv>
 #include <cstdint>
@@ -14,6 +12,7 @@
 #include <vector>
 
 #include "core/base/text/strings.hpp"
+#include "core/store/postgresql/libpq.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/store.hpp"
 #include "processhub/payload.hpp"
@@ -44,14 +43,14 @@ inline bool is_text(std::string_view value) {
 class Rows {
  public:
   explicit Rows(PGresult* result) : result_(result) {}
-  int count() const { return PQntuples(result_.get()); }
+  int count() const { return libpq().PQntuples(result_.get()); }
   std::string_view text(int row, int column) const {
-    return {PQgetvalue(result_.get(), row, column),
-            static_cast<std::size_t>(PQgetlength(result_.get(), row, column))};
+    return {libpq().PQgetvalue(result_.get(), row, column),
+            static_cast<std::size_t>(libpq().PQgetlength(result_.get(), row, column))};
   }
   /// Of an error: its SQLSTATE.
   std::string_view state() const {
-    const char* state = PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
+    const char* state = libpq().PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
     return state != nullptr ? state : "";
   }
   std::uint64_t number(int row, int column) const {
@@ -62,12 +61,12 @@ class Rows {
   }
   /// Null: it is NULL.
   std::shared_ptr<const Bytes> bytes(int row, int column) const {
-    if (PQgetisnull(result_.get(), row, column) != 0) return nullptr;
+    if (libpq().PQgetisnull(result_.get(), row, column) != 0) return nullptr;
     std::size_t size = 0;
-    auto* data = PQunescapeBytea(
-        reinterpret_cast<const unsigned char*>(PQgetvalue(result_.get(), row, column)), &size);
+    auto* data = libpq().PQunescapeBytea(
+        reinterpret_cast<const unsigned char*>(libpq().PQgetvalue(result_.get(), row, column)), &size);
     auto out = std::make_shared<const Bytes>(reinterpret_cast<const char*>(data), size);
-    PQfreemem(data);
+    libpq().PQfreemem(data);
     return out;
   }
   Generation generation(int row, int column) const {
@@ -77,7 +76,7 @@ class Rows {
 
  private:
   struct Clear {
-    void operator()(PGresult* result) const { PQclear(result); }
+    void operator()(PGresult* result) const { libpq().PQclear(result); }
   };
   std::unique_ptr<PGresult, Clear> result_;
 };
@@ -88,7 +87,7 @@ class Connection {
 
   /// `where`: a URI as libpq takes it.
   explicit Connection(std::string where);
-  bool is_open() const { return PQstatus(db_.get()) == CONNECTION_OK; }
+  bool is_open() const { return libpq().PQstatus(db_.get()) == CONNECTION_OK; }
   /// Anew.
   void connect();
   void close() { db_.reset(); }
@@ -106,7 +105,7 @@ class Connection {
 
  private:
   struct Finish {
-    void operator()(PGconn* db) const { PQfinish(db); }
+    void operator()(PGconn* db) const { libpq().PQfinish(db); }
   };
   using Session = std::unique_ptr<PGconn, Finish>;
 

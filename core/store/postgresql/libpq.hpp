@@ -1,0 +1,43 @@
+// The functions of libpq, which is loaded on first use.
+#pragma once
+
+#include <libpq-fe.h>
+
+#include "core/base/shared_library.hpp"
+
+namespace processhub::store {
+
+struct Libpq : SharedLibrary {
+  Libpq() : SharedLibrary(PROCESSHUB_LIBPQ, "libpq5") {}
+  PH_IMPORT(PQclear);
+  PH_IMPORT(PQconnectdbParams);
+  PH_IMPORT(PQconninfoFree);
+  PH_IMPORT(PQconninfoParse);
+  PH_IMPORT(PQconsumeInput);
+  PH_IMPORT(PQerrorMessage);
+  PH_IMPORT(PQescapeLiteral);
+  PH_IMPORT(PQexec);
+  PH_IMPORT(PQfinish);
+  PH_IMPORT(PQfreemem);
+  PH_IMPORT(PQgetResult);
+  PH_IMPORT(PQgetisnull);
+  PH_IMPORT(PQgetlength);
+  PH_IMPORT(PQgetvalue);
+  PH_IMPORT(PQhost);
+  PH_IMPORT(PQhostaddr);
+  PH_IMPORT(PQisBusy);
+  PH_IMPORT(PQntuples);
+  PH_IMPORT(PQport);
+  PH_IMPORT(PQresultErrorField);
+  PH_IMPORT(PQresultStatus);
+  PH_IMPORT(PQsendQueryParams);
+  PH_IMPORT(PQsetErrorVerbosity);
+  PH_IMPORT(PQsetNoticeReceiver);
+  PH_IMPORT(PQsocket);
+  PH_IMPORT(PQstatus);
+  PH_IMPORT(PQunescapeBytea);
+};
+
+inline const Libpq& libpq() { return loaded<Libpq>(); }
+
+}  // namespace processhub::store
