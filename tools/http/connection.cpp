@@ -16,13 +16,12 @@ namespace {
 
 constexpr std::size_t kStreamBuffer = 65'536;
 
-MHD_Result add_parameter(void* fields, MHD_ValueKind, const char* name, const char* value) {
-  static_cast<Fields*>(fields)->emplace(name, value == nullptr ? "" : value);
+MHD_Result add_field(void* fields, MHD_ValueKind kind, const char* key, std::size_t key_size,
+                     const char* value, std::size_t size) {
+  const std::string name(key, key_size);
+  static_cast<Fields*>(fields)->emplace(kind == MHD_HEADER_KIND ? lower(name) : name,
+                                        std::string_view(value, size));
   return MHD_YES;
-}
-
-MHD_Result add_header(void* fields, MHD_ValueKind kind, const char* name, const char* value) {
-  return add_parameter(fields, kind, lower(name).c_str(), value);
 }
 
 /// A value may come in parts.
@@ -94,10 +93,11 @@ int socket_of(MHD_Connection* connection) {
   return mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
 }
 
-Request request_of(MHD_Connection* connection, const char* method, const char* path, std::string_view body) {
-  Request request{method, path, peer_of(connection)};
-  mhd().MHD_get_connection_values(connection, MHD_HEADER_KIND, add_header, &request.headers);
-  mhd().MHD_get_connection_values(connection, MHD_GET_ARGUMENT_KIND, add_parameter, &request.parameters);
+Request request_of(MHD_Connection* connection, const char* method, std::string_view path,
+                   std::string_view body) {
+  Request request{method, std::string(path), peer_of(connection)};
+  mhd().MHD_get_connection_values_n(connection, MHD_HEADER_KIND, add_field, &request.headers);
+  mhd().MHD_get_connection_values_n(connection, MHD_GET_ARGUMENT_KIND, add_field, &request.parameters);
   if (!body.empty()) add_form(connection, body, request.parameters);
   return request;
 }

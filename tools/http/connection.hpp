@@ -10,7 +10,8 @@ namespace processhub::http {
 
 int socket_of(MHD_Connection* connection);
 /// `body` counts if it is a form.
-Request request_of(MHD_Connection* connection, const char* method, const char* path, std::string_view body);
+Request request_of(MHD_Connection* connection, const char* method, std::string_view path,
+                   std::string_view body);
 MHD_Result respond(MHD_Connection* connection, Response response);
 
 }  // namespace processhub::http

@@ -31,6 +31,7 @@ struct Request {
 enum Status : unsigned {
   kOk = 200,
   kSeeOther = 303,
+  kBadRequest = 400,
   kUnauthorized = 401,
   kForbidden = 403,
   kNotFound = 404,

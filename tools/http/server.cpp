@@ -12,6 +12,7 @@
 
 #include "tools/http/connection.hpp"
 #include "transport/http/listener.hpp"
+#include "transport/http/request_target.hpp"
 
 namespace processhub::http {
 
@@ -29,13 +30,15 @@ std::size_t places_to_wait() {
 }
 
 bool announces_too_much(MHD_Connection* connection) {
-  const char* length = mhd().MHD_lookup_connection_value(connection, MHD_HEADER_KIND, "Content-Length");
-  return length != nullptr && std::strtoull(length, nullptr, 10) > kLargestBody;
+  const std::string length(request_value(connection, MHD_HEADER_KIND, "Content-Length"));
+  return std::strtoull(length.c_str(), nullptr, 10) > kLargestBody;
 }
 
 /// A request that is being received.
 struct Incoming {
+  RequestTarget target;
   std::string body{};
+  bool has_head = false;
   /// It has passed the checks of its head, and has no response yet. A stopping libmicrohttpd discards a
   /// queued response, and continues with the request.
   bool is_admitted = false;
@@ -53,6 +56,7 @@ class Server::Impl {
         MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_NO_LISTEN_SOCKET;
     daemon_.reset(mhd().MHD_start_daemon(kFlags, 0, nullptr, nullptr, on_input, this,        //
                                          MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,  //
+                                         MHD_OPTION_URI_LOG_CALLBACK, on_target, this,       //
                                          MHD_OPTION_NOTIFY_COMPLETED, on_completed, this,    //
                                          MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
                                          MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
@@ -83,13 +87,21 @@ class Server::Impl {
     self.taken_.notify_one();
   }
 
+  /// Returns the context of the request.
+  static void* on_target(void*, const char* target, MHD_Connection*) try {
+    return new Incoming{RequestTarget(target != nullptr ? target : "")};
+  } catch (const std::exception&) {
+    return nullptr;
+  }
+
   /// Called with the head, with each part of the body, and at the end.
-  static MHD_Result on_input(void* self, MHD_Connection* connection, const char* path, const char* method,
-                             const char*, const char* part, std::size_t* size, void** kept) try {
-    const bool is_head = *kept == nullptr;
-    if (is_head) *kept = new Incoming;
+  static MHD_Result on_input(void* self, MHD_Connection* connection, const char*, const char* method,
+                             const char* version, const char* part, std::size_t* size, void** kept) try {
+    if (*kept == nullptr) return MHD_NO;
     auto& incoming = *static_cast<Incoming*>(*kept);
-    if (is_head) {
+    if (!std::exchange(incoming.has_head, true)) {
+      if (incoming.target.has_zero_byte(version))
+        return respond(connection, plain(kBadRequest, kZeroByteRefusal));
       if (announces_too_much(connection))
         return respond(connection,
                        plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most"));
@@ -97,9 +109,13 @@ class Server::Impl {
       return MHD_YES;
     }
     if (!std::exchange(incoming.is_admitted, false)) return MHD_NO;
+    // The library passes the names in a form without their lengths.
+    if (*size == 0 &&
+        (incoming.body.find("%00") != std::string::npos || incoming.body.find('\0') != std::string::npos))
+      return respond(connection, plain(kBadRequest, kZeroByteRefusal));
     if (*size == 0)
-      return static_cast<Impl*>(self)->answer(connection,
-                                              request_of(connection, method, path, incoming.body));
+      return static_cast<Impl*>(self)->answer(
+          connection, request_of(connection, method, incoming.target.path(), incoming.body));
     incoming.body.append(part, std::exchange(*size, 0));
     incoming.is_admitted = incoming.body.size() <= kLargestBody;
     return incoming.is_admitted ? MHD_YES : MHD_NO;

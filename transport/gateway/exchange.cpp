@@ -8,15 +8,6 @@
 
 namespace processhub::gateway {
 
-namespace {
-
-std::string_view value_of(MHD_Connection* connection, MHD_ValueKind kind, const char* name) {
-  const char* value = mhd().MHD_lookup_connection_value(connection, kind, name);
-  return value != nullptr ? value : "";
-}
-
-}  // namespace
-
 void Suspended::close() {
   const LockGuard lock(mutex);
   is_closed = true;
@@ -24,20 +15,20 @@ void Suspended::close() {
 }
 
 std::string_view Exchange::header(const char* name) const {
-  return value_of(connection_, MHD_HEADER_KIND, name);
+  return request_value(connection_, MHD_HEADER_KIND, name);
 }
 
 std::string_view Exchange::parameter(const char* name) const {
-  return value_of(connection_, MHD_GET_ARGUMENT_KIND, name);
+  return request_value(connection_, MHD_GET_ARGUMENT_KIND, name);
 }
 
 std::vector<std::string_view> Exchange::parameter_names() const {
   std::vector<std::string_view> names;
-  const auto add = [](void* to, MHD_ValueKind, const char* name, const char*) {
-    static_cast<decltype(names)*>(to)->emplace_back(name);
+  const auto add = [](void* to, MHD_ValueKind, const char* name, std::size_t size, const char*, std::size_t) {
+    static_cast<decltype(names)*>(to)->emplace_back(name, size);
     return MHD_YES;
   };
-  mhd().MHD_get_connection_values(connection_, MHD_GET_ARGUMENT_KIND, add, &names);
+  mhd().MHD_get_connection_values_n(connection_, MHD_GET_ARGUMENT_KIND, add, &names);
   return names;
 }
 

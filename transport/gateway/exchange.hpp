@@ -14,8 +14,7 @@
 
 #include "core/api/rights.hpp"
 #include "core/base/mutex.hpp"
-
-struct MHD_Connection;
+#include "transport/http/request_target.hpp"
 
 namespace processhub::gateway {
 
@@ -42,9 +41,8 @@ class Exchange {
   /// A stream's reader may be this far behind. Beyond that, pieces are refused.
   static constexpr std::size_t kMostUnread = 1U << 20;
 
-  Exchange(std::shared_ptr<Suspended> suspended, MHD_Connection* connection, const char* verb,
-           const char* url)
-      : method(verb), path(url), suspended_(std::move(suspended)), connection_(connection) {}
+  Exchange(std::shared_ptr<Suspended> suspended, MHD_Connection* connection, std::string_view raw_target)
+      : target(raw_target), suspended_(std::move(suspended)), connection_(connection) {}
 
   // -- the request: the server's thread, until the response
   /// Empty if there is none.
@@ -52,8 +50,9 @@ class Exchange {
   std::string_view parameter(const char* name) const;
   std::vector<std::string_view> parameter_names() const;
   std::string peer() const;
-  const std::string_view method;
-  const std::string_view path;
+  const http::RequestTarget target;
+  const std::string_view path = target.path();
+  std::string_view method{};
   std::string body{};
   std::size_t body_size = 0;         ///< with what was too much to keep
   PrincipalPtr who{};                ///< null: it has shown no valid token
@@ -68,8 +67,8 @@ class Exchange {
   void end_stream();
 
   // -- for the server
-  enum class Stage : std::uint8_t { not_admitted, admitted, dispatched };
-  Stage stage = Stage::not_admitted;
+  enum class Stage : std::uint8_t { awaiting_head, not_admitted, admitted, dispatched };
+  Stage stage = Stage::awaiting_head;
   /// Suspends the connection if there is none yet. `if_closed` is the response when the server ends first.
   std::optional<Response> take_response(const Response& if_closed);
   /// Returns the size. 0: the connection is suspended. None: the stream has ended.

@@ -123,7 +123,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       if (access_.tokens_changed_since(*exchange)) exchange->end_stream();  // tick() may have missed it
       return std::nullopt;
     }
-    const auto message = MessageRoute::parse(path);
+    const auto message = MessageRoute::parse(exchange->target);
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
     if (auto refused = access_.authorize(*exchange, message->verb, message->id)) return refused;

@@ -59,12 +59,23 @@ struct Callbacks {
     --self.connections_;
   }
 
-  static bool on_head(HttpServer& self, MHD_Connection* connection, const ExchangePtr& exchange) {
+  /// Returns the context of the request.
+  static void* on_target(void* server, const char* target, MHD_Connection* connection) try {
+    return new ExchangePtr(std::make_shared<Exchange>(static_cast<HttpServer*>(server)->suspended_,
+                                                      connection, target != nullptr ? target : ""));
+  } catch (const std::exception&) {
+    return nullptr;
+  }
+
+  static bool on_head(HttpServer& self, MHD_Connection* connection, const ExchangePtr& exchange,
+                      const char* method, const char* version) {
+    exchange->stage = Exchange::Stage::not_admitted;
+    exchange->method = method;
     {
       const LockGuard lock(self.mutex_);
       ++self.requests_;
     }
-    if (auto refused = self.refusal(*exchange)) {
+    if (auto refused = self.refusal(*exchange, version)) {
       refused->headers.emplace_back("Connection", "close");
       return self.queue(connection, exchange, std::move(*refused));
     }
@@ -95,16 +106,16 @@ struct Callbacks {
     return !response || self.queue(connection, exchange, std::move(*response));
   }
 
-  static MHD_Result on_input(void* server, MHD_Connection* connection, const char* path, const char* method,
-                             const char* /*version*/, const char* part, std::size_t* size, void** kept) try {
+  static MHD_Result on_input(void* server, MHD_Connection* connection, const char* /*path*/,
+                             const char* method, const char* version, const char* part, std::size_t* size,
+                             void** kept) try {
     auto& self = *static_cast<HttpServer*>(server);
-    const bool is_head = *kept == nullptr;
-    if (is_head)
-      *kept = new ExchangePtr(std::make_shared<Exchange>(self.suspended_, connection, method, path));
+    if (*kept == nullptr) return MHD_NO;
     const auto& exchange = *static_cast<ExchangePtr*>(*kept);
+    const bool is_head = exchange->stage == Exchange::Stage::awaiting_head;
     // A stopping libmicrohttpd discards a queued refusal, reports success, and continues with the request.
-    if (!is_head && exchange->stage == Exchange::Stage::not_admitted) return MHD_NO;
-    const bool goes_on = is_head      ? on_head(self, connection, exchange)
+    if (exchange->stage == Exchange::Stage::not_admitted) return MHD_NO;
+    const bool goes_on = is_head      ? on_head(self, connection, exchange, method, version)
                          : *size != 0 ? on_body(self, *exchange, {part, std::exchange(*size, 0)})
                                       : on_end(self, connection, exchange);
     return goes_on ? MHD_YES : MHD_NO;
@@ -115,7 +126,7 @@ struct Callbacks {
   static void on_completed(void* server, MHD_Connection* /*connection*/, void** kept,
                            MHD_RequestTerminationCode /*why*/) {
     const std::unique_ptr<ExchangePtr> exchange(static_cast<ExchangePtr*>(std::exchange(*kept, nullptr)));
-    if (!exchange) return;
+    if (!exchange || (*exchange)->stage == Exchange::Stage::awaiting_head) return;
     (*exchange)->complete();
     auto& self = *static_cast<HttpServer*>(server);
     const LockGuard lock(self.mutex_);
@@ -138,6 +149,7 @@ HttpServer::HttpServer(Options options, UniqueFd socket, RequestHandler& handler
   }
   daemon_ = mhd().MHD_start_daemon(flags, 0, nullptr, nullptr, Callbacks::on_input, this,         //
                                    MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
+                                   MHD_OPTION_URI_LOG_CALLBACK, Callbacks::on_target, this,       //
                                    MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,    //
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                //
                                    MHD_OPTION_CONNECTION_LIMIT, ~0U,  // take() counts
@@ -184,9 +196,10 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   ::recv(socket, request.data(), request.size(), MSG_DONTWAIT);
 }
 
-std::optional<Response> HttpServer::refusal(Exchange& exchange) {
+std::optional<Response> HttpServer::refusal(Exchange& exchange, const char* version) {
   if (auto refused = handler_.refusal(exchange)) return refused;
   if (is_closing_) return problem({ErrorCode::stopped, "this node is stopping"});
+  if (exchange.target.has_zero_byte(version)) return problem({ErrorCode::invalid, http::kZeroByteRefusal});
   const auto length = exchange.header("Content-Length");
   if (std::strtoull(std::string(length).c_str(), nullptr, 10) > options_.largest_body)
     return too_large(options_.largest_body);

@@ -13,8 +13,6 @@
 #include "transport/gateway/exchange.hpp"
 #include "transport/http/listener.hpp"
 
-struct MHD_Daemon;
-
 namespace processhub::gateway {
 
 /// Called on the server's thread, and must not block.
@@ -54,7 +52,7 @@ class HttpServer {
   friend struct Callbacks;
   bool find_room();
   void take(int socket, const zmq_detail::SocketAddress& peer);
-  std::optional<Response> refusal(Exchange& exchange);
+  std::optional<Response> refusal(Exchange& exchange, const char* version);
   bool queue(MHD_Connection* connection, const ExchangePtr& exchange, Response response);
   void wait_for_requests(std::chrono::milliseconds patience);
 

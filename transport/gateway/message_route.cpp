@@ -113,7 +113,8 @@ class Responder final : public processhub::detail::CallSink {
 
 }  // namespace
 
-Result<MessageRoute> MessageRoute::parse(std::string_view path) {
+Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
+  const auto path = target.path();
   constexpr std::string_view kVersion = "/v1/";
   constexpr std::size_t kVerbSize = 4;
   if (!path.starts_with("/v1/call/") && !path.starts_with("/v1/cast/") && !path.starts_with("/v1/send/"))
@@ -121,11 +122,11 @@ Result<MessageRoute> MessageRoute::parse(std::string_view path) {
             "there are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/topics/PATTERN and "
             "/v1/openapi.json"};
   const auto rest = path.substr(kVersion.size() + kVerbSize + 1);
-  const auto slash = rest.rfind('/');
-  if (slash == std::string_view::npos || slash == 0 || slash + 1 == rest.size())
+  const auto message = target.last_segment();
+  if (message.empty() || rest.size() <= message.size() + 1)
     return {ErrorCode::invalid, "the path must end in /ID/MESSAGE"};
-  const MessageRoute route{path.substr(kVersion.size(), kVerbSize), rest.substr(0, slash),
-                           rest.substr(slash + 1)};
+  const MessageRoute route{path.substr(kVersion.size(), kVerbSize),
+                           rest.substr(0, rest.size() - message.size() - 1), message};
   if (route.message.starts_with("ph."))
     return {ErrorCode::invalid, "messages that begin with ph. are reserved"};
   return route;

@@ -15,7 +15,7 @@ struct MessageRoute {
   std::string_view message{};
 
   /// Errors: no_such_child for a path that is not of this kind, else invalid.
-  static Result<MessageRoute> parse(std::string_view path);
+  static Result<MessageRoute> parse(const http::RequestTarget& target);
 };
 
 /// On the server's thread. The exchange gets its response from whichever thread has the outcome.

@@ -17,9 +17,11 @@ struct Microhttpd : SharedLibrary {
   PH_IMPORT(MHD_destroy_post_processor);
   PH_IMPORT(MHD_destroy_response);
   PH_IMPORT(MHD_get_connection_info);
-  PH_IMPORT(MHD_get_connection_values);
+  PH_IMPORT(MHD_get_connection_values_n);
   PH_IMPORT(MHD_get_reason_phrase_for);
-  PH_IMPORT(MHD_lookup_connection_value);
+  PH_IMPORT(MHD_get_version);
+  PH_IMPORT(MHD_http_unescape);
+  PH_IMPORT(MHD_lookup_connection_value_n);
   PH_IMPORT(MHD_post_process);
   PH_IMPORT(MHD_queue_response);
   PH_IMPORT(MHD_resume_connection);
@@ -30,5 +32,13 @@ struct Microhttpd : SharedLibrary {
 };
 
 inline const Microhttpd& mhd() { return loaded<Microhttpd>(); }
+
+/// Of a header or a parameter. Empty if there is none.
+inline std::string_view request_value(MHD_Connection* connection, MHD_ValueKind kind, std::string_view name) {
+  const char* value = nullptr;
+  std::size_t size = 0;
+  mhd().MHD_lookup_connection_value_n(connection, kind, name.data(), name.size(), &value, &size);
+  return {value, size};
+}
 
 }  // namespace processhub

@@ -143,6 +143,23 @@ TEST_CASE("gateway: each failure has its status and a problem document") {
   CHECK(status_of(chunked.all()) == 413);
 }
 
+TEST_CASE("gateway: no text in a key, message or parameter changes another part of the request") {
+  const Port port;
+  for (const auto& zero : {std::string("%00"), std::string(1, '\0')})
+    for (const auto& line :
+         {"POST /v1/call/c%2Fadd" + zero + "/get", "POST /v1/call/c/add" + zero + "/get",
+          "POST /v1/call/c/add?timeout=1s" + zero + "x", "POST /v1/call/c/add?timeout" + zero + "x=1s",
+          "GET /v1/topics/a" + zero + ".b"}) {
+      const auto answer = port.ask(line, R"({"by": 1})");
+      CHECK_MESSAGE((status_of(answer) == 400 && has(answer, "zero byte")), line);
+    }
+  CHECK(port.json("POST /v1/call/c/get") == Json{{"total", 0}});
+  CHECK(status_of(port.ask("POST /v1/call/shop/a/b%2Fitem", R"({"name": "x"})")) == 400);
+  CHECK(port.json("POST /v1/call/shop/a/b/get") == Json{{"total", 0}});
+  CHECK(status_of(port.ask("POST /v1/call/shop/%2500+%3F/get")) == 200);
+  CHECK(eventually([&] { return port.hub->lookup("shop/%00+?").has_value(); }));
+}
+
 TEST_CASE("gateway: waiting requests hold no thread, and get a response when the hub ends") {
   Port port;
   const auto threads = [] {
@@ -203,6 +220,7 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
     return status_of(port.ask(line, "", {"Authorization: Bearer " + name + "-0123456789abcdef"}));
   };
   CHECK(status_of(port.ask("GET /v1/openapi.json")) == 401);
+  CHECK(status_of(port.ask("GET /v1/topics/a?access_token=all-0123456789abcdef%00x")) == 401);
   CHECK(status("wrong", "POST /v1/call/c/get") == 401);
   CHECK(status("reader", "GET /v1/openapi.json") == 200);
   CHECK(status("reader", "POST /v1/call/c/get") == 403);
