@@ -23,6 +23,7 @@ if(PROCESSHUB_INSTALL)
   include(GNUInstallDirs)
 endif()
 include(ph_settings)      # language, output folders, warnings, sanitizers
+include(ph_units)         # the size of build units, and the number of compilers
 include(ph_dependencies)  # everything that comes from outside
 include(ph_targets)       # the helpers that the folders below use
 

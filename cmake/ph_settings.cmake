@@ -20,20 +20,15 @@ if(PROJECT_IS_TOP_LEVEL)
     set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" "${CCACHE_PROGRAM}")
     add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
   endif()
-  # GCC starts to collect its garbage at 256 MB, which costs a tenth of the time. With this, it starts at 2 GB.
-  cmake_host_system_information(RESULT ph_machine QUERY TOTAL_PHYSICAL_MEMORY NUMBER_OF_LOGICAL_CORES)
-  list(JOIN ph_machine " / " ph_megabytes_per_core)
-  math(EXPR ph_megabytes_per_core "${ph_megabytes_per_core}")
-  if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU" AND ph_megabytes_per_core GREATER 4000)
-    add_compile_options(--param=ggc-min-heapsize=1048576)
-  endif()
 endif()
 # PH_CHECK is on in every build. NDEBUG turns off only the assertions of dependencies: Abseil's slow down each insertion.
 # -O2 and not -O3: g++ 12 has false -Wrestrict alarms at -O3.
 set(CMAKE_CXX_FLAGS_RELEASE "-O2 -g1 -DNDEBUG")
 if(PROCESSHUB_SANITIZE)
-  set(CMAKE_CXX_FLAGS_RELEASE "-O1 -g1")
+  set(CMAKE_CXX_FLAGS_RELEASE "-Og -g1")
 endif()
+# The preset dev, for the demo and the tests: the least time to compile and run them.
+set(CMAKE_CXX_FLAGS_DEV "-Og -g1 -DNDEBUG")
 set(CMAKE_CXX_FLAGS_DEBUG "-O0 -g")
 
 # Programs built with an older interface must not load a newer one: before 1.0 a minor version may change it.
@@ -56,22 +51,6 @@ if(PROCESSHUB_INSTALL)
   set(CMAKE_BUILD_WITH_INSTALL_RPATH ON)
 endif()
 
-# A new machine starts from nothing, and so does CI: parts compiled as a few large units take a third of the time.
-# The presets debug and clang-release compile each file by itself, which finds missing includes.
-if(NOT DEFINED CMAKE_UNITY_BUILD)
-  set(CMAKE_UNITY_BUILD ON)
-endif()
-if(NOT PROJECT_IS_TOP_LEVEL OR NOT DEFINED CACHE{CMAKE_UNITY_BUILD_BATCH_SIZE})
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 12)
-endif()
-# Most of the time goes into templates that each unit instantiates anew. Under a sanitizer a part is one unit: that is
-# quickest, and shows each clash of names, however other builds cut their units.
-set(ph_large_units 32)  # for what gains nothing from inlining
-if(PROCESSHUB_SANITIZE)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 0)
-  set(ph_large_units 0)
-endif()
-
 # Linked privately by every target of this tree.
 add_library(ph_build_options INTERFACE)
 if(PROJECT_IS_TOP_LEVEL)
@@ -80,10 +59,6 @@ elseif(NOT CMAKE_BUILD_TYPE AND NOT CMAKE_CONFIGURATION_TYPES)
   # No build type: quick to build. -Og takes a third less than -O1.
   target_compile_options(ph_build_options INTERFACE -Og)
   target_compile_definitions(ph_build_options INTERFACE NDEBUG)
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 100)
-elseif(NOT PROCESSHUB_SANITIZE)
-  # A part of another project is built once and not edited, so small units would only repeat the headers.
-  set(CMAKE_UNITY_BUILD_BATCH_SIZE 32)
 endif()
 if(PROCESSHUB_WERROR)
   target_compile_options(ph_build_options INTERFACE -Werror)
@@ -104,6 +79,10 @@ if(PROCESSHUB_SANITIZE)
   # In instrumented code, GCC's -Wmaybe-uninitialized reports impossible paths in the headers of libstdc++ and Abseil.
   # The release build keeps the warning.
   add_compile_options(-fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+endif()
+if(PROCESSHUB_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Dev")
+  # At -Og, GCC inlines the operator delete of msgpack's zone but not its operator new, and reports a mismatch.
+  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
 endif()
 if(PROCESSHUB_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_compile_definitions(_GLIBCXX_ASSERTIONS)

@@ -6,8 +6,6 @@ find_package(doctest REQUIRED)
 include(doctest)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
-set(CMAKE_UNITY_BUILD_BATCH_SIZE ${ph_large_units})
-
 set(ph_test_environment "")
 if(PROCESSHUB_SANITIZE STREQUAL "thread")
   set(ph_test_environment ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/cmake/tsan.supp:halt_on_error=1:second_deadlock_stack=1")
@@ -32,7 +30,7 @@ target_link_libraries(ph_test_support
   PRIVATE ph_build_options)
 
 # Tests need no optimiser, and without it they compile a fifth to a third faster; what they test keeps it.
-set(ph_test_speed $<$<CONFIG:Release>:-O0>)
+set(ph_test_speed -O0)
 
 # Nor do they need to be looked at for undefined behaviour, which doubles the time: what they test is.
 if(PROCESSHUB_SANITIZE STREQUAL "address")
@@ -112,13 +110,13 @@ endif()
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Only `tools/dev mutation` builds it, and not under sanitizers, where it
 # would only be slower.
-if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|None)$")
+if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
        "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT EXCLUDE_FROM_ALL ${protocol_sources})
-  target_compile_options(ph_mutable_protocol PRIVATE $<$<CONFIG:Release>:-O1 -g0>)
-  set_target_properties(ph_mutable_protocol PROPERTIES UNITY_BUILD_BATCH_SIZE 0)
+  target_compile_options(ph_mutable_protocol PRIVATE -O1 -g0)
+  ph_cut_into_units(ph_mutable_protocol)
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)

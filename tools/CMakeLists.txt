@@ -9,7 +9,8 @@ set(ph_tool_libs_zmq-monitor hubctl_parts ph_dep_ncurses ph_http ph_assembly ph_
 set(ph_tool_libs_hub-reference hubctl_parts ph_assembly ph_zmq ph_strategies ph_core)
 set(ph_tool_libs_default ph_assembly ph_zmq ph_strategies ph_core)
 
-set(CMAKE_UNITY_BUILD_BATCH_SIZE ${ph_large_units})
+# Of these, everything but main.cpp is a library, which tests and other tools link.
+set(ph_tools_with_parts hubctl hub-sim zmq-monitor)
 
 # The page of zmq-monitor is part of the program.
 set(ph_web_page "${CMAKE_CURRENT_BINARY_DIR}/web_page.cpp")
@@ -37,17 +38,16 @@ foreach(tool IN LISTS tools)
   if(DEFINED ph_tool_libs_${tool})
     set(libs ${ph_tool_libs_${tool}})
   endif()
-  # Everything but main.cpp is a library, so that unit tests can link it.
   set(main_source ${sources})
   list(FILTER main_source INCLUDE REGEX "/main\\.cpp$")
   list(REMOVE_ITEM sources ${main_source})
-  if(main_source AND sources)
+  if(tool IN_LIST ph_tools_with_parts)
     ph_library(${tool}_parts GLOBS ${sources} PUBLIC ${libs} ${ph_tool_libs} ${CMAKE_DL_LIBS})
     target_sources(${tool}_parts PRIVATE ${ph_tool_sources_${tool}})
     target_compile_definitions(${tool}_parts PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
     list(PREPEND libs ${tool}_parts)
     set(sources "")
   endif()
-  ph_executable(${tool} SOURCES ${main_source} ${sources} LIBS ${libs} ${ph_tool_libs} ${CMAKE_DL_LIBS})
+  ph_executable(${tool} SOURCES ${sources} ${main_source} LIBS ${libs} ${ph_tool_libs} ${CMAKE_DL_LIBS})
   target_compile_definitions(${tool} PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
 endforeach()

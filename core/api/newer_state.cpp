@@ -46,7 +46,7 @@ std::map<Bytes, const Object*> keys_of(const Object& map) {
 /// Writes `stored`, but a struct that is an array there as it is in `named`. Release 0.1 stored structs as
 /// arrays in most containers. An array with fields that the class does not know stays. True: one was
 /// replaced.
-bool add_names(msgpack::packer<Sink>& out, const Object& stored, const Object& named) {
+bool pack_with_names(msgpack::packer<Sink>& out, const Object& stored, const Object& named) {
   bool added = false;
   if (stored.type == msgpack::type::ARRAY && named.type == msgpack::type::MAP) {
     added = stored.via.array.size <= named.via.map.size;
@@ -54,13 +54,13 @@ bool add_names(msgpack::packer<Sink>& out, const Object& stored, const Object& n
   } else if (both_are(msgpack::type::ARRAY, stored, named) && stored.via.array.size == named.via.array.size) {
     out.pack_array(stored.via.array.size);
     for (std::uint32_t i = 0; i < stored.via.array.size; ++i)
-      added |= add_names(out, stored.via.array.ptr[i], named.via.array.ptr[i]);
+      added |= pack_with_names(out, stored.via.array.ptr[i], named.via.array.ptr[i]);
   } else if (both_are(msgpack::type::MAP, stored, named)) {
     const auto keys = keys_of(named);
     out.pack_map(stored.via.map.size);
     for (const auto& pair : stored.via.map) {
       const auto* known = find(keys, pair.key);
-      added |= add_names(out.pack(pair.key), pair.val, known != nullptr ? *known : pair.val);
+      added |= pack_with_names(out.pack(pair.key), pair.val, known != nullptr ? *known : pair.val);
     }
   } else {
     out.pack(stored);
@@ -74,7 +74,7 @@ std::optional<Bytes> with_names(std::string_view stored, std::string_view named)
   const detail::Unpacked after(named);
   Sink sink;
   msgpack::packer<Sink> out(sink);
-  if (!add_names(out, before.get(), after.get())) return std::nullopt;
+  if (!pack_with_names(out, before.get(), after.get())) return std::nullopt;
   return std::move(sink.out);
 }
 

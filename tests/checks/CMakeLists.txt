@@ -1,4 +1,4 @@
-# Checks of the source text itself (label checks), and every public header compiled alone (part of the build).
+# Checks of the source text itself (label checks), and every public header compiled alone (by `tools/dev clang`).
 
 foreach(rule includes cycles third_party bans tests_do_not_sleep tests_are_namespaces sizes notes)
   add_test(NAME checks/${rule}
@@ -26,12 +26,18 @@ if(NOT PROCESSHUB_SANITIZE)
       "$<TARGET_FILE:processhub>" "$<TARGET_FILE:processhub_testing>")
   set_tests_properties(checks/exports PROPERTIES LABELS checks TIMEOUT 60)
 
+endif()
+
+# The limits are those of optimised code; `tools/dev costs` runs this check alone.
+if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PROCESSHUB_SANITIZE)
   add_executable(call_costs costs.cpp)
   target_link_libraries(call_costs PRIVATE ph_build_options processhub::processhub)
   add_test(NAME checks/costs
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/costs.py" "$<TARGET_FILE:call_costs>")
   set_tests_properties(checks/costs PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
+endif()
 
+if(NOT PROCESSHUB_SANITIZE)
   # What is left out could not be built here.
   add_test(NAME checks/peers COMMAND hub-bench --peers --quick --runs 1)
   set_tests_properties(checks/peers PROPERTIES LABELS checks TIMEOUT 300 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "is left out")
@@ -93,7 +99,8 @@ foreach(header IN LISTS headers)
   list(APPEND units "${unit}")
 endforeach()
 if(units AND NOT PROCESSHUB_SANITIZE)
-  add_library(public_headers_alone OBJECT ${units})
+  add_library(public_headers_alone OBJECT EXCLUDE_FROM_ALL ${units})
+  set_target_properties(public_headers_alone PROPERTIES UNITY_BUILD OFF)
   target_link_libraries(public_headers_alone PRIVATE ph_build_options processhub::processhub)
   target_compile_options(public_headers_alone PRIVATE -O0 -g0)
 endif()

@@ -29,7 +29,7 @@ if(NOT PROCESSHUB_SANITIZE)
   set_tests_properties(package/python_client_is_installed_by_pip package/there_is_one_version_number
     PROPERTIES LABELS package TIMEOUT 120 SKIP_RETURN_CODE 77)
 
-  if(CMAKE_BUILD_TYPE STREQUAL "Release" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  if(CMAKE_BUILD_TYPE MATCHES "^(Release|Dev)$" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
     add_test(NAME package/the_soname_changes_with_the_interface
       COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/abi.sh" "${PROJECT_BINARY_DIR}")
     add_test(NAME package/the_soname_changes_with_the_layout

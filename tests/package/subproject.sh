@@ -26,7 +26,7 @@ if grep -E '^(doctest|Python3|ph_ncurses|ph_prometheus|CCACHE)' "$build/CMakeCac
 fi
 mapfile -t objects < <(ninja -C "$build" -t inputs all | grep '\.o$')
 printf '%s files to compile\n' "${#objects[@]}"
-[[ " ${objects[*]} " == *" CMakeFiles/program.dir/"*"/ph_core_fast.dir/"* ]] || fail "the program or the library is not built"
+[[ " ${objects[*]} " == *" CMakeFiles/program.dir/"*"/ph_core.dir/"* ]] || fail "the program or the library is not built"
 ninja -C "$build" -t commands program | grep -F -- '-o ' | grep -F /processhub-report >/dev/null ||
   fail "the program is built without the crash reporter"
 if printf '%s\n' "${objects[@]}" | grep -E 'processhub-build/(tools|examples|tests)/|ph_sim'; then

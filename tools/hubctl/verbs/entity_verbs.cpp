@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <iostream>
 
+#include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"

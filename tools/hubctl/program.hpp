@@ -1,0 +1,9 @@
+// The body of main(). It is compiled with the other parts, because a unit of its own would repeat their
+// headers.
+#pragma once
+
+namespace processhub::hubctl::program {
+
+int main(int argc, char** argv);
+
+}  // namespace processhub::hubctl::program
