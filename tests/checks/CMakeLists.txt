@@ -1,9 +1,7 @@
 # Checks of the source text itself (label checks), and every public header compiled alone (by `tools/dev clang`).
 
-foreach(rule includes cycles third_party bans tests_do_not_sleep tests_are_namespaces sizes notes)
-  add_test(NAME checks/${rule}
-    COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/structure.py" --rule ${rule} "${PROJECT_SOURCE_DIR}")
-endforeach()
+add_test(NAME checks/structure
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/structure.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/the_checks_can_fail
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/structure_test.py")
 add_test(NAME checks/coverage
@@ -61,8 +59,7 @@ add_test(NAME docs/the_reference_is_current
 set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference_is_current PROPERTIES LABELS docs TIMEOUT 60)
 
 set_tests_properties(
-  checks/includes checks/cycles checks/third_party checks/bans checks/tests_do_not_sleep checks/tests_are_namespaces checks/sizes checks/notes
-  checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
+  checks/structure checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
   checks/alerts checks/dashboard
   PROPERTIES LABELS checks TIMEOUT 60)
 

@@ -1,24 +1,27 @@
-"""Reads OTLP requests from stdin, one a line, with the protocol's own schema. Unknown fields fail."""
+"""The part of OTLP's JSON encoding of traces that a node may use. Unknown fields and wrong types fail."""
 
-import base64
-import json
-import sys
+import re
 
-from google.protobuf import json_format
-from opentelemetry.proto.collector.trace.v1.trace_service_pb2 import ExportTraceServiceRequest
-
-
-def with_base64_ids(fields):
-    """OTLP writes ids in hex, where the JSON of protobuf has base64."""
-    for key in ('traceId', 'spanId', 'parentSpanId'):
-        if key in fields:
-            fields[key] = base64.b64encode(bytes.fromhex(fields[key])).decode()
-    return fields
+TEXT, NANOSECONDS, SPAN_ID = '(?s).*', '[1-9][0-9]{0,18}', '[0-9a-f]{16}'
+ATTRIBUTES = [{'key': TEXT, 'value': {'stringValue': TEXT}}]
+SPAN = {'traceId': '[0-9a-f]{32}', 'spanId': SPAN_ID, 'parentSpanId': SPAN_ID, 'name': TEXT,
+        'kind': range(1, 6), 'startTimeUnixNano': NANOSECONDS, 'endTimeUnixNano': NANOSECONDS,
+        'attributes': ATTRIBUTES, 'status': {'code': range(3), 'message': TEXT}}
+REQUEST = {'resourceSpans': [{'resource': {'attributes': ATTRIBUTES},
+                              'scopeSpans': [{'scope': {'name': TEXT, 'version': TEXT}, 'spans': [SPAN]}]}]}
+OPTIONAL = {'parentSpanId', 'status'}
 
 
-for line in sys.stdin:
-    fields = json.loads(line, object_hook=with_base64_ids)
-    request = json_format.ParseDict(fields, ExportTraceServiceRequest())
-    for span in request.resource_spans[0].scope_spans[0].spans:
-        assert (len(span.trace_id), len(span.span_id)) == (16, 8), span
-        assert span.kind != 0 and 0 < span.start_time_unix_nano <= span.end_time_unix_nano, span
+def check(value, schema=REQUEST):
+    assert type(value) is (int if isinstance(schema, range) else type(schema)), (value, schema)
+    if isinstance(schema, dict):
+        assert schema.keys() - OPTIONAL <= value.keys() <= schema.keys(), value
+        for key, field in value.items():
+            check(field, schema[key])
+    elif isinstance(schema, list):
+        for element in value:
+            check(element, schema[0])
+    else:
+        assert value in schema if isinstance(schema, range) else re.fullmatch(schema, value), (value, schema)
+    if schema is SPAN:
+        assert int(value['startTimeUnixNano']) <= int(value['endTimeUnixNano']), value

@@ -4,13 +4,12 @@ import http.server
 import json
 import re
 import socket
-import subprocess
 import threading
 import time
 import urllib.request
-from pathlib import Path
 
-from nodes import SOURCE, NodesTest, eventually, plugin, python_host
+import otlp_schema
+from nodes import NodesTest, eventually, plugin, python_host
 
 TRACE, CALLER = '0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331'
 
@@ -73,11 +72,8 @@ class TracesTest(NodesTest):
             'mailbox': {}, 'account/deposit': {}, 'save': {}}}}})
         roots = [span['name'] for span in self.spans() if 'parentSpanId' not in span]
         self.assertEqual(roots, ['POST /v1/call'])
-        python = SOURCE / 'build/opentelemetry/bin/python'  # from tools/dev install
-        if not python.exists():
-            self.skipTest('there is no schema of OTLP')
-        subprocess.run([python, '-B', Path(__file__).with_name('otlp_schema.py')],
-                       input=b'\n'.join(self.collector.requests), check=True)
+        for body in self.collector.requests:
+            otlp_schema.check(json.loads(body))
 
     def test_an_absent_collector_costs_only_a_counter(self):
         closed = self.enterContext(socket.socket())
