@@ -31,12 +31,31 @@ stand_in apt-get 'echo "$@" >>"$BOX/apt"; exit ${APT_STATE:-0}'
 run 0 install
 [[ ! -s $box/apt ]] || fail "apt-get was called though nothing is missing"
 
-# The linters look at what is new since a commit, which a short clone may not have.
-stand_in git 'exit 1'
-mkdir -p "$box/tree/tools" "$box/tree/.ci"
-cp "$dev" "$box/tree/tools/dev" && echo abcdef >"$box/tree/.ci/lint-since"
-dev=$box/tree/tools/dev run 0 lint
-grep -q 'commit abcdef of .ci/lint-since is not in this clone' "$box/out" || fail "lint does not tell that its commit is missing"
+# The linters look at what is new since a commit, which only a run that has passed may move.
+for tool in git sed awk sort; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
+for tool in cmake python3; do stand_in $tool '[[ $1 == --preset ]] || cat'; done
+stand_in flake8 'grep -Hn bad "${@: -1}" || true'
+tree=$box/tree base=$box/tree/.ci/lint-since
+mkdir -p "$tree"/{tools,tests,.ci} && cp "$dev" "$tree/tools/dev" && git init -q "$tree"
+commit() { git -C "$tree" add -A && git -C "$tree" -c user.name=test -c user.email=test@localhost commit -qm change; }
+lint() { dev=$tree/tools/dev run "$1" lint "${@:2}"; }
+echo abcdef >"$base" && commit
+lint 1
+grep -q 'commit abcdef of .ci/lint-since is not in this clone' "$box/out" || fail "lint does not name its missing commit"
+first=$(git -C "$tree" rev-parse HEAD)
+echo "$first" >"$base"
+lint 1
+grep -q 'changed by hand' "$box/out" || fail "lint accepts a base that no run has written"
+echo "passed $(git hash-object --stdin <<<"linted up to $first")" >>"$base"
+echo bad >"$tree/tests/new.py"
+lint 2 --advance
+commit
+lint 1 --advance
+grep -qx "$first" "$base" || fail "a run that failed has moved the base"
+echo good >"$tree/tests/new.py" && commit
+lint 0 --advance
+grep -qx "$(git -C "$tree" rev-parse HEAD)" "$base" || fail "a run that passed has not moved the base"
+lint 0
 
 # One package is missing or only half there: root installs that one.
 stand_in dpkg-query 'shift 3; for p in "$@"; do [[ $p == cmake ]] && echo "config-files $p" || echo "installed $p"; done'
