@@ -8,7 +8,7 @@ The Python client of OLD asks each node. The demo of OLD runs on new nodes, with
 The clients of NEW subscribe at an old node, and go on at the next one.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
-It upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
+It shares or upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
 """
 import collections
 import contextlib
@@ -149,6 +149,26 @@ def go_on_from_store(cluster, old, new):
         check('what was stored', ask(programs, node, ['call', 'd', 'add', '{"by": 1}']) == {'total': total})
         cluster.stop('a')
     print('the new version goes on from what the old one has stored')
+
+
+def share_store(cluster, old, new, store):
+    """Both versions have the latest format: they use one store together, and either one alone."""
+    flags = {old: ('a', old, '--store', store), new: ('b', new, '--store', store)}
+    for words in flags.values():
+        cluster.start(*words)
+    spec = ['u', '--type', 'counter', '--durable']
+    check('a durable child', ask(old, cluster.endpoints['a'], ['start', *spec]))
+    for total, (leaving, staying) in enumerate(((old, new), (new, old)), 1):
+        sender, reader = (cluster.endpoints[flags[programs][0]] for programs in (leaving, staying))
+        check('send works', run(leaving, sender, 'send', 'u', 'add', '{"by": 1}').returncode == 0)
+        cluster.stop(flags[leaving][0])
+        deadline = time.monotonic() + 30
+        while ask(staying, reader, ['call', 'u', 'get']) != {'total': total}:
+            check('the sent message is handled', time.monotonic() < deadline)
+        cluster.start(*flags[leaving])
+    for name in 'ab':
+        cluster.stop(name)
+    print(f'both versions share a store: {store.split(":")[0]}')
 
 
 def upgrade_store(cluster, old, new, store):
@@ -304,9 +324,11 @@ def main():
         run_old_demo(cluster.folder, old, new)
         open_each_format(cluster, new)
         go_on_from_store(cluster, old, new)
-        upgrade_store(cluster, old, new, f'sqlite:{cluster.folder}/store.db')
+        has_format_2 = (sources_of(old) / 'tests/compat/format-2.sql').exists()
+        use_store = share_store if has_format_2 else upgrade_store
+        use_store(cluster, old, new, f'sqlite:{cluster.folder}/store.db')
         if 'PGPORT' in os.environ:
-            upgrade_store(cluster, old, new, 'postgresql://localhost')
+            use_store(cluster, old, new, 'postgresql://localhost')
         crash_beside_old_node(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
