@@ -7,10 +7,12 @@ include(doctest)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 set(ph_test_environment "")
+set(ph_report_path "log_path='${PROJECT_BINARY_DIR}/sanitizer-report'")  # `tools/dev test` reads the files
 if(PROCESSHUB_SANITIZE STREQUAL "thread")
-  set(ph_test_environment ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/cmake/tsan.supp:halt_on_error=1:second_deadlock_stack=1")
+  set(ph_test_environment ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/cmake/tsan.supp:halt_on_error=1:second_deadlock_stack=1:${ph_report_path}")
 elseif(PROCESSHUB_SANITIZE STREQUAL "address")
-  set(ph_test_environment ENVIRONMENT "UBSAN_OPTIONS=print_stacktrace=1")
+  set(ph_test_environment ENVIRONMENT "UBSAN_OPTIONS=print_stacktrace=1:${ph_report_path}"
+                          ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=set:${ph_report_path}")
 endif()
 set(ph_slower 1)
 if(PROCESSHUB_SANITIZE)
@@ -98,12 +100,14 @@ add_test(NAME python/tally_example COMMAND /usr/bin/python3 -B "${PROJECT_SOURCE
 set_tests_properties(python/workers python/tally_example PROPERTIES LABELS python TIMEOUT 120
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
 
-if(TARGET hubd AND TARGET plugin_chat AND NOT PROCESSHUB_SANITIZE)
+if(TARGET hubd AND TARGET plugin_chat)
   foreach(name IN ITEMS chat insight security traces)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
     set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
-      ENVIRONMENT "PH_BUILD=${PROJECT_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python;no_proxy=127.0.0.1")
+      ${ph_test_environment})
+    set_property(TEST live/http_${name} APPEND PROPERTY ENVIRONMENT
+      "PH_BUILD=${PROJECT_BINARY_DIR}" "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python" no_proxy=127.0.0.1)
   endforeach()
 endif()
 
@@ -133,7 +137,7 @@ endif()
 
 # What `tools/dev test --asan` builds.
 add_custom_target(fast_tests)
-foreach(label unit fuzz sim)
+foreach(label unit fuzz sim live)
   if(TARGET ${label}_tests)
     add_dependencies(fast_tests ${label}_tests)
   endif()
@@ -141,7 +145,7 @@ endforeach()
 
 # What `tools/dev test --tsan` builds.
 add_custom_target(thread_tests)
-foreach(program unit_tests example_devices_threads_test)
+foreach(program unit_tests live_tests example_devices_threads_test)
   if(TARGET ${program})
     add_dependencies(thread_tests ${program})
   endif()

@@ -1,45 +1,45 @@
 #!/usr/bin/env bash
-# ci_script_test.sh RUN: the verdicts of .ci/run, with a stand-in for tools/dev.
+# ci_script_test.sh RUN: the verdicts of .ci/run, with a stand-in for tools/dev, and those of skips.py.
 set -euo pipefail
 box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
-mkdir "$box/.ci" "$box/tools" "$box/bin"
-# With their real priorities, the background jobs would starve beside other tests.
-for tool in nice chrt; do printf '#!/bin/bash\nexec "${@:3}"\n' >"$box/bin/$tool" && chmod +x "$box/bin/$tool"; done
+mkdir "$box/.ci" "$box/tools"
 cp "$1" "$box/.ci/run"
-echo abcdef >"$box/.ci/released"
+git init -q "$box"
 
 fail() { printf 'FAILED: %s\n' "$*" >&2; cat "$box/out" >&2; exit 1; }
-run() {  # run EXPECTED-STATUS SECONDS PATTERN SCRIPT: the verbs that match run SCRIPT, and all others succeed
+run() {  # run EXPECTED-STATUS PATTERN [ARGS...]: the verbs that match fail, and all others succeed
   local state=0
-  printf '#!/bin/bash\n[[ $* == %s ]] || exit 0\n%s\n' "$3" "$4" >"$box/tools/dev"
+  printf '#!/bin/bash\n[[ $* != %s ]] || exit 124\n' "$2" >"$box/tools/dev"
   chmod +x "$box/tools/dev"
-  PATH=$box/bin:$PATH PH_CI_SECONDS=$2 bash "$box/.ci/run" >"$box/out" 2>&1 || state=$?
-  [[ $state == "$1" ]] || fail "with '$4' for '$3' it ended with $state, not $1"
+  bash "$box/.ci/run" "${@:3}" >"$box/out" 2>&1 || state=$?
+  [[ $state == "$1" ]] || fail "with a failure of '$2' it ended with $state, not $1"
 }
-says() { grep -qE "^$1 +$2" "$box/out" || fail "the summary does not say '$2' for $1"; }
+says() { grep -qE "^$1 +$2 .* s of CPU" "$box/out" || fail "the summary does not say '$2' for $1"; }
+long_checks() { grep -oE '^(compat|tsan|asan|mutation)' "$box/out" | xargs; }
 
-run 0 1000 nothing ''
-says mutation passed
-says compat skipped
+run 1 nothing # without a commit there is no rotation
+run 2 nothing --al
 
-# The limit does not apply to the required steps.
-run 1 0 lint 'exit 124'
-says release passed
-says lint FAILED
-says tsan 'out of time'
+for check in tsan asan mutation compat; do
+  git -C "$box" -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m change
+  run 0 nothing
+  [[ $(long_checks) == "$check" ]] || fail "this commit has '$(long_checks)', not $check"
+  run 1 "*$check"
+  says "$check" FAILED
+done
 
-run 1 1000 '*asan' 'exit 8'
-says asan FAILED
-says mutation passed
+for check in test costs docs clang lint; do
+  run 1 "$check" --all
+  says "$check" FAILED
+  says mutation passed
+  [[ $(long_checks) == 'compat tsan asan mutation' ]] || fail "--all has only '$(long_checks)'"
+done
 
-# 124 is the exit code of timeout.
-run 0 1000 '*tsan' 'exit 124'
-says tsan 'out of time'
-
-# An error counts although the step runs out of time afterwards, also one of the build in the background.
-run 1 1000 '*tsan' "echo '1/2 Test #1: unit/a ...***Failed'; exit 124"
-says tsan FAILED
-run 1 1000 '*tsan*' '[[ $1 == test ]] || echo "FAILED: a.o"; exit 124'
-says tsan FAILED
+may_skip() {
+  echo "<testsuite><testcase name='a'><skipped/><system-out>$1</system-out></testcase></testsuite>" >"$box/results.xml"
+  python3 -B "$(dirname "$0")/skips.py" "$box/results.xml" >"$box/out"
+}
+may_skip 'skipped: this machine has no IPv6' || fail "a test may not skip what the machine lacks"
+if may_skip 'skipped: no valgrind'; then fail "a test may skip for a missing tool"; fi
 echo ".ci/run behaves"

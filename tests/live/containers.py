@@ -163,7 +163,7 @@ def main(work):
 
 if __name__ == '__main__':
     if os.geteuid() != 0:
-        print('skipped: network namespaces need root')
+        print('skipped: this machine allows network namespaces only to root')
         sys.exit(77)
     try:
         ip('netns', 'add', f'{LAB}-0')
@@ -171,7 +171,7 @@ if __name__ == '__main__':
         ip('-n', f'{LAB}-0', 'addr', 'add', f'{NET}254/24', 'dev', 'bridge0')
         ip('-n', f'{LAB}-0', 'link', 'set', 'bridge0', 'up')
     except OSError as error:
-        print(f'skipped: network namespaces are not allowed here: {error}')
+        print(f'skipped: this machine allows no network namespaces: {error}')
         run('ip', 'netns', 'del', f'{LAB}-0')
         sys.exit(77)
     try:

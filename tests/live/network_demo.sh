@@ -10,7 +10,7 @@ nodes=5
 lab=phlive-$$-demo # tests/live/support/net_lab.cpp removes what is left of a dead process
 
 skip() { echo "skipped: $1"; exit 77; }
-[[ $(id -u) == 0 ]] || skip "network namespaces need root"
+[[ $(id -u) == 0 ]] || skip "this machine allows network namespaces only to root"
 command -v ip >/dev/null || skip "there is no program ip (package iproute2)"
 
 work=$(mktemp -d)
@@ -29,7 +29,7 @@ firewall() {
   ip -n "$1" rule add pref 102 ipproto tcp blackhole
 }
 
-ip netns add "$lab-0" 2>/dev/null || skip "network namespaces are not allowed here"
+ip netns add "$lab-0" 2>/dev/null || skip "this machine allows no network namespaces"
 ip -n "$lab-0" link add bridge0 type bridge
 ip -n "$lab-0" addr add 10.78.0.254/24 dev bridge0
 ip -n "$lab-0" link set bridge0 up
@@ -42,7 +42,7 @@ for i in $(seq 1 $nodes); do
   ip -n "$lab-$i" addr add "10.78.0.$i/24" dev eth0
   ip -n "$lab-$i" link set eth0 up
   ip -n "$lab-$i" link set lo up
-  firewall "$lab-$i" 2>/dev/null || skip "this kernel has no rules by port"
+  firewall "$lab-$i" 2>/dev/null || skip "this machine has no rules by port"
   echo "10.78.0.$i hubs" >>"$work/hosts"
 done
 

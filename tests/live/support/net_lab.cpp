@@ -52,7 +52,7 @@ NetLab::NetLab(const Names& nodes) {
   static std::atomic<int> number{0};
   prefix_ = kPrefix + std::to_string(::getpid()) + "-" + std::to_string(number++) + "-";
   if (::geteuid() != 0) {
-    why_not_ = "network namespaces need root";
+    why_not_ = "this machine allows network namespaces only to root";
   } else if (ip_program().empty()) {
     why_not_ = "there is no program `ip` (package iproute2)";
   } else {
@@ -76,7 +76,7 @@ bool NetLab::batch(const std::string& network, const std::string& commands) {
   if (!network.empty()) argv.insert(argv.end(), {"-n", network});
   argv.insert(argv.end(), {"-batch", directory.write("commands", commands)});
   const auto answer = run_program(argv);
-  if (answer.exit != 0 && why_not_.empty()) why_not_ = "ip says: " + answer.err;
+  if (answer.exit != 0 && why_not_.empty()) why_not_ = "this machine refuses a command of ip: " + answer.err;
   return answer.exit == 0;
 }
 

@@ -16,11 +16,8 @@ std::string new_pair(const TemporaryDirectory& in, const std::string& name) {
 
 }  // namespace
 
-TEST_CASE("a node that its seeds do not let in starts nothing until they do") {
-  if (kThreadSanitized) {
-    MESSAGE("skipped: frames are encrypted");
-    return;
-  }
+TEST_CASE("a node that its seeds do not let in starts nothing until they do" *
+          doctest::skip(kThreadSanitized)) {
   const TemporaryDirectory files;
   const auto shared = new_pair(files, "cluster");
   std::filesystem::create_directory(files / "allow");
