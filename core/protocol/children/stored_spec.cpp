@@ -25,4 +25,22 @@ SpecPtr read_spec(const store::Row& row) {
   return record && record->uid == row.uid && record->spec.id == row.id ? record : nullptr;
 }
 
+/// The hash follows the record, so it takes no memory in the registry and no field number on the wire.
+std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record, std::uint64_t section) {
+  Bytes bytes;
+  Writer w(bytes);
+  put(w, record);
+  put(w, section);
+  return std::make_shared<const Bytes>(std::move(bytes));
+}
+
+std::uint64_t read_stopped_section(const Bytes& stored) {
+  Reader r(stored);
+  SpecRecord record;
+  std::uint64_t section = 0;
+  get(r, record);
+  get(r, section);
+  return r.bad() ? 0 : section;
+}
+
 }  // namespace processhub::protocol

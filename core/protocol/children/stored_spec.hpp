@@ -2,6 +2,7 @@
 // same as those that were told.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string_view>
 
@@ -17,5 +18,11 @@ std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record);
 /// Null: nobody here can read it. `epoch`: one that was given out since.
 SpecPtr read_spec(const Bytes& stored, std::uint64_t epoch = 0);
 SpecPtr read_spec(const store::Row& row);
+
+/// The stored spec of a child whose stop keeps a section of a config file stopped. `section`: the hash of
+/// that section's spec, as in StaticValue.
+std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record, std::uint64_t section);
+/// That hash; 0: the stored spec has none.
+std::uint64_t read_stopped_section(const Bytes& stored);
 
 }  // namespace processhub::protocol

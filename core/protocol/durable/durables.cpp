@@ -23,6 +23,16 @@ Concern concern_of(NodeId stranger, bool member) {
       "or give each a store of its own"};
 }
 
+/// With the metadata that the child has now.
+std::shared_ptr<const Bytes> current_spec(const Child& child) {
+  if (!child.value->noted.metadata) return stored_spec(*child.spec);
+  SpecRecord record = *child.spec;
+  auto spec = record.spec.whole();
+  spec.metadata = *child.value->noted.metadata;
+  record.spec = SharedSpec(std::move(spec));
+  return stored_spec(record);
+}
+
 }  // namespace
 
 void Durables::list(std::vector<Concern>& out) const {
@@ -148,14 +158,22 @@ void Durables::look() {
   ctx_.emit(effect::AskStore{store::Look{since_, events_.runs_children() ? ctx_.self() : NodeId(), counts}});
 }
 
+/// A child's spec differs from its section after a start by hand or a change of metadata, so the tombstone
+/// names the section that stays stopped.
 void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec) {
+  const auto section = events_.stopped_section(id);
+  if (const auto record = section != 0 && spec ? read_spec(*spec) : nullptr) {
+    spec = stored_spec(*record, section);
+    ctx_.emit(effect::AskStore{store::Edit{uid, spec}});  // an erasure keeps the spec of an existing row
+    editing_.insert(uid);
+  }
   ctx_.emit(effect::AskStore{store::Erase{uid, id, std::move(spec)}});
 }
 
 void Durables::on_removing(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
   erasing_.insert(child.uid);
-  erase(child.uid, child.spec->spec.id, stored_spec(*child.spec));
+  erase(child.uid, child.spec->spec.id, current_spec(child));
 }
 
 void Durables::on_going(const Child& child) {
@@ -166,12 +184,8 @@ void Durables::on_going(const Child& child) {
 
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
-  SpecRecord record = *child.spec;
-  auto spec = record.spec.whole();
-  spec.metadata = *child.value->noted.metadata;
-  record.spec = SharedSpec(std::move(spec));
   editing_.insert(child.uid);
-  ctx_.emit(effect::AskStore{store::Edit{child.uid, stored_spec(record)}});
+  ctx_.emit(effect::AskStore{store::Edit{child.uid, current_spec(child)}});
 }
 
 void Durables::renew(const Child& child, const SpecRecord& heir) {
@@ -278,7 +292,9 @@ void Durables::take(const store::Answer& news) {
       }
       awaited_.on_erased(row.uid);
       const auto record = ctx_.config.static_children.empty() ? nullptr : read_spec(row);
-      if (record && events_.on_stopped_before(record->spec.whole(), row.uid.origin) && format_ >= 2)
+      if (record &&
+          events_.on_stopped_before(record->spec.whole(), read_stopped_section(*row.spec), row.uid.origin) &&
+          format_ >= 2)
         ctx_.emit(effect::AskStore{store::KeepTombstone{row.uid}});
     } else if (lives) {
       see_claim(*child, row.generation);

@@ -35,7 +35,9 @@ class DurableEvents {
   virtual void on_erased_elsewhere(const std::string& id) = 0;
   /// A static child of this file was stopped by hand.
   /// False: no file of this node declares it.
-  virtual bool on_stopped_before(const ChildSpec& spec, NodeId by) = 0;
+  virtual bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by) = 0;
+  /// The spec hash of the static child of this id, if that child is stopped; else 0.
+  virtual std::uint64_t stopped_section(const std::string& id) const = 0;
   /// All that the store had before this node came is known.
   virtual void on_store_read() = 0;
   /// Somebody waits to hear whether these live.

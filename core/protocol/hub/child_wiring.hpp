@@ -99,8 +99,11 @@ class ChildWiring final : public ChildEvents {
   void on_erased(const Uid& uid) override;
   void on_edit_stored() override { hub_.requests.on_acknowledged(); }
   void on_erased_elsewhere(const std::string& id) override { hub_.statics.on_erased_elsewhere(id); }
-  bool on_stopped_before(const ChildSpec& spec, NodeId by) override {
-    return hub_.statics.on_stopped_before(spec, by);
+  bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by) override {
+    return hub_.statics.on_stopped_before(spec, section, by);
+  }
+  std::uint64_t stopped_section(const std::string& id) const override {
+    return hub_.statics.stopped_section(id);
   }
   void on_store_read() override {
     hub_.own.settlement.note_change();

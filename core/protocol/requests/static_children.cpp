@@ -1,6 +1,7 @@
 #include "core/protocol/requests/static_children.hpp"
 
 #include <algorithm>
+#include <tuple>
 #include <utility>
 
 #include "core/base/hash.hpp"
@@ -35,13 +36,18 @@ StaticChildren::StaticChildren(Context& context, Registry& registry, Membership&
   for (const auto& spec : ctx_.config.static_children) {
     declared_.push_back(hash64(spec.id));
     spec_hashes_.push_back(spec_hash(spec));
+    if (spec.durable) durable_hashes_.push_back(spec_hashes_.back());
   }
+  std::ranges::sort(durable_hashes_);
   std::sort(declared_.begin(), declared_.end());
 }
 
 void StaticChildren::merge(const StaticValue& value) {
   auto& mine = values_[value.id];
-  if (std::pair(value.version, value.writer) <= std::pair(mine.version, mine.writer)) return;
+  // Nodes with different files can derive different hashes from the tombstones of one writer.
+  if (std::tie(value.version, value.writer, value.spec_hash) <=
+      std::tie(mine.version, mine.writer, mine.spec_hash))
+    return;
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
   erased_elsewhere_.erase(value.id);
@@ -85,10 +91,19 @@ bool StaticChildren::is_wanted(std::string_view id) const {
   return it != values_.end() && !it->second.stopped;
 }
 
+std::uint64_t StaticChildren::stopped_section(std::string_view id) const {
+  const auto it = values_.find(id);
+  return it != values_.end() && it->second.stopped ? it->second.spec_hash : 0;
+}
+
 /// Nobody has to hear of it from here: all read the same in the store.
-bool StaticChildren::on_stopped_before(const ChildSpec& spec, NodeId by) {
+bool StaticChildren::on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by) {
   if (!declares(spec.id)) return false;
-  stopped_before_[spec.id] = {spec.id, spec_hash(spec), true, 1, by};
+  auto& last = stopped_before_[spec.id];
+  // A tombstone that names no section may be of a child that was started by hand: it shows no edit of the
+  // file.
+  if (section != 0 || !std::ranges::binary_search(durable_hashes_, last.spec_hash))
+    last = {spec.id, section != 0 ? section : spec_hash(spec), true, 1, by};
   return true;
 }
 
@@ -276,7 +291,7 @@ void StaticChildren::look_again(const std::vector<std::string>& ids) {
              });
 }
 
-void StaticChildren::begin() {
+void StaticChildren::merge_tombstones() {
   for (const auto& [id, value] : std::exchange(stopped_before_, {})) {
     if (registry_.winner(id) != nullptr) continue;
     const auto known = values_.find(id);
@@ -285,6 +300,10 @@ void StaticChildren::begin() {
     else if (known->second.spec_hash == value.spec_hash)
       on_erased_elsewhere(id);  // its peers have not learned of the stop either
   }
+}
+
+void StaticChildren::begin() {
+  if (durables_.knows_all()) merge_tombstones();  // until then, a later row of the same id may follow
   changed_ = false;
   look_ = Look{};
 }
@@ -316,6 +335,7 @@ void StaticChildren::start_if_missing(std::size_t index) {
   const bool same = known != values_.end() && known->second.spec_hash == hash;
   const bool stopped = same && (known->second.stopped || erased_elsewhere_.contains(spec.id));
   if (stopped || (spec.durable && durables_.look_for(spec.id))) return;
+  if (spec.durable && stopped_before_.contains(spec.id)) return look_again();  // read during this pass
   if (requests_.create(ChildSpec(spec), 0) == nullptr) {
     if (unable_.insert(spec.id).second)
       ctx_.log(LogPart::children, LogLevel::error,

@@ -35,8 +35,10 @@ class StaticChildren {
   /// A stop by hand or a normal end of `id`.
   void on_removed(std::string_view id);
   /// The same, of a durable one, before any node of this cluster was there: `by` had started it. False:
-  /// this node's file does not declare it.
-  bool on_stopped_before(const ChildSpec& spec, NodeId by);
+  /// this node's file does not declare it. `section`: the spec hash that its tombstone names, or 0.
+  bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by);
+  /// The spec hash of the static child of this id, if that child is stopped; else 0.
+  std::uint64_t stopped_section(std::string_view id) const;
   /// The store shows that a durable child which lived here has been removed. Across a network partition the
   /// value that says why arrives later, and until then it is not started again.
   void on_erased_elsewhere(const std::string& id);
@@ -93,6 +95,7 @@ class StaticChildren {
   bool awaits_parent(const ChildSpec& spec);
   bool somebody_declares(const std::string& id) const;
   bool is_first_node() const;
+  void merge_tombstones();
   void begin();
   void start_if_missing(std::size_t index);
   bool is_of_another_kind(const ChildSpec& spec) const;
@@ -108,7 +111,8 @@ class StaticChildren {
   Requests& requests_;
   Durables& durables_;
   std::vector<std::uint64_t> declared_{};
-  std::vector<std::uint64_t> spec_hashes_{};  ///< of the children in the file, in its order
+  std::vector<std::uint64_t> spec_hashes_{};     ///< of the children in the file, in its order
+  std::vector<std::uint64_t> durable_hashes_{};  ///< the same of the durable children, sorted
   // All are looked at anew after each change, a slice at a time.
   bool changed_ = true;  ///< since that was begun
   std::optional<Look> look_{};
