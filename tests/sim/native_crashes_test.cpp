@@ -91,6 +91,19 @@ TEST_CASE("native crash: ensure costs no second node, and a restart or a stop le
   }
 }
 
+TEST_CASE("native crash: a quarantined parent does not run while its family is stopped") {
+  Lab lab(options(1, Notes::nowhere));
+  lab.ensure({.id = "parent", .type = "counter"});
+  for (const auto& id : kNodes) lab.ensure({.id = id, .type = "counter", .parent = "parent"});
+  lab.cluster.cast("a", "parent", std::string(NativeCrashes::kMessage), {});
+  REQUIRE(lab.run_on() == 1);
+  const auto activations = lab.cluster.workers().activations.size();
+  const auto& stop = lab.cluster.stop("a", StopBy::ids, {"parent"});
+  lab.run_on();
+  CHECK(stop.stopped.children.size() == kNodes.size() + 1);
+  CHECK(lab.cluster.workers().activations.size() == activations);
+}
+
 TEST_CASE("native crash: the mark outlives all nodes, and holds the child until its spec changes") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);

@@ -19,6 +19,7 @@
 #include "core/base/text/shown_text.hpp"
 #include "core/protocol/wire/note_text.hpp"
 #include "core/runtime/crash/crash_site.hpp"
+#include "core/store/row_text.hpp"
 #include "processhub/client.hpp"
 #include "transport/assembly/open_store.hpp"
 
@@ -54,6 +55,7 @@ CrashMark mark_of(const CrashContacts& contacts, std::span<char*> argv) {
       argv[kCauseArgument],
       shown_text(argv[kPlaceArgument]),
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count())};
+  mark.uid = store::uid_of(argv[kUidArgument]);
   if (contacts.isolates) mark.isolated_type = argv[kTypeArgument];
   std::istringstream frames(argv[kStackArgument]);
   for (std::string frame; std::getline(frames, frame);) mark.stack.push_back(shown_text(frame));

@@ -29,21 +29,26 @@ void Quarantine::start() {
 
 void Quarantine::merge(CrashMark mark, NodeId from) {
   if (!mark.node) return;
+  mark.stopped = mark.stopped && mark.released;
   if (mark.released) mark.stack.clear();
   const auto [at, fresh] = marks_.try_emplace(mark.node, mark);
   auto& known = at->second;
-  if (!fresh && (known.released || !mark.released)) {
+  const bool was_released = !fresh && known.released;
+  if (!fresh && std::pair(mark.released, mark.stopped) <= std::pair(known.released, known.stopped)) {
     if (known.released || !known.stack.empty()) return;
     known.stack = std::move(mark.stack);  // a peer was faster than the reporter
     return log_stack(known);
   }
   known.released = mark.released;
+  known.stopped = mark.stopped;
   known.stack = mark.stack;
   by_child_[known.child].insert(known.node);
   changed_.insert(known.child);
   if (!known.released) log(known);
   if (!known.isolated_type.empty()) apply_isolation(known);
-  if (known.released && ++released_ > kMostReleased && drop_oldest_released(mark.node) && fresh) return;
+  if (known.released && !was_released && ++released_ > kMostReleased && drop_oldest_released(mark.node) &&
+      fresh)
+    return;
   if (!started_) return;
   persist(mark.note());
   // Every node passes a change on once, so it spreads even if its origin dies. The stack would be too large
@@ -120,7 +125,7 @@ void Quarantine::persist(store::PutNote note) {
 }
 
 template <class Select>
-bool Quarantine::release_if(const std::string& id, Select select) {
+bool Quarantine::release_if(const std::string& id, Select select, bool stopped) {
   const auto found = by_child_.find(id);
   if (found == by_child_.end()) return false;
   std::vector<CrashMark> chosen;
@@ -128,6 +133,7 @@ bool Quarantine::release_if(const std::string& id, Select select) {
     if (const auto& mark = marks_.at(node); mark.holds_child() && select(mark)) chosen.push_back(mark);
   for (auto& mark : chosen) {
     mark.released = true;
+    mark.stopped = stopped;
     mark.stack.clear();
     // A node that saw the child's next change without the release would fail the child again.
     registry_sync_.set_crash(mark);
@@ -139,6 +145,13 @@ bool Quarantine::release_if(const std::string& id, Select select) {
 
 bool Quarantine::release(const std::string& id) {
   return release_if(id, [](const CrashMark&) { return true; });
+}
+
+bool Quarantine::stop(const std::string& id) {
+  const auto all = [](const CrashMark&) { return true; };
+  if (!release_if(id, all, true)) return false;
+  events_.on_mark_stopped(id);
+  return true;
 }
 
 std::string Quarantine::why_held(const std::string& id, const ChildSpec& kind) const {
@@ -154,6 +167,10 @@ void Quarantine::on_spec_added(const Child& child) {
   if (by_child_.empty() || child.uid.origin != ctx_.self()) return;
   const auto& spec = child.spec->spec;
   release_if(spec.id, [&](const CrashMark& mark) { return mark.spec != spec_fingerprint(*spec.kind); });
+  // A node that saw this start before an earlier stop would quarantine the new child, and then remove it.
+  if (const auto found = by_child_.find(spec.id); found != by_child_.end())
+    for (const auto node : found->second)
+      if (const auto& mark = marks_.at(node); mark.stopped) registry_sync_.set_crash(mark);
 }
 
 void Quarantine::on_session_up(NodeId peer) {
@@ -196,8 +213,11 @@ void Quarantine::apply(Child& child) {
   for (const auto node : by_child_.at(child.spec->spec.id)) {
     const auto& mark = marks_.at(node);
     if (mark.holds_child() && mark.spec == fingerprint) active = &mark;
-    if (mark.released && child.value->failed && child.value->why == failure_of(mark))
-      failed_by_released = true;
+    const bool failed_by_mark = child.value->failed && child.value->why == failure_of(mark);
+    if (mark.released && failed_by_mark) failed_by_released = true;
+    // A durable child with another uid may have been started after the stop, and be known through the store.
+    if (mark.stopped && (mark.uid == child.uid || (failed_by_mark && !child.durable())))
+      return events_.on_stopped_in_quarantine(child);
   }
   if (active == nullptr) {
     if (failed_by_released) registry_sync_.set_value(child.uid, child.value->without_failure(ctx_.self()));

@@ -24,6 +24,10 @@ class QuarantineEvents {
   virtual ~QuarantineEvents() = default;
   /// This node has marked the child as failed. `was_up`: it ran on the node that it crashed.
   virtual void on_quarantined(const Child& child, bool was_up) = 0;
+  /// A stop on this node has released the marks of this id, whose child the registry may not list.
+  virtual void on_mark_stopped(const std::string& id) = 0;
+  /// The child was stopped in quarantine, and must be removed.
+  virtual void on_stopped_in_quarantine(Child& child) = 0;
 };
 
 class Quarantine {
@@ -47,6 +51,8 @@ class Quarantine {
   void merge(CrashMark mark, NodeId from = {});
   /// Releases the marks of this id, for all nodes. False: none was active.
   bool release(const std::string& id);
+  /// The same for a stop: the child does not run again, even if only other nodes list it.
+  bool stop(const std::string& id);
 
   /// Releases the marks that isolate this type, for all nodes.
   Result<void> unisolate(const std::string& type);
@@ -74,7 +80,7 @@ class Quarantine {
 
  private:
   template <class Select>
-  bool release_if(const std::string& id, Select select);
+  bool release_if(const std::string& id, Select select, bool stopped = false);
   bool drop_oldest_released(NodeId newest);
   void apply_isolation(const CrashMark& mark);
   void apply_to_changed();

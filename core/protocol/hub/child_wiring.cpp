@@ -17,6 +17,15 @@ void ChildWiring::on_quarantined(const Child& child, bool was_up) {
   hub_.families.on_crashed(id, was_up);
 }
 
+void ChildWiring::on_stopped_in_quarantine(Child& child) {
+  const std::string id = child.spec->spec.id;
+  if (hub_.registry.all_of(id).size() == 1) {  // else the section and the family belong to another child
+    hub_.statics.on_stopped(id);
+    hub_.durables.stopped().add(id, hub_.ctx.now);
+  }
+  hub_.registry_sync.remove_spec(child.uid);
+}
+
 void ChildWiring::on_child_changed(Child& child) {
   hub_.own.settlement.note_change();
   // One that is only prepared has no row that would keep the child's record until its turn comes.

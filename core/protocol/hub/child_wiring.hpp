@@ -72,6 +72,8 @@ class ChildWiring final : public ChildEvents {
   void on_entity_ready(const std::string& id) override { hub_.calls.look_again(id); }
   // -- QuarantineEvents
   void on_quarantined(const Child& child, bool was_up) override;
+  void on_mark_stopped(const std::string& id) override { hub_.statics.on_stopped(id); }
+  void on_stopped_in_quarantine(Child& child) override;
   // -- HandoverEvents
   void on_handover_step(Child& child) override { hub_.placement.enqueue(child); }
   void forward_held(const LocalChild& child, NodeId to) override {

@@ -73,6 +73,18 @@ bool StaticChildren::declares(std::string_view id) const {
   return std::binary_search(declared_.begin(), declared_.end(), hash64(id));
 }
 
+const ChildSpec* StaticChildren::section_of(std::string_view id) const {
+  if (!declares(id)) return nullptr;
+  const auto& all = ctx_.config.static_children;
+  const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
+  return spec == all.end() ? nullptr : &*spec;
+}
+
+void StaticChildren::on_stopped(std::string_view id) {
+  if (values_.contains(id)) return on_removed(id);
+  if (const auto* spec = section_of(id)) set(spec->id, spec_hash(*spec), true);
+}
+
 void StaticChildren::on_removed(std::string_view id) {
   auto it = values_.find(id);
   if (it != values_.end()) {
@@ -80,10 +92,8 @@ void StaticChildren::on_removed(std::string_view id) {
     return;
   }
   // A durable one that has outlived all nodes can be stopped before the files have been looked at.
-  if (!declares(id)) return;
-  const auto& all = ctx_.config.static_children;
-  const auto spec = std::ranges::find_if(all, [&](const ChildSpec& one) { return one.id == id; });
-  if (spec != all.end() && spec->durable) set(spec->id, spec_hash(*spec), true);
+  if (const auto* spec = section_of(id); spec != nullptr && spec->durable)
+    set(spec->id, spec_hash(*spec), true);
 }
 
 bool StaticChildren::is_wanted(std::string_view id) const {

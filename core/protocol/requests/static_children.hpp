@@ -32,6 +32,8 @@ class StaticChildren {
   void merge(const StaticValue& value);
   std::vector<StaticValue> values_after(const std::string& id, std::size_t most) const;
   std::uint64_t digest() const { return digest_; }
+  /// A stop by hand of `id`, which also counts if the file's child has not been started yet.
+  void on_stopped(std::string_view id);
   /// A stop by hand or a normal end of `id`.
   void on_removed(std::string_view id);
   /// The same, of a durable one, before any node of this cluster was there: `by` had started it. False:
@@ -91,6 +93,7 @@ class StaticChildren {
   bool forget_values(Applying& applying, std::size_t count);
   void set(const std::string& id, std::uint64_t spec_hash, bool stopped);
   bool declares(std::string_view id) const;
+  const ChildSpec* section_of(std::string_view id) const;
   bool ours_to_start(const std::string& id) const;
   bool awaits_parent(const ChildSpec& spec);
   bool somebody_declares(const std::string& id) const;

@@ -23,7 +23,6 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
     op.items.reserve(op.items.size() + registry_.live_count());
     op.stop.result.children.reserve(op.items.capacity());
   }
-  if (op.token != 0) quarantine_.release(child.spec->spec.id);
   if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
   op.add_item(std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
@@ -34,6 +33,7 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
   if (const auto other = open_.all.find(child.op); child.op != 0 && other != open_.all.end()) {
     if (other->second.kind ==
         Op::Kind::stop) {  // that one waits for what belongs to it, and so does this one
+      if (op.token != 0 && other->second.token == 0) quarantine_.stop(child.spec->spec.id);
       op.items[at].followed = true;
       open_.followers[uid].push_back(id);
       return at;
@@ -82,7 +82,7 @@ void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child
     const auto at = add_stop(id, op, *child);
     if (met || op.items[at].followed) continue;
     if (registry_.parents().empty()) {
-      placement_.remove(*child);
+      remove(op, *child);
     } else {
       op.stop.family.below[at] = 1;
       op.stop.family.todo.emplace_back(at, 0);
@@ -119,11 +119,17 @@ void StopRequests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) 
   }
 }
 
+/// A parent stays in quarantine until here, while its children stop.
+void StopRequests::remove(const Op& op, Child& child) {
+  if (op.token != 0) quarantine_.stop(child.spec->spec.id);
+  placement_.remove(child);
+}
+
 void StopRequests::stop_ready(Op& op) {
   op.publication = 0;
   for (const auto at : std::exchange(op.stop.family.ready, {})) {
     auto* child = registry_.find(op.items[at].uid);
-    if (child != nullptr && child->spec) placement_.remove(*child);
+    if (child != nullptr && child->spec) remove(op, *child);
   }
 }
 
@@ -176,8 +182,8 @@ void StopRequests::stop_missing(Op& op, std::size_t item) {
     return op.item_done(item,
                         Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
   if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
-  // Only its crash mark is left.
-  if (op.token != 0 && quarantine_.release(id)) return op.item_done(item, std::nullopt);
+  // This node has only its crash mark. Nodes across a network partition may still list the child.
+  if (op.token != 0 && quarantine_.stop(id)) return op.item_done(item, std::nullopt);
   op.item_done(item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
 }
 

@@ -45,6 +45,8 @@ class StopRequests {
   void begin_stop(std::uint32_t id, Op& op, const std::string& child_id);
   void begin_stop_of_entity(std::uint32_t id, Op& op, const std::string& entity);
   std::size_t add_stop(std::uint32_t id, Op& op, Child& child);
+  /// Removes a child of this stop, and ends its quarantine if a user has asked for the stop.
+  void remove(const Op& op, Child& child);
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
   bool stopped_everywhere(const Child& child) const;

@@ -1,5 +1,5 @@
 // CrashMark: the record that a child's code has ended a node. A node crashes once, so its id names the mark.
-// The only change to a mark is its release, so marks merge in any order.
+// A mark only advances, from active to released to stopped, so marks merge in any order.
 #pragma once
 
 #include <cstdint>
@@ -33,7 +33,9 @@ struct CrashMark {
   /// Under `on_native_crash = isolate`: the child's type, which runs in hosts. Empty: the child is
   /// quarantined.
   std::string isolated_type{};
-  PROCESSHUB_FIELDS(node, child, spec, cause, place, time_us, released, stack, isolated_type)
+  Uid uid{};             ///< of the child; may be missing
+  bool stopped = false;  ///< released by a stop: a node that still lists the child removes it
+  PROCESSHUB_FIELDS(node, child, spec, cause, place, time_us, released, stack, isolated_type, uid, stopped)
 
   bool holds_child() const { return !released && isolated_type.empty(); }
   /// "crashed node a/17 with SIGSEGV at address 0x0 in a handler (message 'add')"

@@ -80,6 +80,7 @@ void print(CrashNote& note, const CrashSite* site) {
   argv[kPlaceArgument] = note.place.c_str();
   argv[kStackArgument] = note.stack.c_str();
   argv[kTypeArgument] = note.type.c_str();
+  argv[kUidArgument] = note.uid.c_str();
   const pid_t reporter = ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
   if (reporter != 0) return reporter;
   // NOLINTBEGIN(clang-analyzer-unix.Vfork): the child has its own table of descriptors

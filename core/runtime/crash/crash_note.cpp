@@ -65,6 +65,8 @@ void CrashNote::blame(const RunningCode& code) {
   fingerprint.add_number(protocol::spec_fingerprint(*code.child->spec.kind), 16);
   type.add(code.child->spec.kind->type);
   child.add(code.child->spec.id);
+  const auto& [origin, counter] = code.child->uid;
+  uid.add(origin.name()).add("/").add_number(origin.incarnation()).add("#").add_number(counter);
   if (const auto* message = code.place.message != nullptr ? code.place.message : code.raw_message)
     place.add(" (message '").add(std::string_view(*message).substr(0, kLongestMessage)).add("')");
 }

@@ -42,6 +42,7 @@ struct CrashNote {
 
   FixedText<256> child{};  ///< empty: nobody is blamed
   FixedText<256> type{};
+  FixedText<320> uid{};
   FixedText<24> fingerprint{};
   FixedText<96> cause{};
   FixedText<320> place{};

@@ -25,6 +25,7 @@ enum ReporterArgument : unsigned {
   kPlaceArgument,
   kStackArgument,  ///< a line for each frame
   kTypeArgument,
+  kUidArgument,  ///< as Uid::str() writes it
   kReporterArguments
 };
 

@@ -56,6 +56,7 @@ void NativeCrashes::crash(NodeId node, std::uint64_t serial, const char* place) 
   cluster_.note(fmt::format("{} crashes {} in {}", spec.id, node.str(), place));
   dying_[node] = {node,      spec.id, spec_fingerprint(*spec.kind),
                   "SIGSEGV", place,   static_cast<std::uint64_t>(now.count())};
+  dying_[node].uid = worker->second->uid;
   if (process->config().on_native_crash == "isolate") dying_[node].isolated_type = spec.kind->type;
   crashes_.push_back({spec.id, node, now, dying_[node].spec});
   cluster_.pause(node.name());
