@@ -55,7 +55,7 @@ CrashMark mark_of(const CrashContacts& contacts, std::span<char*> argv) {
       argv[kCauseArgument],
       shown_text(argv[kPlaceArgument]),
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count())};
-  mark.uid = store::uid_of(argv[kUidArgument]);
+  if (argv.size() > kUidArgument) mark.uid = store::uid_of(argv[kUidArgument]);
   if (contacts.isolates) mark.isolated_type = argv[kTypeArgument];
   std::istringstream frames(argv[kStackArgument]);
   for (std::string frame; std::getline(frames, frame);) mark.stack.push_back(shown_text(frame));
@@ -114,7 +114,8 @@ void leave_node_behind() {
 
 int run(std::span<char*> argv) {
   leave_node_behind();
-  const auto contacts = argv.size() == kReporterArguments ? read_contacts() : std::nullopt;
+  // A package upgrade replaces this program under running nodes, so their arguments may be fewer or more.
+  const auto contacts = argv.size() > kTypeArgument ? read_contacts() : std::nullopt;
   if (!contacts) {
     complain("this program is started by a crashing ProcessHub node, not by hand");
     return 2;

@@ -33,6 +33,7 @@ void Quarantine::merge(CrashMark mark, NodeId from) {
   if (mark.released) mark.stack.clear();
   const auto [at, fresh] = marks_.try_emplace(mark.node, mark);
   auto& known = at->second;
+  if (!known.uid) known.uid = mark.uid;  // a node of 0.2.0 forwards a mark without it
   const bool was_released = !fresh && known.released;
   if (!fresh && std::pair(mark.released, mark.stopped) <= std::pair(known.released, known.stopped)) {
     if (known.released || !known.stack.empty()) return;
