@@ -6,6 +6,9 @@ find_package(doctest REQUIRED)
 include(doctest)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
+# For each byte, tests take about three times the memory of other sources to compile.
+math(EXPR ph_unit_bytes "${ph_unit_bytes} / 3 + 30000")
+
 set(ph_test_environment "")
 set(ph_report_path "log_path='${PROJECT_BINARY_DIR}/sanitizer-report'")  # `tools/dev test` reads the files
 if(PROCESSHUB_SANITIZE STREQUAL "thread")
@@ -42,8 +45,9 @@ endif()
 # GCC warns of classes in anonymous namespaces everywhere but in a unit's main file.
 set(ph_test_options ${ph_test_speed} $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 
-# ph_doctest(<label> <timeout of one test case in seconds> [<library>...])
-function(ph_doctest label timeout)
+# ph_doctest(<label> <timeout of one test case in seconds> <slots> [<library>...])
+# `tools/dev test` gives CTest two slots for each core. A test that computes takes two, and one that mostly waits takes one.
+function(ph_doctest label timeout slots)
   file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${label}/*.cpp")
   if(PROCESSHUB_SANITIZE)
     list(FILTER sources EXCLUDE REGEX "memory_test")  # counts bytes of malloc, which sanitizers replace
@@ -65,19 +69,22 @@ function(ph_doctest label timeout)
   doctest_discover_tests(${target}
     TEST_PREFIX "${label}/"
     WORKING_DIRECTORY "${PROJECT_BINARY_DIR}"
-    PROPERTIES LABELS ${label} TIMEOUT ${seconds} FAIL_REGULAR_EXPRESSION "test cases: +0 [|]"
+    PROPERTIES LABELS ${label} TIMEOUT ${seconds} PROCESSORS ${slots} FAIL_REGULAR_EXPRESSION "test cases: +0 [|]"
                SKIP_REGULAR_EXPRESSION "MESSAGE: skipped: "
                ${ph_test_environment})
 endfunction()
 
-ph_doctest(unit 30)
+ph_doctest(unit 30 2)
 target_compile_options(unit_tests PRIVATE ${ph_asio_options})
 if(TARGET unit_tests AND TARGET hubctl_parts)
   target_link_libraries(unit_tests PRIVATE zmq-monitor_parts hubctl_parts)
 endif()
-ph_doctest(fuzz 120)
-ph_doctest(sim 600 hub-sim_parts)
-ph_doctest(live 120 hub-sim_parts)  # its cases speak the words of the simulator's scenarios
+ph_doctest(fuzz 120 2)
+ph_doctest(sim 600 2 hub-sim_parts)
+# Of an inline function the linker keeps the first copy. Those of the tests would slow the simulator by a fifth.
+target_link_options(sim_tests PRIVATE
+  "LINKER:--whole-archive,$<TARGET_FILE:ph_core>,$<TARGET_FILE:ph_sim>,$<TARGET_FILE:hub-sim_parts>,--no-whole-archive")
+ph_doctest(live 120 1 hub-sim_parts)  # its cases speak the words of the simulator's scenarios
 
 # The demo where nodes have networks of their own.
 if(TARGET demo AND NOT PROCESSHUB_SANITIZE)
@@ -104,7 +111,7 @@ if(TARGET hubd AND TARGET plugin_chat)
   foreach(name IN ITEMS chat insight security traces)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
-    set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
+    set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
       ${ph_test_environment})
     set_property(TEST live/http_${name} APPEND PROPERTY ENVIRONMENT
       "PH_BUILD=${PROJECT_BINARY_DIR}" "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python" no_proxy=127.0.0.1)
@@ -120,7 +127,10 @@ if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
        "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT EXCLUDE_FROM_ALL ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE -O1 -g0)
-  ph_cut_into_units(ph_mutable_protocol)
+  block()
+    get_directory_property(ph_unit_bytes DIRECTORY "${PROJECT_SOURCE_DIR}" DEFINITION ph_unit_bytes)  # these are no tests
+    ph_cut_into_units(ph_mutable_protocol)
+  endblock()
   target_include_directories(ph_mutable_protocol PRIVATE "${PROJECT_SOURCE_DIR}" "${PROJECT_SOURCE_DIR}/core/include")
   target_compile_definitions(ph_mutable_protocol PUBLIC PROCESSHUB_MUTATIONS)
   target_link_libraries(ph_mutable_protocol PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)

@@ -32,13 +32,13 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PROCESSHUB_SANITIZE)
   target_link_libraries(call_costs PRIVATE ph_build_options processhub::processhub)
   add_test(NAME checks/costs
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/costs.py" "$<TARGET_FILE:call_costs>")
-  set_tests_properties(checks/costs PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 SKIP_RETURN_CODE 77)
+  set_tests_properties(checks/costs PROPERTIES LABELS checks TIMEOUT 600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()
 
 if(NOT PROCESSHUB_SANITIZE)
   # What is left out could not be built here.
   add_test(NAME checks/peers COMMAND hub-bench --peers --quick --runs 1)
-  set_tests_properties(checks/peers PROPERTIES LABELS checks TIMEOUT 300 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "is left out")
+  set_tests_properties(checks/peers PROPERTIES LABELS checks TIMEOUT 300 RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "is left out")
 endif()
 
 # What README and guide tell the reader to write and to type. Needs the programs, so it belongs to the whole build.
@@ -50,7 +50,7 @@ foreach(what IN LISTS documented)
   add_test(NAME docs/${what}_blocks_work
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/docs.py"
       "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CXX_COMPILER}" ${what})
-  set_tests_properties(docs/${what}_blocks_work PROPERTIES LABELS docs TIMEOUT 300)
+  set_tests_properties(docs/${what}_blocks_work PROPERTIES LABELS docs TIMEOUT 300 PROCESSORS 2 COST 60)
 endforeach()
 add_test(NAME docs/links_work COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/tools/docs/links.py")
 add_test(NAME docs/the_checks_can_fail COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/docs_test.py")
@@ -66,7 +66,7 @@ set_tests_properties(
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
 add_test(NAME checks/compile_errors_name_their_cause
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/mistakes.py" "${CMAKE_CXX_COMPILER}" "${include_root}")
-set_tests_properties(checks/compile_errors_name_their_cause PROPERTIES LABELS checks TIMEOUT 600)
+set_tests_properties(checks/compile_errors_name_their_cause PROPERTIES LABELS checks TIMEOUT 600 PROCESSORS 2 COST 60)
 
 function(ph_linker_says flag text)
   string(MAKE_C_IDENTIFIER "${flag}" name)

@@ -5,12 +5,12 @@ if(NOT PROCESSHUB_SANITIZE)
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/run.sh"
       "${PROJECT_BINARY_DIR}" "${CMAKE_CURRENT_SOURCE_DIR}/consumer" "${CMAKE_COMMAND}" "${CMAKE_CXX_COMPILER}"
       "${CMAKE_INSTALL_LIBDIR}" "${PROJECT_VERSION}")
-  set_tests_properties(package/an_outside_project_builds_and_runs PROPERTIES LABELS package TIMEOUT 300)
+  set_tests_properties(package/an_outside_project_builds_and_runs PROPERTIES LABELS package TIMEOUT 300 PROCESSORS 2 COST 60)
 
   add_test(NAME package/it_is_a_good_part_of_another_project
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/subproject.sh"
       "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}/package/subproject" "${CMAKE_COMMAND}" "${CMAKE_CXX_COMPILER}")
-  set_tests_properties(package/it_is_a_good_part_of_another_project PROPERTIES LABELS package TIMEOUT 120)
+  set_tests_properties(package/it_is_a_good_part_of_another_project PROPERTIES LABELS package TIMEOUT 120 PROCESSORS 2)
 
   add_test(NAME package/debian_packages_hold_what_they_should
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/debian.sh"

@@ -81,7 +81,7 @@ bool readable(int fd, Clock::time_point deadline) {
 
 Millis patience(Millis normal) { return normal * kSlower; }
 
-void pause_briefly() { ::poll(nullptr, 0, 20); }
+void pause_briefly(Millis at_least) { ::poll(nullptr, 0, std::max(20, static_cast<int>(at_least.count()))); }
 
 Fd& Fd::operator=(Fd&& other) noexcept {
   if (this != &other) {

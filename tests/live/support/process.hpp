@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <optional>
@@ -84,14 +85,15 @@ class Process {
 };
 
 /// Blocks for a short while without guessing at anything: the step of eventually().
-void pause_briefly();
+void pause_briefly(Millis at_least = {});
 
 template <class Condition>
 bool eventually(Condition condition, Millis limit) {
   const auto deadline = Clock::now() + patience(limit);
-  while (!condition()) {
+  for (auto begin = Clock::now(); !condition(); begin = Clock::now()) {
     if (Clock::now() > deadline) return false;
-    pause_briefly();
+    // A condition that starts programs must leave most of the CPU to the nodes, and to other tests.
+    pause_briefly(std::min(3 * std::chrono::duration_cast<Millis>(Clock::now() - begin), Millis(200)));
   }
   return true;
 }
