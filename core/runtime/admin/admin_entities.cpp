@@ -55,7 +55,10 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
                                                     {"error", message.error}});
       if (contents)
         show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
-          mask_body(body, hub.masked(), hub.worker_class_of(message.receiver), message.name);
+          if (const auto* type = hub.worker_class_of(message.receiver))
+            mask_body(body, hub.masked(), *type, message.name);
+          else
+            mask_body_of_any_class(body, hub.masked(), *hub.worker_types(), message.name);
         });
       if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
     }

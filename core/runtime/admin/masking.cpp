@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <optional>
+#include <set>
 
 namespace processhub::runtime {
 namespace {
@@ -20,6 +21,11 @@ Shape shape_of_value(ShapeOf of) {
 bool has_labels(const Json& json) {
   const auto label = processhub::detail::kFieldsLabel;
   return json.is_array() && !json.empty() && json.back().contains(label) && json.back()[label].is_array();
+}
+
+bool has_field_names(const Json& json) {
+  if (json.is_array()) return has_labels(json) || std::all_of(json.begin(), json.end(), has_field_names);
+  return json.is_null() || (json.is_object() && !json.contains(kHexTag));
 }
 
 Json take_labels(Json& json) {
@@ -68,9 +74,9 @@ class Masker {
     for (const auto& part : parts) apply_to_part(part);
   }
 
-  /// For a whole state or body.
+  /// For a whole state, body or args.
   void apply_or_hide(Json& json, ShapeOf of) const {
-    if (names_.empty() || shape_of_value(of).kind != Shape::Kind::any || has_names(json))
+    if (names_.empty() || shape_of_value(of).kind != Shape::Kind::any || has_field_names(json))
       apply(json, of);
     else
       json = kMasked;
@@ -84,9 +90,6 @@ class Masker {
     bool is_secret = false;
   };
 
-  static bool has_names(const Json& json) {
-    return json.empty() || has_labels(json) || (json.is_object() && !json.contains(kHexTag));
-  }
   static bool is_list_of_pairs(const Json& json) {
     const auto is_pair = [](const Json& one) { return one.is_array() && one.size() == 2; };
     return json.is_array() && std::all_of(json.begin(), json.end(), is_pair);
@@ -142,17 +145,29 @@ void mask_args(Json& args, const Masks& names, const WorkerClass* type) {
   const auto* check = type != nullptr ? type->check_args.target<processhub::detail::ArgsCheck>() : nullptr;
   if (args.is_binary() && !names.empty())  // args that JSON cannot hold
     args = kMasked;
-  else
-    Masker(names).apply(args, check != nullptr ? check->shape : nullptr);
+  else if (args.is_structured())
+    Masker(names).apply_or_hide(args, check != nullptr ? check->shape : nullptr);
 }
 
 void mask_state(Json& state, const Masks& names, const WorkerClass* type) {
   Masker(names, true).apply_or_hide(state, type != nullptr ? type->state_shape : nullptr);
 }
 
-void mask_body(Json& body, const Masks& names, const WorkerClass* type, std::string_view message) {
-  const auto* handler = type != nullptr ? type->find(message) : nullptr;
+void mask_body(Json& body, const Masks& names, const WorkerClass& type, std::string_view message) {
+  const auto* handler = type.find(message);
   Masker(names).apply_or_hide(body, handler != nullptr ? handler->message_shape : nullptr);
+}
+
+void mask_body_of_any_class(Json& body, const Masks& names, const WorkerTypes& types,
+                            std::string_view message) {
+  std::set<ShapeOf> shapes;
+  for (const auto& name : types.names())
+    if (const auto* handler = types.find(name)->find(message)) shapes.insert(handler->message_shape);
+  shapes.erase(nullptr);
+  if (!names.empty() && (shapes.size() > 1 || !has_field_names(body)))
+    body = kMasked;
+  else
+    Masker(names).apply(body, shapes.empty() ? nullptr : *shapes.begin());
 }
 
 }  // namespace processhub::runtime

@@ -18,10 +18,13 @@ void mask(Json& json, const Masks& names);
 
 // With the worker's class, these also find a field by its position, and by any of its present and former
 // names. `type` is null if this node does not have the class.
+// While anything is masked, a value whose fields cannot be named is hidden entirely.
 
 void mask_args(Json& args, const Masks& names, const WorkerClass* type);
-/// A state or body whose fields cannot be named is hidden entirely while anything is masked.
 void mask_state(Json& state, const Masks& names, const WorkerClass* type);
-void mask_body(Json& body, const Masks& names, const WorkerClass* type, std::string_view message);
+void mask_body(Json& body, const Masks& names, const WorkerClass& type, std::string_view message);
+/// For a receiver whose class is not known, such as a child that has not been started.
+void mask_body_of_any_class(Json& body, const Masks& names, const WorkerTypes& types,
+                            std::string_view message);
 
 }  // namespace processhub::runtime

@@ -60,7 +60,7 @@ TEST_CASE("masking: any name of a field hides it, whichever version has written 
         auto state = json, args = json, body = json;
         mask_state(state, {name}, types.find("new").get());
         mask_args(args, {name}, types.find("new").get());
-        mask_body(body, {name}, types.find("new").get(), "nested");
+        mask_body(body, {name}, *types.find("new"), "nested");
         for (const auto& shown : {state, args, body}) check_hides_only_the_secret(shown);
       }
 }
@@ -87,11 +87,22 @@ TEST_CASE("masking: what has no names is hidden entirely, but only while somethi
   CHECK(state == Json::array({"ada", "tulip"}));
   mask_state(state, {"password"}, nullptr);
   CHECK(state == kMasked);
+  auto args = json_of(encode(Login()));
+  mask_args(args, {"password"}, nullptr);
+  CHECK(args == kMasked);
 
   admin_test::FakeHub hub;
   hub.hidden = {"password"};
   hub.child.spec.args = Nested<Login>();  // its map has numbers as keys, so lookup would show the bytes
   CHECK(admin_test::ask(hub, "lookup", {{"id", "c1"}}).body.at("spec").at("args") == kMasked);
+}
+
+TEST_CASE("masking: a message whose receiver does not exist is masked by the classes that handle it") {
+  auto body = json_to_show(encode_named(Nested<OldLogin>())).value();
+  mask_body_of_any_class(body, {"password"}, WorkerTypes().add<Keeper<Login>>("new"), "nested");
+  check_hides_only_the_secret(body);
+  mask_body_of_any_class(body, {"password"}, keepers(), "nested");  // two definitions of the message
+  CHECK(body == kMasked);
 }
 
 }  // namespace processhub::runtime::masking_test
