@@ -55,7 +55,7 @@ math(EXPR ph_jobs "${PROCESSHUB_BUILD_MEMORY} / ${ph_job_memory}")
 if(ph_jobs EQUAL 0)
   set(ph_jobs 1)
 endif()
-message(STATUS "ProcessHub: ${PROCESSHUB_BUILD_MEMORY} MiB allow ${ph_jobs} compilers, with units of ${ph_unit_bytes} bytes")
+message(STATUS "ProcessHub: ${PROCESSHUB_BUILD_MEMORY} MiB allow up to -j ${ph_jobs}, with units of ${ph_unit_bytes} bytes")
 
 # Only Ninja has pools. The property would hide the CMAKE_JOB_POOLS of a project around this one.
 if(NOT CMAKE_JOB_POOL_COMPILE AND NOT CMAKE_JOB_POOLS)

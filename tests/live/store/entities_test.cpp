@@ -187,4 +187,11 @@ TEST_CASE("entities: a store of format 1 refuses them until hubctl upgrades it u
   });
 }
 
+// The cases that need the server are not listed without it, so this one reports that they are missing.
+TEST_CASE("entities: PostgreSQL is installed for the tests") {
+  if (is_here()) CHECK_FALSE(program("initdb").empty());
+  if (!is_here() || !std::filesystem::exists(kPgbouncer))
+    MESSAGE("skipped: there is no postgres, or no pgbouncer");
+}
+
 }  // namespace entities_test
