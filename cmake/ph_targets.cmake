@@ -71,6 +71,8 @@ function(ph_compile_for_size name regex)
     set_target_properties(${name}_fast ${name}_small PROPERTIES ${property} "$<TARGET_PROPERTY:${name},${property}>")
   endforeach()
   target_compile_options(${name}_small PRIVATE -Os)
+  # In large units, the default budget of GCC is used up before the small functions on the path of a message are inlined.
+  target_compile_options(${name}_fast PRIVATE $<$<CXX_COMPILER_ID:GNU>:--param=inline-unit-growth=70>)
   ph_cut_into_units(${name}_fast)
   ph_cut_into_units(${name}_small)
   # In this order: of an inline function the linker keeps the first copy for all, and a small one is slow.

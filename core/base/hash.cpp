@@ -5,6 +5,9 @@
 
 namespace processhub {
 
-std::uint64_t hash64(std::string_view bytes) { return XXH3_64bits(bytes.data(), bytes.size()); }
+// Inlined into a caller, it gets a false -Wmaybe-uninitialized from g++ 12.
+[[gnu::noinline]] std::uint64_t hash64(std::string_view bytes) {
+  return XXH3_64bits(bytes.data(), bytes.size());
+}
 
 }  // namespace processhub

@@ -76,7 +76,8 @@ class EventPort {
   // Entering and closing follow Dekker: each side writes its own flag, then reads the other's, sequentially
   // consistent.
   struct Visit {
-    explicit Visit(EventPort& port) : port_(port), stripe_(port.stripes_[thread_stripe()]) {
+    [[gnu::always_inline]] explicit Visit(EventPort& port)
+        : port_(port), stripe_(port.stripes_[thread_stripe()]) {
       ++stripe_.inside;
     }
     Visit(const Visit&) = delete;

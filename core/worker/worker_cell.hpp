@@ -101,7 +101,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   // -- shard lock
   /// Null: it has nothing to do. A running worker has one.
   Activity* activity() const { return activity_.get(); }
-  Activity& activity_from(ActivityStock& stock) {
+  [[gnu::always_inline]] Activity& activity_from(ActivityStock& stock) {
     if (!activity_) activity_ = stock.take();
     return *activity_;
   }

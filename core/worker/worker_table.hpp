@@ -15,7 +15,7 @@ namespace processhub::runtime {
 
 struct WorkerShard {
   /// Null: it has ended. The pointer is valid until the lock is released.
-  const CellPtr* find(std::uint64_t serial) const {
+  [[gnu::always_inline]] const CellPtr* find(std::uint64_t serial) const {
     const auto found = cells.find(serial);
     return found == cells.end() ? nullptr : &found->second;
   }

@@ -26,6 +26,7 @@ LIMITS = {
 }
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
+         ("remote", "calls"): (2_000, 32_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]

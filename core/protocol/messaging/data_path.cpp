@@ -1,5 +1,6 @@
 #include "core/protocol/messaging/data_path.hpp"
 
+#include <cstring>
 #include <utility>
 
 #include "core/base/hash.hpp"
@@ -9,7 +10,10 @@ namespace processhub::protocol {
 /// False: the message takes the control path. So does every message while a tap is open.
 inline bool DataPath::find_route(const CallView& message, LastRoute& last) {
   if (!message.is_usual() || ctx_.tap != nullptr) return false;
-  if (last.route.node && last.id == message.id) return true;
+  // In a large unit, GCC does not inline the operator== of string_view here.
+  if (last.route.node && last.id.size() == message.id.size() &&
+      std::memcmp(last.id.data(), message.id.data(), last.id.size()) == 0)
+    return true;
   const auto route = router_.open_route(message.id, message.hops);
   if (!route.node || route.local != nullptr) {
     last = {message.id, route};

@@ -178,7 +178,7 @@ RegistryView::~RegistryView() {
   }
 }
 
-std::uint64_t RegistryView::hash_of(std::string_view id) {
+[[gnu::flatten]] std::uint64_t RegistryView::hash_of(std::string_view id) {
   const auto hash = local_hash(id);
   return hash != 0 ? hash : 1;
 }
