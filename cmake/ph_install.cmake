@@ -20,7 +20,7 @@ configure_package_config_file("${PROJECT_SOURCE_DIR}/cmake/processhub-config.cma
   "${PROJECT_BINARY_DIR}/package/processhub-config.cmake" INSTALL_DESTINATION "${ph_config_dir}")
 # Before 1.0 a minor version may change the interface.
 write_basic_package_version_file("${PROJECT_BINARY_DIR}/package/processhub-config-version.cmake"
-  COMPATIBILITY SameMinorVersion)
+  COMPATIBILITY AnyNewerVersion)  # source code stays compatible; the soname guards the binary interface
 install(FILES
   "${PROJECT_BINARY_DIR}/package/processhub-config.cmake"
   "${PROJECT_BINARY_DIR}/package/processhub-config-version.cmake"
