@@ -71,7 +71,7 @@ const std::array kHubOptions{
     Option{"max_concurrent_moves", &H::max_concurrent_moves, Unit::count,
            "how many children may be moving to one node at a time", 1},
     Option{"max_move_delay", &H::max_move_delay, Unit::duration,
-           "how long a worker's may_move can defer a planned move; 0s: not at all"},
+           "how long a worker's may_move, or its waiting handlers, can defer a planned move"},
     Option{"spec_copies", &H::spec_copies, Unit::count,
            "how many other nodes must confirm a start or stop; all, if there are fewer"},
 

@@ -120,9 +120,14 @@ class Supervisor {
 
   void start(const Child& child, std::uint64_t epoch, Role role, StartReason reason, bool unseen);
   void stop(const Uid& uid, StopReason reason, effect::Teardown teardown = effect::Teardown::full);
-  /// For the move of a durable child, or of one that has consented: it stops when it has no open call and no
-  /// suspended handler. If that takes too long it stops all the same, unless `patient` or it has consented.
+  /// For the move of a durable child, an entity, or a child that has consented: it stops when it has no open
+  /// call and no suspended handler. Each call is one attempt, and on_restless() follows one that fails. After
+  /// max_move_delay, or just before its node exits, it stops all the same unless `patient`.
   void stop_at_rest(const Uid& uid, bool patient);
+  /// The node's drain_timeout begins now.
+  void on_exiting();
+  /// Without the store, handlers may never end, while another node could run their worker.
+  void set_store_lost(bool lost);
   /// Its first start here goes on with this.
   void bring(const Uid& uid, event::Brought brought) { brought_[uid] = std::move(brought); }
   /// Its worker stops and starts again in place, with the next `restarts`, and is not counted as crashed; one
@@ -184,12 +189,23 @@ class Supervisor {
   /// Serials count up as uids do, and share their index.
   static Uid key_of(std::uint64_t serial) { return {{}, serial}; }
 
+  /// The attempts of stop_at_rest() for one worker. An attempt passes the phases in their order.
   struct Rest {
-    std::uint64_t serial = 0;
+    enum class Phase : std::uint8_t { serving, holding, cancelling, pausing, over };
+    Time since{};  ///< of the first attempt
+    Time due{};    ///< the end of the phase
+    Phase phase = Phase::serving;
     bool patient = false;
-    bool held = false;
+    bool is_first = true;
+    bool has_held_long = false;
+    const char* limit = nullptr;  ///< the option by which it stops after this hold; null: it goes on
+    std::string why{};            ///< the attempt has failed
   };
-  void go_on_resting(Rest rest);
+  void enter(std::uint64_t serial, Rest::Phase phase, Duration length);
+  void go_on_resting(std::uint64_t serial);
+  Duration plan_hold(const LocalChild& child, Rest& rest) const;
+  void pause_resting(const LocalChild& child, std::string why);
+  void hurry_rests();
   void tell_role(const LocalChild& child, Role role);
   static void end_demotion(LocalChild& child);
   LocalChild& add(const Child& child, std::uint64_t epoch, Role role);
@@ -221,7 +237,10 @@ class Supervisor {
   UidIndex by_serial_{};
   std::map<std::pair<Time, Uid>, LocalChild*> backoff_{};
   std::map<std::uint64_t, std::vector<PostedMessage>> came_back_{};  ///< by serial, until its WorkerDown
-  std::multimap<Time, Rest> rests_{};                                ///< by when their next step is due
+  std::map<std::uint64_t, Rest> resting_{};                          ///< by serial
+  std::multimap<Time, std::uint64_t> rests_{};  ///< their serials by Rest::due, also by former values of it
+  Time exits_at_ = kNever;
+  bool store_lost_ = false;
   /// The ids of activations that have ended: a message may still come back from one.
   RecentMap<Uid, std::string> ended_activations_{std::chrono::seconds(10)};
   std::uint64_t last_serial_ = 0;

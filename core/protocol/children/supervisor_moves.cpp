@@ -1,5 +1,6 @@
-// The steps of Supervisor for a child that moves with its state: frozen at its source, prepared at its
-// target.
+// The steps of Supervisor for a child that moves: it comes to rest or is frozen at its source, and is
+// prepared at its target. docs/internals/placement.md has the times.
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -11,29 +12,116 @@ namespace {
 /// For so long a resting worker takes all messages, and its calls get the traces by which it knows its
 /// callbacks.
 constexpr Duration kServesOn = std::chrono::milliseconds(1'500);
+/// Holds are shorter than the default timeout of the calls that are held back.
+constexpr Duration kFirstHold = std::chrono::milliseconds(1'500);
+constexpr Duration kLaterHold = std::chrono::seconds(3);
+/// After max_move_delay, for handlers that always overlap.
+constexpr Duration kLongHold = std::chrono::seconds(30);
+constexpr Duration kShortestPhase = std::chrono::milliseconds(100);
+constexpr Duration kLongestPause = std::chrono::seconds(30);
+/// A move without another attempt for so long has been called off.
+constexpr Duration kCalledOff = std::chrono::minutes(1);
+/// Of drain_timeout: to save, and to forward the messages that were held back.
+constexpr Duration kToHandOver = std::chrono::seconds(1);
+
+/// For other children MoveDeferrals has the time limit.
+bool awaits_handlers(const LocalChild& child) { return child.saves() || child.is_entity(); }
 }  // namespace
 
 void Supervisor::stop_at_rest(const Uid& uid, bool patient) {
   auto* child = find(uid);
-  if (child == nullptr || !(child->saves() || child->consented) || child->state != LocalState::running)
+  if (child == nullptr || !(awaits_handlers(*child) || child->consented) ||
+      child->state != LocalState::running)
     return stop(uid, StopReason::move);
   if (std::exchange(child->resting, true)) return;
   freeze(*child, false, false);
-  rests_.emplace(ctx_.now + kServesOn, Rest{child->serial, patient || child->consented});
+  resting_.try_emplace(child->serial, Rest{ctx_.now}).first->second.patient = patient;
+  enter(child->serial, Rest::Phase::serving, kServesOn);
 }
 
-void Supervisor::go_on_resting(Rest rest) {
-  auto* child = running_as(rest.serial);
-  if (child == nullptr || child->state != LocalState::running) return;
-  if (!std::exchange(rest.held, true)) {
+void Supervisor::enter(std::uint64_t serial, Rest::Phase phase, Duration length) {
+  auto& rest = resting_.at(serial);
+  rest.phase = phase;
+  rest.due = ctx_.now + length;
+  rests_.emplace(rest.due, serial);
+}
+
+void Supervisor::go_on_resting(std::uint64_t serial) {
+  const auto found = resting_.find(serial);
+  if (found == resting_.end() || ctx_.now < found->second.due) return;
+  auto& rest = found->second;
+  auto* child = running_as(serial);
+  if (child == nullptr || child->state != LocalState::running || rest.phase == Rest::Phase::over) {
+    resting_.erase(found);
+  } else if (rest.phase == Rest::Phase::serving) {
     freeze(*child, false, true);
-    rests_.emplace(ctx_.now + (rest.patient ? kServesOn : shutdown_timeout(*child)), rest);
-  } else if (rest.patient) {
+    enter(serial, Rest::Phase::holding, plan_hold(*child, rest));
+  } else if (rest.phase == Rest::Phase::pausing) {
+    child->resting = false;
+    enter(serial, Rest::Phase::over, kCalledOff);
+    events_.on_restless(*child, rest.why);
+  } else if (rest.limit == nullptr) {
     cancel_freeze(*child);
+    enter(serial, Rest::Phase::cancelling, kCalledOff);
   } else {
     ctx_.note(LogPart::moves, LogLevel::warn,
-              "moves with open calls, which did not end within shutdown_timeout", child->spec->spec.id);
+              std::string("moves with open calls, which did not end within ") + rest.limit,
+              child->spec->spec.id);
+    resting_.erase(found);
     stop(child->uid, StopReason::move);
+  }
+}
+
+/// Returns how long the worker holds messages back from now on, and decides what follows.
+Duration Supervisor::plan_hold(const LocalChild& child, Rest& rest) const {
+  rest.limit = nullptr;
+  const auto usual = std::exchange(rest.is_first, false) ? kFirstHold : kLaterHold;
+  if (store_lost_ && child.durable()) {
+    rest.limit = "shutdown_timeout";
+    return shutdown_timeout(child);
+  }
+  if (!awaits_handlers(child)) return usual;
+  if (exits_at_ != kNever) {
+    const Duration whole = ctx_.config.drain_timeout;
+    const Duration left = exits_at_ - ctx_.now;
+    if (left - usual > whole / 2) return usual;
+    if (rest.patient) return whole;  // it ends with its node
+    rest.limit = "drain_timeout";
+    return std::max(left - std::min(kToHandOver, whole / 10), kShortestPhase);
+  }
+  if (ctx_.now - rest.since < ctx_.config.max_move_delay) return usual;
+  if (std::exchange(rest.has_held_long, true) && rest.patient) return usual;
+  if (!rest.patient) rest.limit = "max_move_delay";
+  return std::max(kLongHold, shutdown_timeout(child));
+}
+
+/// A handler may wait for a message that was held back, or for a sent one, which no attempt lets in. The
+/// pauses grow, so that a worker that waits for long is seldom disturbed.
+void Supervisor::pause_resting(const LocalChild& child, std::string why) {
+  auto& rest = resting_.at(child.serial);
+  rest.why = std::move(why);
+  const auto longest = exits_at_ != kNever || store_lost_ ? kShortestPhase : kLongestPause;
+  enter(child.serial, Rest::Phase::pausing,
+        std::clamp<Duration>((ctx_.now - rest.since) / 4, kShortestPhase, longest));
+}
+
+void Supervisor::on_exiting() {
+  exits_at_ = ctx_.now + ctx_.config.drain_timeout;
+  hurry_rests();
+}
+
+void Supervisor::set_store_lost(bool lost) {
+  if (std::exchange(store_lost_, lost) != lost) hurry_rests();
+}
+
+/// The time limit has changed: pauses end, and holds are planned again.
+void Supervisor::hurry_rests() {
+  for (auto& [serial, rest] : resting_) {
+    const auto* child = running_as(serial);
+    if (rest.phase == Rest::Phase::pausing) enter(serial, rest.phase, {});
+    if (rest.phase != Rest::Phase::holding || child == nullptr) continue;
+    rest.is_first = true;
+    enter(serial, rest.phase, plan_hold(*child, rest));
   }
 }
 
@@ -44,9 +132,10 @@ void Supervisor::on(event::WorkerFrozen& frozen) {
   if (child == nullptr) return;
   child->consented = false;
   if (child->resting && child->state == LocalState::running) {
+    if (!frozen.frozen && !frozen.deferred && awaits_handlers(*child) && resting_.contains(frozen.serial))
+      return pause_resting(*child, std::move(frozen.why));
     child->resting = false;
-    if (frozen.deferred)
-      std::erase_if(rests_, [&](const auto& rest) { return rest.second.serial == frozen.serial; });
+    resting_.erase(frozen.serial);
     if (!frozen.frozen) return events_.on_restless(*child, frozen.why);
     stop(child->uid, StopReason::move);
   }

@@ -113,7 +113,10 @@ class ChildWiring final : public ChildEvents {
   }
   void on_looked_for(const std::vector<std::string>& ids) override;
   bool runs_children() const override { return !hub_.quorum.lost(); }
-  void on_store_reach(StoreReach reach) override { hub_.membership.set_store_reach(reach); }
+  void on_store_reach(StoreReach reach) override {
+    hub_.supervisor.set_store_lost(reach == StoreReach::lost);
+    hub_.membership.set_store_reach(reach);
+  }
   void on_store_rewound() override { hub_.activations.on_store_rewound(); }
   void on_store_counted(const store::Totals& totals) override {
     hub_.activations.on_store_counted();

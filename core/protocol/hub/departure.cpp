@@ -33,6 +33,7 @@ void Departure::on(const event::LeaveCluster& e) {
   token_ = e.token;
   placement_.facts().keep_without_heir(false);
   until_ = ctx_.now + ctx_.config.drain_timeout;
+  supervisor_.on_exiting();
   ctx_.hook(hook::HubShutdown{});
   ctx_.log(LogPart::hub, LogLevel::info,
            "leaving: handing over " + std::to_string(supervisor_.count()) + " children");

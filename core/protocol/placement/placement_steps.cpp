@@ -64,7 +64,7 @@ void Placement::evaluate_activation(Child& child, LocalChild* local) {
   if (!owner) return facts_.exits() ? supervisor_.stop(child.uid, StopReason::shutdown) : wait(child);
   deferrals_.set_exiting(facts_.exits());
   if (local->state == LocalState::starting || is_deferred(*local, owner)) return wait(child);
-  supervisor_.stop_at_rest(child.uid, false);
+  supervisor_.stop_at_rest(child.uid, handover_.hot());
 }
 
 Step Placement::judge(const Child& child, LocalChild& local) {
