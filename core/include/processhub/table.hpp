@@ -6,10 +6,13 @@
 #include <cstdint>
 #include <functional>
 #include <map>
+#include <memory>
+#include <optional>
 #include <set>
 #include <stdexcept>
 #include <string_view>
 #include <tuple>
+#include <type_traits>
 #include <utility>
 
 #include "processhub/detail/table_storage.hpp"
@@ -34,15 +37,15 @@ class Table {
   Table() = default;
   ~Table() = default;
   /// A copy is a new table: its first save writes all of it.
-  Table(const Table& other) : entries_(other.entries_) {}
-  Table(Table&& other) noexcept { swap(other); }
+  Table(const Table& other) : entries_(other.entries_), newer_(other.newer_) {}
+  Table(Table&& other) noexcept { take_over(other); }
   Table& operator=(const Table& other) {
-    Table copy(other);
-    swap(copy);
+    if (this != &other) *this = Table(other);
     return *this;
   }
   Table& operator=(Table&& other) noexcept {
-    Table(std::move(other)).swap(*this);
+    Table taken(std::move(other));  // it may be a part of one of this table's entries
+    take_over(taken);
     return *this;
   }
 
@@ -58,21 +61,19 @@ class Table {
   const V& at(const K& key) const { return entries_.at(key); }
 
   /// Inserts or replaces.
-  void put(K key, V value) {
-    note(key);
-    entries_.insert_or_assign(std::move(key), std::move(value));
-  }
+  void put(K key, V value) { note(entries_.insert_or_assign(std::move(key), std::move(value)).first); }
   /// Calls change(V&) on the entry, which is V{} if there was none.
   template <class Change>
   void update(const K& key, Change&& change) {
-    note(key);
-    std::forward<Change>(change)(entries_[key]);
+    const auto entry = entries_.try_emplace(key).first;
+    note(entry);
+    std::forward<Change>(change)(entry->second);
   }
   /// False: there was none.
   bool erase(const K& key) {
     const auto found = entries_.find(key);
     if (found == entries_.end()) return false;
-    note(key);
+    note(found);
     entries_.erase(found);
     return true;
   }
@@ -83,45 +84,88 @@ class Table {
  private:
   friend struct detail::Form<Table>;
 
-  void swap(Table& other) noexcept {
+  /// The newer fields go with a stored table. They also stay where it was, as they do with a std::map: it may
+  /// be cleared or replaced, and get the same keys again.
+  void take_over(Table& other) noexcept {
     entries_.swap(other.entries_);
     changed_.swap(other.changed_);
     std::swap(place_, other.place_);
+    if (other.newer_ || place_.number != 0) newer_ = other.newer_;
   }
-  void note(const K& key) {
-    if (place_.number != 0) changed_.insert(key);
+  /// Of equivalent keys the set keeps the first, which is the stored one.
+  void note(const_iterator entry) {
+    if (place_.number != 0) changed_.insert(entry->first);
+  }
+  static Bytes encode_value(const V& value) {
+    const detail::UsesTableStorage for_inner_tables(nullptr, true);
+    return encode_named(value);
   }
 
   /// Returns its number.
   std::uint32_t save(detail::TableStorage& storage) const {
     const bool is_new = place_.number == 0;
     if (!storage.meet(is_new ? !empty() : !changed_.empty()) || (is_new && empty())) return place_.number;
-    const auto write = [&](const K& key, const_iterator entry) {
-      storage.write(place_.number, encode(key),
-                    entry != end() ? std::optional(encode_named(entry->second)) : std::nullopt);
+    const auto write = [&](Bytes key, std::optional<Bytes> value) {
+      if (newer_) return newer_->write(storage, place_.number, std::move(key), std::move(value));
+      storage.write(place_.number, std::move(key), std::move(value));
     };
     if (storage.keep(place_)) {
-      for (const auto& key : changed_) write(key, entries_.find(key));
+      for (const auto& key : changed_) {
+        const auto entry = entries_.find(key);
+        auto now = entry != end() ? std::optional(encode(entry->first)) : std::nullopt;
+        if (auto before = encode(key); before != now) write(std::move(before), std::nullopt);
+        if (now) write(std::move(*now), encode_value(entry->second));
+      }
     } else {
-      for (auto entry = begin(); entry != end(); ++entry) write(entry->first, entry);
+      for (const auto& entry : entries_) write(encode(entry.first), encode_value(entry.second));
     }
     changed_.clear();
     return place_.number;
   }
 
+  /// False: no save would ever replace or erase this row.
+  bool load_row(detail::NewerEntries& newer, std::string_view stored_key, std::string_view stored_value,
+                K key, V value) {
+    detail::NewerEntries::Row row{stored_key, stored_value, encode(key), encode_value(value)};
+    const auto entry = entries_.lower_bound(key);
+    if (entry == end() || entries_.key_comp()(key, entry->first)) {
+      entries_.emplace_hint(entry, std::move(key), std::move(value));
+      return newer.add(std::move(row));
+    }
+    if (!newer.add_equivalent(std::move(row), encode(entry->first), encode_value(entry->second)))
+      return false;
+    entries_.emplace(std::move(entries_.extract(entry).key()), std::move(value));
+    return true;
+  }
+
   void load(detail::TableStorage& storage, std::uint32_t number) {
-    bool keys_differ = false;  // the key's type has changed, and a stored key could never be erased
+    auto newer = std::make_shared<detail::NewerEntries>();
+    bool must_be_rewritten = false;
     place_ = storage.read(number, [&](std::string_view stored_key, std::string_view stored_value) {
       auto key = decode_state<K>(stored_key);
       auto value = decode_state<V>(stored_value);
       if (!key || !value) throw std::invalid_argument((key ? value.error() : key.error()).message);
-      keys_differ = keys_differ || encode(*key) != stored_key;
-      entries_.emplace(std::move(*key), std::move(*value));
+      if (!load_row(*newer, stored_key, stored_value, std::move(*key), std::move(*value)))
+        must_be_rewritten = true;
     });
-    if (keys_differ) place_ = {};
+    if (must_be_rewritten) place_ = {};
+    newer_ = std::move(newer);
+  }
+
+  /// The field was a std::map when it was stored.
+  void load(const msgpack::object_map& map) {
+    auto newer = std::make_shared<detail::NewerEntries>();
+    for (const auto& pair : map) {
+      std::pair<K, V> entry{};
+      pair.key.convert(entry.first);
+      pair.val.convert(entry.second);
+      load_row(*newer, encode(pair.key), encode(pair.val), std::move(entry.first), std::move(entry.second));
+    }
+    newer_ = std::move(newer);
   }
 
   Map entries_{};
+  std::shared_ptr<const detail::NewerEntries> newer_{};  ///< null: it was not loaded from a store
   // A save encodes a const state.
   mutable std::set<K, std::less<>> changed_{};
   mutable detail::TableStorage::Place place_{};
@@ -136,6 +180,8 @@ struct Form<Table<K, V>> {
 
   static void put(auto& out, const Table<K, V>& table) {
     auto* storage = current_table_storage();
+    if constexpr (std::is_same_v<decltype(out), NamedPacker&>)
+      if (is_in_table_entry()) return pack_container<Naming::everywhere>(out, table.entries_);
     if (storage == nullptr) return static_cast<void>(out.pack(table.entries_));
     const UsesTableStorage for_inner_tables(nullptr);
     out.pack_array(2).pack(kTableLabel).pack(table.save(*storage));
@@ -145,8 +191,10 @@ struct Form<Table<K, V>> {
   }
   static void take(const msgpack::object& from, Table<K, V>& table) {
     table.clear();
+    table.newer_ = nullptr;
     auto* storage = current_table_storage();
     const UsesTableStorage for_inner_tables(nullptr);
+    if (storage != nullptr && from.type == msgpack::type::MAP) return table.load(from.via.map);
     if (storage == nullptr || from.type != msgpack::type::ARRAY)
       return static_cast<void>(from.convert(table.entries_));
     const auto [label, number] = from.as<std::pair<std::string_view, std::uint32_t>>();

@@ -12,12 +12,18 @@ namespace processhub {
 namespace runtime {
 /// Exported, because the test kit has a copy of this library.
 PROCESSHUB_API inline constinit thread_local processhub::detail::TableStorage* table_storage = nullptr;
+PROCESSHUB_API inline constinit thread_local bool in_table_entry = false;
 }  // namespace runtime
 
 detail::TableStorage* detail::current_table_storage() { return runtime::table_storage; }
-detail::UsesTableStorage::UsesTableStorage(TableStorage* storage)
-    : outer_(std::exchange(runtime::table_storage, storage)) {}
-detail::UsesTableStorage::~UsesTableStorage() { runtime::table_storage = outer_; }
+bool detail::is_in_table_entry() { return runtime::in_table_entry; }
+detail::UsesTableStorage::UsesTableStorage(TableStorage* storage, bool in_entry)
+    : outer_(std::exchange(runtime::table_storage, storage)),
+      outer_in_entry_(std::exchange(runtime::in_table_entry, in_entry)) {}
+detail::UsesTableStorage::~UsesTableStorage() {
+  runtime::table_storage = outer_;
+  runtime::in_table_entry = outer_in_entry_;
+}
 
 namespace runtime {
 

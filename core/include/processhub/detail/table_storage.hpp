@@ -4,8 +4,10 @@
 
 #include <cstdint>
 #include <functional>
+#include <map>
 #include <optional>
 #include <string_view>
+#include <vector>
 
 #include "processhub/export.hpp"
 #include "processhub/payload.hpp"
@@ -32,19 +34,54 @@ class TableStorage {
   virtual Place read(std::uint32_t table, const Each& each) = 0;
 };
 
+/// What the stored entries of one table have beyond their class: the fields of a newer version. Keys and
+/// values that are not called stored are as this class encodes them. It does not change after the table is
+/// loaded.
+class PROCESSHUB_API NewerEntries {
+ public:
+  struct Row {
+    std::string_view stored_key{};
+    std::string_view stored_value{};
+    Bytes key{};
+    Bytes value{};
+  };
+
+  /// The first row of an entry. False: it will be written under another key than the stored one.
+  bool add(Row row);
+  /// A further row of the entry that has this key and value so far. True: its key has newer fields, which
+  /// tell it apart, and it is the entry's row now. False: it is a duplicate.
+  bool add_equivalent(Row row, const Bytes& key, Bytes value);
+  /// Writes all rows of the entry, with their newer fields; without a value it erases them.
+  void write(TableStorage& storage, std::uint32_t table, Bytes key, std::optional<Bytes> value) const;
+
+ private:
+  struct Stored {
+    Bytes key{};
+    Bytes value{};
+  };
+  struct Entry {
+    std::vector<Stored> rows{};
+    Bytes understood{};  ///< of the value in the last row
+  };
+  std::map<Bytes, Entry> entries_{};
+};
+
 /// Null: a table is encoded as a map.
 PROCESSHUB_API TableStorage* current_table_storage();
+/// That map is part of another table's entry, and so has field names like all that is stored.
+PROCESSHUB_API bool is_in_table_entry();
 
-/// Sets it for the calling thread, while this object lives.
+/// Sets both for the calling thread, while this object lives.
 class PROCESSHUB_API UsesTableStorage {
  public:
-  explicit UsesTableStorage(TableStorage* storage);
+  explicit UsesTableStorage(TableStorage* storage, bool in_entry = false);
   UsesTableStorage(const UsesTableStorage&) = delete;
   UsesTableStorage& operator=(const UsesTableStorage&) = delete;
   ~UsesTableStorage();
 
  private:
   TableStorage* outer_;
+  bool outer_in_entry_;
 };
 
 }  // namespace processhub::detail
