@@ -31,6 +31,8 @@ using Partitions = std::shared_ptr<const std::string>;
 inline constexpr std::uint64_t kRetention = 3'600'000'000;
 /// A lease ends if it is not renewed for so long.
 inline constexpr std::uint64_t kLeaseTime = 5'000'000;
+/// A lease that another node vouches for gets no older than this.
+inline constexpr std::uint64_t kVouchedAge = 3'000'000;
 /// An entity is woken so early for a reminder, because the next poll may be too late.
 inline constexpr std::uint64_t kWakeAhead = 1'500'000;
 inline constexpr std::uint32_t kInboxPage = 128;
@@ -124,6 +126,9 @@ struct KeepLease {
   NodeId node{};  ///< none: it wants no lease
   std::uint64_t lease = 0;
   std::vector<std::uint64_t> end{};
+  /// Nodes that live, and may only have missed their renewals because the store was unavailable. The lease
+  /// that each has renewed last does not expire.
+  std::vector<NodeId> vouched{};
 };
 
 /// The first messages of a receiver.
@@ -215,7 +220,8 @@ struct ListEntries {
 struct Resolve {
   std::string tag{};
   bool retry = false;
-  std::string receiver{};  ///< empty: any
+  std::string receiver{};    ///< empty: any
+  std::uint64_t number = 0;  ///< 0: any. With the receiver, it spares a search through all messages
 };
 
 /// To the latest format. `taken`: nodes that are not `ready` have polled lately, and the answer names them.

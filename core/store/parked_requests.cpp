@@ -27,6 +27,7 @@ Subject subject_of(const Request& request) {
         if constexpr (requires { r.name; }) subject.name = r.name;
         if constexpr (requires { r.by; }) subject = {r.by.uid, {}, r.by.id};
         if constexpr (requires { r.message->receiver; }) subject.name = "to " + r.message->receiver;
+        if constexpr (requires { r.receiver; }) subject.name = "resolve for " + r.receiver;
         return subject;
       },
       request);

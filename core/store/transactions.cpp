@@ -1,6 +1,7 @@
 #include "core/store/transactions.hpp"
 
 #include <algorithm>
+#include <map>
 #include <utility>
 
 #include "core/base/mutation.hpp"
@@ -39,6 +40,21 @@ std::optional<EntityRow> Transactions::held_row(const Writer& by) {
   return row && row->lease == by.lease && row->activation == by.uid.counter ? row : std::nullopt;
 }
 
+void Transactions::expire_leases(const std::vector<NodeId>& vouched) {
+  auto& leases = tables_.leases();
+  // A lease from the future was renewed before the clock was set back.
+  const auto is_older = [this](const Lease& lease, std::uint64_t age) {
+    return lease.renewed < ago(age) || lease.renewed > now_ + age;
+  };
+  std::map<NodeId, std::uint64_t> latest;
+  for (const auto& [number, lease] : leases) latest[lease.node] = std::max(latest[lease.node], lease.renewed);
+  for (auto& [number, lease] : leases)
+    if (is_older(lease, kVouchedAge) && lease.renewed == latest[lease.node] &&
+        std::ranges::count(vouched, lease.node) != 0)
+      lease.renewed = ago(kVouchedAge);
+  std::erase_if(leases, [&](const auto& one) { return is_older(one.second, kLeaseTime); });
+}
+
 Answer Transactions::on(const KeepLease& keep) {
   auto& leases = tables_.leases();
   for (const auto number : keep.end) leases.erase(number);
@@ -48,10 +64,7 @@ Answer Transactions::on(const KeepLease& keep) {
     answer.number = own != leases.end() && own->second.node == keep.node ? keep.lease : draw();
     leases.try_emplace(answer.number, Lease{answer.number, keep.node}).first->second.renewed = now_;
   }
-  // A lease from the future was renewed before the clock was set back.
-  std::erase_if(leases, [this](const auto& one) {
-    return one.second.renewed < ago(kLeaseTime) || one.second.renewed > now_ + kLeaseTime;
-  });
+  expire_leases(keep.vouched);
   for (const auto& [number, lease] : leases) answer.leases.push_back(lease);
   return answer;
 }
@@ -191,13 +204,18 @@ Answer Transactions::on(const Send& send) {
   return {};
 }
 
-Answer Transactions::on(const Postpone& postpone) {
+std::optional<Message> Transactions::message_at(bool dead, const std::string& receiver,
+                                                const TakenMessage& which) {
   PageLimit one(1);
-  auto found = tables_.messages({false, postpone.id, postpone.message.number - 1}, true, one);
-  if (found.empty() || found[0].number != postpone.message.number || found[0].tag != postpone.message.tag ||
-      found[0].attempts > postpone.attempts)
-    return {};
-  auto& message = found[0];
+  auto found = tables_.messages({dead, receiver, which.number - 1}, true, one);
+  if (found.empty() || found[0].number != which.number || found[0].tag != which.tag) return std::nullopt;
+  return std::move(found[0]);
+}
+
+Answer Transactions::on(const Postpone& postpone) {
+  auto found = message_at(false, postpone.id, postpone.message);
+  if (!found || found->attempts > postpone.attempts) return {};
+  auto& message = *found;
   message.attempts = postpone.attempts;
   message.retry_at = postpone.retry_at;
   message.error = postpone.error;
@@ -208,7 +226,8 @@ Answer Transactions::on(const Postpone& postpone) {
 
 Answer Transactions::on(const Resolve& resolve) {
   for (const bool dead : {true, false}) {
-    auto message = tables_.find_message(dead, resolve.tag);
+    auto message = resolve.number != 0 ? message_at(dead, resolve.receiver, {resolve.number, resolve.tag})
+                                       : tables_.find_message(dead, resolve.tag);
     if (!message || (!resolve.receiver.empty() && resolve.receiver != message->receiver)) continue;
     Answer answer{.ids = {message->receiver}};
     tables_.erase_message(dead, message->receiver, message->number);

@@ -36,11 +36,13 @@ class Transactions {
   Answer on(const Resolve& resolve);
   Answer on(const Import& import);
 
+  void expire_leases(const std::vector<NodeId>& vouched);
   bool passes_fence(const Writer& by);
   std::optional<EntityRow> held_row(const Writer& by);
   Answer check_child(const Writer& by);
   void save_entity(EntityRow row, std::uint64_t revision, const Changes& changes);
   void write_entries(const std::string& owner, bool of_entity, const std::vector<TableEntry>& entries);
+  std::optional<Message> message_at(bool dead, const std::string& receiver, const TakenMessage& which);
   void enqueue(Message message);
   void forget_calls(std::uint64_t up_to);
   std::uint64_t draw() { return ++tables_.counter(Counter::last_number); }

@@ -27,7 +27,11 @@ void LeaseKeeper::tick() {
   if (ctx_.now < due_) return;
   due_ = kNever;
   hurries_ = false;
-  ctx_.emit(effect::AskStore{store::KeepLease{ctx_.self(), lease_, {to_end_.begin(), to_end_.end()}}});
+  store::KeepLease keep{ctx_.self(), lease_, {to_end_.begin(), to_end_.end()}};
+  const auto without_store = membership_.without_store();
+  for (const auto peer : membership_.up_peers())
+    if (std::ranges::count(without_store, peer) == 0) keep.vouched.push_back(peer);
+  ctx_.emit(effect::AskStore{std::move(keep)});
 }
 
 bool LeaseKeeper::on(const store::KeepLease& asked, const store::Answer& answer) {

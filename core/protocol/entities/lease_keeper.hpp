@@ -1,6 +1,7 @@
 // LeaseKeeper: this node's lease in the store, under which it holds durable entities. It also ends the leases
 // of nodes that are down, once for each time that they go down: a network partition must not make two sides
-// displace each other for ever. Loop thread.
+// displace each other for ever. It vouches for the members that are up and still own entities, so that
+// their leases outlast an outage of the store. Loop thread.
 #pragma once
 
 #include <cstdint>

@@ -124,14 +124,13 @@ class Membership final : private SuspicionEvents {
   TypeOffers offers(const HubView& view) const;
   std::optional<NodeId> find_hash(std::uint64_t node_hash) const { return members_.find_hash(node_hash); }
   std::vector<NodeInfo> infos() const;
+  /// The nodes that have lost the store while another one reaches it.
+  std::vector<NodeId> without_store() const;
 
  private:
   // -- SuspicionEvents
   void on_gone(Member& member, bool left, const std::string& why) override;
   void on_told(NodeId node, const Heartbeat& heartbeat) override { on(node, heartbeat); }
-
-  /// Who does not reach the store while others do.
-  std::vector<NodeId> without_store() const;
 
   struct Challenge {
     NodeId newcomer{};

@@ -1,6 +1,7 @@
 #include "core/store/postgresql/single_requests.hpp"
 
 #include <algorithm>
+#include <limits>
 #include <string>
 #include <utility>
 
@@ -46,16 +47,46 @@ Answer single(Connection& db, const Read& read) {
   return answer;
 }
 
+/// One statement, so that no outage comes between vouching and expiring. Returns the leases that have ended.
+constexpr const char* kExpireLeases = R"sql(
+WITH clock AS (SELECT processhub_now() AS now_us),
+  stale AS (
+    SELECT number, now_us, abs(renewed - now_us) AS age,
+      (node, incarnation) IN (SELECT * FROM unnest($1::text[], $2::bigint[])) AND NOT EXISTS (
+        SELECT FROM processhub_leases later
+        WHERE later.node = l.node AND later.incarnation = l.incarnation AND later.renewed > l.renewed) AS vouched
+    FROM processhub_leases l, clock WHERE number <> $3 AND abs(renewed - now_us) > $4 FOR UPDATE OF l SKIP LOCKED),
+  kept AS (UPDATE processhub_leases l SET renewed = now_us - $4 FROM stale WHERE l.number = stale.number AND vouched)
+DELETE FROM processhub_leases l USING stale WHERE l.number = stale.number AND NOT vouched AND age > $5
+RETURNING l.number
+)sql";
+
+void expire_leases(Connection& db, const std::vector<NodeId>& vouched, Answer& answer) {
+  BinaryList names(BinaryList::text);
+  BinaryList incarnations(BinaryList::int8);
+  for (const auto node : vouched) {
+    names.add(node.name());
+    incarnations.add(node.incarnation());
+  }
+  const auto ended =
+      ask(db, kExpireLeases, names.take(), incarnations.take(), answer.number, kVouchedAge, kLeaseTime);
+  for (int row = 0; row < ended.count(); ++row)
+    std::erase_if(answer.leases, [&](const Lease& lease) { return lease.number == ended.number(row, 0); });
+}
+
+/// The server's function cannot vouch, and a node may lack the right to replace it. So it expires nothing.
 Answer single(Connection& db, const KeepLease& keep) {
+  constexpr std::uint64_t kNoExpiry = std::numeric_limits<std::int64_t>::max();
   BinaryList ended(BinaryList::int8);
   for (const auto lease : keep.end) ended.add(lease);
   const auto rows = ask(db, "SELECT * FROM processhub_keep_lease($1, $2, $3, $4, $5)", ended.take(),
-                        keep.lease, keep.node.name(), keep.node.incarnation(), kLeaseTime);
+                        keep.lease, keep.node.name(), keep.node.incarnation(), kNoExpiry);
   Answer answer;
   for (int row = 0; row < rows.count(); ++row) {
     if (rows.text(row, 0) == "t") answer.number = rows.number(row, 1);
     answer.leases.push_back({rows.number(row, 1), node_of(rows.text(row, 2), rows.number(row, 3))});
   }
+  expire_leases(db, keep.vouched, answer);
   return answer;
 }
 
@@ -124,7 +155,9 @@ Answer single(Connection& db, const Postpone& p) {
 }
 
 Answer single(Connection& db, const Resolve& resolve) {
-  const std::string which = " WHERE tag = $1 AND $2 IN ('', receiver) RETURNING ";
+  const std::string which = resolve.number != 0
+                                ? " WHERE tag = $1 AND receiver = $2 AND part = $3 AND number = $4 RETURNING "
+                                : " WHERE tag = $1 AND $2 IN ('', receiver) RETURNING ";
   const auto take_dead = "DELETE FROM processhub_dead_letters" + which;
   const std::string of_dead =
       resolve.retry
@@ -135,9 +168,12 @@ Answer single(Connection& db, const Resolve& resolve) {
   const std::string of_waiting =
       (resolve.retry ? "UPDATE processhub_messages SET retry_at = 0" : "DELETE FROM processhub_messages") +
       which + "receiver";
-  for (const auto& sql : {of_dead, of_waiting})
-    if (const auto rows = ask(db, sql, resolve.tag, resolve.receiver); rows.count() != 0)
-      return {.ids = {std::string(rows.text(0, 0))}};
+  for (const auto& sql : {of_dead, of_waiting}) {
+    const auto rows = resolve.number != 0 ? ask(db, sql, resolve.tag, resolve.receiver,
+                                                partition_of(resolve.receiver), resolve.number)
+                                          : ask(db, sql, resolve.tag, resolve.receiver);
+    if (rows.count() != 0) return {.ids = {std::string(rows.text(0, 0))}};
+  }
   return {.outcome = Outcome::unknown};
 }
 
