@@ -259,7 +259,7 @@ void Durables::on_looked(const store::Answer& news) {
     erase(record->uid, record->spec.id, stored_spec(*record));
   }
   since_ = std::max(since_, news.upto);
-  if (!news.more && !read_) note_read();
+  if (!news.more && !read_) note_read(news.totals.value_or(store::Totals{}));
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
   next_.look = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
@@ -268,10 +268,11 @@ void Durables::on_looked(const store::Answer& news) {
 }
 
 /// A store that was lost, or whose name has a slip, looks like a first start in all else.
-void Durables::note_read() {
+void Durables::note_read(const store::Totals& totals) {
   read_ = true;
+  const bool is_new = since_ == 0 && totals.entities + totals.messages + totals.dead_letters == 0;
   ctx_.log(LogPart::children, LogLevel::info,
-           (since_ == 0 ? "the store is new, it has never had a child: " : "the store is read: ") +
+           (is_new ? "the store is new, it has no children, entities or messages: " : "the store is read: ") +
                store::shown_store(ctx_.config.store));
   events_.on_store_read();
 }

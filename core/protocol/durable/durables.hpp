@@ -120,7 +120,7 @@ class Durables {
   void on_renewed(const store::Renew& renew, store::Outcome outcome);
   void take(const store::Answer& news);
   void see_strangers();
-  void note_read();
+  void note_read(const store::Totals& totals);
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
   void erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec);
