@@ -97,10 +97,11 @@
 //   import-all  name, lines (how many)        nil when the store has them all
 //   entities  prefix, after="", most=100,     {"entities":[{"id","revision","saved_us","node"?,"state"?}],
 //             contents?                       "next"?: the arguments for the next page}
-//   messages  dead=false, most=100, after="",
-//   {"messages":[{"tag","to","message","sent_us","attempts","error",
-//             after_number=0, contents?       "body"?}],"next"?}
+//   messages  dead=false, most=100, after="", {"messages":[{"tag","to","number","message","sent_us",
+//             after_number=0, contents?       "attempts","error","body"?}],"next"?}
 //   resolve-message  tag, retry=false, id?    {"tag","to"}; it is dropped or retried, if its receiver is `id`
+//   retry-messages, drop-messages             {"messages": how many were still there}; in the given order
+//             ids, tags, numbers (one each for a message)
 //   reset-entity  id                          nil; already_started if it is active
 //   store-upgrade  -                          {"format"}
 //   store-purge  older_than_ms=3600000        {"tombstones","more"}: one slice

@@ -1,5 +1,6 @@
 // The verbs for what store format 2 keeps: entities and sent messages. And those for the format itself.
 #include <algorithm>
+#include <atomic>
 #include <memory>
 #include <utility>
 
@@ -49,6 +50,7 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
       if (!rights.reaches(message.receiver)) continue;
       auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
                                                     {"to", message.receiver},
+                                                    {"number", message.number},
                                                     {"message", message.name},
                                                     {"sent_us", message.sent},
                                                     {"attempts", message.attempts},
@@ -57,8 +59,10 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
         show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
           if (const auto* type = hub.worker_class_of(message.receiver))
             mask_body(body, hub.masked(), *type, message.name);
+          else if (const auto* types = hub.worker_types())
+            mask_body_of_any_class(body, hub.masked(), *types, message.name);
           else
-            mask_body_of_any_class(body, hub.masked(), *hub.worker_types(), message.name);
+            mask_body_of_any_class(body, hub.masked(), WorkerTypes(), message.name);
         });
       if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
     }
@@ -68,6 +72,57 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
   });
 }
 
+/// The receivers are a list of their own, because rights and the audit log go by the argument `ids`.
+std::vector<store::Resolve> named_messages(AdminArgs& args, bool retry) {
+  constexpr std::size_t kMost = 1'000;
+  const auto ids = args.take("ids").value_or(Json());
+  const auto tags = args.take("tags").value_or(Json());
+  const auto numbers = args.take("numbers").value_or(Json());
+  args.done();
+  for (const auto* list : {&ids, &tags, &numbers})
+    if (!list->is_array() || list->size() != ids.size() || ids.empty() || ids.size() > kMost)
+      args.refuse("ids", "must be a list of 1 to 1,000 receivers, with as many tags and numbers");
+  const auto text_at = [&](const char* key, const Json& list, std::size_t i) {
+    auto text = list[i].is_string() ? list[i].get<std::string>() : std::string();
+    if (text.empty() || storable_text(text) != text)
+      args.refuse(key, "must be as the verb messages lists them");
+    return text;
+  };
+  std::vector<store::Resolve> all;
+  for (std::size_t i = 0; i < ids.size(); ++i) {
+    const auto number = numbers[i].is_number_unsigned() ? numbers[i].get<std::uint64_t>() : 0;
+    if (number == 0 || !std::in_range<std::int64_t>(number))
+      args.refuse("numbers", "must be as the verb messages lists them");
+    all.push_back({text_at("tags", tags, i), retry, text_at("ids", ids, i), number});
+  }
+  return all;
+}
+
+/// The store keeps the order of the requests for one receiver. A dormant receiver is left to the poll, which
+/// wakes only those that have messages, and few at a time.
+void resolve_messages(AdminAsked& r, bool retry) {
+  struct Counts {
+    std::atomic<std::size_t> answered{0};
+    std::atomic<std::size_t> found{0};
+  };
+  const auto all = named_messages(r.args, retry);
+  if (lacks_store(r.hub.store(), r.answer)) return;
+  const auto counts = std::make_shared<Counts>();
+  for (std::size_t i = 0; i < all.size(); ++i) {
+    const auto& id = all[i].receiver;
+    const bool rings = (i + 1 == all.size() || all[i + 1].receiver != id) && r.hub.lookup(id);
+    r.hub.store()->ask(all[i], [&hub = r.hub, answer = r.answer, total = all.size(), counts, id,
+                                rings](const store::Answer& said) {
+      if (rings) static_cast<void>(hub.cast_raw(id, kDoorbell, {}));
+      if (said.outcome == store::Outcome::done) ++counts->found;
+      if (++counts->answered < total) return;
+      if (said.outcome == store::Outcome::conflict)
+        return answer(error_reply({ErrorCode::refused, store::kNeedsFormat2}));
+      answer({0, bytes_of(Json{{"messages", counts->found.load()}})});
+    });
+  }
+}
+
 std::string names_of(const std::vector<NodeId>& nodes) {
   return listed(nodes, [](NodeId node) { return std::string(node.name()); });
 }
@@ -75,8 +130,11 @@ std::string names_of(const std::vector<NodeId>& nodes) {
 /// Clears an entity without running its class, as an activation would: under a lease, and with one save.
 class EntityReset : public std::enable_shared_from_this<EntityReset> {
  public:
-  EntityReset(store::Store& store, std::string id, AnswerAdmin answer)
-      : store_(store), by_{{new_import_origin(), 1}, std::move(id)}, answer_(std::move(answer)) {}
+  EntityReset(store::Store& store, std::string id, std::vector<NodeId> members, AnswerAdmin answer)
+      : store_(store),
+        by_{{new_import_origin(), 1}, std::move(id)},
+        members_(std::move(members)),
+        answer_(std::move(answer)) {}
 
   NodeId node() const { return by_.uid.origin; }
   void on_lease(const store::Answer& lease) {
@@ -108,18 +166,19 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
   void on_saved(const store::Answer& said) {
     const auto outcome = said.outcome;
     store_.ask(store::Release{by_}, [](const store::Answer&) {});
-    store_.ask(
-        store::KeepLease{{}, 0, {by_.lease}}, [answer = answer_, id = by_.id, outcome](const store::Answer&) {
-          if (outcome == store::Outcome::done) return answer({0, bytes_of(Json())});
-          answer(error_reply(
-              outcome == store::Outcome::taken
-                  ? Error{ErrorCode::already_started, "'" + id + "' is active"}
-                  : Error{ErrorCode::unknown, "the store has answered too late: reset '" + id + "' again"}));
-        });
+    store_.ask(store::KeepLease{{}, 0, {by_.lease}, members_}, [answer = answer_, id = by_.id,
+                                                                outcome](const store::Answer&) {
+      if (outcome == store::Outcome::done) return answer({0, bytes_of(Json())});
+      answer(error_reply(
+          outcome == store::Outcome::taken
+              ? Error{ErrorCode::already_started, "'" + id + "' is active"}
+              : Error{ErrorCode::unknown, "the store has answered too late: reset '" + id + "' again"}));
+    });
   }
 
   store::Store& store_;
   store::Writer by_;
+  const std::vector<NodeId> members_;  ///< whose leases it must not end
   const AnswerAdmin answer_;
 };
 
@@ -177,13 +236,18 @@ void stored::resolve_message(AdminAsked& r) {
   });
 }
 
+void stored::retry_messages(AdminAsked& r) { resolve_messages(r, true); }
+void stored::drop_messages(AdminAsked& r) { resolve_messages(r, false); }
+
 void stored::reset_entity(AdminAsked& r) {
   const auto id = r.args.text("id");
   r.args.done();
   if (!r.is_entity(id) || !check_stored_name("id", id)) return r.fail(no_such_child(id));
   if (lacks_store(r.hub.store(), r.answer)) return;
-  const auto reset = std::make_shared<EntityReset>(*r.hub.store(), id, r.answer);
-  ask_store(r, store::KeepLease{reset->node()},
+  std::vector<NodeId> members;
+  for (const auto& node : r.hub.nodes(true, false)) members.push_back(node.id);
+  const auto reset = std::make_shared<EntityReset>(*r.hub.store(), id, members, r.answer);
+  ask_store(r, store::KeepLease{reset->node(), 0, {}, members},
             [reset](const store::Answer& lease, const AnswerAdmin&) { reset->on_lease(lease); });
 }
 

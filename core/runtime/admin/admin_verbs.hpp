@@ -117,6 +117,8 @@ namespace processhub::runtime::stored {
 void entities(AdminAsked& r);
 void messages(AdminAsked& r);
 void resolve_message(AdminAsked& r);
+void retry_messages(AdminAsked& r);
+void drop_messages(AdminAsked& r);
 void reset_entity(AdminAsked& r);
 void upgrade(AdminAsked& r);
 void purge(AdminAsked& r);

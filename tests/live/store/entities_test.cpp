@@ -117,6 +117,48 @@ TEST_CASE("entities: doctor names waiting messages and dead letters, which hubct
   });
 }
 
+TEST_CASE("entities: hubctl retries and drops messages by receiver or type or name") {
+  with_each_store([](const NewStore& store) {
+    const Node node(store("shop", 2));
+    for (const auto* id : {"shelf/1", "shelf/2", "shelf/1", "shelf/1", "shelfish"})
+      node({"send", id, "put", R"({"value": 7})"});
+    node({"send", "shelfish", "add"});
+    const auto dead_tags = [&] {
+      REQUIRE(eventually([&] { return node({"messages", "--dead", "--type", "shelf"}).size() == 4; }));
+      Words tags;
+      for (const auto& letter : node({"messages", "--dead", "--to", "shelf/1"}))
+        tags.push_back(letter["tag"]);
+      return tags;
+    };
+    const auto before = dead_tags();
+    CHECK(before.size() == 3);
+    CHECK(node({"messages", "retry", "--type", "shelf"})["retried"] == 4);
+    CHECK(dead_tags() == before);
+
+    CHECK(has(node.refusal({"messages", "drop", "--dead", "--yes"}), "needs a TAG"));
+    CHECK(has(node.refusal({"messages", "drop", "--to", "", "--yes"}), "--to"));
+    CHECK(has(node.refusal({"messages", "drop", "--to", "shelf/1"}), "needs --yes"));
+    CHECK(node({"messages", "drop", "--to", "shelfish", "--dead", "--yes"})["dropped"] == 0);
+    CHECK(node({"messages", "drop", "--to", "shelf/1", "--yes"})["dropped"] == 3);
+    CHECK(node({"messages", "drop", "--message", "put", "--yes"})["dropped"] == 2);
+    CHECK(node({"messages"}).at(0)["message"] == "add");
+  });
+}
+
+TEST_CASE("entities: a store that has only an entity or a message is not called new") {
+  with_each_store([](const NewStore& store) {
+    for (const auto& words :
+         {Words{"call", "counter/1", "add", R"({"by": 1})"}, Words{"send", "nobody", "add"}}) {
+      const auto address = store(words[0], 2);
+      for (const auto* line : {"the store is new", "the store is read"}) {
+        const Node node(address);
+        CHECK(eventually([&] { return has(node.cluster.log("a"), line); }));
+        if (has(line, "new")) node(words);
+      }
+    }
+  });
+}
+
 TEST_CASE("entities: hubd --check accepts a section for a type of a plugin, and names an unknown type") {
   const live::TempDir folder;
   const auto check = [&](const std::string& type) {

@@ -26,14 +26,19 @@ std::string contents_of(const Json& row, const std::string& name) {
   return shown_text(row.contains(name) ? to_line(row[name]) : row.value(name + "_hex", "-"));
 }
 
+/// Removes from a page what is not wanted, and its "next" if nothing more is.
+using Narrow = void (*)(Json& page, const Command& command);
+
 /// Prints the list that has the name of the verb, while it comes.
 Result<Json> print_pages(const Command& command, const LookOptions& options, const Question& question,
-                         Cells head, const std::function<Cells(const Json& row)>& cells_of) {
+                         Cells head, const std::function<Cells(const Json& row)>& cells_of,
+                         Narrow narrow = nullptr) {
   auto client = connect(command, options);
   if (!client) return client.error();
   ListPrinter as_json(std::cout, command);
   TextTable table(std::move(head));
-  const auto read = read_pages(*client, question, command.timeout, [&](const Json& page) -> Result<Json> {
+  const auto read = read_pages(*client, question, command.timeout, [&](Json page) -> Result<Json> {
+    if (narrow != nullptr) narrow(page, command);
     if (command.json) {
       as_json.add(page.at(question.verb));
     } else {
@@ -64,30 +69,130 @@ Result<Json> run_entities(const Command& command, const LookOptions& options, co
   });
 }
 
+/// The messages of one receiver stand together, so its list begins and ends there.
+Question messages_question(const Command& command, bool dead) {
+  return {"messages", {{"dead", dead}, {"after", command.get("to")}}, true};
+}
+
+void select_messages(Json& page, const Command& command) {
+  auto selected = Json::array();
+  bool is_past = false;
+  for (auto& row : page.at("messages")) {
+    const auto to = row.value("to", "");
+    is_past = command.has("to") && to != command.get("to");
+    if (is_past) break;
+    if (command.has("type") && !to.starts_with(command.get("type") + '/')) continue;
+    if (command.has("message") && row.value("message", "") != command.get("message")) continue;
+    selected.push_back(std::move(row));
+  }
+  page["messages"] = std::move(selected);
+  if (is_past) page.erase("next");
+}
+
 Result<Json> list_messages(const Command& command, const LookOptions& options) {
-  Question question{"messages", {{"dead", command.has("dead")}}, true};
+  auto question = messages_question(command, command.has("dead"));
   Cells head{"TAG", "TO", "MESSAGE", "AGE", "ATTEMPTS", "ERROR"};
   const bool with_body = command.has("body");
   if (with_body) question.args["contents"] = true, head.emplace_back("BODY");
-  return print_pages(command, options, question, std::move(head), [&](const Json& row) {
+  const auto cells_of = [&](const Json& row) {
     const auto error = row.value("error", "");
     Cells cells{shown_text(row.value("tag", "")),       shown_text(row.value("to", "")),
                 shown_text(row.value("message", "")),   age_of(row, "sent_us"),
                 to_line(row.value("attempts", Json())), error.empty() ? "-" : shown_text(error)};
     if (with_body) cells.push_back(contents_of(row, "body"));
     return cells;
+  };
+  return print_pages(command, options, question, std::move(head), cells_of, [](Json& page, const Command& c) {
+    select_messages(page, c);
+    for (auto& row : page["messages"]) row.erase("number");  // users name a message by its tag
   });
+}
+
+/// The messages that a retry or drop has selected, as the arguments of its requests.
+struct MessageSelection {
+  std::vector<Json> parts{};
+  std::size_t count = 0;
+};
+
+Result<MessageSelection> read_selection(Client& client, const Command& command, bool dead) {
+  constexpr std::size_t kPart = 100;  // the node's saves wait behind a part
+  MessageSelection selection;
+  const auto take = [&](Json page) -> Result<Json> {
+    select_messages(page, command);
+    for (const auto& row : page["messages"]) {
+      if (!row.contains("number"))
+        return Error{ErrorCode::refused,
+                     "this node is of an earlier version: ask another node, or give a TAG"};
+      auto& part = selection.count++ % kPart == 0 ? selection.parts.emplace_back() : selection.parts.back();
+      part["ids"].push_back(row.at("to"));
+      part["tags"].push_back(row.at("tag"));
+      part["numbers"].push_back(row.at("number"));
+    }
+    return page.value("next", Json());
+  };
+  const auto read = read_pages(client, messages_question(command, dead), command.timeout, take);
+  if (!read) return read.error();
+  return selection;
+}
+
+/// All are listed first. So a drop takes only what was confirmed, and a message that fails again meanwhile is
+/// not retried twice.
+Result<Json> resolve_selected(Client& client, const Command& command) {
+  const bool drops = command.words[0] == "drop";
+  const auto waiting = command.has("dead") ? Result<MessageSelection>(MessageSelection{})
+                                           : read_selection(client, command, false);
+  if (!waiting) return waiting.error();
+  const auto dead = read_selection(client, command, true);
+  if (!dead) return dead.error();
+  if (drops && !command.has("yes") && dead->count + waiting->count != 0) {
+    const auto yes = confirm("Delete " + std::to_string(dead->count) + " dead letters and " +
+                                 std::to_string(waiting->count) + " waiting messages for good?",
+                             "messages drop");
+    if (!yes) return yes.error();
+    if (!*yes) return {ErrorCode::invalid, "nothing was dropped"};
+  }
+  const std::string done = drops ? "dropped" : "retried";
+  std::uint64_t count = 0;
+  for (const auto* selection : {&*dead, &*waiting}) {
+    for (const auto& part : selection->parts) {
+      const auto said = ask(client, {command.words[0] + "-messages", part, true}, command.timeout);
+      if (!said)
+        return {said.error().code,
+                said.error().message + " (" + std::to_string(count) + " were " + done + " before)"};
+      count += said->value("messages", std::uint64_t{0});
+    }
+  }
+  const Json out{{done, count}};
+  std::cout << (command.json ? to_line(out) : std::to_string(count) + " " + done) << '\n';
+  return out;
+}
+
+/// An empty filter is refused, because it may be a variable that a script has not set.
+Result<void> check_messages_command(const Command& command) {
+  const auto& words = command.words;
+  for (const std::string filter : {"to", "type", "message"})
+    if (words.size() < 2 && command.has(filter) && command.get(filter).empty())
+      return {ErrorCode::invalid, "messages: --" + filter + " is empty"};
+  if (command.get("type").find('/') != std::string::npos)
+    return {ErrorCode::invalid, "messages: --type takes only the entity type, and --to a whole id"};
+  if (words.empty()) return {};
+  if (words[0] != "retry" && words[0] != "drop")
+    return {ErrorCode::invalid, "messages takes nothing, or retry, or drop"};
+  const bool by_kind = command.has("type") || command.has("message");
+  if (words.size() == 2 && by_kind)
+    return {ErrorCode::invalid, "messages: --type and --message do not go with a TAG"};
+  if (words.size() == 1 && !by_kind && !command.has("to") && (words[0] == "drop" || !command.has("dead")))
+    return {ErrorCode::invalid, "messages " + words[0] + " needs a TAG, or --to, --type or --message"};
+  return {};
 }
 
 Result<Json> run_messages(const Command& command, const LookOptions& options, const Progress& /*progress*/) {
   const auto& words = command.words;
-  if (words.empty() && command.has("to"))
-    return {ErrorCode::invalid, "messages: --to goes with retry or drop"};
+  if (const auto good = check_messages_command(command); !good) return good.error();
   if (words.empty()) return list_messages(command, options);
-  if (words.size() != 2 || (words[0] != "retry" && words[0] != "drop"))
-    return {ErrorCode::invalid, "messages takes nothing, or retry TAG, or drop TAG"};
   auto client = connect(command, options);
   if (!client) return client.error();
+  if (words.size() == 1) return resolve_selected(*client, command);
   Question question{"resolve-message", {{"tag", words[1]}, {"retry", words[0] == "retry"}}, true};
   if (command.has("to")) question.args["id"] = command.get("to");
   auto done = ask(*client, question, command.timeout);
@@ -160,14 +265,17 @@ std::vector<Verb> entity_verbs() {
                 {"entities counter --prefix a --state"}},
        .run = run_entities},
       {.rule = {"messages",
-                "[retry|drop TAG]",
+                "[retry|drop] [TAG]",
                 "lists, retries or drops sent messages",
                 0,
                 2,
-                {{"dead", "", "list the dead letters instead of the waiting messages"},
+                {{"dead", "", "only dead letters; without it, the list has the waiting messages"},
                  {"body", "", "also show their contents"},
-                 {"to", "ID", "retry or drop it only if this is its receiver"}},
-                {"messages --dead"}},
+                 {"to", "ID", "only those for this receiver"},
+                 {"type", "TYPE", "only those for entities of this type"},
+                 {"message", "NAME", "only those with this name"},
+                 {"yes", "", "do not ask for confirmation"}},
+                {"messages --dead", "messages retry --dead --type counter"}},
        .run = run_messages},
       {.rule = {"store",
                 "[upgrade|purge]",

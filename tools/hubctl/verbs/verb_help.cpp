@@ -77,7 +77,9 @@ constexpr std::array kHelp{
          "has handled it."},
     Help{kMessages, "messages",
          "retry puts a dead letter at the end of its receiver's inbox, and makes a waiting message due at "
-         "once. drop deletes either. A key that is limited to some ids must name the receiver with --to."},
+         "once. drop deletes either. Without a TAG they take all dead letters and waiting messages that "
+         "match every filter, in their order; drop then needs --to, --type or --message, and asks first. "
+         "With a TAG, a key that is limited to some ids must name the receiver with --to."},
     Help{kDurable, "export",
          "Each line has one child, entity, table entry or sent message, all from one snapshot. The output is "
          "complete only if the "

@@ -123,10 +123,11 @@ class FakeHub final : public AdminHub {
   }
 
   store::Store* store() const override { return its_store; }
-  const WorkerTypes* worker_types() const override { return &types; }
+  const WorkerTypes* worker_types() const override { return has_types ? &types : nullptr; }
 
   store::Store* its_store = nullptr;
   WorkerTypes types{};
+  bool has_types = true;
   Time deadline = kNever;  ///< of each request
   std::vector<std::string> hidden{};
   std::vector<Change> changes{};

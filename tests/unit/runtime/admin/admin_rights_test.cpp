@@ -48,6 +48,8 @@ std::vector<Row> rows() {
       {"messages", {{"contents", true}}, false, false, true, false, false},
       {"resolve-message", {{"tag", "1-1"}}, false, false, true, false, false},
       {"resolve-message", {{"tag", "1-1"}, {"id", "c/1"}}, false, false, true, true, false},
+      {"retry-messages", {{"ids", {"c/1"}}}, false, false, true, true, false},
+      {"drop-messages", {{"ids", {"c/1", "x/1"}}}, false, false, true, false, false},
       {"reset-entity", {{"id", "c/1"}}, false, false, true, true, false},
       {"snapshot", none, false, false, true, false, false},
       {"import-part", none, false, false, true, false, false},
@@ -113,6 +115,7 @@ TEST_CASE("admin: changes are noted with who asks, what and which children, and 
   CHECK(noted("start", {{"specs", {{{"id", "c3"}, {"type", "counter"}}}}}) == "ops (10.0.0.7): start c3");
   CHECK(noted("migrate", {{"id", "c1"}, {"node", "b"}}) == "ops (10.0.0.7): migrate node=b c1");
   CHECK(noted("metadata", {{"id", "c1"}, {"set", {{"k", "v"}}}}) == "ops (10.0.0.7): metadata c1");
+  CHECK(noted("drop-messages", {{"ids", {"c/1"}}}) == "ops (10.0.0.7): drop-messages c/1");
   CHECK(noted("drain", Json::object()) == "ops (10.0.0.7): drain");
   for (const char* verb : {"metadata", "lookup", "list", "call", "cast", "tap", "records"})
     CHECK(noted(verb, {{"id", "c1"}}).empty());

@@ -76,6 +76,27 @@ class StoreInMemory final : public store::Store {
   store::Referee referee_{};
 };
 
+TEST_CASE("messages: a hub without classes masks their bodies, and drops only what is named in full") {
+  StoreInMemory store;
+  FakeHub hub;
+  hub.its_store = &store;
+  hub.has_types = false;
+  hub.hidden = {"cents"};
+  const store::Message sent{"till/1", 0, "1-1", "bill", encode_named(Bill{5})};
+  store.ask(store::Send{1, 1, 0, std::make_shared<const store::Message>(sent), 10},
+            [](const store::Answer&) {});
+  const auto listed = ask(hub, "messages", {{"contents", true}}).body.at("messages").at(0);
+  CHECK(listed.at("body").at("cents") == "***");
+  const auto drop = [&](const std::string& id, const auto& number) {
+    return ask(hub, "drop-messages", {{"ids", {id}}, {"tags", {"1-1"}}, {"numbers", std::vector{number}}});
+  };
+  const auto number = listed.at("number").get<std::uint64_t>();
+  for (const auto& bad : {drop("", number), drop("till/1", 0), drop("till/1", -1)})
+    CHECK(bad.code == static_cast<int>(ErrorCode::invalid));
+  CHECK(drop("till/2", number).body.at("messages") == 0);
+  CHECK(drop("till/1", number).body.at("messages") == 1);
+}
+
 TEST_CASE("export: children that have ended are left out, wherever they stand in its pages") {
   const std::string ids = "abcdef";
   for (unsigned ended = 0; ended < 1U << ids.size(); ++ended) {
