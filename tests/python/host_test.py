@@ -40,11 +40,11 @@ class StartTest(WithNode):
         node = self.spawn(ROOT / 'examples/tally/tally.py', 'hosted_workers', cwd=HERE)
         kind, version, (tally, probe) = node.receive()
         self.assertEqual((kind, version), ('hello', 1))
-        schemas = [unpackb(handler.pop()) for handler in tally[1]]
+        schemas = [unpackb(handler.pop(5)) for handler in tally[1]]
         self.assertEqual(schemas[0]['schema'], {'type': 'object', 'properties': {'by': {'type': 'integer'}}})
         self.assertEqual(schemas[0]['answer']['additionalProperties'], {'type': 'integer'})
-        handlers = [['add', False, False, False, False], ['get', True, False, False, False]]
-        self.assertEqual(tally, ['tally', handlers, True, False, False])
+        handlers = [['add', False, *[False] * 5], ['get', True, *[False] * 5]]
+        self.assertEqual(tally, ['tally', handlers, True, False, False, True])
         self.assertIn(['ask', False, True, True], [handler[:4] for handler in probe[1]])
         self.assertTrue(probe[3])
         node.hang_up()

@@ -5,13 +5,14 @@ import dataclasses
 import traceback
 import types
 from datetime import datetime
-from typing import Any, Callable
+from typing import Any, Callable, NamedTuple
 
 from processhub.binding import Misfit
 from processhub.channel import Channel, decode_error, encode_error, frame, padded
 from processhub.coroutines import Pending, Task, complete
-from processhub.encoding import decode, encoder
+from processhub.encoding import NIL, decode, encoder
 from processhub.errors import Error
+from processhub.restoring import Snapshot
 from processhub.worker_type import WorkerType
 
 # The flags of `done`.
@@ -29,25 +30,53 @@ class Environment:
     encode: Callable[[Any], bytes] = dataclasses.field(default_factory=encoder)
 
 
+class _Timer(NamedTuple):
+    handler: int
+    action: Callable[[], Any]
+    repeats: bool
+
+
+class _Outcome(NamedTuple):
+    """Of a blocking function."""
+
+    handler: int
+    pending: Pending[Any]
+    value: Any
+    error: BaseException | None
+
+
 class Activation:
-    """Used by the thread that runs the steps. The threads of `blocking` only hand over their outcomes."""
+    """Used by the thread that runs the steps. The threads of `blocking` only hand over their outcomes.
+
+    A running handler is identified by the step number of its message; 0 is none. `durable` is None if the
+    node is of release 0.2, which kills a host for the requests `handler` and `saved`.
+    """
 
     def __init__(self, environment: Environment, number: int, child: str, worker_type: WorkerType,
-                 args: bytes) -> None:
+                 args: bytes, durable: bool | None) -> None:
+        self._durable, self._node_is_old = durable, durable is None
+        if self._node_is_old:
+            worker_type.check_runs_on_old_node()
         self.environment, self.id, self.type = environment, child, worker_type
         self.thread: int | None = None  # set during a step of this object
         self.skips_rest = False  # of the current list of messages
+        self.handler = 0  # to which the running code belongs
+        self._last_message = 0  # a transaction runs alone, so a `restore` undoes this handler
+        self._snapshot: Snapshot | None = None
         self._number, self._channel, self._encode = number, environment.channel, environment.encode
         self._handler_tasks: dict[Task, None] = {}
         self._timer_tasks: dict[Task, None] = {}
         self._background_tasks: dict[Task, None] = {}
         self._last_callback = 0
-        self._timers: dict[int, tuple[Callable[[], Any], bool]] = {}  # the action, and whether it repeats
+        self._timers: dict[int, _Timer] = {}
         self._calls: dict[int, Pending[Any]] = {}
+        self._after_save: dict[int, tuple[int, Callable[[], object]]] = {}  # the handler, and its action
         self._blocking_count = 0
-        self._lock = _thread.allocate_lock()  # for the next two
-        self._outcomes: list[tuple[Pending[Any], Any, BaseException | None]] = []
+        self._lock = _thread.allocate_lock()  # for the next three
+        self._outcomes: list[_Outcome] = []
+        self._woken = False
         self._destroyed = False
+        self._closing = False  # abandoned coroutines are being closed, and may not make requests
         self._constant_flags = HAS_MAY_MOVE if worker_type.has_may_move else 0
         self.worker = worker_type.construct(args)
 
@@ -57,33 +86,42 @@ class Activation:
             flags |= HANDLER_WAITS
         if self._timer_tasks:
             flags |= COROUTINE_WAITS
-        if self._background_tasks or self._blocking_count:
+        if self._background_tasks or self._blocking_count or self._after_save:
             flags |= HAS_OTHER_WORK
         return flags
 
     # -- steps
-    def handle(self, step: int, name: str, body: bytes, wants_answer: bool) -> None:
+    def handle(self, step: int, name: str, body: bytes, wants_answer: bool, outcome_only: bool) -> None:
+        self.handler = self._last_message = step
+        self._snapshot = None
+        gets_reply = wants_answer or outcome_only
         handler = self.type.handlers.get(name)
         if handler is None:
-            return self._refuse(step, wants_answer, f"'{self.type.name}' has no handler for '{name}'")
+            return self._refuse(step, gets_reply, f"'{self.type.name}' has no handler for '{name}'")
         try:
             arguments = handler.bind(body)
         except Misfit as misfit:
-            return self._refuse(step, wants_answer or handler.is_coroutine, f"message '{name}': {misfit}")
+            return self._refuse(step, gets_reply or handler.is_coroutine, f"message '{name}': {misfit}")
+        if self._durable and (handler.transactional or outcome_only):  # a sent message is a transaction too
+            self.skips_rest = True
+            if self._handler_tasks:
+                self._snapshot = Snapshot(getattr(self.worker, 'state', None))
         if handler.is_coroutine:
             waiting = len(self._handler_tasks)
-            coroutine = self._reply_later(step, handler.function, arguments, wants_answer)
+            coroutine = self._reply_later(step, handler.function, arguments, gets_reply and not outcome_only)
             Task(self, coroutine, self._handler_tasks).advance()
             self.skips_rest |= handler.exclusive and len(self._handler_tasks) > waiting
             return
         try:
             answer = handler.function(self.worker, **arguments)
         except Error as error:
-            if wants_answer:
+            if gets_reply:
                 self._channel.queue(('reply', step, encode_error(error, answered=True), b''))
+            elif not self._node_is_old:
+                self._channel.queue(('refuse', encode_error(error, answered=True)))
             return
-        if wants_answer:
-            self._channel.queue(('reply', step, None, self._encode(answer)))
+        if gets_reply:
+            self._channel.queue(('reply', step, None, NIL if outcome_only else self._encode(answer)))
 
     async def _reply_later(self, step: int, function: Callable[..., Any], arguments: dict[str, Any],
                            wants_answer: bool) -> None:
@@ -105,7 +143,7 @@ class Activation:
 
     def run_timer(self, callback: int) -> None:
         if callback in self._timers:  # else it was cancelled
-            action, repeats = self._timers[callback]
+            self.handler, action, repeats = self._timers[callback]
             if not repeats:
                 del self._timers[callback]
             self._continue(action(), self._timer_tasks)
@@ -115,7 +153,12 @@ class Activation:
             Task(self, result, group).advance()
 
     def complete_call(self, callback: int, error: list[Any] | None, body: bytes) -> None:
-        pending = self._calls.pop(callback)
+        pending = self._calls.pop(callback, None)
+        if pending is None:
+            if callback in self._after_save:  # else its transaction was undone
+                self.handler, action = self._after_save.pop(callback)
+                action()
+            return
         if error:
             return complete(pending, error=decode_error(error))
         try:
@@ -124,27 +167,54 @@ class Activation:
             return complete(pending, error=Error('no_reply', f'the answer is not valid msgpack: {why!r}'))
         complete(pending, answer)
 
-    def resume(self) -> None:
+    def resume(self, only_handler: int, with_background: bool) -> None:
+        def is_due(one: _Outcome) -> bool:
+            return not only_handler or one.handler == only_handler or (with_background and not one.handler)
+
         with self._lock:
-            outcomes, self._outcomes = self._outcomes, []
-        self._blocking_count -= len(outcomes)
-        for outcome in outcomes:
-            complete(*outcome)
+            due = [one for one in self._outcomes if is_due(one)]
+            self._outcomes = [one for one in self._outcomes if not is_due(one)]
+            self._woken = False
+        self._blocking_count -= len(due)
+        for one in due:
+            complete(one.pending, one.value, one.error)
+
+    def restore(self, state: bytes) -> None:
+        """Also ends the timers and coroutines of the failed handler, as recreating the worker would."""
+        failed = self._last_message
+        for callback in [callback for callback, timer in self._timers.items() if timer.handler == failed]:
+            self.cancel_timer(callback)
+        self._after_save = {callback: one for callback, one in self._after_save.items() if one[0] != failed}
+        self._close(self._timer_tasks, [task for task in self._timer_tasks if task.handler == failed])
+        snapshot, self._snapshot = self._snapshot, None
+        self.type.restore_state(self.worker, state, snapshot, self._encode)
+
+    def _close(self, group: dict[Task, None], tasks: list[Task]) -> None:
+        self._closing = True
+        for task in reversed(tasks):
+            del group[task]
+            try:
+                task.close()
+            except Exception:  # from a `finally`; its changes are discarded, so there is nothing to crash
+                traceback.print_exc()
+        self._closing = self._destroyed
 
     def destroy(self) -> None:
         with self._lock:
             self._destroyed = True
         for group in self._handler_tasks, self._timer_tasks, self._background_tasks:
-            while group:
-                try:
-                    group.popitem()[0].close()
-                except Exception:  # from a `finally`; the worker is gone, so there is nothing left to crash
-                    traceback.print_exc()
+            self._close(group, list(group))
+        self._after_save.clear()
         self._timers.clear()
         self._calls.clear()
         self.worker = None  # it refers back to this object, and would wait for the garbage collector
 
-    # -- what Context uses
+    # -- what Context and Task use
+    def switch_to(self, handler: int) -> None:
+        self.handler = handler
+        if self._durable:
+            self._channel.queue(('handler', handler))
+
     def check_thread(self) -> None:
         if self.thread != _thread.get_ident():
             raise RuntimeError("self.ctx works only in the worker's own handlers, hooks and timers, not on "
@@ -152,15 +222,15 @@ class Activation:
 
     def request(self, *elements: Any) -> None:
         self.check_thread()
-        if not self._destroyed:
+        if not self._closing:
             self._channel.queue(elements)
 
     def ask(self, *elements: Any) -> Any:
         """A refusal is not a processhub.Error: that would become the handler's answer, and a debit whose
         `send` was refused would be saved."""
         self.request(*elements)
-        if self._destroyed:
-            raise RuntimeError('the worker has stopped')
+        if self._closing:
+            raise RuntimeError('the worker has stopped' if self._destroyed else 'the transaction was undone')
         self._channel.flush()
         _, error, value = padded(self._channel.receive(), 3)
         if error:
@@ -172,7 +242,7 @@ class Activation:
     def start_timer(self, kind: str, milliseconds: int, action: Callable[[], Any]) -> int:
         self.request(kind, self._last_callback + 1, milliseconds)
         self._last_callback += 1
-        self._timers[self._last_callback] = action, kind == 'every'
+        self._timers[self._last_callback] = _Timer(self.handler, action, kind == 'every')
         return self._last_callback
 
     def cancel_timer(self, callback: int) -> None:
@@ -187,22 +257,41 @@ class Activation:
         self._calls[self._last_callback] = pending
         return pending
 
-    def start_blocking(self, work: Callable[[], Any]) -> Pending[Any]:
+    def start_saved(self) -> Pending[None]:
+        if self._node_is_old:
+            raise RuntimeError('saved() needs a node newer than release 0.2')
+        pending: Pending[None] = Pending(self)
+        self._when_saved(lambda: complete(pending), for_blocking=False)
+        return pending
+
+    def _when_saved(self, action: Callable[[], object], for_blocking: bool) -> None:
         self.check_thread()
+        self._last_callback += 1
+        if self._durable and decode(self.ask('saved', self._last_callback, for_blocking)):
+            self._after_save[self._last_callback] = self.handler, action
+        else:
+            action()
+
+    def start_blocking(self, work: Callable[[], Any]) -> Pending[Any]:
         pending: Pending[Any] = Pending(self)
+        handler = self.handler
 
         def run() -> None:
             try:
-                self._hand_over(pending, work(), None)
+                self._hand_over(_Outcome(handler, pending, work(), None))
             except BaseException as error:
-                self._hand_over(pending, None, error)
+                self._hand_over(_Outcome(handler, pending, None, error))
 
-        self.environment.run_on_thread(run)
-        self._blocking_count += 1
+        def start() -> None:
+            self.environment.run_on_thread(run)
+            self._blocking_count += 1
+
+        self._when_saved(start, for_blocking=True)
         return pending
 
-    def _hand_over(self, pending: Pending[Any], value: Any, error: BaseException | None) -> None:
+    def _hand_over(self, outcome: _Outcome) -> None:
         with self._lock:
-            self._outcomes.append((pending, value, error))
-            if len(self._outcomes) == 1 and not self._destroyed:  # one `wake` for each `resume`
+            self._outcomes.append(outcome)
+            if not self._woken and not self._destroyed:  # one `wake` for each `resume`
+                self._woken = True
                 self._channel.send_now(frame('wake', self._number))

@@ -75,7 +75,7 @@ class Context:
 
     @property
     def call_id(self) -> str:
-        """In a durable child, the same for each retry of the current call. Read it before any `await`."""
+        """In a durable worker, the same for each retry of the handler's call, sent message or reminder."""
         return self._details()[4] or ''
 
     @property
@@ -159,8 +159,14 @@ class Context:
         self._activation.request('forget_reminder', _text(name))
 
     def blocking(self, function: Callable[..., T], /, *args: Any, **kwargs: Any) -> Pending[T]:
-        """Starts the function on another thread. Awaiting the result returns or raises what it does."""
+        """Starts the function on another thread. Awaiting the result returns or raises what it does.
+        In a durable worker it starts when earlier changes are stored, or at once in an open transaction."""
         return self._activation.start_blocking(functools.partial(function, *args, **kwargs))
+
+    def saved(self) -> Pending[None]:
+        """Awaiting the result waits until all earlier changes of a durable worker are stored. Raises
+        RuntimeError in a transactional handler or that of a sent message: they save only when they end."""
+        return self._activation.start_saved()
 
     # -- the end
     def finish(self) -> None:

@@ -1,7 +1,10 @@
 """Runs the coroutines of a worker. There is no event loop: a coroutine continues in the step that completes
 what it awaits, because the protocol allows requests only during a step."""
 
-from typing import Any, Generator, Generic, TypeVar
+from typing import TYPE_CHECKING, Any, Generator, Generic, TypeVar
+
+if TYPE_CHECKING:
+    from processhub.activation import Activation
 
 T = TypeVar('T')
 
@@ -11,8 +14,8 @@ NO_ASYNCIO = ('a worker has no asyncio event loop. Await self.ctx.call(), self.c
 
 
 class Pending(Generic[T]):
-    """The outcome of `call`, `sleep` or `blocking`. The operation has already started, so a worker can start
-    several and then await each. Only coroutines of the same worker may await it."""
+    """The outcome of `call`, `sleep`, `saved` or `blocking`. The operation has already started, so a worker
+    can start several and then await each. Only coroutines of the same worker may await it."""
 
     __slots__ = '_owner', '_done', '_value', '_error', '_tasks'
 
@@ -34,16 +37,23 @@ def complete(pending: Pending[Any], value: Any = None, error: BaseException | No
     """Sets the outcome, and continues the coroutines that wait for it."""
     pending._done, pending._value, pending._error = True, value, error
     while pending._tasks:
-        pending._tasks.pop(0).advance()
+        pending._tasks.pop(0).resume()
 
 
 class Task:
-    """A coroutine that nothing awaits. It is a member of `group` while it waits."""
+    """A coroutine that nothing awaits. It is a member of `group` while it waits, and belongs to the handler
+    whose code started it."""
 
-    __slots__ = '_owner', '_coroutine', '_group'
+    __slots__ = '_owner', '_coroutine', '_group', 'handler'
 
-    def __init__(self, owner: object, coroutine: Any, group: 'dict[Task, None]') -> None:
+    def __init__(self, owner: 'Activation', coroutine: Any, group: 'dict[Task, None]') -> None:
         self._owner, self._coroutine, self._group = owner, coroutine, group
+        self.handler = owner.handler
+
+    def resume(self) -> None:
+        if self in self._group:  # else it was closed
+            self._owner.switch_to(self.handler)
+            self.advance()
 
     def advance(self) -> None:
         """Runs the coroutine until it waits or ends. Its exception propagates, and crashes the worker."""

@@ -3,6 +3,7 @@
 from typing import Any, Callable, NamedTuple, TypeVar, overload
 
 TYPE_MARK, HANDLER_MARK = '_processhub_type', '_processhub_handler'
+TRANSACTIONAL_MARK = '_processhub_transactional'
 
 Class = TypeVar('Class', bound=type)
 Method = TypeVar('Method', bound=Callable[..., Any])
@@ -12,6 +13,8 @@ class HandlerOptions(NamedTuple):
     name: str | None
     reads: bool
     exclusive: bool
+    transactional: bool
+    reentrant: bool
 
 
 class _MissingContext:
@@ -24,14 +27,19 @@ class _MissingContext:
                              'processhub.testing.Node')
 
 
-def worker(type_name: str) -> Callable[[Class], Class]:
-    """Declares a class as the worker type of this name. The child's args are the constructor's parameters."""
+def worker(type_name: str, *, transactional: bool = False) -> Callable[[Class], Class]:
+    """Declares a class as the worker type of this name. The child's args are the constructor's parameters.
+
+    `transactional`: marks all handlers of the class and its subclasses, except with `reads` or `reentrant`.
+    """
     if not isinstance(type_name, str) or not type_name:
         raise TypeError('name the worker type: @processhub.worker("tally")')
 
     def mark(cls: Class) -> Class:
         setattr(cls, TYPE_MARK, type_name)
         setattr(cls, 'ctx', _MissingContext())
+        if transactional:
+            setattr(cls, TRANSACTIONAL_MARK, True)
         return cls
 
     return mark
@@ -43,23 +51,25 @@ def handler(method: Method, /) -> Method:
 
 
 @overload
-def handler(*, name: str | None = None, reads: bool = False,
-            exclusive: bool = False) -> Callable[[Method], Method]:
+def handler(*, name: str | None = None, reads: bool = False, exclusive: bool = False,
+            transactional: bool = False, reentrant: bool = False) -> Callable[[Method], Method]:
     ...
 
 
-def handler(method: Any = None, /, *, name: str | None = None, reads: bool = False,
-            exclusive: bool = False) -> Any:
+def handler(method: Any = None, /, *, name: str | None = None, reads: bool = False, exclusive: bool = False,
+            transactional: bool = False, reentrant: bool = False) -> Any:
     """Declares a method as the handler of a message. The message's fields are the method's parameters.
 
     `name`: of the message, if it differs from the method's.
     `reads`: the handler does not change the state, so a durable child saves nothing.
     `exclusive`: no other message is handled while this `async def` handler waits.
+    `transactional`: in a durable worker, the handler runs alone, and its changes are saved or undone as one.
+    `reentrant`: other messages are handled while it waits, even in an entity or a transactional class.
     """
     def mark(function: Method) -> Method:
         if not callable(function) or isinstance(function, staticmethod):
             raise TypeError('@processhub.handler is for methods; to name the message, write name="..."')
-        setattr(function, HANDLER_MARK, HandlerOptions(name, reads, exclusive))
+        setattr(function, HANDLER_MARK, HandlerOptions(name, reads, exclusive, transactional, reentrant))
         return function
 
     return mark if method is None else mark(method)

@@ -50,11 +50,11 @@ class Steps:
         activation = self.activations.get(key)
         try:
             if activation:
-                activation.thread = _thread.get_ident()
+                activation.thread, activation.handler = _thread.get_ident(), 0
             if kind == 'messages':
                 self._run_messages(self.activations[key], number, step[3])
             elif kind == 'create':
-                self._create(key, *padded(step[3:], 3))
+                self._create(key, *padded(step[3:], 5))
             elif kind == 'destroy':
                 self._destroy(key)
             else:
@@ -76,15 +76,16 @@ class Steps:
             _store_step(page, 0, step)
             if len(message) < 3:
                 message = padded(message, 3)
-            activation.handle(step, message[0], message[1], message[2])
+            activation.handle(step, message[0], message[1], message[2], len(message) > 4 and message[4])
             if activation.skips_rest or clock() > deadline:
                 return queue(_DONE[activation.flags() | SKIPS_REST])
             queue(_DONE[activation.flags()])
 
-    def _create(self, key: int, child: str, type_name: str, args: bytes) -> None:
+    def _create(self, key: int, child: str, type_name: str, args: bytes, _recovered: bool,
+                durable: bool | None) -> None:
         if type_name not in self._types:  # the files have changed since the node read its first `hello`
             raise LookupError(f"this host has no worker type '{type_name}'")
-        activation = Activation(self._environment, key, child, self._types[type_name], args)
+        activation = Activation(self._environment, key, child, self._types[type_name], args, durable)
         activation.worker.ctx = Context(activation)
         self.activations[key] = activation
         self._channel.queue_encoded(_DONE[activation.flags()])
@@ -103,7 +104,9 @@ class Steps:
             case 'timer':
                 activation.run_timer(first)
             case 'resume':
-                activation.resume()
+                activation.resume(first, elements[1])
+            case 'restore':
+                activation.restore(first)
             case 'save':
                 state = worker_type.encode_state(worker, self._environment.encode)
             case 'load':

@@ -5,11 +5,13 @@ import inspect
 from typing import Any, Callable, Iterable
 
 from processhub.binding import Fields, Misfit, Reader, Readers, hints_of
-from processhub.decorators import HANDLER_MARK, TYPE_MARK, HandlerOptions
+from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, HandlerOptions
 from processhub.encoding import Encoder, decode, encode_plain
+from processhub.restoring import Snapshot, assign
 from processhub.schemas import schemas_of
 
 SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
+CONTRADICTIONS = ('transactional', 'reentrant'), ('transactional', 'reads'), ('exclusive', 'reentrant')
 
 
 def _is_coroutine(function: Any) -> bool:
@@ -23,12 +25,23 @@ def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fiel
         raise TypeError(f'{where}: {error}') from None
 
 
+def _set_state(worker: Any, state: Any) -> None:
+    if state is not getattr(worker, 'state', None):  # a worker without a state does not get the attribute
+        worker.state = state
+
+
 class Handler:
     """One handler of a class, with its compiled parameters."""
 
     def __init__(self, cls: type, attribute: str, options: HandlerOptions, readers: Readers) -> None:
         where = f'{cls.__name__}.{attribute}'
         self.name, self.reads, self.exclusive = options.name or attribute, options.reads, options.exclusive
+        for one, other in CONTRADICTIONS:
+            if getattr(options, one) and getattr(options, other):
+                raise TypeError(f'{where}: a handler cannot have both {one}=True and {other}=True')
+        self.reentrant = bool(options.reentrant)
+        by_class = hasattr(cls, TRANSACTIONAL_MARK) and not (self.reads or self.reentrant)
+        self.transactional = bool(options.transactional or by_class)
         self.function = getattr(cls, attribute)
         self.is_coroutine = _is_coroutine(self.function)
         self.bind = _fields_of(readers, self.function, where).bind_encoded
@@ -80,8 +93,17 @@ class WorkerType:
     def describe(self) -> list[Any]:
         """For the `hello`. Every type has a state, because only the constructor shows whether it has none."""
         handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive, False,
-                     encode_plain(schemas_of(one.function))] for one in self.handlers.values()]
-        return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False]
+                     encode_plain(schemas_of(one.function)), one.transactional, one.reentrant]
+                    for one in self.handlers.values()]
+        return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False, True]
+
+    def check_runs_on_old_node(self) -> None:
+        """A node of release 0.2 would ignore the marks, and save half of a transaction."""
+        for one in self.handlers.values():
+            if one.transactional or one.reentrant:
+                mark = 'transactional' if one.transactional else 'reentrant'
+                raise RuntimeError(f"the handler '{one.name}' of '{self.name}' is {mark}, which needs a node "
+                                   'newer than release 0.2')
 
     def construct(self, args: bytes) -> Any:
         try:
@@ -117,6 +139,15 @@ class WorkerType:
             initial.update(state)
         elif state is not None:
             worker.state = state
+
+    def restore_state(self, worker: Any, data: bytes, snapshot: Snapshot | None, encode: Encoder) -> None:
+        if not data:
+            raise ValueError('there is no state to restore')
+        if snapshot:
+            _set_state(worker, snapshot.roll_back())
+            if self.encode_state(worker, encode) == data:
+                return
+        _set_state(worker, assign(getattr(worker, 'state', None), self.decode_state(worker, data), set()))
 
 
 def types_by_name(classes: Iterable[type]) -> dict[str, WorkerType]:

@@ -1,0 +1,85 @@
+"""Undoes changes to a worker's state in place, because suspended coroutines hold references into it."""
+
+import dataclasses
+from typing import Any, Collection
+
+_SCALARS = frozenset({int, float, str, bytes, bool, type(None)})
+
+
+def _fields(value: Any) -> dict[str, Any]:
+    return {field.name: getattr(value, field.name, None) for field in dataclasses.fields(value)}
+
+
+def _refill(container: Any, content: Any) -> None:
+    """A dict or set with the right keys is not cleared, because a coroutine may be iterating over it."""
+    if isinstance(container, dict):
+        if list(container) != list(content):
+            container.clear()
+        for key, value in content.items():  # Counter.update would add
+            container[key] = value
+    elif isinstance(container, list):
+        container[:] = content
+    elif isinstance(container, set):
+        if container != content:
+            container.clear()
+            container.update(content)
+    else:
+        for name, value in content.items():
+            object.__setattr__(container, name, value)  # the dataclass may be frozen
+
+
+class Snapshot:
+    """Shallow copies of all containers of a state, taken before a transaction. The stored state has only
+    values, so it cannot tell where an object belongs that the transaction has removed or moved."""
+
+    def __init__(self, state: Any) -> None:
+        self._state = state
+        self._copies: dict[int, tuple[Any, Any]] = {}
+        unvisited = [state]
+        while unvisited:
+            value = unvisited.pop()
+            if type(value) not in _SCALARS and id(value) not in self._copies:
+                unvisited += self._copy(value)
+
+    def _copy(self, value: Any) -> Collection[Any]:
+        """Returns the elements of the value."""
+        if isinstance(value, (list, set)):
+            self._copies[id(value)] = value, value.copy()
+            return value
+        if isinstance(value, dict) or dataclasses.is_dataclass(value):
+            content = dict(value) if isinstance(value, dict) else _fields(value)
+            self._copies[id(value)] = value, content
+            return content.values()
+        return value if isinstance(value, tuple) else ()
+
+    def roll_back(self) -> Any:
+        """Returns the state."""
+        for container, content in self._copies.values():
+            _refill(container, content)
+        return self._state
+
+
+def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
+    """Returns a value equal to `wanted`, which reuses the containers of `live` by key, index and field.
+    `reused` collects their ids: a container that is in two places can take only one value."""
+    if type(live) in _SCALARS or id(live) in reused:
+        return wanted
+    reused.add(id(live))
+    content: Any
+    if isinstance(live, dict) and isinstance(wanted, dict):
+        content = {key: assign(live.get(key), value, reused) for key, value in wanted.items()}
+    elif isinstance(live, (list, tuple)) and isinstance(wanted, (list, tuple)):
+        content = [*(assign(old, new, reused) for old, new in zip(live, wanted)), *wanted[len(live):]]
+        if isinstance(live, tuple) or isinstance(wanted, tuple):
+            return type(wanted)(content)
+    elif isinstance(live, set) and isinstance(wanted, set):
+        content = wanted
+    elif type(live) is type(wanted) and dataclasses.is_dataclass(live):
+        if live.__dataclass_params__.frozen:  # it may be a shared constant
+            return live if _fields(live) == _fields(wanted) else wanted
+        fields = _fields(live)
+        content = {name: assign(fields[name], value, reused) for name, value in _fields(wanted).items()}
+    else:
+        return wanted
+    _refill(live, content)
+    return live
