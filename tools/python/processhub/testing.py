@@ -7,8 +7,6 @@
 The workers run in the code of the real host. This module plays the node's side of the host protocol.
 """
 
-import collections
-import dataclasses
 import functools
 import heapq
 import itertools
@@ -23,11 +21,14 @@ from processhub.context import Duration, milliseconds
 from processhub.encoding import decode, encoder
 from processhub.errors import Error
 from processhub.steps import Steps
+from processhub.testing_records import Child, Letter, Object, Transaction
 from processhub.times import EPOCH
 from processhub.topics import matches
 from processhub.worker_type import types_by_name
 
 START = datetime(2030, 1, 1, tzinfo=timezone.utc)
+RETRY_DELAYS = 1000, 2000, 4000, 8000, 16000  # milliseconds
+NOT_HELD = 'call', 'after', 'every', 'cancel', 'wake'  # the frames that take effect during a transaction
 
 
 class Message(NamedTuple):
@@ -40,44 +41,6 @@ class Message(NamedTuple):
 
 class Crash(Exception):
     """A worker raised an exception; the text is its traceback. A worker that had started is restarted."""
-
-
-class _Letter(NamedTuple):
-    name: str
-    body: bytes
-    answer: 'Future[Any] | None' = None
-    call_id: str = ''
-
-
-@dataclasses.dataclass
-class _Object:
-    """What the node keeps for one activation."""
-
-    key: int
-    recovered: bool
-    flags: int = 0
-    call_id: str = ''
-    exclusive_step: int = 0  # of the exclusive handler that has not answered yet
-    ending: str = ''  # 'finish' or 'stop_self'
-    answers: 'dict[int, Future[Any]]' = dataclasses.field(default_factory=dict)
-    timers: set[int] = dataclasses.field(default_factory=set)
-    patterns: set[str] = dataclasses.field(default_factory=set)
-
-
-@dataclasses.dataclass
-class _Child:
-    id: str
-    type: str
-    args: bytes
-    durable: bool
-    tag: str
-    metadata: dict[str, str]
-    object: _Object
-    epoch: int = 1
-    restarts: int = 0
-    stored: bytes | None = None
-    mailbox: collections.deque[_Letter] = dataclasses.field(default_factory=collections.deque)
-    reminders: dict[str, _Letter] = dataclasses.field(default_factory=dict)
 
 
 def _run_to_end(job: Callable[[], None]) -> None:
@@ -98,7 +61,8 @@ class Node:
 
     `casts`, `sends`, `broadcasts` and `publications` list what the workers emitted; each Message is also
     delivered if its receiver runs here. `refusals` lists the errors of messages without a caller that did
-    not fit a handler.
+    not fit a handler, and `errors` those that their handlers raised. `dead_letters` lists the sent messages
+    and reminders whose transactional handler failed in every attempt.
     """
 
     def __init__(self, *classes: type, now: datetime = START) -> None:
@@ -108,13 +72,15 @@ class Node:
         self.broadcasts: list[Message] = []
         self.publications: list[Message] = []
         self.refusals: list[Error] = []
+        self.errors: list[Error] = []
+        self.dead_letters: list[Message] = []
         self._types, self._encode = types_by_name(classes), encoder()
-        self._children: dict[str, _Child] = {}
+        self._children: dict[str, Child] = {}
         self._mocks: dict[str, Callable[[str, Any], Any]] = {}
         self._numbers = itertools.count(1)
         self._events: list[tuple[datetime, int, Callable[[], Any]]] = []
         self._frames: list[list[Any]] = []  # of the current step
-        self._current: _Child | None = None
+        self._current: Child | None = None
         environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now, _run_to_end)
         self._steps = Steps(self._types, environment, bytearray(8))
 
@@ -125,7 +91,7 @@ class Node:
             raise Error('already_started', f"'{child}' runs already")
         if type not in self._types:
             raise Error('start_failed', f"unknown type '{type}'")
-        one = _Child(child, type, self._encode(args), durable, tag, metadata or {}, _Object(0, False))
+        one = Child(child, type, self._encode(args), durable, tag, metadata or {}, Object(0, False))
         self._children[child] = one
         self._activate(one, 'first', None)
         self.advance(0)
@@ -136,8 +102,12 @@ class Node:
 
     def restart(self, child: str) -> None:
         """Recreates the worker without on_stop, as after the death of its host. Only a durable child keeps
-        its state and reminders."""
-        self._restart(self._find(child))
+        its state and reminders. The message of an open transaction is handled again, unless it is a cast."""
+        one = self._find(child)
+        if (transaction := one.object.transaction) and transaction.letter.call_id:
+            one.object.answers.pop(transaction.step, None)
+            one.mailbox.appendleft(transaction.letter)
+        self._restart(one)
         self.advance(0)
 
     def move(self, child: str) -> bool:
@@ -178,11 +148,15 @@ class Node:
         return answer
 
     def cast(self, child: str, message: str, body: Any = None) -> None:
-        self._deliver(self._find(child).id, _Letter(message, self._encode(body)))
+        self._deliver(self._find(child).id, Letter(message, self._encode(body)))
+        self.advance(0)
+
+    def send(self, child: str, message: str, body: Any = None) -> None:
+        self._deliver(self._find(child).id, self._sent(message, self._encode(body)))
         self.advance(0)
 
     def publish(self, topic: str, message: str, body: Any = None) -> None:
-        self._publish(topic, _Letter(message, self._encode(body)))
+        self._publish(topic, Letter(message, self._encode(body)))
         self.advance(0)
 
     def advance(self, duration: Duration) -> None:
@@ -202,15 +176,16 @@ class Node:
         heapq.heappush(self._events, (due, next(self._numbers), bound))
 
     # -- the life of a child
-    def _find(self, child: str) -> _Child:
+    def _find(self, child: str) -> Child:
         if child not in self._children:
             raise Error('no_such_child', f"no child has the id '{child}'")
         return self._children[child]
 
-    def _activate(self, child: _Child, reason: str, state: bytes | None) -> None:
-        child.object = _Object(next(self._numbers), recovered=child.stored is not None)
+    def _activate(self, child: Child, reason: str, state: bytes | None) -> None:
+        child.object = Object(next(self._numbers), recovered=child.stored is not None)
         try:
-            self._step(child, 'create', child.id, child.type, child.args)
+            self._step(child, 'create', child.id, child.type, child.args, child.object.recovered,
+                       child.durable)
             if state is not None:
                 self._step(child, 'load', state)
             self._commit(child, 'start', reason)
@@ -219,7 +194,7 @@ class Node:
             raise
         self._schedule(0, self._drain, child)
 
-    def _deactivate(self, child: _Child, reason: str | None) -> None:
+    def _deactivate(self, child: Child, reason: str | None) -> None:
         try:
             if reason:
                 self._step(child, 'stop', reason)
@@ -228,14 +203,14 @@ class Node:
             self._step(child, 'destroy')
             for answer in child.object.answers.values():
                 _settle(answer, Error('unknown', 'the worker ended before it answered'))
-            child.object = _Object(0, False)
+            child.object = Object(0, False)
 
-    def _restart(self, child: _Child, stop_reason: str | None = None) -> None:
+    def _restart(self, child: Child, stop_reason: str | None = None) -> None:
         self._deactivate(child, stop_reason)
         child.restarts += 1
         self._activate(child, 'restart', child.stored)
 
-    def _remove(self, child: _Child, stop_reason: str | None) -> None:
+    def _remove(self, child: Child, stop_reason: str | None) -> None:
         del self._children[child.id]
         child.reminders.clear()
         while child.mailbox:
@@ -243,58 +218,126 @@ class Node:
         self._deactivate(child, stop_reason)
 
     # -- steps
-    def _step(self, child: _Child, kind: str, *elements: Any, number: int = 0) -> bytes:
+    def _step(self, child: Child, kind: str, *elements: Any, number: int = 0) -> bytes:
         """Returns the state of a `save`. The other frames stay in `_frames`."""
         self._current = child
+        child.object.begin_step(kind, number, elements)
         self._steps.run([kind, number or next(self._numbers), child.object.key, *elements])
         end, first, second = padded(self._frames.pop(), 3)
         if end == 'threw':
-            self._frames.clear()
+            frames, self._frames = self._frames, []
+            for one in frames:
+                if child.object.transaction and one[0] == 'call':
+                    self._apply_message(child, one)
             raise Crash(f"'{child.id}' crashed: {first}\n{second}")
         child.object.flags = first
         return second
 
-    def _commit(self, child: _Child, kind: str, *elements: Any, number: int = 0, reads: bool = False) -> None:
+    def _commit(self, child: Child, kind: str, *elements: Any, number: int = 0, reads: bool = False) -> None:
         """Runs a step. The answers and messages of a durable child are released after its save."""
         self._step(child, kind, *elements, number=number)
+        if child.object.transaction:
+            return self._continue_transaction(child, child.object.transaction)
         if child.durable and not reads:
             child.stored = self._step(child, 'save', True, False, False)
         self._apply_frames(child)
 
-    def _turn(self, child: _Child, target: _Object, kind: str, *elements: Any, **options: Any) -> None:
+    def _turn(self, child: Child, target: Object, kind: str, *elements: Any, **options: Any) -> None:
         if child.object is not target:  # a timer or an answer for an earlier activation
             return
+        if transaction := target.transaction:
+            if kind == 'resume':
+                elements = transaction.step, False
+            elif kind != 'messages' and target.owners[elements[0]] != transaction.step:
+                return transaction.defer(kind, *elements)
         try:
             self._commit(child, kind, *elements, **options)
         except Crash as crash:
             for answer in target.answers.values():
                 _settle(answer, Error('worker_crashed', str(crash)))
-            self._restart(child)
+            if target.transaction:
+                self._retry(child, target.transaction.letter)
+            if child.object is target:  # else it crashed while it was recreated
+                self._restart(child)
             raise
-        target.call_id = ''
         if child.mailbox and not target.exclusive_step:
             self._schedule(0, self._drain, child)
 
-    def _end(self, child: _Child, target: _Object) -> None:
+    def _end(self, child: Child, target: Object) -> None:
         if child.object is target:
             self._restart(child, 'user') if target.ending == 'finish' else self._remove(child, 'user')
 
-    def _drain(self, child: _Child) -> None:
+    def _drain(self, child: Child) -> None:
         target = child.object
-        if not child.mailbox or target.exclusive_step or target.ending:
+        if target.exclusive_step or target.transaction or target.ending or not (letter := child.take()):
             return
-        letter, number = child.mailbox.popleft(), next(self._numbers)
-        handler = self._types[child.type].handlers.get(letter.name)
+        number, handler = next(self._numbers), self._types[child.type].handlers.get(letter.name)
         if letter.answer:
             target.answers[number] = letter.answer
-        if handler and handler.exclusive and handler.is_coroutine:
+        if handler and handler.transactional:
+            if not child.durable:
+                why = f"the handler '{letter.name}' is transactional, but '{child.id}' is not durable"
+                self._report(target.answers.pop(number, None), Error('refused', why))
+                return self._schedule(0, self._drain, child)
+            target.transaction = Transaction(number, letter)
+        elif handler and handler.exclusive and handler.is_coroutine:
             target.exclusive_step = number
-        target.call_id = letter.call_id if child.durable else ''
-        self._turn(child, target, 'messages', [[letter.name, letter.body, bool(letter.answer), True]],
+        target.letters[number] = letter
+        self._turn(child, target, 'messages', [[letter.name, letter.body, True, True, not letter.answer]],
                    number=number, reads=not handler or handler.reads)
 
+    # -- transactions
+    def _continue_transaction(self, child: Child, transaction: Transaction) -> None:
+        target = child.object
+        reply = next((one for one in self._frames if one[:2] == ['reply', transaction.step]), None)
+        transaction.held += [one for one in self._frames if one[0] not in NOT_HELD]
+        self._frames = [one for one in self._frames if one[0] in NOT_HELD]
+        self._apply_frames(child)
+        if reply is None:
+            return
+        error = decode_error(reply[2]) if reply[2] else None
+        if error:
+            self._retry(child, transaction.letter)
+        else:
+            child.stored = self._step(child, 'save', True, False, False)
+        target.transaction = None
+        self._frames += [reply] if error else transaction.held
+        self._apply_frames(child)
+        if error and error.answered:  # else the message did not fit, and the handler has not run
+            if not target.flags & HANDLER_WAITS:
+                return self._restart(child)
+            self._commit(child, 'restore', child.stored, False, reads=True)
+        for step in *transaction.deferred, ('resume',):
+            self._schedule(0, self._turn, child, target, *step)
+
+    def _retry(self, child: Child, letter: Letter) -> None:
+        if not letter.is_sent and letter.reminder is None:
+            return
+        if letter.failures == len(RETRY_DELAYS):
+            return self.dead_letters.append(Message(child.id, letter.name, decode(letter.body)))
+        delay, again = RETRY_DELAYS[letter.failures], letter._replace(failures=letter.failures + 1)
+        if letter.reminder is None:
+            child.mailbox.appendleft(again)
+            child.inbox_paused = True
+            self._schedule(delay, self._resume_inbox, child)
+        else:
+            child.reminders.setdefault(letter.reminder, again)
+            self._schedule(delay, self._fire_reminder, child, letter.reminder, again)
+
+    def _resume_inbox(self, child: Child) -> None:
+        child.inbox_paused = False
+        self._drain(child)
+
     # -- delivery
-    def _deliver(self, to: str, letter: _Letter) -> None:
+    def _sent(self, name: str, body: bytes) -> Letter:
+        return Letter(name, body, None, f'sent-{next(self._numbers)}', is_sent=True)
+
+    def _report(self, answer: 'Future[Any] | None', outcome: Any) -> None:
+        if not answer and isinstance(outcome, Error):
+            (self.errors if outcome.answered else self.refusals).append(outcome)
+        _settle(answer, outcome)
+
+    def _deliver(self, to: str, letter: Letter) -> None:
         if child := self._children.get(to):
             child.mailbox.append(letter)
             self._schedule(0, self._drain, child)
@@ -304,44 +347,46 @@ class Node:
     def _call(self, to: str, name: str, body: bytes, timeout: int) -> 'Future[Any]':
         answer: Future[Any] = Future()
         if to in self._mocks:
-            self._schedule(0, self._ask_mock, to, _Letter(name, body, answer))
+            self._schedule(0, self._ask_mock, to, Letter(name, body, answer))
         else:
-            self._deliver(to, _Letter(name, body, answer, f'call-{next(self._numbers)}'))
+            self._deliver(to, Letter(name, body, answer, f'call-{next(self._numbers)}'))
         self._schedule(timeout, _settle, answer, Error('timeout', 'no answer in time'))
         return answer
 
-    def _ask_mock(self, to: str, letter: _Letter) -> None:
+    def _ask_mock(self, to: str, letter: Letter) -> None:
         try:
             _settle(letter.answer, self._mocks[to](letter.name, decode(letter.body)))
         except Error as error:
             _settle(letter.answer, error)
 
-    def _publish(self, topic: str, letter: _Letter) -> None:
+    def _publish(self, topic: str, letter: Letter) -> None:
         for child in self._children.values():
             if any(matches(pattern, topic) for pattern in child.object.patterns):
                 self._deliver(child.id, letter)
 
-    def _return_answer(self, child: _Child, target: _Object, callback: int, answer: 'Future[Any]') -> None:
+    def _return_answer(self, child: Child, target: Object, callback: int, answer: 'Future[Any]') -> None:
         error = answer.exception()
         outcome = ((encode_error(error, error.answered), b'') if isinstance(error, Error)
                    else (None, self._encode(answer.result())))
         self._schedule(0, self._turn, child, target, 'answer', callback, *outcome)
 
-    def _fire_timer(self, child: _Child, target: _Object, callback: int, period: int) -> None:
+    def _fire_timer(self, child: Child, target: Object, callback: int, period: int) -> None:
         if child.object is target and callback in target.timers:
             if period:
                 self._schedule(period, self._fire_timer, child, target, callback, period)
             self._turn(child, target, 'timer', callback)
 
-    def _fire_reminder(self, child: _Child, name: str, letter: _Letter) -> None:
+    def _fire_reminder(self, child: Child, name: str, letter: Letter) -> None:
         if child.reminders.get(name) is letter:
             self._deliver(child.id, child.reminders.pop(name))
 
     # -- the host's frames
     def _receive(self, data: bytes) -> None:
+        assert self._current is not None  # the host writes only during a step
         while data:
             end = LENGTH.size + LENGTH.unpack_from(data)[0]
             self._frames.append(decode(data[LENGTH.size:end]))
+            self._current.object.track(self._frames[-1])
             data = data[end:]
 
     def _result(self) -> bytes:
@@ -351,54 +396,66 @@ class Node:
         if self._frames[-1][0] == 'remind' and not child.durable:
             self._frames.pop()
             return frame('result', encode_error(Error('invalid', 'the child is not durable'), False))
-        details = ['none', child.epoch, child.restarts, child.object.recovered, child.object.call_id,
+        letter = child.object.letters.get(child.object.handler)
+        if self._frames[-1][0] == 'saved':
+            return self._result_of_saved(child, letter)
+        call_id = letter.call_id if letter and child.durable else ''
+        details = ['none', child.epoch, child.restarts, child.object.recovered, call_id,
                    list(itertools.chain(*child.metadata.items()))]
         return frame('result', None, self._encode(details))
 
-    def _apply_frames(self, child: _Child) -> None:
+    def _result_of_saved(self, child: Child, letter: Letter | None) -> bytes:
+        saves_at_end = letter and (letter.is_sent or child.object.transaction)
+        if not (letter and saves_at_end and self._types[child.type].handlers[letter.name].is_coroutine):
+            return frame('result', None, self._encode(True))
+        _, _, for_blocking = self._frames.pop()
+        if for_blocking:
+            return frame('result', None, self._encode(False))
+        why = 'a transactional handler, or that of a sent message, saves nothing until it ends'
+        return frame('result', encode_error(Error('refused', why), False))
+
+    def _apply_frames(self, child: Child) -> None:
         frames, self._frames = self._frames, []
         for one in frames:
             self._apply_message(child, one)
             self._apply_request(child, child.object, one)
 
-    def _apply_message(self, child: _Child, request: list[Any]) -> None:
+    def _apply_message(self, child: Child, request: list[Any]) -> None:
         match request:
             case ['cast', to, name, body, _]:
                 self.casts.append(Message(to, name, decode(body)))
-                self._deliver(to, _Letter(name, body))
+                self._deliver(to, Letter(name, body))
             case ['send', to, name, body, delay]:
                 self.sends.append(Message(to, name, decode(body)))
-                self._schedule(delay, self._deliver, to, _Letter(name, body, None, f'sent-{len(self.sends)}'))
+                self._schedule(delay, self._deliver, to, self._sent(name, body))
             case ['broadcast', tag, name, body, _]:
                 self.broadcasts.append(Message(tag, name, decode(body)))
                 for other in self._children.values():
                     if other.tag == tag:
-                        self._deliver(other.id, _Letter(name, body))
+                        self._deliver(other.id, Letter(name, body))
             case ['publish', topic, name, body, _]:
                 self.publications.append(Message(topic, name, decode(body)))
-                self._publish(topic, _Letter(name, body))
+                self._publish(topic, Letter(name, body))
             case ['call', callback, to, name, body, timeout, *_]:
                 then = functools.partial(self._return_answer, child, child.object, callback)
                 self._call(to, name, body, timeout).add_done_callback(then)
 
-    def _apply_request(self, child: _Child, target: _Object, request: list[Any]) -> None:
+    def _apply_request(self, child: Child, target: Object, request: list[Any]) -> None:
         match request:
             case ['reply', step, error, body]:
                 if step == target.exclusive_step:
                     target.exclusive_step = 0
-                outcome = decode_error(error) if error else decode(body)
-                if error and not outcome.answered and step not in target.answers:
-                    self.refusals.append(outcome)
-                _settle(target.answers.pop(step, None), outcome)
-            case ['refuse', error]:
-                self.refusals.append(decode_error(error))
+                self._report(target.answers.pop(step, None), decode_error(error) if error else decode(body))
+            case ['saved', callback, _]:
+                self._schedule(0, self._turn, child, target, 'answer', callback, None, b'')
             case ['after' | 'every' as kind, callback, delay]:
                 target.timers.add(callback)
                 self._schedule(delay, self._fire_timer, child, target, callback, delay * (kind == 'every'))
             case ['cancel', callback]:
                 target.timers.discard(callback)
             case ['remind', reminder, microseconds, name, body]:
-                letter = child.reminders[reminder] = _Letter(name, body)
+                letter = Letter(name, body, None, f'reminder-{next(self._numbers)}', reminder=reminder)
+                child.reminders[reminder] = letter
                 delay = (EPOCH + timedelta(microseconds=microseconds) - self.now) / timedelta(milliseconds=1)
                 self._schedule(delay, self._fire_reminder, child, reminder, letter)
             case ['forget_reminder', reminder]:
