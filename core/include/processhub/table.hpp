@@ -15,6 +15,7 @@
 #include <type_traits>
 #include <utility>
 
+#include "processhub/detail/restore.hpp"
 #include "processhub/detail/table_storage.hpp"
 #include "processhub/message.hpp"
 
@@ -83,6 +84,13 @@ class Table {
 
  private:
   friend struct detail::Form<Table>;
+  /// For detail::restore().
+  friend void ph_restore(Table& live, Table& earlier) {
+    detail::restore(live.entries_, earlier.entries_);
+    live.changed_.swap(earlier.changed_);
+    live.place_ = earlier.place_;
+    live.newer_ = earlier.newer_;
+  }
 
   /// The newer fields go with a stored table. They also stay where it was, as they do with a std::map: it may
   /// be cleared or replaced, and get the same keys again.

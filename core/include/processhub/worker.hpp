@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "processhub/detail/restore.hpp"
 #include "processhub/entity.hpp"
 #include "processhub/handlers.hpp"
 #include "processhub/worker_context.hpp"
@@ -43,6 +44,8 @@ struct WorkerClass {
   bool has_table = false;                                  ///< in its state
   bool needs_host = false;  ///< set by the hub: the class exists only in the host of host_command
   detail::ShapeOf state_shape = nullptr;  ///< null: not known
+  /// Sets the state of a running worker back to what `record` has returned. Null: it cannot.
+  void (*restore)(Worker&, std::string_view) = nullptr;
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -266,6 +269,11 @@ class PROCESSHUB_API WorkerTypes {
         const bool named = detail::StateAccess::has_names(s);
         detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state), std::move(kept));
       };
+      if constexpr (!detail::borrows_bytes<State, false>())
+        c.restore = [](Worker& w, std::string_view s) {
+          auto earlier = read_state<State>(s);
+          detail::restore(static_cast<W&>(w).state(), earlier);
+        };
       c.check_state = [](std::string_view s, detail::UnknownName unknown) {
         const detail::ReadsState reading(unknown);
         return detail::check_as<State>(s);
