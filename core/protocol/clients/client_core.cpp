@@ -155,6 +155,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
 void ClientCore::number(ClientRequest& request) {
   if (request.number) return;
   request.number = numbers_.next(self_, now_ - began_);
+  request.number->idempotent = request.retry.has_value();
 }
 
 void ClientCore::settle(const ClientRequest* request) {

@@ -40,7 +40,7 @@ void CallRouter::on(event::CallChild&& call) {
   const auto token = calls_.open(call.id, deadline, std::move(call.answer));
   const bool retry = call.retry;
   auto request = request_of(std::move(call), ctx_.self(), token.value());
-  if (is_handled_once(request)) request.number = calls_.new_number();
+  if (is_handled_once(request)) request.number = calls_.new_number(retry);
   if (retry || request.number) calls_.repeat(request, retry || calls_.is_durable_child(request.id));
   route(std::move(request), deadline);
 }

@@ -110,9 +110,11 @@ void OpenCalls::repeat(const CallRequest& request, bool surely) {
       std::make_unique<OpenCall::Again>(OpenCall::Again{request, {}, surely});
 }
 
-CallNumberPtr OpenCalls::new_number() {
+CallNumberPtr OpenCalls::new_number(bool idempotent) {
   const auto age = ctx_.identity.started_at + (ctx_.now - ctx_.began);
-  return std::make_shared<const CallNumber>(numbers_.next(ctx_.self(), age));
+  auto number = numbers_.next(ctx_.self(), age);
+  number.idempotent = idempotent;
+  return std::make_shared<const CallNumber>(number);
 }
 
 void OpenCalls::sent(CallToken token, NodeId to) {

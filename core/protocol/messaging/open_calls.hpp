@@ -49,7 +49,7 @@ class OpenCalls {
   /// It keeps its number, but is not sent again by this node.
   void give_up_retries(CallToken token);
   /// For a call that this node opens; over when the call is.
-  CallNumberPtr new_number();
+  CallNumberPtr new_number(bool idempotent = false);
   /// The request is at that node now.
   void sent(CallToken token, NodeId to);
   void complete(CallToken token, Result<Bytes>&& result);

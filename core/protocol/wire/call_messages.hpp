@@ -29,6 +29,7 @@ struct CallNumber {
   bool of_a_life = false;     ///< the child itself gave it to a message without one, and is the caller
   bool strict = false;        ///< again, and only for a child that handles it once
   bool begun = false;         ///< an activation has handled it and ended; its last save may have come through
+  bool idempotent = false;    ///< CallOptions::retry: a handler that was lost half done may run again
   friend bool operator==(const CallNumber&, const CallNumber&) = default;
 };
 

@@ -17,6 +17,7 @@ constexpr unsigned kAgain = 1;
 constexpr unsigned kOfALife = 2;
 constexpr unsigned kStrict = 4;
 constexpr unsigned kBegun = 8;
+constexpr unsigned kIdempotent = 16;
 
 Bytes node_bytes(NodeId node) {
   Bytes out;
@@ -60,9 +61,9 @@ class HeaderOptions {
     store_le(end(), number.caller);
     store_le(end() + 8, number.number);
     store_le(end() + 16, number.settled);
-    end()[CallView::kNumberSize - 1] =
-        static_cast<char>((number.again ? kAgain : 0) | (number.of_a_life ? kOfALife : 0) |
-                          (number.strict ? kStrict : 0) | (number.begun ? kBegun : 0));
+    end()[CallView::kNumberSize - 1] = static_cast<char>(
+        (number.again ? kAgain : 0) | (number.of_a_life ? kOfALife : 0) | (number.strict ? kStrict : 0) |
+        (number.begun ? kBegun : 0) | (number.idempotent ? kIdempotent : 0));
     size_ += CallView::kNumberSize;
     flags_ |= CallView::kNumbered;
   }
@@ -93,7 +94,7 @@ CallNumberPtr CallView::number() const {
   const auto is = [bits = number_flags(*this)](unsigned bit) { return (bits & bit) != 0; };
   return std::make_shared<const CallNumber>(
       CallNumber{load_le<std::uint64_t>(at), load_le<std::uint64_t>(at + 8), load_le<std::uint64_t>(at + 16),
-                 is(kAgain), is(kOfALife), is(kStrict), is(kBegun)});
+                 is(kAgain), is(kOfALife), is(kStrict), is(kBegun), is(kIdempotent)});
 }
 
 bool CallView::is_strict() const { return has(kNumbered) && (number_flags(*this) & kStrict) != 0; }
