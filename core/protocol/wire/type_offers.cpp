@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "core/api/schemas.hpp"
 #include "core/api/store_id.hpp"
 #include "core/base/hash.hpp"
 
@@ -25,12 +26,24 @@ std::vector<std::uint64_t> store_offers(std::string_view id) {
   return offers;
 }
 
+std::uint64_t handler_offer(const WorkerClass& type, std::string_view message) {
+  const auto names = hash64(type.type + ' ' + std::string(message)) & ~kSchemaBits;
+  const auto* handler = type.find(message);
+  if (handler == nullptr) return names;
+  const auto schema =
+      handler->message_shape != nullptr ? bytes_of(schema_of(handler->message_shape)) : handler->schemas;
+  return names + 1 + hash64(schema) % kSchemaBits;
+}
+
 OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store) {
   auto out = store_offers(store);
   if (!store.empty()) out.push_back(hash64(kFormat2Offer));
   for (const auto& name : types.names()) {
     out.push_back(hash64(name));
     if (types.find(name)->has_table) out.push_back(trait_offer(hash64(name), TypeTrait::has_table));
+    if (store.empty()) continue;
+    for (const auto& handler : types.find(name)->handlers)
+      out.push_back(handler_offer(*types.find(name), handler.name));
   }
   for (const auto& [name, options] : entities)
     out.push_back(trait_offer(

@@ -11,6 +11,7 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "processhub/ids.hpp"
+#include "processhub/worker.hpp"
 
 namespace processhub::protocol {
 
@@ -26,6 +27,11 @@ enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table };
 inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
   return type + static_cast<std::uint64_t>(trait);
 }
+
+/// A node with a store also offers each handler. The low bits stand for the schema of its message, and are 0
+/// if the class has no such handler; the others stand for the two names.
+inline constexpr std::uint64_t kSchemaBits = 0xFFFF;
+std::uint64_t handler_offer(const WorkerClass& type, std::string_view message);
 
 enum class EntityKind : std::uint8_t { none, in_memory, durable };
 
