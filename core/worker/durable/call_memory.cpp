@@ -35,6 +35,24 @@ CallMemory::Seen CallMemory::deduplicate(const protocol::CallNumber& call, Time 
   return Seen::never;
 }
 
+CallMemory::Seen CallMemory::look_up(const protocol::CallNumber& call) const {
+  if (const auto caller = callers_.find(call.caller); caller != callers_.end()) {
+    const auto& calls = caller->second.calls;
+    if (const auto known = calls.find(call.number); known != calls.end()) return known->second.state;
+    if (call.number < caller->second.settled) return Seen::lost;
+  }
+  return call.number <= forgotten_ ? Seen::too_old : Seen::never;
+}
+
+bool CallMemory::reopen(const protocol::CallNumber& call) {
+  const auto caller = callers_.find(call.caller);
+  if (caller == callers_.end()) return false;
+  const auto known = caller->second.calls.find(call.number);
+  if (known == caller->second.calls.end() || known->second.state != Seen::lost) return false;
+  known->second.state = Seen::open;
+  return true;
+}
+
 void CallMemory::drop_answer(Call& call) {
   bytes_ -= call.body.size();
   call = {.state = Seen::lost};

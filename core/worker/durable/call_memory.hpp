@@ -37,6 +37,10 @@ class CallMemory {
   };
   /// `deadline`: the caller waits no longer; zero: not known.
   Seen deduplicate(const protocol::CallNumber& call, Time deadline = {});
+  /// What deduplicate() would return.
+  Seen look_up(const protocol::CallNumber& call) const;
+  /// Begins a lost call again. False: it is not lost, or its caller no longer waits.
+  bool reopen(const protocol::CallNumber& call);
   /// Drops the larger answers whose callers have stopped waiting, so that they are not written with each
   /// save.
   void expire(Time now);

@@ -1,0 +1,118 @@
+#include "core/worker/durable/saves.hpp"
+
+#include "core/base/check.hpp"
+#include "core/base/mutation.hpp"
+
+namespace processhub::runtime {
+
+Saves::Saves(const protocol::effect::StartWorker& start, std::shared_ptr<store::Store> store,
+             std::function<void()> wake, std::function<void()> on_end)
+    : claim{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
+      tasks(std::make_shared<TurnTasks>(std::move(wake))),
+      store_(std::move(store)),
+      on_end_(std::move(on_end)),
+      lease_(start.lease),
+      is_passive_(start.role == Role::passive) {}
+
+void Saves::on_claimed(const store::Answer& answer) {
+  begun_ = done_ = answer.revision;
+  bookmark_ = answer.bookmark;
+  has_record_ = answer.record != nullptr;
+}
+
+bool Saves::follow(std::uint64_t revision) {
+  if (revision <= done_) return false;
+  begun_ = done_ = revision;
+  return true;
+}
+
+std::optional<SteadyTime> Saves::next() const {
+  if (!has_changes() || under_way_ || refusal_) return std::nullopt;
+  return pause_ends_;
+}
+
+store::Request Saves::request(std::uint64_t revision, store::Changes changes, bool is_transaction) const {
+  if (!is_transaction)
+    return store::Save{claim.uid, claim.generation, revision, std::move(changes.record), bookmark_};
+  return store::Commit{writer(), revision, std::make_shared<const store::Changes>(std::move(changes))};
+}
+
+void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) {
+  constexpr std::size_t kNeedsNoPause = 64 * 1024;
+  constexpr std::chrono::nanoseconds kPausePerByte{50};  // ten times what encoding takes
+  PH_CHECK(!is_passive_ && !under_way_);
+  change_ = Change::none;
+  under_way_ = has_record_ = true;
+  is_transaction_ = is_transaction;
+  takes_messages_ = !changes.taken.empty();
+  if (const auto size = changes.record->size(); size > kNeedsNoPause)
+    pause_ends_ = time + std::chrono::duration_cast<SteadyTime::duration>(kPausePerByte * size);
+  unreported_ = report ? changes.record : nullptr;
+  store_->ask(request(++begun_, std::move(changes), is_transaction),
+              [this, queue = tasks](store::Answer answer) {
+                if (answer.outcome == store::Outcome::done)
+                  return queue->run_or_post([this] { on_stored(); });
+                queue->post([this, answer = std::move(answer)] { on_refused(answer); });
+              });
+}
+
+void Saves::on_stored() {
+  PH_CHECK(under_way_ && done_ < begun_);
+  done_ = begun_;
+  if (report) report({claim.uid, claim.generation, done_, std::move(unreported_)});
+  end();
+}
+
+/// A server that lagged may lack the row. A claim creates it again, unless it finds a tombstone. Then the
+/// record is saved again, but not a transaction: it would restore one half of a transfer.
+void Saves::on_refused(const store::Answer& answer) {
+  if (mutated(Mutation::ignores_the_referee)) return on_stored();
+  if (answer.outcome == store::Outcome::conflict && takes_messages_)
+    return read([this](const std::optional<Record>& record, std::uint64_t revision) {
+      was_message_dropped_ = record && revision == done_;
+      refuse({.outcome = store::Outcome::conflict});
+      end();
+    });
+  if (answer.outcome != store::Outcome::erased) return refuse(answer), end();
+  ask(claim, [this](const store::Answer& claimed) {
+    bookmark_ = claimed.bookmark;
+    if (claimed.outcome != store::Outcome::done)
+      refuse(claimed);
+    else
+      is_transaction_ ? refuse({.outcome = store::Outcome::conflict}) : change();
+    end();
+  });
+}
+
+void Saves::end() {
+  under_way_ = false;
+  on_end_();
+}
+
+void Saves::read(std::function<void(std::optional<Record>, std::uint64_t)> then) {
+  if (is_entity())
+    return ask(store::Activate{writer()}, [then = std::move(then)](const store::Answer& answer) {
+      if (answer.outcome != store::Outcome::done) return then(std::nullopt, 0);
+      then(answer.record ? decode_record(*answer.record)
+                         : Record{.forgotten = answer.number, .ended = true, .last_table = 0},
+           answer.revision);
+    });
+  ask(store::Read{claim.id, 1}, [this, then = std::move(then)](const store::Answer& answer) {
+    const auto* row = answer.rows.empty() ? nullptr : &answer.rows.front();
+    if (row == nullptr || row->uid != claim.uid || !row->record) return then(std::nullopt, 0);
+    then(decode_record(*row->record), row->revision);
+  });
+}
+
+void Saves::amend(store::Changes changes, bool is_transaction, std::function<void(bool)> then) {
+  PH_CHECK(!under_way_ && done_ == begun_);
+  unreported_ = changes.record;
+  ask(request(begun_ + 1, std::move(changes), is_transaction),
+      [this, then = std::move(then)](const store::Answer& answer) {
+        const bool stored = answer.outcome == store::Outcome::done;
+        if (stored && report) report({claim.uid, claim.generation, begun_ + 1, unreported_});
+        then(stored);
+      });
+}
+
+}  // namespace processhub::runtime
