@@ -17,6 +17,10 @@ namespace processhub {
 inline constexpr std::string_view kSendMessage = "ph.send";
 /// A cast: the receiver's inbox has new messages. It may be lost or repeated.
 inline constexpr std::string_view kDoorbell = "ph.inbox";
+/// The body of a doorbell after an operator has dropped or retried messages. Otherwise it is empty.
+inline constexpr std::string_view kInboxEdited = "\xc3";
+/// A cast that looks for a call cycle. No handler sees it.
+inline constexpr std::string_view kCycleProbe = "ph.cycle_probe";
 /// A call that clears an entity.
 inline constexpr std::string_view kStopEntity = "ph.stop";
 

@@ -46,6 +46,7 @@ template void Context::emit(effect::CompleteCalls&&);
 template void Context::emit(effect::DirectWay&&);
 template void Context::emit(effect::CloseGates&&);
 template void Context::emit(effect::OpenGates&&);
+template void Context::emit(effect::MemberOffers&&);
 template void Context::emit(effect::MeasureLoad&&);
 template void Context::emit(effect::AskStore&&);
 template void Context::emit(effect::CompleteStart&&);

@@ -69,6 +69,12 @@ struct StartWorker {
   bool reentrant = true;     ///< false: all its handlers are exclusive
   std::uint64_t lease = 0;   ///< of a durable entity
   bool hosted = false;       ///< its spec says so, or its type is isolated
+  /// The message that activates a durable entity.
+  struct Cause {
+    std::string message{};
+    CallNumberPtr call{};
+  };
+  std::shared_ptr<const Cause> cause{};
 };
 /// What of a worker's own code runs when it stops. Code that has crashed another node must not.
 enum class Teardown : std::uint8_t {
@@ -128,6 +134,11 @@ struct DirectWay {
 /// still run.
 struct CloseGates {};
 struct OpenGates {};
+/// Which messages another member can handle.
+struct MemberOffers {
+  NodeId node{};
+  OfferedTypes offers{};  ///< none: it has left or is down
+};
 
 /// How busy is this machine? Answered by event::LoadMeasured.
 struct MeasureLoad {};
@@ -257,7 +268,7 @@ using Effect =
           effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
           effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
           effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard,
-          effect::AskToMove, effect::PostMessages, effect::CompleteCalls>;
+          effect::AskToMove, effect::PostMessages, effect::CompleteCalls, effect::MemberOffers>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

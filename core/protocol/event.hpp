@@ -237,11 +237,12 @@ struct WorkerDown {
   bool state_refused = false;  ///< start_failed: its class could not read the state that it was given
   store::Outcome outcome = store::Outcome::done;  ///< displaced: why …
   Generation latest{};                            ///< … and by whom, if it is outdated
-  bool in_retry = false;  ///< crashed: in the retry of a reminder, which does not count towards max_restarts
-  bool undone = false;    ///< crashed: only to undo the handler of a sent message; that is no restart
-  bool is_uncounted = false;             ///< crashed: with a host in which another child may be to blame
-  bool is_bystander = false;             ///< the same, and nothing points to this child
+  bool in_retry = false;      ///< crashed: in a transaction or a reminder's retry; max_restarts ignores it
+  bool undone = false;        ///< crashed or displaced: only to undo a transaction; that is no restart
+  bool is_uncounted = false;  ///< crashed: with a host in which another child may be to blame
+  bool is_bystander = false;  ///< the same, and nothing points to this child
   std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state; null: none
+  bool made_no_progress = false;         ///< an entity has ended itself or crashed before it handled anything
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.
 struct Undelivered {

@@ -24,6 +24,7 @@ struct Ending {
   protocol::WorkerExit exit = protocol::WorkerExit::stopped;
   std::string why{};
   std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state
+  bool is_routine = false;  ///< the library ends it between two messages, for no fault of its code
 };
 
 /// The part that is written for each handled message. Its lock is shared by the thread in the turn and by
@@ -184,8 +185,11 @@ struct Activity {
   bool saving = false;                         ///< in save_state, to be frozen
   /// Set before the worker is stopping; its turn reads it.
   std::atomic<protocol::effect::Teardown> teardown{};
-  std::atomic<bool> exclusive{false};  ///< an exclusive handler has not answered yet; its turns read it
-  MailQueue overtaking{};              ///< meanwhile: what runs although the inbox is held back
+  std::atomic<bool> exclusive{false};       ///< an exclusive handler has not answered yet; its turns read it
+  MailQueue overtaking{};                   ///< meanwhile: what runs although the inbox is held back
+  Time exclusive_since{};                   ///< only for an entity
+  std::unique_ptr<MailItem> urgent_stop{};  ///< see check_waiting_stop()
+  std::atomic<bool> is_interrupted{false};  ///< there is one; its turns read this
   std::vector<Inspector> inspectors{};
 
   TurnState turn{};
@@ -196,7 +200,7 @@ struct Activity {
   /// Between two turns: nothing is lost if another worker gets this activity.
   bool is_over() {
     return turn.has_answered_all() && inbox.empty() && inspectors.empty() && !is_exclusive() &&
-           !first_state && !turn.ending && stop_deadline == SteadyTime{} &&
+           !first_state && !urgent_stop && !turn.ending && stop_deadline == SteadyTime{} &&
            teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }
 };

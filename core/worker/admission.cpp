@@ -6,6 +6,7 @@
 
 #include "core/base/mutation.hpp"
 #include "core/worker/exclusive_handlers.hpp"
+#include "core/worker/transitions.hpp"
 #include "core/worker/worker_engine.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -37,6 +38,17 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
   return item;
 }
 
+/// A doorbell must get through, however many messages wait. True: it was one, and the lock is released.
+bool rings_past_mailbox(WorkerTable::Locked& shard, const CellPtr& cell,
+                        const protocol::PostedMessage& message) {
+  if (!is_doorbell(message) || cell->durable() == nullptr) return false;
+  const auto tasks = cell->durable()->saves.tasks;
+  const auto ring = [own = cell.get(), was_edited = message.body == kInboxEdited] { own->ring(was_edited); };
+  shard.unlock();
+  tasks->post(ring);
+  return true;
+}
+
 void reverse(MailQueue& queue) {
   MailQueue reversed;
   while (auto item = queue.pop_front()) {
@@ -66,10 +78,12 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
   for (;;) {
     const auto* found = shard->find(serial);
     if (found == nullptr || !accepts(**found, path)) return false;
+    if ((*found)->setup().entity && is_stop(message)) watch_stop(**found);
     if (!full(**found, message)) {
       admit(shard, *found, message, left);
       return true;
     }
+    if (rings_past_mailbox(shard, *found, message)) return true;
     if (policy_ == Policy::block && may_wait(**found, path)) {
       shard.wait_for_room();
       continue;
@@ -121,6 +135,7 @@ MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& 
 
 /// An exclusive handler waits, so only a probe is due. Releases the lock.
 void Admission::hold_back(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message) {
+  if (rings_past_mailbox(shard, cell, message)) return;
   const bool is_probe = is_cycle_probe(message, *cell->worker_class());
   auto& activity = *cell->activity();
   (is_probe ? activity.overtaking : activity.inbox).push_back(item_of(shard, message, engine_));
@@ -148,7 +163,7 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
   if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
   for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.pop_post()) {
     auto* next = left.next_to(cell->serial());
-    if (next == nullptr || full(*cell, *next)) break;
+    if (next == nullptr || full(*cell, *next) || (cell->setup().entity && is_stop(*next))) break;
     inbox.push_back(item_of(shard, *next, engine_));
   }
   shard->note_mail(*cell);

@@ -59,6 +59,10 @@ inline bool wants_answer(const protocol::PostedMessage& message) { return static
 /// Answers a message that no handler will see.
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);
 
+inline bool is_stop(const protocol::PostedMessage& message) {
+  return message.message == kStopEntity && wants_answer(message);
+}
+
 inline bool is_doorbell(const protocol::PostedMessage& message) {
   return message.message == kDoorbell && !wants_answer(message);
 }

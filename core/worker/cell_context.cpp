@@ -70,7 +70,7 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
                        bool named, std::function<void(Result<Bytes>)> then) {
   if (given_up()) return;
   const auto& given = options.trace ? options.trace : present_trace();
-  auto* exclusive = own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;
+  auto* exclusive = existing_exclusive_handlers();
   // The mark identifies the call in a cycle.
   const bool marked =
       exclusive != nullptr && exclusive->in_handler() && options.to.which() == To::Which::active;
@@ -175,7 +175,7 @@ void CellContext::cancel(TimerId timer) {
 
 MonitorId CellContext::add_monitor(std::function<void(const ChildNews&)> then) {
   const MonitorId monitor = ++own().last_id;
-  own().monitors.emplace(monitor, std::move(then));
+  own().monitors.emplace(monitor, Monitor{std::move(then)});
   return monitor;
 }
 
@@ -258,20 +258,21 @@ void CellContext::run_monitor(const MonitorNews& news) {
   if (!own_) return;
   const auto found = own_->monitors.find(news.monitor);
   if (found == own_->monitors.end()) return;  // ended after this was on its way
-  const auto then = found->second;            // it may end its own monitor
+  const auto then = found->second.then;       // it may end its own monitor
   then(*news.news);
 }
 
-void CellContext::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
-                             std::string_view message, Bytes body) {
-  if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
-  const auto due = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();
-  durable_->reminders().set({std::string(name), static_cast<std::uint64_t>(std::max<std::int64_t>(due, 0)),
-                             std::string(message), std::move(body)});
-}
-
-void CellContext::forget_reminder(std::string_view name) {
-  if (durable_) durable_->reminders().forget(std::string(name));
+std::optional<std::uint64_t> CellContext::handler_of(const MailItem& item) const {
+  const auto in = [](const auto& callbacks, std::uint64_t number) {
+    const auto found = callbacks.find(number);
+    return found != callbacks.end() ? found->second.handler : 0;
+  };
+  if (const auto* posted = std::get_if<Posted>(&item.work)) return posted->handler;
+  if (!own_) return 0;
+  if (const auto* fired = std::get_if<TimerFired>(&item.work)) return in(own_->timers, fired->id);
+  if (const auto* answered = std::get_if<CallAnswered>(&item.work)) return in(own_->calls, answered->call);
+  const auto* news = std::get_if<MonitorNews>(&item.work);
+  return news != nullptr ? in(own_->monitors, news->monitor) : 0;
 }
 
 void CellContext::drop_callbacks() {

@@ -22,6 +22,18 @@ namespace processhub::runtime {
 
 class ExclusiveHandlers;
 
+/// A DurableLife, with what its cell needs to schedule it.
+struct Durable final : DurableLife {
+  using DurableLife::DurableLife;
+  /// They take turns in this order.
+  enum Source : std::uint8_t { from_inbox, from_reminders, from_mailbox, kSources };
+
+  std::uint8_t first_source = from_inbox;  ///< of the next turn
+  SteadyTime timer = SteadyTime::max();    ///< when kStoreTimer is due, if it is armed
+  std::shared_ptr<const protocol::effect::StartWorker::Cause> cause{};  ///< until its object is constructed
+  std::optional<SteadyTime> expects_stop_until{};  ///< meanwhile it begins no stored work, which might hang
+};
+
 class CellContext : public WorkerContext {
  public:
   CellContext(SetupPtr setup, const protocol::effect::StartWorker& start);
@@ -53,11 +65,6 @@ class CellContext : public WorkerContext {
                    PublishOptions options) override;
   void subscribe(std::string_view pattern) override;
   void unsubscribe(std::string_view pattern) override;
-  bool recovered() const override { return durable_ && durable_->recovered(); }
-  std::string call_id() const override { return durable_ ? durable_->call_id() : std::string(); }
-  void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
-                  Bytes body) override;
-  void forget_reminder(std::string_view name) override;
   std::shared_ptr<processhub::detail::WorkerLink> link() override;
 
   // -- any thread
@@ -67,11 +74,11 @@ class CellContext : public WorkerContext {
   const protocol::SpecRecord& spec_record() const { return *spec_; }
   std::string describe() const;  ///< for logs and errors
   /// Null: it is not durable.
-  DurableLife* durable() const { return durable_.get(); }
+  Durable* durable() const { return durable_.get(); }
   /// Its thread did not return in time. Nothing that it does reaches the node any more.
   bool given_up() const { return given_up_.load(std::memory_order_relaxed); }
   /// A passive instance of a durable child: it runs nothing but reads.
-  bool follows() const { return durable_ && durable_->passive(); }
+  bool follows() const { return durable_ && durable_->saves.is_passive(); }
 
   // -- the way to the node
   /// Calls use(WorkerEvents&), unless the worker was given up or the hub is gone.
@@ -105,7 +112,12 @@ class CellContext : public WorkerContext {
 
   bool has_open_call() const { return own_ && !own_->calls.empty(); }
   bool has_open_call(std::uint64_t continuation) const { return own_ && own_->calls.contains(continuation); }
+  /// RunningCode::handler of the code that has asked for this item. None: it may concern any handler.
+  std::optional<std::uint64_t> handler_of(const MailItem& item) const;
   ExclusiveHandlers& exclusive_handlers();
+  ExclusiveHandlers* existing_exclusive_handlers() const {
+    return own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;
+  }
   /// Null: the object has never used other threads.
   CellLink* existing_link() const { return own_ && own_->rare ? own_->rare->link.get() : nullptr; }
   /// While it waits to be moved, a worker takes only the messages that its own open calls have caused. Each
@@ -115,11 +127,6 @@ class CellContext : public WorkerContext {
   void set_topic(std::shared_ptr<const TopicMessage> topic) { own().topic = std::move(topic); }
 
  protected:
-  struct Durable final : DurableLife {
-    using DurableLife::DurableLife;
-    SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
-  };
-
   /// Of this activation, as hooks may have altered it; without the id.
   const ChildSpec& spec() const {
     return setup_->altered && *setup_->altered ? **setup_->altered : *spec_->spec.kind;
@@ -139,11 +146,17 @@ class CellContext : public WorkerContext {
     SteadyTime::duration period{};  ///< zero: once
     SteadyTime due{};
     const std::string* message = running_code.place.message;  ///< whose handler has set it, for crash reports
+    std::uint64_t handler = running_code.handler;
   };
   struct Continuation {
     std::function<void(Result<Bytes>)> then{};
     Trace trace{};                                            ///< of the handler that made the call
     const std::string* message = running_code.place.message;  ///< as in Timer
+    std::uint64_t handler = running_code.handler;
+  };
+  struct Monitor {
+    std::function<void(const ChildNews&)> then{};
+    std::uint64_t handler = running_code.handler;
   };
   /// What even fewer have than Own.
   struct Rare {
@@ -155,7 +168,7 @@ class CellContext : public WorkerContext {
   struct Own {
     std::map<TimerId, Timer> timers{};
     std::map<std::uint64_t, Continuation> calls{};
-    std::map<MonitorId, std::function<void(const ChildNews&)>> monitors{};
+    std::map<MonitorId, Monitor> monitors{};
     std::uint64_t last_id = 0;
     std::shared_ptr<const TopicMessage> topic{};
     std::unique_ptr<HubAccess> hub{};

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/base/dying.hpp"
+#include "core/base/mutation.hpp"
 #include "core/worker/worker_engine.hpp"
 
 namespace processhub {
@@ -11,6 +12,16 @@ namespace processhub {
 detail::WorkerLink* detail::current_worker_link() {
   if (runtime::hosted_turn != nullptr) return &runtime::hosted_turn->worker_link();
   return runtime::running_code.turn != nullptr ? runtime::running_code.turn->link().get() : nullptr;
+}
+
+std::uint64_t detail::current_handler() noexcept { return runtime::running_code.handler; }
+
+void detail::continue_handler(std::uint64_t handler) {
+  auto& code = runtime::running_code;
+  if (std::exchange(code.handler, handler) == handler) return;
+  if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->announce_handler();
+  if (code.turn != nullptr && code.turn->durable() != nullptr)
+    code.handler = code.turn->durable()->resume(handler);
 }
 
 namespace runtime {
@@ -62,8 +73,9 @@ void destroy_elsewhere(const CellPtr& cell, std::unique_ptr<Worker> object) {
 /// Counts against the pool's limit, and pins the object, until its function has been destroyed.
 class CellLink::BlockingJob {
  public:
-  BlockingJob(CellLink& link, std::function<void()> work)
-      : link_(link.shared<CellLink>()),
+  BlockingJob(CellLink& link, std::atomic<std::uint64_t>& count, std::function<void()> work)
+      : count_(&count),
+        link_(link.shared<CellLink>()),
         cell_(link.owner_),
         wait_(link.begin_blocking()),
         work_(std::move(work)) {}
@@ -71,11 +83,20 @@ class CellLink::BlockingJob {
   BlockingJob& operator=(const BlockingJob&) = delete;
   ~BlockingJob() {
     work_ = nullptr;
-    --cell_->engine().blocking_jobs();
+    --*count_;
     ran_ ? wait_->finish() : wait_->abandon();
   }
 
   WaitPtr wait() const { return wait_; }
+  /// False: there is no thread for it.
+  static bool start(const std::shared_ptr<BlockingJob>& job) {
+    auto& engine = job->cell_->engine();
+    if (auto& in_pool = engine.blocking_jobs().in_pool; job->count_ != &in_pool) {
+      ++in_pool;
+      --*std::exchange(job->count_, &in_pool);
+    }
+    return engine.executor().run_blocking([job] { job->run(); });
+  }
   void run() {
     if (link_->ended() || cell_->engine().closing()) return;  // nobody waits for it any more
     const OutsideOfTurns blocking(*cell_, {"a blocking function", message_});
@@ -85,6 +106,7 @@ class CellLink::BlockingJob {
   }
 
  private:
+  std::atomic<std::uint64_t>* count_;
   const std::shared_ptr<CellLink> link_;
   const CellPtr cell_;
   const WaitPtr wait_;
@@ -133,22 +155,32 @@ void CellLink::run(Posted& posted) {
 
 bool CellLink::in_turn() const { return running_code.turn == owner_ && !ended(); }
 
-void CellLink::post_resumption(std::function<void()> resume) {
+void CellLink::post_resumption(std::function<void()> resume, std::uint64_t handler) {
   if (const auto cell = live_cell())
-    cell->engine().enqueue(cell, Posted{shared<CellLink>(), std::move(resume)});
+    cell->engine().enqueue(cell, Posted{shared<CellLink>(), std::move(resume), false, handler});
 }
 
 Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
   auto& engine = owner_->engine();
   const auto& limits = engine.limits();
-  if (++engine.blocking_jobs() > std::uint64_t{limits.blocking_threads} + limits.blocking_queue) {
-    --engine.blocking_jobs();
+  auto* const durable =
+      owner_->follows() || mutated(Mutation::effects_before_saves) ? nullptr : owner_->durable();
+  // Held jobs are counted apart, so that a store outage does not fill the pool for ordinary workers.
+  auto& jobs = engine.blocking_jobs();
+  auto& count = durable != nullptr ? jobs.held : jobs.in_pool;
+  if (++count + (durable != nullptr ? jobs.in_pool.load() : 0) >
+      std::uint64_t{limits.blocking_threads} + limits.blocking_queue) {
+    --count;
     return blocking_pool_is_full(limits.blocking_threads, limits.blocking_queue);
   }
-  auto job = std::make_shared<BlockingJob>(*this, std::move(work));
-  auto wait = job->wait();
-  if (engine.executor().run_blocking([job = std::move(job)] { job->run(); })) return wait;
-  return {ErrorCode::system, "there is no thread for blocking work"};
+  const auto job = std::make_shared<BlockingJob>(*this, count, std::move(work));
+  if (durable != nullptr)
+    durable->hold_request([job] {
+      if (!BlockingJob::start(job)) job->run();  // it is too late to refuse it
+    });
+  else if (!BlockingJob::start(job))
+    return {ErrorCode::system, "there is no thread for blocking work"};
+  return job->wait();
 }
 
 // -- the end of the object

@@ -34,7 +34,7 @@ class CellLink final : public PinningLink {
 
   CellPtr live_cell() const;
   bool in_turn() const override;
-  void post_resumption(std::function<void()> resume) override;
+  void post_resumption(std::function<void()> resume, std::uint64_t handler) override;
   void release_object() override;
 
   std::atomic<bool> closed_for_freeze_{false};

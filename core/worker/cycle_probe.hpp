@@ -12,9 +12,6 @@
 
 namespace processhub::runtime {
 
-/// The name of the cast that carries a probe. No handler sees it.
-inline constexpr std::string_view kCycleProbe = "ph.cycle_probe";
-
 struct CycleHop {
   std::string child{};
   std::string handler{};    ///< the exclusive one that waits

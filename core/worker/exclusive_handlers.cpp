@@ -17,7 +17,7 @@ constexpr std::chrono::milliseconds kFirstProbe{100};  // after the handler bega
 constexpr std::chrono::milliseconds kSlowestProbes{1'000};
 constexpr std::chrono::seconds kLongWait{5};  // the default timeout of the calls that wait behind it
 
-/// The answer of an exclusive handler releases the mailbox. A cast has one for that purpose alone.
+/// The answer of an exclusive handler releases the mailbox.
 class ExclusiveReply final : public ReplySink {
  public:
   ExclusiveReply(CellPtr cell, std::shared_ptr<ReplySink> caller)
@@ -25,18 +25,10 @@ class ExclusiveReply final : public ReplySink {
 
   void finish(Result<Bytes> answer) override {
     if (done_.exchange(true)) return;
-    if (caller_) {
-      caller_->finish(std::move(answer));
-    } else if (!answer && !answer.error().answered && answer.error().code == ErrorCode::no_such_message) {
-      refused = answer.error();
-      was_refused = true;
-    }
+    if (caller_) caller_->finish(std::move(answer));
+    cell_->engine().concerns().clear(WorkerConcerns::handler_blocks, cell_->serial());
     end_exclusive(cell_);
   }
-
-  /// The payload of a cast does not fit.
-  std::atomic<bool> was_refused{false};
-  Error refused{};
 
  private:
   const CellPtr cell_;
@@ -54,12 +46,9 @@ void ExclusiveHandlers::run(const HandlerEntry& handler, const protocol::PostedM
   first_round_ = round_ + 1;
   calls_.clear();
   passed_.clear();
-  reported_ = false;
   begin_exclusive(cell_);
-  const auto reply = std::make_shared<ExclusiveReply>(CellPtr(&cell_), std::move(delivery.reply));
-  delivery.reply = reply;
+  delivery.reply = std::make_shared<ExclusiveReply>(CellPtr(&cell_), std::move(delivery.reply));
   handler.invoke(cell_.worker(), delivery);
-  if (reply->was_refused) delivery.refused = reply->refused;
   if (is_open() && !check_armed_) arm_check(began_ + kFirstProbe);
 }
 
@@ -81,20 +70,34 @@ void ExclusiveHandlers::forget_answered_calls() {
 void ExclusiveHandlers::check() {
   check_armed_ = false;
   forget_answered_calls();
-  if (!is_open()) return;
+  if (!is_open()) return cell_.engine().concerns().clear(WorkerConcerns::handler_blocks, cell_.serial());
   const auto now = cell_.engine().executor().steady_now();
   const auto waited = now - began_;
   if (waited < kFirstProbe) return arm_check(began_ + kFirstProbe);
   arm_check(now + std::min<SteadyTime::duration>(waited, kSlowestProbes));
-  if (waited >= kLongWait && !std::exchange(reported_, true)) {
-    cell_.engine().report(protocol::LogLevel::warn, cell_.describe() + ": the exclusive handler '" +
-                                                        handler_->name + "' has not answered for " +
-                                                        std::to_string(kLongWait.count()) +
-                                                        " s, and holds all other messages back");
-  }
+  if (waited >= kLongWait) report_long_wait(waited);
   if (calls_.empty()) return;
   refuse_calls_back();
   send_probes({{{cell_.id(), handler_->name}}, ++round_});
+}
+
+/// The handler of a sent message that has no mark may be waiting for another handler, which then runs after
+/// all.
+void ExclusiveHandlers::report_long_wait(SteadyTime::duration waited) {
+  auto* const durable = cell_.durable();
+  auto* const transaction = durable != nullptr ? durable->handlers.transaction() : nullptr;
+  if (transaction != nullptr && !transaction->is_marked) transaction->isolates = false;
+  const bool is_sent =
+      transaction != nullptr && durable->handlers.find(transaction->run)->way == HandlerRun::Way::sent;
+  cell_.engine().raise(
+      WorkerConcerns::handler_blocks, cell_,
+      {"handler_blocks", false,
+       std::string(handler_->transactional ? "the transactional" : "the exclusive") + " handler '" +
+           handler_->name + "' has not answered for " + std::to_string(waited / std::chrono::seconds(1)) +
+           " s, and holds all other messages back",
+       is_sent ? "a sent message always runs alone: if it waits for another message, call it instead, and "
+                 "mark it ph::reentrant"
+               : "if it waits for another message, mark it ph::reentrant (in Python: reentrant=True)"});
 }
 
 /// Handlers that are not exclusive pass the mark on, so a call that comes back through them needs no probe.
@@ -113,7 +116,14 @@ void ExclusiveHandlers::send_probes(CycleProbe probe) {
     if (call.to == cell_.id()) continue;
     probe.message = call.message;
     probe.mark = mark;
-    cell_.cast_raw(call.to, kCycleProbe, encode(probe));
+    if (cell_.durable() == nullptr || cell_.durable()->handlers.transaction() == nullptr) {
+      cell_.cast_raw(call.to, kCycleProbe, encode(probe));
+    } else {  // its calls have not waited for a save either
+      const DurableLife::Turn not_held(nullptr);
+      cell_.with_node([&, &to = call.to](WorkerEvents& node) {
+        node.cast_from_worker(to, kCycleProbe, encode(probe), {});
+      });
+    }
   }
 }
 

@@ -32,6 +32,8 @@ class ExclusiveHandlers {
   void check();
   void on_probe(std::string_view body);
 
+  MailQueue deferred{};  ///< the timers and continuations that wait for the end of a transaction
+
  private:
   struct Call {
     std::string to{};
@@ -42,6 +44,7 @@ class ExclusiveHandlers {
   bool is_open() const { return handler_ != nullptr && cell_.activity()->is_exclusive(); }
   void forget_answered_calls();
   void arm_check(SteadyTime due);
+  void report_long_wait(SteadyTime::duration waited);
   void refuse_calls_back();
   void send_probes(CycleProbe probe);
   void refuse(MailItem& call, const std::string& cycle);
@@ -54,7 +57,6 @@ class ExclusiveHandlers {
   std::map<std::string, std::uint64_t> passed_{};  ///< by the child that started a probe: its last round
   std::uint64_t round_ = 0;
   std::uint64_t first_round_ = 0;  ///< of this handler; earlier probes are obsolete
-  bool reported_ = false;          ///< that this handler takes long
   bool check_armed_ = false;       ///< one timer serves all handlers, so that a quick one sets none
 };
 

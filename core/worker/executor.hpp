@@ -31,6 +31,7 @@ enum OwnTimer : std::uint64_t {
   kIdleCheck,               ///< it may have been idle for passivate_after
   kStoreTimer,              ///< a reminder or a save is due; also while it is passivated
   kExclusiveCheck,          ///< an exclusive handler may have waited long
+  kStopWaits,               ///< the stop of an entity may be waiting behind a handler that hangs
 };
 
 struct WorkerTimer {

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <optional>
 #include <utility>
 #include <variant>
 #include <vector>
@@ -51,7 +52,8 @@ class CellLink;
 struct Posted {
   std::shared_ptr<CellLink> link{};  ///< of the object that it is for; null: any object of the cell
   std::function<void()> action{};
-  bool by_handle = false;  ///< it counts towards the limit of WorkerHandle::post
+  bool by_handle = false;                  ///< it counts towards the limit of WorkerHandle::post
+  std::optional<std::uint64_t> handler{};  ///< as in RunningCode; none: it may concern any
 };
 
 /// What is not a message.

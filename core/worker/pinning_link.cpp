@@ -33,7 +33,7 @@ class PinningLink::PendingWait final : public processhub::detail::Wait,
   void finish() override {
     if (over_.exchange(true)) return;
     const auto self = shared_from_this();  // the coroutine may let go of it before this returns
-    link_->post_resumption([self] { self->resume(); });
+    link_->post_resumption([self] { self->resume(); }, handler_);
     release();
   }
   void abandon() override {
@@ -68,6 +68,7 @@ class PinningLink::PendingWait final : public processhub::detail::Wait,
   const PinKind pin_;
   const Trace trace_ = present_trace();
   const std::string* const message_ = running_code.place.message;  ///< whose handler began it
+  const std::uint64_t handler_ = running_code.handler;
   TimerId timer_ = 0;
   std::atomic<bool> over_{false};
 };

@@ -39,8 +39,8 @@ class PinningLink : public processhub::detail::WorkerLink, public std::enable_sh
 
   /// The calling thread is in a turn of this object.
   virtual bool in_turn() const = 0;
-  /// Like post(), but no limit applies.
-  virtual void post_resumption(std::function<void()> resume) = 0;
+  /// Like post(), but no limit applies. `handler`: as in RunningCode.
+  virtual void post_resumption(std::function<void()> resume, std::uint64_t handler) = 0;
   /// The object has ended and its last pin is released. Not called under the lock.
   virtual void release_object() = 0;
 

@@ -2,6 +2,7 @@
 // blame.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <utility>
 
@@ -26,6 +27,9 @@ struct RunningCode {
   CellContext* turn = nullptr;  ///< the worker whose turn this is; null in its blocking work
   CodePlace place{};
   const std::string* raw_message = nullptr;  ///< for a handler that takes messages of any name
+  /// In a durable worker: the number of the HandlerRun that this code belongs to, or 0. In a host it is the
+  /// step of that run's message. An exception leaves it in place, to show which run has failed.
+  std::uint64_t handler = 0;
 };
 
 /// Exported, so that a program has only one: the test kit's library contains a second copy of this folder,
@@ -37,6 +41,8 @@ class HostedTurn {
   virtual ~HostedTurn() = default;
   virtual std::uint64_t object() const = 0;
   virtual processhub::detail::WorkerLink& worker_link() = 0;
+  /// RunningCode::handler has changed.
+  virtual void announce_handler() = 0;
 };
 PROCESSHUB_API inline constinit thread_local HostedTurn* hosted_turn = nullptr;
 

@@ -7,6 +7,8 @@ namespace processhub::runtime {
 
 namespace {
 
+constexpr std::chrono::seconds kStopPatience{2};
+
 WorkerTable::Locked lock_shard_of(const WorkerCell& cell) {
   return cell.engine().table().lock(cell.serial());
 }
@@ -97,7 +99,7 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   const bool is_asked = cell->freeze.question.load(std::memory_order_relaxed) == MoveQuestion::now;
   const bool has_mail = cell->freeze.hold ? cell->takes_while_held() : !mail.empty();
   const bool is_due =
-      (durable != nullptr && durable->has_tasks()) || !activity.inspectors.empty() ||
+      (durable != nullptr && durable->saves.tasks->any()) || !activity.inspectors.empty() ||
       (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes || is_asked));
   cell->state = is_due ? CellState::queued : CellState::idle;
   if (auto* passivation = cell->passivation()) passivation->last_used = executor.steady_now();
@@ -110,6 +112,7 @@ void release_turn(const CellPtr& cell, MailQueue used) {
 // -- exclusive handlers
 
 void begin_exclusive(WorkerCell& cell) {
+  const auto now = cell.setup().entity ? cell.engine().executor().now() : Time();
   const auto shard = lock_shard_of(cell);
   if (cell.gone()) return;  // its thread was given up
   auto& activity = *cell.activity();
@@ -117,6 +120,7 @@ void begin_exclusive(WorkerCell& cell) {
   activity.inbox.prepend(activity.turn.unload_batch());
   activity.overtaking = activity.inbox.take_overtaking();
   activity.exclusive = true;
+  activity.exclusive_since = now;
 }
 
 void end_exclusive(const CellPtr& cell) {
@@ -148,8 +152,8 @@ void mark_up(WorkerCell& cell) {
   }
   if (cell.passivation() != nullptr) mark_activated(cell);
   const auto may_defer = cell.worker_class()->may_defer_moves;
-  cell.engine().notify(
-      protocol::event::WorkerUp{cell.serial(), may_defer != nullptr && may_defer(cell.worker())});
+  cell.engine().notify(protocol::event::WorkerUp{
+      cell.serial(), may_defer != nullptr && cell.constructed() && may_defer(cell.worker())});
 }
 
 bool park_prepared(WorkerCell& cell) {
@@ -297,6 +301,35 @@ void check_stop_deadline(const CellPtr& cell) {
       {now + kCheckAgain, cell->serial(), kStopCheck});  // it is between two pieces of user code
 }
 
+void watch_stop(const WorkerCell& cell) {
+  auto& executor = cell.engine().executor();
+  executor.arm({executor.steady_now() + kStopPatience, cell.serial(), kStopWaits});
+}
+
+/// The activation ends, and the next one gets the stop first.
+void check_waiting_stop(const CellPtr& cell) {
+  auto& engine = cell->engine();
+  const auto now = engine.executor().now();
+  const auto is_awaited = [now](const protocol::PostedMessage& one) {
+    return is_stop(one) && one.until > now;
+  };
+  auto shard = lock_shard_of(*cell);
+  auto* const activity = cell->activity();
+  if (cell->gone() || cell->stopping || activity == nullptr || !activity->inbox.has_message(is_awaited))
+    return;
+  const auto running = activity->turn.running();
+  const auto since = activity->is_exclusive()        ? activity->exclusive_since
+                     : running.place.name != nullptr ? running.since
+                                                     : now;
+  if (now - since < kStopPatience) return watch_stop(*cell);
+  activity->urgent_stop = activity->inbox.pop_message_if(is_awaited);
+  activity->is_interrupted = true;
+  shard.unlock();
+  engine.report(protocol::LogLevel::warn,
+                cell->describe() + ": a stop interrupts a handler that has not ended within 2 s");
+  engine.stop(cell->serial(), StopReason::restart);
+}
+
 bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why) {
   PH_CHECK(cell.state == CellState::running);
   auto& engine = cell.engine();
@@ -323,7 +356,8 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
     const auto shard = lock_shard_of(cell);
     cell.state = CellState::gone;
     if (auto* activity = cell.activity()) {
-      left = take_all_mail(*activity);
+      if (activity->urgent_stop) left.push_back(std::move(activity->urgent_stop));
+      left.append(take_all_mail(*activity));
       inspectors.swap(activity->inspectors);
     }
     if (const auto found = shard->cells.find(cell.serial()); found != shard->cells.end()) {
@@ -334,6 +368,7 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
     }
     shard->wake_waiting_senders();
   }
+  cell.engine().concerns().clear(cell.serial());
   for (const auto& inspector : inspectors) inspector(nullptr);
   return left.take_messages();
 }
@@ -352,10 +387,14 @@ void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::Posted
   }
   const auto* durable = cell.durable();
   if (durable != nullptr) durable->describe_crash(down);
+  down.undone = down.undone || ending.is_routine;
+  down.made_no_progress = cell.setup().entity && cell.begun.up && !cell.stopping && !ending.is_routine &&
+                          !down.is_bystander && ending.exit != protocol::WorkerExit::displaced &&
+                          (durable != nullptr ? !durable->has_made_progress() : cell.handled == 0);
   if (ending.exit == protocol::WorkerExit::displaced) {
-    PH_CHECK(durable != nullptr && durable->refusal() != nullptr);
-    down.outcome = durable->refusal()->outcome;
-    down.latest = durable->refusal()->generation;
+    PH_CHECK(durable != nullptr && durable->saves.refusal() != nullptr);
+    down.outcome = durable->saves.refusal()->outcome;
+    down.latest = durable->saves.refusal()->generation;
   }
   cell.engine().notify(std::move(down));
 }

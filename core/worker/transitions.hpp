@@ -65,6 +65,10 @@ void mark_activated(WorkerCell& cell);
 /// The worker has its shutdown_timeout from now on.
 void arm_stop_deadline(WorkerCell& cell);
 void check_stop_deadline(const CellPtr& cell);
+/// The stop of an entity is a call, and waits in the mailbox. A handler that keeps it waiting is interrupted.
+/// The first is called when the stop arrives, with or without the lock.
+void watch_stop(const WorkerCell& cell);
+void check_waiting_stop(const CellPtr& cell);
 /// Ends a running worker whose thread does not return from user code, and releases the lock. False, and the
 /// lock is kept: the thread is not in user code.
 bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why);

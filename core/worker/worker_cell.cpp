@@ -23,12 +23,16 @@ void WorkerCell::end_with(protocol::WorkerExit exit, std::string why) {
   activity_->turn.ending = std::make_unique<Ending>(Ending{exit, std::move(why)});
 }
 
+void WorkerCell::end_routinely(protocol::WorkerExit exit) {
+  activity_->turn.ending = std::make_unique<Ending>(Ending{.exit = exit, .is_routine = true});
+}
+
 void WorkerCell::finish() {
   if (ending() == nullptr && may_end()) end_with(protocol::WorkerExit::finished, {});
 }
 
 void WorkerCell::stop_self() {
-  if (may_end()) end_with(protocol::WorkerExit::stop_self, {});
+  if (may_end() && (!durable_ || durable_->admit_effect())) end_with(protocol::WorkerExit::stop_self, {});
 }
 
 void WorkerCell::leak_object() {
@@ -61,7 +65,7 @@ bool WorkerCell::free_to_freeze() {
   if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
   // The stop that follows a freeze without state waits for the store.
   const auto owes_answers = [this] {
-    return durable_ && freeze.how == Freeze::without_state ? durable_->has_unanswered_calls()
+    return durable_ && freeze.how == Freeze::without_state ? durable_->messages.has_unanswered_calls()
                                                            : turn().owes_answers();
   };
   const bool free =
@@ -78,12 +82,21 @@ bool WorkerCell::free_to_passivate() {
   if (transactions != nullptr &&
       (!transactions->inbox.is_idle() || (worker_class()->has_table && !setup().entity)))
     return false;
-  return free_to_freeze() && !has_background_work() && (!durable_ || durable_->safe());
+  return free_to_freeze() && !has_background_work() &&
+         (!durable_ || (durable_->safe() && !durable_->reminders.has_timer_fired));
 }
 
-bool WorkerCell::takes_sent_messages() const {
-  return constructed() && begun.up && !stopping && ending() == nullptr && !holds_messages_back() &&
-         !is_asked_to_freeze() && !durable_->full();
+bool WorkerCell::takes_stored_work() {
+  if (!begun.up || stopping || ending() != nullptr || activity_->is_exclusive()) return false;
+  if (durable_->full() || durable_->handlers.transaction() != nullptr) return false;
+  if (const auto until = durable_->expects_stop_until; until && steady_now() < *until) return false;
+  return !is_asked_to_freeze() || !(freeze.hold || free_to_freeze());
+}
+
+bool WorkerCell::has_stored_work() {
+  auto* const transactions = durable_->existing_transactions();
+  const bool has_message = transactions != nullptr && transactions->inbox.next() != nullptr;
+  return (has_message || durable_->reminders.has_timer_fired) && takes_stored_work();
 }
 
 std::unique_ptr<MailItem> WorkerCell::next_item() {

@@ -82,9 +82,15 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool takes_while_held() const;
   const Ending* ending() const { return activity_ ? activity_->turn.ending.get() : nullptr; }
   void end_with(protocol::WorkerExit exit, std::string why);
-  bool is_exclusive(const HandlerEntry& handler) const { return handler.exclusive || setup().all_exclusive; }
-  /// It may begin with a message of its inbox.
-  bool takes_sent_messages() const;
+  /// See Ending::is_routine.
+  void end_routinely(protocol::WorkerExit exit);
+  bool is_exclusive(const HandlerEntry& handler) const {
+    return handler.exclusive || (setup().all_exclusive && !handler.reentrant);
+  }
+  /// It may begin a sent message or a reminder.
+  bool takes_stored_work();
+  /// The same, and one may be due.
+  bool has_stored_work();
   /// Of a worker that is stopping.
   protocol::effect::Teardown teardown() const { return activity_->teardown.load(); }
 
@@ -135,7 +141,6 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   bool is_asked_to_freeze() const override {
     return freeze.how.load(std::memory_order_relaxed) != Freeze::no;
   }
-  bool holds_messages_back() const override { return activity_ && activity_->is_exclusive(); }
   /// By finish() or stop_self(). In on_stop it has been decided how the activation ends.
   bool may_end() const { return !follows() && !(durable_ && durable_->closed()); }
 

@@ -24,8 +24,8 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
       durable_limits_{config.max_state,
                       options_.call_memory,
                       {config.send_attempts, in_range(config.send_backoff),
-                       std::bind_front(&WorkerEngine::report_failed_send, this),
-                       [] { return running_code.place.message; }}},
+                       std::bind_front(&WorkerEngine::report_failed_send, this)},
+                      [] { return running_code.handler; }},
       admission_(*this, config) {}
 
 // -- start
@@ -167,7 +167,8 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
   goes_on.why = goes_on.busy ? "it waits for answers of its own" : "save_state did not return in time";
   shard.unlock();
   notify(std::move(goes_on));
-  if (is_due) executor_->schedule(std::move(cell));
+  if (is_due) executor_->schedule(cell);
+  if (auto* durable = cell->durable()) durable->saves.tasks->post([] {});  // its stored work has waited
 }
 
 void WorkerEngine::resume(const protocol::effect::ResumeWorker& resume) {
@@ -212,6 +213,10 @@ void WorkerEngine::on_timer(const WorkerTimer& timer) {
   if (!cell) return;
   if (timer.id == kStopCheck) return check_stop_deadline(cell);
   if (timer.id == kIdleCheck) return check_idle(cell, timer.due);
+  if (timer.id == kStopWaits) return check_waiting_stop(cell);
+  // Not through the mailbox, whose first message may be waiting for the save that is due.
+  if (timer.id == kStoreTimer)
+    return cell->durable()->saves.tasks->post([own = cell.get()] { own->on_store_timer(); });
   enqueue(cell, TimerFired{timer.id});
 }
 
@@ -225,7 +230,8 @@ void WorkerEngine::discard(const CellContext& worker, protocol::PostedMessage& m
 }
 
 void WorkerEngine::report_failed_send(const store::Postpone& failed, const std::string& message) {
-  const auto what = "the sent message '" + message + "' (tag " + failed.message.tag + ")";
+  const std::string kind = failed.message.tag.starts_with(kReminderTag) ? "the reminder's" : "the sent";
+  const auto what = kind + " message '" + message + "' (tag " + failed.message.tag + ")";
   const auto attempts = std::to_string(failed.attempts);
   report(failed.dead ? protocol::LogLevel::error : protocol::LogLevel::warn,
          "child '" + failed.id + "': " + what +
@@ -238,6 +244,26 @@ void WorkerEngine::report_failed_send(const store::Postpone& failed, const std::
 
 void WorkerEngine::report(protocol::LogLevel level, std::string text) {
   port_.call([&](WorkerEvents& node) { node.on_report(level, std::move(text)); });
+}
+
+void WorkerEngine::warn(std::string text) {
+  constexpr std::uint64_t kMostPerSecond = 10;
+  {
+    const LockGuard lock(warnings_mutex_);
+    if (const auto now = executor_->now(); now - warnings_since_ >= std::chrono::seconds(1)) {
+      warnings_since_ = now;
+      warnings_ = 0;
+    }
+    if (++warnings_ > kMostPerSecond) return;
+    if (warnings_ == kMostPerSecond) text += " (further such warnings in this second are not logged)";
+  }
+  report(protocol::LogLevel::warn, std::move(text));
+}
+
+void WorkerEngine::raise(WorkerConcerns::Kind kind, const CellContext& worker, protocol::Concern concern) {
+  concern.text = worker.describe() + ": " + concern.text;
+  if (!worker.given_up() && concerns_.raise(kind, worker.serial(), concern))
+    warn(concern.text + "; " + concern.advice);
 }
 
 // -- the end

@@ -16,7 +16,9 @@
 #include "core/protocol/tap.hpp"
 #include "core/worker/admission.hpp"
 #include "core/worker/figures/slow_calls.hpp"
+#include "core/worker/member_handlers.hpp"
 #include "core/worker/turn_gate.hpp"
+#include "core/worker/worker_concerns.hpp"
 #include "core/worker/worker_counters.hpp"
 
 namespace processhub::runtime {
@@ -62,6 +64,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool post(std::uint64_t serial, protocol::PostedMessage& message, EffectsLeft& left) {
     return admission_.deliver(serial, message, Path::loop, left);
   }
+  void note_member(const protocol::effect::MemberOffers& member) { members_.note(member, executor_->now()); }
   void close_gates();
   void open_gates() { reschedule(gate_.open()); }
   /// Renews the workers' lease: no turn starts after `deadline`. Called in every turn of the loop.
@@ -81,6 +84,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void child_news(std::uint64_t serial, MonitorId monitor, ChildNews news);
   void on_timer(const WorkerTimer& timer);
   FigureTable& figures() { return figures_; }
+  WorkerConcerns& concerns() { return concerns_; }
+  const MemberHandlers& members() const { return members_; }
   SlowCalls& slow_calls() { return slow_calls_; }
   /// What turns read, and the executor writes.
   struct Observation {
@@ -125,11 +130,19 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   /// The same with the shard locked; it releases the lock if it schedules a turn.
   void enqueue(WorkerTable::Locked& shard, const CellPtr& cell, InnerWork&& work);
   /// Of all workers: the blocking functions that run or wait.
-  std::atomic<std::uint64_t>& blocking_jobs() { return blocking_jobs_; }
+  struct BlockingJobs {
+    std::atomic<std::uint64_t> in_pool{0};
+    std::atomic<std::uint64_t> held{0};  ///< until a save
+  };
+  BlockingJobs& blocking_jobs() { return blocking_jobs_; }
   void notify(protocol::Event&& event) {
     port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });
   }
   void report(protocol::LogLevel level, std::string text);
+  /// For what can happen with every message: at most ten a second are logged.
+  void warn(std::string text);
+  /// Logs it once, and keeps it for `doctor`.
+  void raise(WorkerConcerns::Kind kind, const CellContext& worker, protocol::Concern concern);
   /// A message that no handler will see: its caller gets the error, or it is a dead letter.
   void discard(const CellContext& worker, protocol::PostedMessage& message, Error why);
 
@@ -160,7 +173,12 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   Admission admission_;
   HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
   std::atomic<bool> closing_{false};
-  std::atomic<std::uint64_t> blocking_jobs_{0};
+  BlockingJobs blocking_jobs_{};
+  WorkerConcerns concerns_{};
+  MemberHandlers members_{};
+  Mutex warnings_mutex_{};
+  Time warnings_since_ PH_GUARDED_BY(warnings_mutex_){};
+  std::uint64_t warnings_ PH_GUARDED_BY(warnings_mutex_) = 0;
   std::atomic<std::thread::id> loop_thread_{};
 };
 

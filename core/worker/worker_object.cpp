@@ -87,7 +87,7 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
   if (durable_ && worker_class()->check_state &&
       processhub::detail::StateAccess::gains_names(*state, record()))
-    durable_->change();
+    durable_->saves.change();
 }
 
 void WorkerObject::start(StartReason reason) {
@@ -113,19 +113,59 @@ void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
 void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const protocol::effect::StartWorker& start, std::function<void()> wake,
                                 const DurableLife::Limits& limits) {
-  const auto lose = [this](const Reminder& reminder, const std::string& why) {
-    const auto text = "the reminder '" + shortened(reminder.name) + "' is dropped: " + why;
-    engine().report(protocol::LogLevel::error, describe() + ": " + text);
-    protocol::PostedMessage lost{reminder.message};
-    engine().discard(*this, lost, {ErrorCode::worker_crashed, text});
-  };
-  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits, lose);
+  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits);
+  durable_->cause = start.cause;
   if (start.tells_saves)
-    durable_->report_saves([this](store::Save save) {
+    durable_->saves.report = [this](store::Save save) {
       with_node([&](WorkerEvents& node) {
         node.on_event(protocol::event::StoreAnswered{std::move(save), {}});
       });
-    });
+    };
+}
+
+bool WorkerObject::when_saved(const std::function<void()>& then) {
+  if (!durable_) return false;
+  if (durable_->in_waiting_transaction())
+    throw std::logic_error(
+        "processhub: saved() cannot be awaited in a transactional handler, or that of a sent message, "
+        "because nothing is saved until it ends. For a workflow of several steps, send the next step as a "
+        "message");
+  // A host cannot encode its state in the middle of a step.
+  if (!durable_->has_unsaved_changes(setup().hosted ? DurableLife::State() : [this] { return record(); }))
+    return false;
+  durable_->hold([this, number = expect_answer([then](const Result<Bytes>&) { then(); })] {
+    if (const auto done = answer_to(number)) done(Bytes());
+  });
+  return true;
+}
+
+void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
+                              std::string_view message, Bytes body) {
+  if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
+  if (!durable_->admit_effect()) return;
+  const auto due = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();
+  durable_->reminders.set({std::string(name), static_cast<std::uint64_t>(std::max<std::int64_t>(due, 0)),
+                           std::string(message), std::move(body)},
+                          durable_->handlers.find(running_code.handler));
+}
+
+void WorkerObject::forget_reminder(std::string_view name) {
+  if (durable_ && durable_->admit_effect()) durable_->reminders.forget(std::string(name));
+}
+
+void WorkerObject::ring(bool was_edited) {
+  if (durable_ && !follows()) durable_->transactions().inbox.ring(was_edited);
+}
+
+void WorkerObject::restore(const Bytes& state) {
+  const auto& type = *worker_class();
+  if (type.restore == nullptr) {
+    if (type.has_table || record() != state) throw std::runtime_error("its class cannot restore a state");
+    return;
+  }
+  const processhub::detail::UsesTableStorage storage(stored_tables());
+  type.restore(*worker_, state);
+  if (auto* tables = stored_tables()) tables->forget_pages();
 }
 
 /// As after a passivation: a class need not load a state twice, and on_start may derive something from it.
@@ -148,7 +188,7 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
   const auto& store = engine().options().store;
   if (!store) throw std::runtime_error(kSendNeedsStore);
   if (store->format() < 2) throw std::runtime_error(std::string("send: ") + store::kNeedsFormat2);
-  if (follows()) return;
+  if (durable_ && !durable_->admit_effect()) return;
   if (durable_)
     return send_with_save(
         {std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body), envelope.after_us});
@@ -209,16 +249,15 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 
 void WorkerObject::save_record() {
   auto* const transactions = durable_->existing_transactions();
-  if (transactions != nullptr) transactions->now = wall_clock();
   durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
-  auto reminder = durable_->reminders().next();
+  auto reminder = durable_->reminders.has_timer_fired ? std::nullopt : durable_->reminders.book().next();
   if (transactions != nullptr && !durable_->closed()) {
     auto& inbox = transactions->inbox;
     if (inbox.begin_read()) inbox.read_page();
     if (const auto retry = inbox.retry_at()) reminder = std::min(*retry, reminder.value_or(*retry));
   }
-  if (!reminder || holds_messages_back()) return;
+  if (!reminder) return;
   using std::chrono::microseconds;
   constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
   wake_by(steady_now() +
@@ -240,13 +279,16 @@ void WorkerObject::disarm_store_timer() {
     disarm(kStoreTimer, std::exchange(durable_->timer, SteadyTime::max()));
 }
 
-bool WorkerObject::run_reminders(const DurableReminders::Handle& handle) {
+void WorkerObject::on_store_timer() {
   disarm_store_timer();
-  return durable_->reminders().run_due(wall_clock(), handle, [this] { return holds_messages_back(); });
+  durable_->reminders.has_timer_fired = true;
 }
 
 void WorkerObject::destroy() {
-  if (durable_) durable_->resume();
+  if (durable_) {
+    durable_->saves.tasks->resume();
+    durable_->output.discard();  // a held blocking function would pin the object
+  }
   disarm_store_timer();
   drop_object();
 }

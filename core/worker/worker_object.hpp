@@ -50,11 +50,8 @@ class WorkerObject : public CellContext {
   void run(const std::function<void()>& code);
   void take_role(const RoleChange& change);
   void merge(const Bytes& state, std::uint64_t revision);
-  /// The object for a call. A passive durable worker is recreated if a newer record has arrived.
-  Worker& up_to_date() {
-    if (durable_ && durable_->behind()) catch_up();
-    return *worker_;
-  }
+  /// Recreates the object of a passive durable worker from a newer record.
+  void catch_up();
   /// Destroys the object. The next construct() loads `state`.
   void passivate(Bytes state);
   /// Destroys the object, with its timers and continuations.
@@ -71,6 +68,12 @@ class WorkerObject : public CellContext {
   // -- a durable worker
   void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
                     std::function<void()> wake, const DurableLife::Limits& limits);
+  bool recovered() const override { return durable_ && durable_->recovered(); }
+  std::string call_id() const override { return durable_ ? durable_->call_id() : std::string(); }
+  bool when_saved(const std::function<void()>& then) override;
+  void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
+                  Bytes body) override;
+  void forget_reminder(std::string_view name) override;
   void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) override;
   /// Adds the message to the next save, and rings its receiver afterwards.
   void send_with_save(store::Message message);
@@ -78,17 +81,17 @@ class WorkerObject : public CellContext {
   Bytes record();
   /// At the end of a turn: saves what has changed, and arms the timer of the next reminder or save.
   void save_record();
-  /// When kStoreTimer has fired. False: a handler has thrown.
-  bool run_reminders(const DurableReminders::Handle& handle);
+  void on_store_timer();
+  /// A doorbell has come.
+  void ring(bool was_edited);
+  /// Sets the living object back to an earlier record(). User code; it also throws if that is impossible.
+  void restore(const Bytes& state);
   /// The last code of the activation. `reason`: none if on_stop is left out.
   void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
   /// In µs.
   std::uint64_t wall_clock() const;
-  /// Its code has thrown; see DurableLife::on_crash().
-  void note_crash(const std::string& why) { durable_->on_crash(wall_clock(), why); }
 
  protected:
-  virtual bool holds_messages_back() const = 0;
   std::unique_ptr<Worker> release_object() { return std::move(worker_); }
   bool expects_answers() const {
     if (const auto* hosted = hosted_object(); hosted != nullptr && hosted->is_waiting()) return true;
@@ -103,7 +106,6 @@ class WorkerObject : public CellContext {
  private:
   processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }
   StoredTables* stored_tables() const;
-  void catch_up();
   void wake_by(SteadyTime due);
   void disarm_store_timer();
   void drop_object();

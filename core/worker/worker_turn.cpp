@@ -10,6 +10,7 @@
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/transitions.hpp"
+#include "core/worker/unawaited_reply.hpp"
 #include "processhub/future.hpp"
 #include "processhub/trace.hpp"
 
@@ -56,6 +57,43 @@ Trace trace_in_handler(const protocol::PostedMessage& message) {
   return wants_answer(message) ? *message.trace : without_mark(*message.trace);
 }
 
+[[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
+  cell.engine().discard(
+      cell, message,
+      {ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
+                               cell.describe() + " is not durable"});
+}
+
+/// Of a durable worker. True, and the item is taken: it waits for a save, or for the end of a transaction.
+bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
+  auto& durable = *cell.durable();
+  if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
+    const auto* handler = durable.saves.is_saved() ? nullptr : cell.worker_class()->find(message->message);
+    if (handler == nullptr || !handler->transactional || durable.may_begin({.handler = handler}))
+      return false;
+    MailQueue first;
+    first.push_back(std::move(item));
+    cell.turn().put_back(std::move(first));
+    return true;
+  }
+  const auto* fired = std::get_if<TimerFired>(&item->work);
+  const auto owner = fired != nullptr && fired->id == kExclusiveCheck ? std::nullopt : cell.handler_of(*item);
+  if (!owner || !durable.handlers.must_wait(*owner)) return false;
+  cell.exclusive_handlers().deferred.push_back(std::move(item));
+  return true;
+}
+
+/// Before an item of a durable worker that is no message. False: the handler that asked for it was undone. A
+/// posted function may be what a transaction waits for, so it counts as a part of it.
+bool resume_owner(WorkerCell& cell, const MailItem& item) {
+  auto& durable = *cell.durable();
+  const auto* open = durable.handlers.transaction();
+  const auto owner = cell.handler_of(item).value_or(open != nullptr && open->is_marked ? open->run : 0);
+  if (durable.handlers.was_undone(owner)) return false;
+  running_code.handler = durable.resume(owner);
+  return true;
+}
+
 }  // namespace
 
 int turn_depth() { return depth_of_turns; }
@@ -96,15 +134,9 @@ WorkerTurn::Step WorkerTurn::inspect() {
 TurnEnd WorkerTurn::run_steps() {
   if (cell_->turn().is_inspected.load(std::memory_order_relaxed) && inspect() == Step::given_up)
     return come_back_late();
-  if (auto* durable = cell_->durable()) {
-    durable->begin_turn();
-    if (durable->refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
-    if (durable->has_ended_child() && !cell_->begun.up)
-      return end_activation({protocol::WorkerExit::stop_self, {}}, false);
-    const auto* transactions = durable->existing_transactions();
-    if (transactions != nullptr && transactions->is_loading() && !cell_->stopping)
-      return release_turn(cell_, {}), TurnEnd::again;
-  }
+  auto* const durable = cell_->durable();
+  if (durable != nullptr)
+    if (const auto end = begin_durable_turn(*durable)) return *end;
   if (!cell_->begun.up && !cell_->stopping) {
     began_ = true;
     const auto step = cell_->constructed() ? begin_worker() : start_worker();
@@ -113,13 +145,13 @@ TurnEnd WorkerTurn::run_steps() {
     if (!cell_->begun.up && park_prepared(*cell_)) return TurnEnd::again;
   }
   auto step = Step::done;
-  if (cell_->passivated() && cell_->turn().has_items() && may_go_on(0)) {
+  if (cell_->passivated() &&
+      (cell_->turn().has_items() || (durable != nullptr && cell_->has_stored_work())) && may_go_on(0)) {
     began_ = true;
     step = activate();
   }
-  if (auto* durable = cell_->durable(); durable != nullptr && step == Step::done)
-    if (auto* transactions = durable->existing_transactions()) step = run_inbox(*transactions);
-  if (step == Step::done && !cell_->passivated()) step = run_batch();
+  if (step == Step::done && !cell_->passivated())
+    step = durable != nullptr ? run_sources(*durable) : run_batch();
   if (step == Step::given_up) return come_back_late();
   if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
   return finish_turn();
@@ -151,7 +183,12 @@ bool WorkerTurn::may_go_on(std::uint32_t items) {
   if (cell_->stopping.load(std::memory_order_relaxed) || cell_->ending() || engine_.closing()) return false;
   if (items >= runner_->batch || engine_.gate().closed()) return false;
   if (cell_->turn().is_inspected.load(std::memory_order_relaxed)) return false;
-  if (const auto* durable = cell_->durable(); durable != nullptr && durable->full()) return false;
+  if (const auto* durable = cell_->durable()) {
+    // When a handler that ran alone has ended, it is the turn of the next source.
+    const bool is_exclusive = cell_->activity()->is_exclusive();
+    was_exclusive_ = was_exclusive_ || is_exclusive || durable->handlers.transaction() != nullptr;
+    if (durable->full() || was_exclusive_ != is_exclusive) return false;
+  }
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return false;
   const bool looked = items == 0 ? !began_ : items % kLookAtClockEvery != 0;
@@ -183,6 +220,7 @@ WorkerTurn::Step WorkerTurn::run_batch() {
       item = cell_->next_item();
     }
     if (!item) break;
+    if (cell_->durable() != nullptr && must_wait(*cell_, item)) continue;
     mark_begin();
     const bool fine = cell_->setup().hosted ? run_hosted(*item) : run_item(*item);
     MailStock::empty(*item);
@@ -197,9 +235,8 @@ WorkerTurn::Step WorkerTurn::run_batch() {
 
 bool WorkerTurn::run_item(MailItem& item) {
   const auto* fired = std::get_if<TimerFired>(&item.work);
-  if (fired != nullptr && fired->id == kStoreTimer) return run_reminders();
   if (fired != nullptr && fired->id == kExclusiveCheck) return cell_->exclusive_handlers().check(), true;
-  if (auto* durable = cell_->durable(); durable != nullptr && !item.is_message()) durable->change();
+  if (cell_->durable() != nullptr && !item.is_message() && !resume_owner(*cell_, item)) return true;
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;
     queued_ = item.queued;
@@ -244,7 +281,7 @@ void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
 /// False: the message is a probe or a doorbell, or nobody takes it, and it has been dealt with.
 bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
   if (is_doorbell(message)) {
-    if (cell_->durable() != nullptr && !cell_->follows()) cell_->durable()->transactions().inbox.ring();
+    cell_->ring(message.body == kInboxEdited);
     return false;
   }
   if (is_cycle_probe(message, *cell_->worker_class())) {
@@ -272,62 +309,44 @@ void WorkerTurn::end_cast(const Measured& cast, bool returned, const std::option
 }
 
 /// In user code. `known`: the handler, if the caller has looked it up.
-bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known, const char* place) {
+bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
   if (handler == nullptr) handler = stop_handler(message);
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
-  const auto invoke = [&](Worker& worker, Delivery& delivery) {
-    if (handler == nullptr) return cell_->worker_class()->raw(worker, delivery);
-    if (!handler->answers_later || !cell_->is_exclusive(*handler)) return handler->invoke(worker, delivery);
-    cell_->exclusive_handlers().run(*handler, message, delivery);
-  };
-  note_handled(message);
-  auto* const durable = cell_->durable();
-  const bool reads = handler != nullptr && handler->reads;
-  if (durable != nullptr &&
-      !durable->admit(message, reads && !(durable->passive() && cell_->worker_class()->has_table))) {
-    if (wants_answer(message)) engine_.discard(*cell_, message, durable->not_admitted());
-    return true;
+  const bool is_call = !message.topic && wants_answer(message);
+  if (cell_->durable() != nullptr) {
+    HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
+    run.reads =
+        handler != nullptr && handler->reads && !(cell_->follows() && cell_->worker_class()->has_table);
+    return run_handler(run);
   }
+  if (handler != nullptr && handler->transactional) [[unlikely]]
+    return refuse_transaction(*cell_, message), true;
+  note_handled(message);
   const auto measured = measure(message, handler);
   // An inline handler runs in the middle of somebody else's.
   std::optional<TraceScope> scope;
   if (message.trace || present_trace()) [[unlikely]]
     scope.emplace(measured.timing ? measured.timing->trace : Trace());
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
-  const CodePlace here{place, handler ? &handler->name : nullptr};
-  const auto run = [&](auto&& code) {
-    running_code.raw_message = &message.message;
-    const bool fine = guarded(here, [&] {
-      if (const auto& before = engine_.options().before_handler) [[unlikely]]
-        before(*cell_, message);
-      code();
-    });
-    running_code.raw_message = nullptr;
-    return fine;
-  };
-  if (message.topic || !wants_answer(message)) {
-    if (message.topic) cell_->set_topic(message.topic);
-    if (durable != nullptr && handler != nullptr && handler->is_coroutine)
-      delivery.reply = durable->reminders().prolong();
-    if (mutated(Mutation::handles_mail_twice)) run([&] { invoke(cell_->worker(), delivery); });
-    const bool fine = run([&] { invoke(cell_->worker(), delivery); });
-    if (delivery.refused) engine_.discard(*cell_, message, *delivery.refused);
-    if (message.topic) cell_->set_topic(nullptr);
-    if (!fine && give_back(message, nullptr)) return false;
-    end_cast(measured, fine, delivery.refused);
-    if (durable != nullptr) fine ? durable->keep(std::move(message), nullptr) : durable->note_thrown();
-    return fine;
+  if (is_call) return handle_call(message, delivery, handler, measured);
+  if (message.topic) cell_->set_topic(message.topic);
+  if (handler != nullptr && handler->answers_later) {
+    delivery.reply =
+        std::make_shared<UnawaitedReply>(cell_, HandlerRun::Way::cast, *handler, measured.figures, nullptr);
+    delivery.outcome_only = true;
   }
-  return handle_call(message, delivery, handler, measured,
-                     [&] { return run([&] { invoke(cell_->up_to_date(), delivery); }); });
+  if (mutated(Mutation::handles_mail_twice)) invoke("a handler", message, handler, delivery, false, [] {});
+  const bool fine = invoke("a handler", message, handler, delivery, false, [] {});
+  if (delivery.refused) report_failure(*cell_, HandlerRun::Way::cast, message.message, *delivery.refused);
+  if (message.topic) cell_->set_topic(nullptr);
+  if (!fine && give_back(message, nullptr)) return false;
+  end_cast(measured, fine, delivery.refused);
+  return fine;
 }
 
-/// `handler`: null for a raw one. `invoke`: runs it; false if it threw.
-template <class F>
-bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery,
-                             const HandlerEntry* handler, const Measured& measured, F invoke) {
-  auto* const durable = cell_->durable();
+inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery,
+                                    const HandlerEntry* handler, const Measured& measured) {
   auto answer = std::move(spare_reply_);
   if (answer)
     answer->reopen(cell_, message.reply);
@@ -339,26 +358,25 @@ bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& deliver
     return true;
   }
   delivery.reply = answer;
-  if (durable != nullptr)
-    delivery.reply = durable->deduplicate(message, answer, handler != nullptr && handler->reads);
-  if (!delivery
-           .reply) {  // it was handled before; if this activation ends first, the next one gives the answer
-    cell_->turn().end_call();
-    if (!answer->done()) durable->keep(std::move(message), answer);
-    return true;
-  }
-  const bool returned = invoke();
-  if (!returned && !give_back(message, answer.get())) {
-    const Error error{ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_};
-    if (durable == nullptr || !durable->keep_failed(message, answer, error)) answer->finish(error);
-  }
+  const bool returned = invoke("a handler", message, handler, delivery, false, [] {});
+  if (!returned && !give_back(message, answer.get()))
+    answer->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->turn().end_call();
-  if (durable != nullptr && returned) durable->keep(std::move(message), answer);
-  const bool may_be_kept =
-      durable != nullptr || handler == nullptr || handler->answers_later || cell_->given_up();
+  const bool may_be_kept = handler == nullptr || handler->answers_later || cell_->given_up();
   if (!may_be_kept && answer.use_count() == 1) spare_reply_ = std::move(answer);
   return returned;
+}
+
+/// Null: the message is no stop of this entity.
+const HandlerEntry* WorkerTurn::stop_handler(const protocol::PostedMessage& message) const {
+  if (!cell_->setup().entity || !is_stop(message)) return nullptr;
+  static const auto& stop = *new HandlerEntry{// never destroyed: a worker may run while the program exits
+                                              std::string(kStopEntity), [](Worker&, Delivery& delivery) {
+                                                running_code.turn->stop_self();
+                                                processhub::detail::answer(delivery, Result<void>());
+                                              }};
+  return &stop;
 }
 
 bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,

@@ -12,6 +12,7 @@
 #include <utility>
 
 #include "core/base/dying.hpp"
+#include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/worker_cell.hpp"
 #include "core/worker/worker_engine.hpp"
 
@@ -72,11 +73,15 @@ class WorkerTurn {
   MailQueue send_ahead(const MailItem& first);
   bool run_hosted(MailItem& first);
   bool give_back(protocol::PostedMessage& message, CallerReply* answer);
-  bool run_reminders();
-  Step run_inbox(DurableTransactions& transactions);
-  bool take_without_handler(Inbox& inbox, store::Message& message);
-  Step handle_sent(Inbox& inbox, store::Message& sent, const HandlerEntry* handler);
-  void end_turn_of_inbox(DurableLife& durable, Inbox& inbox);
+  std::optional<TurnEnd> begin_durable_turn(Durable& durable);
+  TurnEnd answer_retries(Durable& durable);
+  Step run_sources(Durable& durable);
+  Step run_deferred();
+  Step run_inbox(Durable& durable);
+  Step run_reminders(Durable& durable);
+  Step run_stored(HandlerRun& run);
+  bool run_handler(HandlerRun& run);
+  Step settle_transaction(Durable& durable);
   const HandlerEntry* stop_handler(const protocol::PostedMessage& message) const;
   /// A message that is being handled, for its figures.
   struct Measured {
@@ -94,16 +99,33 @@ class WorkerTurn {
   [[gnu::cold]] MessageTiming begin_timing(Sampler& sampler, const protocol::PostedMessage& message);
   void end_cast(const Measured& cast, bool returned, const std::optional<Error>& refused);
   Step inspect();
-  template <class F>
+  bool handle(protocol::PostedMessage& message, const HandlerEntry* known);
   bool handle_call(protocol::PostedMessage& message, Delivery& delivery, const HandlerEntry* handler,
-                   const Measured& measured, F invoke);
-  bool handle(protocol::PostedMessage& message, const HandlerEntry* handler, const char* place = "a handler");
+                   const Measured& measured);
+  /// In user code. `handler`: null for the raw one. `prepare` runs first. False: something has thrown.
+  template <class Prepare>
+  [[gnu::always_inline]] bool invoke(const char* place, const protocol::PostedMessage& message,
+                                     const HandlerEntry* handler, Delivery& delivery, bool runs_alone,
+                                     Prepare prepare) {
+    running_code.raw_message = &message.message;
+    const bool fine = guarded({place, handler != nullptr ? &handler->name : nullptr}, [&] {
+      prepare();
+      if (const auto& before = engine_.options().before_handler) [[unlikely]]
+        before(*cell_, message);
+      if (handler == nullptr) return cell_->worker_class()->raw(cell_->worker(), delivery);
+      if (!handler->answers_later || !(runs_alone || cell_->is_exclusive(*handler)))
+        return handler->invoke(cell_->worker(), delivery);
+      cell_->exclusive_handlers().run(*handler, message, delivery);
+    });
+    running_code.raw_message = nullptr;
+    return fine;
+  }
   bool is_for_raw_handler(protocol::PostedMessage& message);
   void note_handled(const protocol::PostedMessage& message);
   void judge_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;
   bool close(DurableLife& durable);
-  std::optional<TurnEnd> end_durable_turn(DurableLife& durable, bool stopping);
+  std::optional<TurnEnd> end_durable_turn(Durable& durable, bool stopping);
   TurnEnd finish_turn();
   TurnEnd end_activation(Ending ending, bool call_on_stop);
   Step save_for_next_activation(Ending& ending);
@@ -118,10 +140,11 @@ class WorkerTurn {
   WorkerEngine& engine_;
   const CellPtr cell_;
   const Runner* runner_;
-  std::uint32_t items_ = 0;    ///< of the mailbox, that it has run
-  bool began_ = false;         ///< the worker, which may have taken long
-  std::int64_t deadline_ = 0;  ///< of the gate, before it was last looked at
-  std::uint32_t handled_ = 0;  ///< messages among them
+  std::uint32_t items_ = 0;     ///< of the mailbox, that it has run
+  bool began_ = false;          ///< the worker, which may have taken long
+  bool was_exclusive_ = false;  ///< a durable worker, at some time in this turn
+  std::int64_t deadline_ = 0;   ///< of the gate, before it was last looked at
+  std::uint32_t handled_ = 0;   ///< messages among them
   std::chrono::steady_clock::time_point first_check_{};
   Time queued_{};      ///< of the next message, as in MailItem
   std::string why_{};  ///< what the user's code threw

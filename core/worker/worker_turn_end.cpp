@@ -30,14 +30,19 @@ bool WorkerTurn::close(DurableLife& durable) {
 }
 
 /// What it is now goes to the store. An activation that is to end waits for that; nothing: it need not.
-std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool stopping) {
-  auto* const transactions = durable.existing_transactions();
-  if (transactions != nullptr) end_turn_of_inbox(durable, transactions->inbox);
+std::optional<TurnEnd> WorkerTurn::end_durable_turn(Durable& durable, bool stopping) {
+  if (settle_transaction(durable) == Step::given_up) return come_back_late();
   const auto* ending = cell_->ending();
+  // No code runs after the handler that throws or ends the worker. That one is also to blame if on_stop
+  // throws.
+  const auto culprit = ending != nullptr ? running_code.handler : 0;
+  running_code.handler = 0;
+  const bool is_routine = ending != nullptr && ending->is_routine;
   const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
   const bool ends = ending != nullptr || stopping;
-  const bool is_cut_short = ends && transactions != nullptr && transactions->inbox.is_open();
+  const bool is_cut_short = ends && durable.handlers.transaction() != nullptr;
   bool saves = !crashed && !is_cut_short && cell_->begun.up && cell_->constructed();
+  if (saves && ending != nullptr && !is_routine && !durable.closed()) durable.on_own_end();
   if (saves) {
     const auto step = user_code("state()", [&] {
       if (ends && close(durable))
@@ -52,8 +57,10 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableLife& durable, bool s
   if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
   const auto& loss = cell_->setup().host_loss;
   const bool is_bystander = loss && !loss->is_suspect;
-  if (!is_bystander && (crashed || (!saves && cell_->ending() != ending)))
-    cell_->note_crash(cell_->ending()->why);
+  if (!is_bystander && (crashed ? !is_routine : !saves && cell_->ending() != ending)) {
+    const auto& why = cell_->ending()->why;
+    durable.on_crash(culprit, why, {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why});
+  }
   if (saves ? durable.safe() || durable.given_up() : !durable.awaits_store()) return std::nullopt;
   close(durable);
   release_turn(cell_, std::move(used_));
@@ -118,13 +125,13 @@ TurnEnd WorkerTurn::freeze() {
 
 /// What save_state throws is no crash here either: the worker stays active.
 TurnEnd WorkerTurn::passivate() {
-  if (cell_->setup().entity) return cell_->finish(), finish_turn();
+  if (cell_->setup().entity) return cell_->end_routinely(protocol::WorkerExit::finished), finish_turn();
   Bytes state;
   auto step = user_code("state()", [&] {
     if (cell_->durable() != nullptr) {  // what on_stop changes is kept, too
       const InPlace stopping("on_stop");
       cell_->run([this] { cell_->worker().on_stop(StopReason::passivation); });
-      cell_->durable()->hurry();
+      cell_->durable()->saves.skip_pause();
       cell_->save_record();
     }
     state = cell_->worker_class()->save(cell_->worker());
@@ -183,7 +190,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
       ending.exit == protocol::WorkerExit::crashed || ending.exit == protocol::WorkerExit::start_failed;
   protocol::event::WorkerDown cause;
   if (durable != nullptr) durable->describe_crash(cause);
-  if (crashed && !cause.undone && !is_bystander) engine_.counters().crash();
+  if (crashed && !cause.undone && !ending.is_routine && !is_bystander) engine_.counters().crash();
   const Error error{crashed ? ErrorCode::worker_crashed : ErrorCode::unknown,
                     cell_->describe() + (crashed ? " crashed: " + ending.why : kBeforeItsAnswer),
                     durable != nullptr && durable->is_last(ending.exit, stop_reason())};

@@ -13,7 +13,7 @@ bool WorkerTurn::may_share_batch(const MailItem& item) const {
   if (message == nullptr || message->trace || message->message.starts_with("ph.")) return false;
   const auto* handler = cell_->worker_class()->find(message->message);
   if (handler == nullptr) return cell_->worker_class()->raw != nullptr;
-  return !handler->answers_later || !cell_->is_exclusive(*handler);
+  return !handler->transactional && (!handler->answers_later || !cell_->is_exclusive(*handler));
 }
 
 /// A durable worker's messages go one by one, because each is deduplicated first.
@@ -57,7 +57,7 @@ bool WorkerTurn::give_back(protocol::PostedMessage& message, CallerReply* answer
   if (answer != nullptr && answer->done()) return false;
   if (answer != nullptr) answer->abandon();
   if (durable != nullptr)
-    durable->keep_unhandled(std::move(message));
+    durable->messages.keep_unhandled(std::move(message));
   else
     unhandled_ = std::make_unique<protocol::PostedMessage>(std::move(message));
   return true;

@@ -1,108 +1,169 @@
 // What a turn does with the messages that come from the store: sent messages, and reminders.
-#include <string>
-#include <utility>
-
 #include "core/api/sending.hpp"
 #include "core/base/text/strings.hpp"
-#include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/worker_turn.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {
 
-/// A delayed message that is due goes to the end of the inbox, whose rules then apply to it.
-bool WorkerTurn::run_reminders() {
-  return cell_->run_reminders([this](protocol::PostedMessage& reminder) {
-    auto delayed = reminder.message == kSendMessage ? decode<SendEnvelope>(reminder.body) : Error{};
-    if (!delayed) return handle(reminder, nullptr, "a reminder");
-    cell_->send_with_save(
-        {cell_->id(), 0, std::move(delayed->tag), std::move(delayed->message), std::move(delayed->body)});
-    return true;
-  });
+namespace {
+
+std::string no_handler_text(const WorkerClass& type) {
+  return "the class has no handler for it; it has: " +
+         listed(type.handlers, std::mem_fn(&HandlerEntry::name));
 }
 
-/// Before the mailbox, and for a limited time, so that neither starves the other.
-WorkerTurn::Step WorkerTurn::run_inbox(DurableTransactions& transactions) {
-  constexpr std::chrono::milliseconds kShare{1};
-  auto& inbox = transactions.inbox;
-  if (inbox.is_idle()) return Step::done;
-  transactions.now = cell_->wall_clock();
-  const auto until = engine_.executor().steady_now() + kShare;
-  for (std::uint32_t count = 0; count < engine_.limits().turn_batch; ++count) {
-    auto* message = cell_->takes_sent_messages() && !engine_.closing() ? inbox.next() : nullptr;
-    if (message == nullptr || !engine_.gate().may_run() || engine_.executor().steady_now() > until) break;
-    if (take_without_handler(inbox, *message)) continue;
-    const auto* handler = cell_->worker_class()->find(message->name);
-    if (!inbox.may_begin(handler != nullptr && handler->answers_later)) break;
-    if (const auto step = handle_sent(inbox, *message, handler); step != Step::done) return step;
-  }
-  return Step::done;
+bool has_other_version(const WorkerCell& cell, const std::string& message) {
+  const auto& engine = cell.engine();
+  return engine.members().has_other_version(*cell.worker_class(), message, engine.executor().now());
 }
 
-/// True: the message is delayed, or the class has no handler for it.
-bool WorkerTurn::take_without_handler(Inbox& inbox, store::Message& message) {
+/// True: the head of the inbox is a delayed message, or a reminder on its way to or from the dead letters.
+bool takes_without_handler(Durable& durable, Inbox& inbox, store::Message& message) {
   if (message.delay != 0) {
-    const SendEnvelope delayed{std::move(message.name), std::move(message.body), 0, message.tag};
+    const SendEnvelope delayed{message.name, std::move(message.body), 0, message.tag};
     // Reminders that are due at once run in the order of their names.
     const auto number = std::to_string(message.number);
     const auto name =
         std::string(kSendMessage) + '/' + std::string(20 - number.size(), '0') + number + '/' + message.tag;
-    cell_->durable()->reminders().set(
-        {name, message.sent + message.delay, std::string(kSendMessage), encode(delayed)});
+    durable.reminders.set({name, message.sent + message.delay, std::string(kSendMessage), encode(delayed)},
+                          nullptr);
     return inbox.take(), true;
   }
-  const auto& type = *cell_->worker_class();
-  if (type.raw != nullptr || type.find(message.name) != nullptr) return false;
-  inbox.refuse("the class has no handler for it; it has: " +
-               listed(type.handlers, std::mem_fn(&HandlerEntry::name)));
+  if (!message.tag.starts_with(kReminderTag)) return false;
+  if (message.attempts == 0 && !message.error.empty()) {  // an operator has retried it
+    durable.reminders.set({message.tag, durable.saves.now, message.name, std::move(message.body)}, nullptr);
+    return inbox.take(), true;
+  }
+  const auto error = inbox.reminder_errors.extract(message.tag);
+  inbox.give_up(error ? error.mapped() : "a reminder has failed for good; the log has its error",
+                ReminderBook::kMostFailures);
   return true;
 }
 
-WorkerTurn::Step WorkerTurn::handle_sent(Inbox& inbox, store::Message& sent, const HandlerEntry* handler) {
-  protocol::PostedMessage message{sent.name, std::move(sent.body)};
-  if (const auto trace = trace_in_tag(sent.tag)) message.trace = std::make_shared<const Trace>(trace);
-  auto measured = measure(message, handler);
-  if (const auto now = cell_->durable()->transactions().now; measured.timing && now > sent.sent)
-    measured.timing->queued = measured.timing->began - Duration(now - sent.sent);
-  const TraceScope scope(measured.timing ? measured.timing->trace : Trace());
-  Delivery delivery{message.message, message.body, false, inbox.begin(handler)};
-  note_handled(message);
+/// A delayed message that is due goes to the end of the inbox, whose rules then apply to it. So does a
+/// reminder that has failed for good, because only a stored message can become a dead letter. False: it is
+/// neither.
+bool moves_to_inbox(WorkerCell& cell, const ReminderBook::Key& key, const Reminder& reminder) {
+  auto& durable = *cell.durable();
+  if (auto delayed = reminder.message == kSendMessage ? decode<SendEnvelope>(reminder.body) : Error{}) {
+    cell.send_with_save(
+        {cell.id(), 0, std::move(delayed->tag), std::move(delayed->message), std::move(delayed->body)});
+    return true;
+  }
+  if (reminder.failures < ReminderBook::kMostFailures) return false;
+  const auto why = "the reminder '" + shortened(key.second) + "' has failed " +
+                   std::to_string(reminder.failures) + " times: " + reminder.error;
+  const bool is_kept = durable.saves.store().format() >= 2;
+  cell.engine().report(
+      protocol::LogLevel::error,
+      cell.describe() + ": " + why + (is_kept ? "" : "; it is dropped, because the store has format 1"));
+  if (is_kept) {
+    const auto tag = durable.reminders.call_id_of(key);
+    durable.transactions().inbox.reminder_errors[tag] = why;
+    cell.send_with_save({cell.id(), 0, tag, storable_text(reminder.message), reminder.body});
+  } else {
+    protocol::PostedMessage lost{reminder.message};
+    cell.engine().discard(cell, lost, {ErrorCode::worker_crashed, why});
+  }
+  return true;
+}
+
+void refuse_sent(WorkerCell& cell, Inbox& inbox, const std::string& message, const std::string& why) {
+  if (!has_other_version(cell, message)) return inbox.fail(why);
+  inbox.pause(why);
+  cell.engine().raise(WorkerConcerns::message_waits, cell,
+                      {"messages_need_upgrade", false,
+                       "the sent message '" + message +
+                           "' waits for a node that can handle it, and holds back the later ones",
+                       "finish the upgrade; hubctl messages shows why this node cannot"});
+}
+
+/// Some version of the class has set the reminder, so one without a handler always waits.
+void refuse_reminder(WorkerCell& cell, const HandlerRun& run) {
+  auto& durable = *cell.durable();
+  const auto& message = run.message->message;
+  const auto what =
+      "the reminder '" + shortened(run.reminder.second) + "' with the message '" + shortened(message) + "'";
+  durable.saves.change();
+  if (run.handler != nullptr && !has_other_version(cell, message)) {
+    cell.engine().warn(cell.describe() + ": " + what + " has failed: " + *run.misfit);
+    durable.reminders.book().fail(run.reminder, durable.saves.now, *run.misfit);
+    return;
+  }
+  durable.reminders.book().skip(run.reminder, durable.saves.now);
+  cell.engine().raise(
+      WorkerConcerns::reminder_waits, cell,
+      {"reminders_need_upgrade", false, what + " waits for a node that can handle it: " + *run.misfit,
+       "finish the upgrade; if the message was removed on purpose, call forget_reminder in on_start"});
+}
+
+}  // namespace
+
+/// For a limited time, so that it starves no other source.
+WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
+  constexpr std::chrono::milliseconds kShare{1};
+  if (durable.existing_transactions() == nullptr) return Step::done;
+  auto& inbox = durable.transactions().inbox;
+  if (inbox.is_idle())
+    return engine_.concerns().clear(WorkerConcerns::message_waits, cell_->serial()), Step::done;
+  const auto until = engine_.executor().steady_now() + kShare;
+  for (std::uint32_t count = 0; count < engine_.limits().turn_batch; ++count) {
+    auto* sent = cell_->takes_stored_work() && !engine_.closing() ? inbox.next() : nullptr;
+    if (sent == nullptr || !engine_.gate().may_run() || engine_.executor().steady_now() > until) break;
+    if (takes_without_handler(durable, inbox, *sent)) continue;
+    protocol::PostedMessage message{sent->name};
+    HandlerRun run{HandlerRun::Way::sent, cell_->worker_class()->find(sent->name), &message,
+                   tag_without_trace(sent->tag)};
+    if (!durable.may_begin(run)) break;
+    message.body = std::move(sent->body);
+    if (const auto trace = trace_in_tag(sent->tag)) message.trace = std::make_shared<const Trace>(trace);
+    run.waited = Duration(durable.saves.now - std::min(durable.saves.now, sent->sent));
+    if (const auto step = run_stored(run); step != Step::done) return step;
+    if (run.misfit)
+      refuse_sent(*cell_, inbox, message.message, *run.misfit);
+    else
+      engine_.concerns().clear(WorkerConcerns::message_waits, cell_->serial());
+  }
+  return Step::done;
+}
+
+/// A handler may cancel or postpone the reminders behind its own.
+WorkerTurn::Step WorkerTurn::run_reminders(Durable& durable) {
+  if (!durable.reminders.has_timer_fired || !cell_->takes_stored_work()) return Step::done;
+  auto& book = durable.reminders.book();
+  for (const auto& key : book.due(cell_->wall_clock())) {
+    if (!cell_->takes_stored_work() || engine_.closing() || !engine_.gate().may_run()) return Step::done;
+    const auto* reminder = book.find(key);
+    if (reminder == nullptr) continue;
+    if (moves_to_inbox(*cell_, key, *reminder)) {
+      book.end(key);
+      durable.saves.change();
+      continue;
+    }
+    protocol::PostedMessage message{reminder->message, reminder->body};
+    HandlerRun run{HandlerRun::Way::reminder, cell_->worker_class()->find(message.message), &message,
+                   durable.reminders.call_id_of(key)};
+    run.reminder = key;
+    if (!durable.may_begin(run)) return Step::done;
+    if (const auto step = run_stored(run); step != Step::done) return step;
+    if (run.misfit) refuse_reminder(*cell_, run);
+  }
+  if (!book.has_skipped()) engine_.concerns().clear(WorkerConcerns::reminder_waits, cell_->serial());
+  durable.reminders.has_timer_fired = false;
+  return Step::done;
+}
+
+WorkerTurn::Step WorkerTurn::run_stored(HandlerRun& run) {
+  if (run.handler == nullptr && cell_->worker_class()->raw == nullptr) {
+    run.misfit = no_handler_text(*cell_->worker_class());
+    return Step::done;
+  }
   ++handled_;
-  const auto step = user_code("a handler", [&] {
-    const InPlace here({"a handler", handler != nullptr ? &handler->name : &message.message});
-    if (handler != nullptr) cell_->turn().show(running_code.place, cell_->turn().running().since);
-    if (const auto& before = engine_.options().before_handler) before(*cell_, message);
-    if (handler == nullptr) return cell_->worker_class()->raw(cell_->worker(), delivery);
-    if (!handler->answers_later) return handler->invoke(cell_->worker(), delivery);
-    cell_->exclusive_handlers().run(*handler, message, delivery);
-  });
-  if (step == Step::given_up) return step;
-  if (step == Step::done) inbox.on_returned();
-  end_cast(measured, step == Step::done && inbox.failure().empty(), std::nullopt);
-  return step;
-}
-
-/// A handler that has returned an error is undone like one that has thrown.
-void WorkerTurn::end_turn_of_inbox(DurableLife& durable, Inbox& inbox) {
-  const auto* ending = cell_->ending();
-  if (ending != nullptr && ending->exit == protocol::WorkerExit::crashed) return;
-  if (!inbox.failure().empty()) return cell_->end_with(protocol::WorkerExit::crashed, inbox.failure());
-  if (ending != nullptr && inbox.is_open())
-    return cell_->end_with(protocol::WorkerExit::crashed,
-                           "the worker ended itself before the handler had ended");
-  if (cell_->takes_sent_messages() && inbox.next() != nullptr)
-    DurableLife::Handle(durable).post([](DurableLife&) {});
-}
-
-/// Null: the message is no stop of this entity.
-const HandlerEntry* WorkerTurn::stop_handler(const protocol::PostedMessage& message) const {
-  if (!cell_->setup().entity || message.message != kStopEntity || !wants_answer(message)) return nullptr;
-  static const auto& stop = *new HandlerEntry{// never destroyed: a worker may run while the program exits
-                                              std::string(kStopEntity), [](Worker&, Delivery& delivery) {
-                                                running_code.turn->stop_self();
-                                                processhub::detail::answer(delivery, Result<void>());
-                                              }};
-  return &stop;
+  began_ = true;
+  bool fine = true;
+  const auto step = user_code("a handler", [&] { fine = run_handler(run); });
+  return step == Step::done && !fine ? Step::crashed : step;
 }
 
 }  // namespace processhub::runtime

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "processhub/child.hpp"
+#include "processhub/detail/worker_link.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 
@@ -85,10 +86,12 @@ template <class T, bool kLast>
 struct AskedAwait {
   using Answer = typename AskedState<T>::Answer;
   AskedState<T>& state;
+  std::uint64_t handler = current_handler();
 
   bool await_ready() const noexcept { return state.ready(); }
   void await_suspend(std::coroutine_handle<> waiting) const { state.wait(waiting); }
   Answer await_resume() const {
+    continue_handler(handler);
     if constexpr (kLast) return std::move(state.answer());
     return state.answer();
   }

@@ -126,7 +126,7 @@ struct HubConfig {
                              ///< does
   std::uint32_t blocking_threads = 16;   ///< for ctx().blocking; started as they are needed
   std::uint32_t blocking_queue = 1'024;  ///< functions that may wait for one of them
-  ms max_move_delay{600'000};            ///< how long Worker::may_move can defer a move
+  ms max_move_delay{600'000};            ///< for may_move and waiting handlers
 
   std::vector<EntityChoice> entities{};
   std::uint32_t max_active_entities = 1'000'000;  ///< on this node

@@ -23,7 +23,8 @@ struct Delivery {
   std::string_view body{};
   bool named_reply = false;            ///< the caller wants field names in the answer
   std::shared_ptr<ReplySink> reply{};  ///< null for a cast
-  std::optional<Error> refused{};      ///< set by the handler of a cast whose payload does not fit
+  std::optional<Error> refused{};  ///< without a reply: the payload does not fit, or the error is `answered`
+  bool outcome_only = false;       ///< the reply ignores the value of an answer
 };
 
 using HandlerFn = void (*)(Worker& worker, Delivery& delivery);
@@ -41,6 +42,9 @@ struct HandlerEntry {
   detail::ShapeOf message_shape = nullptr;                 ///< null: not known
   detail::ShapeOf answer_shape = nullptr;
   Bytes schemas{};  ///< of a handler in another language: its JSON schemas, as the host has sent them
+  bool transactional = false;
+  bool reentrant = false;    ///< it is not exclusive, whatever its class or entity type says
+  bool never_fails = false;  ///< it cannot answer with an error
 };
 
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
@@ -50,20 +54,33 @@ inline constexpr InlineHandler run_inline{};
 /// Marks a handler during which the worker takes no other message, until the handler has answered.
 struct ExclusiveHandler {};
 inline constexpr ExclusiveHandler exclusive{};
+/// Marks a handler of a durable worker that takes effect as a whole or not at all. Nothing else runs and
+/// nothing is saved until it has answered. An exception, a returned error or the death of its node undoes it.
+struct TransactionalHandler {};
+inline constexpr TransactionalHandler transactional{};
+/// Marks a handler during which other messages run, although its class is exclusive or transactional.
+struct ReentrantHandler {};
+inline constexpr ReentrantHandler reentrant{};
 
 namespace detail {
 /// The mark of a handler, or none.
 struct HandlerMark {
   HandlerMark() = default;
-  HandlerMark(InlineHandler) : run_inline(true) {}    // NOLINT(google-explicit-constructor)
-  HandlerMark(ExclusiveHandler) : exclusive(true) {}  // NOLINT(google-explicit-constructor)
+  HandlerMark(InlineHandler) : run_inline(true) {}            // NOLINT(google-explicit-constructor)
+  HandlerMark(ExclusiveHandler) : exclusive(true) {}          // NOLINT(google-explicit-constructor)
+  HandlerMark(TransactionalHandler) : transactional(true) {}  // NOLINT(google-explicit-constructor)
+  HandlerMark(ReentrantHandler) : reentrant(true) {}          // NOLINT(google-explicit-constructor)
   bool run_inline = false;
   bool exclusive = false;
+  bool transactional = false;
+  bool reentrant = false;
 };
 
 /// The result of a cast is not encoded.
 template <class R>
 void answer(Delivery& d, const R& result) {
+  if constexpr (IsResult<R>::value)
+    if (!result && !d.reply) d.refused = as_answer(result.error());
   if (!d.reply) return;
   d.reply->finish(answer_of(result, d.named_reply));
   d.reply = nullptr;
@@ -213,7 +230,8 @@ struct SingleFunction {
 template <class W, auto Method>
 void invoke_raw(Worker& worker, Delivery& d) {
   Result<Bytes> result = (static_cast<W&>(worker).*Method)(d.message, d.body);
-  if (auto sink = std::exchange(d.reply, nullptr)) sink->finish(std::move(result));
+  if (auto sink = std::exchange(d.reply, nullptr)) return sink->finish(std::move(result));
+  if (!result) d.refused = as_answer(result.error());
 }
 }  // namespace detail
 
@@ -223,7 +241,7 @@ class Handlers {
  public:
   /// `R f(const M&)`, `void f(const M&, Reply<R>)` or a coroutine `Task<R> f(const M&)`, whose message lives
   /// until it ends. R may be void or a Result, M may be taken by value, and f may be const or noexcept.
-  /// `mark`: run_inline or exclusive.
+  /// `mark`: run_inline, exclusive, transactional or reentrant.
   template <auto Method>
   Handlers& on(detail::HandlerMark mark = {}) {
     using Signature = detail::SignatureOf<decltype(Method), Method>;
@@ -240,11 +258,17 @@ class Handlers {
   template <detail::SingleFunction Method, class Never = void,
             std::enable_if_t<!std::is_void_v<Never>, int> = 0>
   void on(detail::HandlerMark = {});
-  /// Makes every handler of the class exclusive, whether it is registered before or after.
+  /// Makes every handler of the class exclusive, whether it is registered before or after, unless it is
+  /// reentrant.
   Handlers& all(ExclusiveHandler) {
     all_exclusive_ = true;
-    for (auto& entry : entries) entry.exclusive = true;
+    for (auto& entry : entries) apply_class_marks(entry);
     return *this;
+  }
+  /// The same for transactional. A const handler that does not wait stays a read.
+  Handlers& all(TransactionalHandler) {
+    all_transactional_ = true;
+    return all(exclusive);
   }
   /// `Result<Bytes> f(std::string_view message, std::string_view body)`: everything no other handler takes.
   template <auto Method>
@@ -266,15 +290,34 @@ class Handlers {
     using enum detail::HandlerKind;
     static_assert(detail::answers_as_declared<Handler>(),
                   "a handler answers with another type than the ph_answer of its message");
-    entries.push_back({std::string(message_name<Message>()), &Handler::invoke, mark.run_inline,
-                       detail::full_type_name<Message>(), is_const && Handler::kKind == returning,
-                       Handler::kKind == coroutine, &detail::check_as<Message>, Handler::kKind != returning,
-                       mark.exclusive || all_exclusive_, &detail::shape_of<Message>,
-                       &detail::shape_of<Answer>});
+    entries.push_back({std::string(message_name<Message>()),
+                       &Handler::invoke,
+                       mark.run_inline,
+                       detail::full_type_name<Message>(),
+                       is_const && Handler::kKind == returning && !mark.transactional,
+                       Handler::kKind == coroutine,
+                       &detail::check_as<Message>,
+                       Handler::kKind != returning,
+                       mark.exclusive || mark.transactional,
+                       &detail::shape_of<Message>,
+                       &detail::shape_of<Answer>,
+                       {},
+                       mark.transactional,
+                       mark.reentrant,
+                       Handler::kKind != replying &&
+                           !detail::IsResult<std::remove_cvref_t<typename Handler::Answer>>::value});
+    apply_class_marks(entries.back());
     incomplete_.inspect<Message>();
     incomplete_.inspect<Answer>();
   }
+  void apply_class_marks(HandlerEntry& entry) const {
+    if (entry.reentrant) return;
+    entry.exclusive = entry.exclusive || all_exclusive_;
+    entry.transactional = entry.transactional || (all_transactional_ && !entry.reads);
+  }
+
   HandlerFn raw_ = nullptr;
+  bool all_transactional_ = false;
   bool all_exclusive_ = false;
   detail::IncompleteTypes incomplete_{};
 };

@@ -117,6 +117,7 @@ class [[nodiscard]] WorkerOperation {
     bool await_ready() const noexcept { return !wait_ || wait_->finished; }
     void await_suspend(std::coroutine_handle<> waiting) const noexcept { wait_->waiting = waiting; }
     Result<T> await_resume() const {
+      detail::continue_handler(handler_);
       if (wait_ && wait_->timed_out)
         return {ErrorCode::timeout, "the completion callback was not called in time"};
       if (outcome_->thrown) std::rethrow_exception(outcome_->thrown);
@@ -124,6 +125,7 @@ class [[nodiscard]] WorkerOperation {
     }
 
    private:
+    std::uint64_t handler_ = detail::current_handler();
     detail::WaitPtr wait_;
     std::shared_ptr<detail::Outcome<T>> outcome_;
   };

@@ -49,6 +49,7 @@ inline constexpr bool kMayBeAwaitedUnnamed =
     true;
 #endif
 class SleepAwait;
+class SavedAwait;
 struct TaskAccess;
 struct StateAccess;
 }  // namespace detail
@@ -209,7 +210,8 @@ class PROCESSHUB_API WorkerContext {
 
   /// Runs `work()` on the hub's pool for blocking work. Awaiting yields a Result of what it returns, or
   /// `overloaded` if the pool is full, and throws what it throws. The worker object and its coroutines are
-  /// not destroyed before `work` returns.
+  /// not destroyed before `work` returns. In a durable worker `work` starts when all earlier changes are
+  /// stored, but in a transactional handler at once.
   template <class Work>
   auto blocking(Work&& work) {
     static_assert(
@@ -342,9 +344,12 @@ class PROCESSHUB_API WorkerContext {
   // -- of durable children
   /// This object began with the state that an earlier one left: in the store, or when it was passivated.
   virtual bool recovered() const { return false; }
-  /// The same whenever the call that is being handled is handled again, as after the loss of a node: for
-  /// systems that do each thing once by its name. For a sent message it is its tag. Empty otherwise, and in
-  /// children that are not durable.
+  /// `co_await ctx().saved();` continues when all earlier changes are stored. Await it before an external
+  /// effect that does not use blocking(). In a transactional handler, or that of a sent message, it throws
+  /// std::logic_error.
+  detail::SavedAwait saved();
+  /// An idempotency key: the same in each attempt to handle this call, sent message or reminder, until its
+  /// handler has answered. Empty otherwise, and in children that are not durable.
   virtual std::string call_id() const { return {}; }
   /// A message to itself, kept with the state: it comes once, also after all nodes were gone meanwhile. The
   /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable.
@@ -362,6 +367,9 @@ class PROCESSHUB_API WorkerContext {
 
  protected:
   friend void detail::report_unheard(WorkerContext& context, const Error& error);
+  friend class detail::SavedAwait;
+  /// True: `then` runs as a turn when all changes so far are stored. False: there is nothing to wait for.
+  virtual bool when_saved(const std::function<void()>& /*then*/) { return false; }
   /// A request failed, and nobody looked at its answer.
   virtual void unheard(const Error&) {}
   /// Throws std::logic_error where there is no hub.
@@ -418,8 +426,23 @@ class [[nodiscard]] SleepAwait {
   WorkerContext& context_;
   std::chrono::milliseconds delay_;
 };
+
+class [[nodiscard]] SavedAwait {
+ public:
+  using ph_resumes_in_turn = void;
+  explicit SavedAwait(WorkerContext& context) : context_(context) {}
+  bool await_ready() const noexcept { return false; }
+  bool await_suspend(std::coroutine_handle<> waiting) {
+    return context_.when_saved([waiting] { waiting.resume(); });
+  }
+  void await_resume() const noexcept {}
+
+ private:
+  WorkerContext& context_;
+};
 }  // namespace detail
 
 inline detail::SleepAwait WorkerContext::sleep(std::chrono::milliseconds delay) { return {*this, delay}; }
+inline detail::SavedAwait WorkerContext::saved() { return detail::SavedAwait(*this); }
 
 }  // namespace processhub

@@ -368,7 +368,7 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
       if (auto* known = registry_.find(uid)) registry_.note_epoch(*known, down.latest.epoch);
       return note_displaced(uid, down.latest);
     case store::Outcome::conflict:
-      return note_conflict(id);
+      return down.undone ? void() : note_conflict(id);
     case store::Outcome::done:
     case store::Outcome::unknown:
     case store::Outcome::full:

@@ -95,7 +95,8 @@ Result<void> Activations::check_limits() {
   return {};
 }
 
-Result<void> Activations::activate(const std::string& id) {
+Result<void> Activations::activate(const CallRequest& cause) {
+  const auto& id = cause.id;
   const auto& type = types_.find(entity_type_in(id))->second;
   if (auto good = check_stored_name("the id of an entity", id); !good) return good;
   if (type.spec.kind->durable && durables_.format() == 1)
@@ -116,7 +117,9 @@ Result<void> Activations::activate(const std::string& id) {
   starting_.insert(uid);
   came_back_.erase(id);
   registry_sync_.add_spec(counted(std::move(record)));
+  cause_ = &cause;
   supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
+  cause_ = nullptr;
   return {};
 }
 
@@ -146,7 +149,12 @@ Result<void> Activations::restart(const std::string& id) {
 void Activations::on_activating(effect::StartWorker& start) const {
   const auto& kind = *start.spec->spec.kind;
   start.reentrant = types_.at(kind.type).reentrant;
-  if (kind.durable) start.lease = leases_.lease();
+  if (!kind.durable) return;
+  start.lease = leases_.lease();
+  using Cause = effect::StartWorker::Cause;
+  if (cause_ != nullptr)
+    start.cause =
+        std::make_shared<const Cause>(Cause{cause_->message, cause_->token != 0 ? cause_->number : nullptr});
 }
 
 void Activations::on_running(const LocalChild& child) {
@@ -161,6 +169,21 @@ void Activations::back_off(const std::string& id, std::string failure) {
   backoff.pause = std::clamp(2 * backoff.pause, kRetryEvery, kLongestBackoff);
   backoff.until = ctx_.now + (failure.empty() ? backoff.pause : kAfterFailedStart);
   backoff.failure = std::move(failure);
+  retry_later(id);
+}
+
+/// The first time can be normal, as when an entity finds that it has expired.
+void Activations::note_no_progress(const std::string& id) {
+  constexpr std::uint32_t kFailsFrom = 5;
+  constexpr std::uint32_t kMostDoublings = 8;
+  auto& [count, last] = fruitless_[id];
+  last = ctx_.now;
+  const auto why = std::to_string(++count) + " activations in a row have ended before they handled a message";
+  if (count == kFailsFrom)
+    ctx_.note(LogPart::children, LogLevel::error, "makes no progress (" + why + ")", id);
+  backoffs_[id] = {ctx_.now + kRetryEvery * (1U << std::min(count - 1, kMostDoublings)),
+                   {},
+                   count >= kFailsFrom ? why : ""};
   retry_later(id);
 }
 
@@ -180,10 +203,14 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
     ++ctx_.stats.worker_crashes;
     ctx_.note(LogPart::children, LogLevel::warn, "crashed (" + down.why + ")", id);
   } else if (is_displaced && down.outcome == store::Outcome::conflict) {
-    durables_.note_conflict(id);
+    if (!down.undone) durables_.note_conflict(id);
   } else if (is_displaced && !was_up) {
     back_off(id, {});
   }
+  if (down.made_no_progress)
+    note_no_progress(id);
+  else
+    fruitless_.erase(id);
   if (const auto* known = registry_.find(child.uid); known != nullptr && known->spec)
     registry_sync_.remove_spec(child.uid);
   events_.on_entity_ready(id);
@@ -220,6 +247,8 @@ void Activations::tick() {
   leases_.tick();
   if (ctx_.now < retry_due_) return;
   std::erase_if(backoffs_, [this](const auto& one) { return ctx_.now - one.second.until > kObsolete; });
+  std::erase_if(fruitless_,
+                [this](const auto& one) { return ctx_.now - one.second.last > std::chrono::minutes(1); });
   std::erase_if(came_back_, [this](const auto& one) { return ctx_.now - one.second > kObsolete; });
   retry_due_ = kNever;
   for (const auto& id : std::exchange(to_retry_, {})) events_.on_entity_ready(id);

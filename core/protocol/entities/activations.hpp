@@ -38,7 +38,7 @@ class Activations {
   /// `serves`: whether an instance takes messages.
   EntityHop route(const std::string& id, std::uint32_t hops, const std::function<bool(const Entry&)>& serves);
   /// After EntityHop::activate. Without an error it has begun, or will be tried again.
-  Result<void> activate(const std::string& id);
+  Result<void> activate(const CallRequest& cause);
   /// on_entity_ready() follows soon.
   void retry_later(const std::string& id);
   /// It is quarantined, or its last start here has failed.
@@ -72,6 +72,13 @@ class Activations {
     std::string failure{};  ///< empty: another node has held the row
   };
 
+  /// Consecutive activations that have ended without progress.
+  struct Fruitless {
+    std::uint32_t count = 0;
+    Time last{};
+  };
+
+  void note_no_progress(const std::string& id);
   bool may_activate(const Type& type) const;
   Result<void> check_limits();
   void back_off(const std::string& id, std::string failure);
@@ -93,6 +100,8 @@ class Activations {
   HashSet<Uid> starting_{};
   std::map<std::string, Backoff> backoffs_{};
   std::map<std::string, Time> came_back_{};  ///< since when messages wait; see comes_back()
+  std::map<std::string, Fruitless> fruitless_{};
+  const CallRequest* cause_ = nullptr;  ///< during activate()
   std::set<std::string> to_retry_{};
   Time retry_due_ = kNever;
   Time second_began_{};

@@ -32,7 +32,7 @@ void CallRouter::route_doorbell(CallRequest&& doorbell) {
   } else if (activations_.kind_of(doorbell.id) == EntityKind::durable) {
     local = activations_.find(doorbell.id);
     const auto hop = route_of_entity(doorbell.id, doorbell.hops);
-    if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell.id));
+    if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell));
     to = hop.to;
   }
   if (local != nullptr && local->saves()) deliver(doorbell, *local, until);
@@ -53,6 +53,7 @@ Route CallRouter::route_to_activation(const std::string& id, std::uint32_t hops)
 
 /// False: it has to wait.
 bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
+  if (request.token == 0 && request.message == kDoorbell) return route_doorbell(std::move(request)), true;
   if (request.number && request.number->strict && !calls_.is_durable(request.id))
     return ends_.fail(request, ErrorCode::refused, kOnlyOnce), true;
   const auto hop = route_of_entity(request.id, request.hops);
@@ -68,7 +69,9 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
     deliver(request, *activations_.find(request.id), until);
   } else if (request.flush) {
     ends_.end({request.origin, request.token}, Bytes{});
-  } else if (const auto begun = activations_.activate(request.id); !begun) {
+  } else if (request.token == 0 && request.message == kCycleProbe) {
+    return true;  // a dormant entity is in no cycle
+  } else if (const auto begun = activations_.activate(request); !begun) {
     ends_.fail(request, begun.error().code, begun.error().message);
   } else {
     return false;

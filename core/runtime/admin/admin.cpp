@@ -13,6 +13,7 @@
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
+#include "core/runtime/executors/thread_executor.hpp"
 
 namespace processhub::runtime {
 
@@ -83,7 +84,10 @@ void moves(AdminAsked& r) {
 
 void inspect(AdminAsked& r) {
   r.args.done();
-  auto out = to_json(r.report);
+  auto report = r.report;
+  if (const auto* workers = r.hub.workers())
+    for (auto& concern : (*workers)->concerns().list()) report.concerns.push_back(std::move(concern));
+  auto out = to_json(report);
   const auto trouble = r.hub.store() != nullptr ? r.hub.store()->trouble() : std::string();
   for (auto& concern : out["concerns"])
     if (!trouble.empty() && concern["check"] == "store_silent")

@@ -72,6 +72,7 @@ class HostLoop {
         throw std::runtime_error("worker type '" + std::string(name) +
                                  "' is not among those given to run_if_host()");
       object->construct(std::move(type), args, frame.flag());
+      object->is_durable = frame.flag();
       objects_.emplace(number, object);
       return false;
     });
@@ -99,6 +100,7 @@ class HostLoop {
     const BlamedObject blamed(object.object());
     host_.node.begin_step(trace_);
     hosted_turn = &object;
+    running_code.handler = 0;
     bool skips_rest = true;
     try {
       skips_rest = code();

@@ -51,6 +51,7 @@ void HostObject::construct(std::shared_ptr<const WorkerClass> type, const Bytes&
 
 void HostObject::handle(std::uint64_t step, const host::Message& message) {
   if (std::exchange(is_closed_for_move_, false)) link_->set_closed_for_move(false);
+  if (is_durable) running_code.handler = step;
   const auto* handler = type_->find(message.name);
   Delivery delivery{message.name, message.body.bytes, message.named};
   if (message.wants_answer)
@@ -75,10 +76,11 @@ void HostObject::run(host::Frame& step) {
     const auto callback = step.number();
     run_monitor(callback, step.next<host::News>());
   } else if (kind == "resume") {
-    own_link()->run_posted(true);
+    const auto only_handler = step.number();
+    own_link()->run_posted(true, only_handler, step.flag());
   } else if (kind == "save") {
     state_ = save(step);
-  } else if (kind == "load") {
+  } else if (kind == "load" || kind == "restore") {
     load(step);
   } else if (kind == "merge") {
     type_->merge(*worker_, step.text());
@@ -112,7 +114,7 @@ void HostObject::load(host::Frame& step) {
   const auto state = step.text();
   ObjectTables tables(*this);
   const processhub::detail::UsesTableStorage storage(step.flag() ? &tables : nullptr);
-  type_->load(*worker_, state);
+  step.kind() == "load" ? type_->load(*worker_, state) : type_->restore(*worker_, state);
 }
 
 /// The link ends first, so that the destructor cannot wake the node.

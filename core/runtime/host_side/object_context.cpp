@@ -33,7 +33,9 @@ HubAccess& ObjectContext::hub() {
 }
 
 const std::shared_ptr<ObjectLink>& ObjectContext::own_link() {
-  if (!link_) link_ = std::make_shared<ObjectLink>(host_, object_, *this);
+  if (!link_)
+    link_ = std::make_shared<ObjectLink>(
+        host_, object_, *this, [this](const std::function<void()>& then) { return await_save(then, true); });
   return link_;
 }
 
@@ -86,8 +88,18 @@ void ObjectContext::remind_raw(std::string_view name, std::chrono::system_clock:
 // -- callbacks
 
 std::uint64_t ObjectContext::expect_answer(std::function<void(Result<Bytes>)> then) {
-  continuations_.emplace(++last_callback_, std::move(then));
+  continuations_.emplace(++last_callback_,
+                         [then = std::move(then), handler = running_code.handler](Result<Bytes> answer) {
+                           running_code.handler = handler;
+                           then(std::move(answer));
+                         });
   return last_callback_;
+}
+
+bool ObjectContext::await_save(const std::function<void()>& then, bool for_blocking) {
+  if (!is_durable || !ask<bool>("saved", last_callback_ + 1, for_blocking)) return false;
+  expect_answer([then](const Result<Bytes>&) { then(); });
+  return true;
 }
 
 TimerId ObjectContext::after(std::chrono::milliseconds delay, std::function<void()> action) {
@@ -125,6 +137,7 @@ void ObjectContext::unmonitor(MonitorId monitor) {
 void ObjectContext::run_timer(std::uint64_t callback) {
   const auto timer = timers_.at(callback);  // it may cancel itself
   if (!timer.repeats) timers_.erase(callback);
+  running_code.handler = timer.handler;
   (*timer.action)();
 }
 

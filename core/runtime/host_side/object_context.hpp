@@ -50,6 +50,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
                   Bytes body) override;
   void forget_reminder(std::string_view name) override { request("forget_reminder", name); }
+  bool when_saved(const std::function<void()>& then) override { return await_save(then, false); }
   void finish() override;
   void stop_self() override;
   std::shared_ptr<processhub::detail::WorkerLink> link() override { return own_link(); }
@@ -57,6 +58,10 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   // -- HostedTurn
   std::uint64_t object() const override { return object_; }
   processhub::detail::WorkerLink& worker_link() override { return *own_link(); }
+
+  void announce_handler() override { request("handler", running_code.handler); }
+
+  bool is_durable = false;
 
   // -- the way to the node
   bool in_step() const { return hosted_turn == this; }
@@ -91,8 +96,10 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   struct Timer {
     std::shared_ptr<std::function<void()>> action{};
     bool repeats = false;
+    std::uint64_t handler = running_code.handler;
   };
 
+  bool await_save(const std::function<void()>& then, bool for_blocking);
   void unheard(const Error& error) override;
   host::ContextFacts facts() const { return ask<host::ContextFacts>("context"); }
 

@@ -12,21 +12,29 @@ bool ObjectLink::in_turn() const {
 }
 
 /// The wake leaves under the lock, so that none follows the end of the object.
-bool ObjectLink::enqueue(std::function<void()> action, bool by_handle) {
+bool ObjectLink::enqueue(std::function<void()> action, bool by_handle, std::optional<std::uint64_t> handler) {
   const LockGuard lock(mutex_);
   if (ended() || (by_handle && (is_closed_for_move_ || posted_.size() >= host_.mailbox_limit))) return false;
-  posted_.push_back(std::move(action));
+  posted_.push_back({std::move(action), handler});
   if (!std::exchange(is_woken_, true)) host_.node.wake(object_);
   return true;
 }
 
 /// What these functions post waits for the next turn.
-void ObjectLink::run_posted(bool is_resume) {
+void ObjectLink::run_posted(bool is_resume, std::uint64_t only_handler, bool with_background) {
   UniqueLock lock(mutex_);
   if (is_resume) is_woken_ = false;
-  auto due = std::exchange(posted_, {});
+  std::deque<Action> due;
+  for (auto& action : std::exchange(posted_, {})) {
+    const auto owner = action.handler.value_or(only_handler);
+    const bool is_due = only_handler == 0 || owner == only_handler || (with_background && owner == 0);
+    (is_due ? due : posted_).push_back(std::move(action));
+  }
   lock.unlock();
-  for (; !due.empty(); due.pop_front()) due.front()();
+  for (; !due.empty(); due.pop_front()) {
+    processhub::detail::continue_handler(due.front().handler.value_or(with_background ? 0 : only_handler));
+    due.front().run();
+  }
 }
 
 void ObjectLink::set_closed_for_move(bool closed) {
@@ -34,23 +42,44 @@ void ObjectLink::set_closed_for_move(bool closed) {
   is_closed_for_move_ = closed;
 }
 
+/// Counts against the pool's limit, and pins the object, until its function has been destroyed.
+class ObjectLink::BlockingJob {
+ public:
+  BlockingJob(ObjectLink& link, std::function<void()> work)
+      : wait(link.begin_blocking()), link_(link.shared<ObjectLink>()), work_(std::move(work)) {
+    ++link.host_.blocking_jobs;
+  }
+  BlockingJob(const BlockingJob&) = delete;
+  BlockingJob& operator=(const BlockingJob&) = delete;
+  ~BlockingJob() {
+    const bool ran = std::exchange(work_, nullptr) == nullptr;
+    --link_->host_.blocking_jobs;
+    ran ? wait->finish() : wait->abandon();
+  }
+  void run() {
+    const BlamedObject blamed(link_->object_);
+    const TraceScope scope(trace_);
+    if (!link_->ended()) work_();
+    work_ = nullptr;  // it may refer to the object
+  }
+
+  const WaitPtr wait;
+
+ private:
+  const std::shared_ptr<ObjectLink> link_;
+  const Trace trace_ = present_trace();
+  std::function<void()> work_;
+};
+
 Result<ObjectLink::WaitPtr> ObjectLink::run_blocking(std::function<void()> work) {
   if (host_.blocking_jobs >= std::uint64_t{host_.blocking_threads} + host_.blocking_queue)
     return blocking_pool_is_full(host_.blocking_threads, host_.blocking_queue);
-  const WaitPtr wait = begin_blocking();
-  auto job = [self = shared<ObjectLink>(), wait, work = std::move(work), trace = present_trace()]() mutable {
-    {
-      const BlamedObject blamed(self->object_);
-      const TraceScope scope(trace);
-      if (!self->ended()) work();
-      work = nullptr;  // it may refer to the object
-    }
-    --self->host_.blocking_jobs;
-    wait->finish();
+  const auto job = std::make_shared<BlockingJob>(*this, std::move(work));
+  const auto start = [this, job] { return host_.blocking.post([job] { job->run(); }, nullptr); };
+  const auto start_later = [start, job] {
+    if (!start()) job->run();  // it is too late to refuse it
   };
-  ++host_.blocking_jobs;
-  if (host_.blocking.post(std::move(job), nullptr)) return wait;
-  --host_.blocking_jobs;
+  if (await_save_(start_later) || start()) return job->wait;
   return {ErrorCode::system, "there is no thread for blocking work"};
 }
 

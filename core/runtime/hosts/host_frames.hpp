@@ -88,7 +88,9 @@ struct HandlerInfo {
   bool exclusive = false;
   bool takes_reply = false;
   Bytes schemas{};
-  PROCESSHUB_FIELDS(name, reads, is_coroutine, exclusive, takes_reply, schemas)
+  bool transactional = false;
+  bool reentrant = false;
+  PROCESSHUB_FIELDS(name, reads, is_coroutine, exclusive, takes_reply, schemas, transactional, reentrant)
 };
 struct TypeInfo {
   std::string name{};
@@ -96,7 +98,8 @@ struct TypeInfo {
   bool has_state = false;
   bool merges = false;
   bool takes_any_message = false;
-  PROCESSHUB_FIELDS(name, handlers, has_state, merges, takes_any_message)
+  bool restores = false;
+  PROCESSHUB_FIELDS(name, handlers, has_state, merges, takes_any_message, restores)
 };
 
 struct Message {
@@ -104,7 +107,8 @@ struct Message {
   Binary body{};
   bool wants_answer = false;
   bool named = false;
-  PROCESSHUB_FIELDS(name, body, wants_answer, named)
+  bool outcome_only = false;
+  PROCESSHUB_FIELDS(name, body, wants_answer, named, outcome_only)
 };
 
 }  // namespace processhub::runtime::host

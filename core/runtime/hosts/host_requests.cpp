@@ -50,7 +50,7 @@ Result<Bytes> encoded(const Result<T>& result) {
 
 void HostedWorker::Requests::serve(Frame& frame) {
   using R = Requests;
-  static constexpr std::array<std::pair<std::string_view, void (R::*)(Frame&)>, 16> kRequests{
+  static constexpr std::array<std::pair<std::string_view, void (R::*)(Frame&)>, 17> kRequests{
       {{"reply", &R::reply},
        {"cast", &R::cast},
        {"call", &R::call},
@@ -64,15 +64,17 @@ void HostedWorker::Requests::serve(Frame& frame) {
        {"unsubscribe", &R::unsubscribe},
        {"finish", &R::finish},
        {"stop_self", &R::stop_self},
+       {"handler", &R::handler},
        {"trace", &R::trace},
        {"warn", &R::warn},
        {"table_write", &R::table_write}}};
-  static constexpr std::array<std::pair<std::string_view, Bytes (R::*)(Frame&)>, 11> kQueries{
+  static constexpr std::array<std::pair<std::string_view, Bytes (R::*)(Frame&)>, 12> kQueries{
       {{"send", &R::send},
        {"remind", &R::remind},
        {"publish", &R::publish},
        {"subscribe", &R::subscribe},
        {"context", &R::context},
+       {"saved", &R::saved},
        {"topic", &R::topic},
        {"hub", &R::hub},
        {"submit", &R::submit},
@@ -112,8 +114,8 @@ void HostedWorker::Requests::reply(Frame& frame) {
   std::shared_ptr<ReplySink> caller;
   if (number == step_ && delivery_ != nullptr)
     caller = std::move(delivery_->reply);
-  else if (auto open = worker_.open_replies_.extract(number))
-    caller = std::move(open.mapped());
+  else if (auto open = worker_.open_handlers_.extract(number))
+    caller = std::move(open.mapped().reply);
   if (caller) caller->finish(std::move(result));
 }
 
@@ -150,6 +152,28 @@ void HostedWorker::Requests::call(Frame& frame) {
   options.retry = frame.flag();
   options.to = frame.target();
   cell_.call(id, name, std::move(body), options, named, continuation(callback));
+}
+
+void HostedWorker::Requests::handler(Frame& frame) {
+  const auto number = frame.number();
+  const auto found = worker_.open_handlers_.find(number);
+  const auto* open = number == step_                         ? &own_
+                     : found != worker_.open_handlers_.end() ? &found->second
+                                                             : nullptr;
+  running_code.place.message = open != nullptr ? open->message : nullptr;
+  processhub::detail::continue_handler(open != nullptr ? open->run : 0);
+}
+
+Bytes HostedWorker::Requests::saved(Frame& frame) {
+  const auto callback = new_callback(frame);
+  if (frame.flag() && cell_.durable() != nullptr && cell_.durable()->in_waiting_transaction())
+    return encode_body(false);
+  const bool waits = cell_.when_saved([&worker = worker_, callback] {
+    --worker.open_calls_;
+    worker.step("answer", callback, host::MaybeError(), host::Binary());
+  });
+  worker_.open_calls_ += waits ? 1 : 0;
+  return encode_body(waits);
 }
 
 void HostedWorker::Requests::trace(Frame& frame) {

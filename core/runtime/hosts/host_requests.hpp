@@ -36,6 +36,7 @@ class HostedWorker::Requests {
   void unsubscribe(Frame& frame) { cell_.unsubscribe(frame.text()); }
   void finish(Frame& /*frame*/) { cell_.finish(); }
   void stop_self(Frame& /*frame*/) { cell_.stop_self(); }
+  void handler(Frame& frame);
   void trace(Frame& frame);
   void warn(Frame& frame);
   void table_write(Frame& frame);
@@ -46,6 +47,7 @@ class HostedWorker::Requests {
   Bytes publish(Frame& frame);
   Bytes subscribe(Frame& frame);
   Bytes context(Frame& frame);
+  Bytes saved(Frame& frame);
   Bytes topic(Frame& frame);
   Bytes submit(Frame& frame);
   Bytes hub(Frame& frame);
@@ -62,6 +64,7 @@ class HostedWorker::Requests {
   WorkerCell& cell_;
   const std::uint64_t step_;
   Delivery* const delivery_;
+  const OpenHandler own_{nullptr, running_code.place.message, running_code.handler};  ///< of this step
   bool is_saving_tables_ = false;
   std::optional<TraceScope> trace_{};
   std::optional<std::string> failure_{};

@@ -63,6 +63,8 @@ void HostSession::serve_unasked(bool is_readable, bool has_exited) try {
 
 void HostSession::on_wake(host::Frame& wake) {
   const auto found = objects_.find(wake.number());
+  if (found != objects_.end() && found->second.is_woken && found->second.extra_wakes != 0)
+    return static_cast<void>(--found->second.extra_wakes);
   if (found == objects_.end() || std::exchange(found->second.is_woken, true))
     throw host::Broken("sent a wake for an object that is unknown or already woken");
   notify(found->first, found->second.serial);

@@ -50,6 +50,8 @@ class HostSession {
   void remove_object(std::uint64_t object) { objects_.erase(object); }
   bool is_woken(std::uint64_t object) const;
   void clear_wake(std::uint64_t object) { objects_.at(object).is_woken = false; }
+  /// Before a `resume` that no wake has asked for. It may cross one, and the host may then send another.
+  void allow_extra_wake(std::uint64_t object) { ++objects_.at(object).extra_wakes; }
 
   /// Reserves the numbers of so many steps, and returns the first.
   std::uint64_t number_steps(std::uint64_t count) { return std::exchange(next_step_, next_step_ + count); }
@@ -68,6 +70,7 @@ class HostSession {
   struct Object {
     std::uint64_t serial = 0;
     bool is_woken = false;  ///< a `resume` step is due
+    std::uint64_t extra_wakes = 0;
   };
   void on_wake(host::Frame& wake);
   void notify(std::uint64_t object, std::uint64_t serial);

@@ -12,6 +12,8 @@ HostedWorker& proxy(Worker& worker) { return static_cast<HostedWorker&>(worker);
 
 void pass_to_host(Worker& worker, Delivery& delivery) { proxy(worker).handle(delivery); }
 
+void restore_in_host(Worker& worker, std::string_view state) { proxy(worker).restore(state); }
+
 /// A factory runs in the first turn of its worker.
 std::unique_ptr<Worker> make_in_host(const Bytes& args) {
   auto& cell = static_cast<WorkerCell&>(*running_code.turn);
@@ -24,6 +26,7 @@ WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, 
     handler.run_inline = false;
   }
   type.raw = takes_any_message ? &pass_to_host : nullptr;
+  if (type.restore != nullptr) type.restore = &restore_in_host;
   type.make = &make_in_host;
   type.may_defer_moves = [](const Worker& w) { return static_cast<const HostedWorker&>(w).has_may_move(); };
   if (merges) type.merge = [](Worker& w, std::string_view state) { proxy(w).merge(state); };
@@ -35,15 +38,18 @@ WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, 
 }
 
 WorkerClass class_of(const host::TypeInfo& offered) {
-  WorkerClass type{.type = offered.name, .needs_host = true};
+  WorkerClass type{
+      .type = offered.name, .needs_host = true, .restore = offered.restores ? &restore_in_host : nullptr};
   for (const auto& handler : offered.handlers) {
     const bool answers_later = handler.is_coroutine || handler.takes_reply;
     type.handlers.push_back({.name = handler.name,
-                             .reads = handler.reads && !answers_later,
+                             .reads = handler.reads && !answers_later && !handler.transactional,
                              .is_coroutine = handler.is_coroutine,
                              .answers_later = answers_later,
-                             .exclusive = handler.exclusive,
-                             .schemas = handler.schemas});
+                             .exclusive = handler.exclusive || handler.transactional,
+                             .schemas = handler.schemas,
+                             .transactional = handler.transactional,
+                             .reentrant = handler.reentrant});
   }
   return with_proxy_functions(std::move(type), offered.has_state, offered.merges, offered.takes_any_message);
 }

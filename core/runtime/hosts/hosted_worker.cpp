@@ -6,6 +6,7 @@
 
 #include "core/base/text/strings.hpp"
 #include "core/runtime/hosts/host_requests.hpp"
+#include "core/worker/exclusive_handlers.hpp"
 #include "processhub/detail/table_storage.hpp"
 
 namespace processhub::runtime {
@@ -13,7 +14,8 @@ namespace processhub::runtime {
 HostedWorker::HostedWorker(WorkerCell& cell, std::shared_ptr<HostSession> session, const Bytes& args)
     : cell_(cell), session_(std::move(session)), object_(session_->add_object(cell.serial())) {
   try {
-    step("create", cell.id(), cell.worker_class()->type, host::Binary{args}, cell.recovered());
+    step("create", cell.id(), cell.worker_class()->type, host::Binary{args}, cell.recovered(),
+         cell.durable() != nullptr);
   } catch (...) {
     session_->remove_object(object_);
     throw;
@@ -28,15 +30,33 @@ HostedWorker::~HostedWorker() {
                           cell_.describe() + " failed in its destructor: " + e.what());
   }
   if (session_->is_usable()) session_->remove_object(object_);
-  for (const auto& [number, reply] : open_replies_)
-    reply->finish({ErrorCode::no_reply, "the handler dropped its Reply"});
+  for (const auto& [number, open] : open_handlers_)
+    open.reply->finish({ErrorCode::no_reply, "the handler dropped its Reply"});
 }
 
 void HostedWorker::on_notice(std::uint64_t object) {
   auto* self = static_cast<HostedWorker*>(static_cast<WorkerCell*>(running_code.turn)->hosted_object());
   if (self == nullptr || self->object_ != object) return;
   if (self->session_->is_usable()) self->session_->clear_wake(object);
-  self->step("resume");
+  self->resume();
+}
+
+/// Only the host knows whose work has ended. It keeps that of other handlers until the transaction is over.
+void HostedWorker::resume() {
+  const auto* transaction = cell_.durable() != nullptr ? cell_.durable()->handlers.transaction() : nullptr;
+  if (transaction == nullptr || !transaction->isolates) return step("resume");
+  if (!std::exchange(has_deferred_resume_, true)) {
+    auto later = std::make_unique<MailItem>();
+    later->work = Posted{nullptr, [this] {
+                           has_deferred_resume_ = false;
+                           if (session_->is_usable()) session_->allow_extra_wake(object_);
+                           resume();
+                         }};
+    cell_.exclusive_handlers().deferred.push_back(std::move(later));
+  }
+  const auto open =
+      std::ranges::find(open_handlers_, transaction->run, [](const auto& one) { return one.second.run; });
+  step("resume", open != open_handlers_.end() ? open->first : 0, !transaction->is_marked);
 }
 
 bool HostedWorker::has_tables() { return processhub::detail::current_table_storage() != nullptr; }
@@ -65,8 +85,11 @@ bool HostedWorker::has_background_work() const {
 
 void HostedWorker::send_ahead(const protocol::PostedMessage& message) {
   if (batch_.messages.empty()) batch_.messages.emplace_back();
+  const bool is_call = !message.topic && wants_answer(message);
+  const auto* handler = is_call ? nullptr : cell_.worker_class()->find(message.message);
+  const bool outcome_only = handler != nullptr && handler->answers_later;
   batch_.messages.push_back(
-      {message.message, {message.body}, !message.topic && wants_answer(message), message.named_reply});
+      {message.message, {message.body}, is_call || outcome_only, message.named_reply, outcome_only});
 }
 
 std::uint32_t HostedWorker::end_batch() {
@@ -85,18 +108,24 @@ void HostedWorker::handle(Delivery& delivery) {
     const auto count = std::max<std::size_t>(messages.size(), 1);
     const auto first = begin_steps(count);
     messages.resize(count);
-    messages.front() = {delivery.message, {delivery.body}, delivery.reply != nullptr, delivery.named_reply};
+    messages.front() = {delivery.message,
+                        {delivery.body},
+                        delivery.reply != nullptr,
+                        delivery.named_reply,
+                        delivery.outcome_only};
     host::append_frame(session_->connection().out(), "messages", first, object_, messages);
     messages.clear();
     batch_.next = first;
     batch_.end = first + count;
   }
   const auto number = batch_.next++;
+  const auto run = running_code.handler;
   await(number, &delivery);
   if ((flags_ & host::kSkipsRest) != 0) batch_.end = batch_.next;
   if (!delivery.reply) return;
   const auto* handler = cell_.worker_class()->find(delivery.message);
-  if (handler != nullptr && handler->answers_later) open_replies_.emplace(number, std::move(delivery.reply));
+  if (handler != nullptr && handler->answers_later)
+    open_handlers_.emplace(number, OpenHandler{std::move(delivery.reply), &handler->name, run});
 }
 
 // -- steps

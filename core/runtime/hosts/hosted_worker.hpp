@@ -30,6 +30,7 @@ class HostedWorker final : public HostedObject {
   void handle(Delivery& delivery);
   Bytes save(bool for_store);
   void load(std::string_view state) { step("load", host::Binary{state}, has_tables()); }
+  void restore(std::string_view state) { step("restore", host::Binary{state}, has_tables()); }
   void merge(std::string_view state) { step("merge", host::Binary{state}); }
   bool has_may_move() const { return (flags_ & host::kHasMayMove) != 0; }
 
@@ -53,6 +54,12 @@ class HostedWorker final : public HostedObject {
     std::uint64_t next = 0;                 ///< the step of the next message
     std::uint64_t end = 0;
   };
+  /// A handler that answers after its step.
+  struct OpenHandler {
+    std::shared_ptr<ReplySink> reply{};
+    const std::string* message = nullptr;
+    std::uint64_t run = 0;  ///< as RunningCode::handler
+  };
   /// A timer or a monitor, by the node's number.
   struct Callback {
     std::uint64_t id = 0;
@@ -65,6 +72,7 @@ class HostedWorker final : public HostedObject {
     host::append_frame(session_->connection().out(), kind, number, object_, fields...);
     await(number, nullptr);
   }
+  void resume();
   std::uint64_t begin_steps(std::uint64_t count);
   void await(std::uint64_t number, Delivery* delivery);
   std::optional<std::string> serve_until_end(std::uint64_t number, Delivery* delivery);
@@ -76,10 +84,11 @@ class HostedWorker final : public HostedObject {
   const std::uint64_t object_;
   std::uint32_t flags_ = 0;     ///< of the last `done`
   bool awaits_spawned_ = true;  ///< false: the coroutines that are spawned now count as endless
+  bool has_deferred_resume_ = false;
   Batch batch_{};
-  Bytes state_{};                                                       ///< of the last `done`
-  std::map<std::uint64_t, std::shared_ptr<ReplySink>> open_replies_{};  ///< by step
-  std::map<std::uint64_t, Callback> callbacks_{};                       ///< by the host's number
+  Bytes state_{};                                         ///< of the last `done`
+  std::map<std::uint64_t, OpenHandler> open_handlers_{};  ///< by step
+  std::map<std::uint64_t, Callback> callbacks_{};         ///< by the host's number
   std::uint64_t open_calls_ = 0;
 };
 

@@ -51,6 +51,7 @@ struct EffectPerformer::Now {
   }
   bool operator()(effect::CloseGates&) const { return to.host_->close_gates(), true; }
   bool operator()(effect::OpenGates&) const { return to.host_->open_gates(), true; }
+  bool operator()(effect::MemberOffers& e) const { return to.host_->note_member(e), true; }
   bool operator()(effect::MeasureLoad&) const { return to.measure_ = true; }
   bool operator()(effect::Discard& e) const { return to.answers_.discard(std::move(e)), true; }
   bool operator()(effect::AskStore& e) const { return to.ask_store_(std::move(e.request)), true; }

@@ -1,70 +1,63 @@
 #include "core/worker/durable/durable_reminders.hpp"
 
-#include "core/worker/durable/durable_life.hpp"
+#include <fmt/format.h>
+
+#include "core/api/sending.hpp"
+#include "core/base/hash.hpp"
 
 namespace processhub::runtime {
 
-class DurableReminders::End final : public ReplySink {
- public:
-  End(DurableLife& life, ReminderBook::Key key) : life_(life), key_(std::move(key)) {}
-  void finish(Result<Bytes> how) override {
-    if (!how && how.error().code == ErrorCode::no_reply && !how.error().answered) return;  // it was cancelled
-    if (auto* life = life_.in_turn()) return life->reminders().end(key_, how);
-    life_.post([key = key_, how = std::move(how)](DurableLife& life) { life.reminders().end(key, how); });
-  }
+namespace {
 
- private:
-  const DurableLife::Handle life_;
-  const ReminderBook::Key key_;
-};
+std::string tag_prefix_of(const std::string& name) {
+  return fmt::format("{}{:08x}-", kReminderTag, hash64(name) >> 32U);
+}
 
-void DurableReminders::set(Reminder reminder) {
-  if (life_.passive()) return;
-  // A handler that runs again has set this successor before, and the series may have gone on since.
-  if (in_handler_ && has_successor_ && reminder.name == handled_.back().second) return;
-  life_.change();
+}  // namespace
+
+/// A handler that runs again has set its successor before, and the series may have gone on since. A dead
+/// letter that is retried has its tag as its name.
+bool DurableReminders::repeats_successor(const std::string& name, const HandlerRun& by) const {
+  const auto& own = by.reminder.second;
+  if (own.starts_with(kReminderTag))
+    return own.starts_with(tag_prefix_of(name)) && book_.all().contains(name);
+  return by.has_successor && name == own;
+}
+
+void DurableReminders::set(Reminder reminder, const HandlerRun* by) {
+  if (saves_.is_passive() || (by != nullptr && repeats_successor(reminder.name, *by))) return;
+  saves_.change();
+  // An on_start may set the same reminder in each activation. That is no new one.
+  const auto earlier = book_.all().find(reminder.name);
+  if (earlier != book_.all().end() && earlier->second.due == reminder.due &&
+      earlier->second.body == reminder.body)
+    reminder.id = earlier->second.id;
+  else if (reminder.message != kSendMessage)
+    reminder.id = ++last_id_;
   book_.set(std::move(reminder));
 }
 
 void DurableReminders::forget(const std::string& name) {
-  if (book_.forget(name)) life_.change();
+  if (book_.forget(name)) saves_.change();
 }
 
-/// A handler may cancel or postpone the reminders behind its own.
-bool DurableReminders::run_due(std::uint64_t now, const Handle& handle,
-                               const std::function<bool()>& held_back) {
-  for (const auto& key : book_.due(now)) {
-    if (held_back()) break;
-    has_successor_ = book_.has_successor(key);
-    const auto* reminder = book_.begin(key);
-    if (reminder == nullptr) continue;
-    protocol::PostedMessage message{reminder->message, reminder->body};
-    handled_.push_back(key);
-    life_.change();
-    in_handler_ = true;
-    if (!handle(message)) return false;
-    in_handler_ = false;
-    if (!std::exchange(prolonged_, false)) book_.end(key);
-  }
-  return true;
+std::string DurableReminders::call_id_of(const ReminderBook::Key& key) const {
+  if (key.second.starts_with(kReminderTag)) return key.second;
+  const auto id = book_.find(key)->id;
+  return fmt::format("{}{:016x}", tag_prefix_of(key.second),
+                     hash64(saves_.claim.id) + (id != 0 ? id : key.first + 1));
 }
 
-std::shared_ptr<ReplySink> DurableReminders::prolong() {
-  if (!in_handler_) return nullptr;
-  prolonged_ = true;
-  return std::make_shared<End>(life_, handled_.back());
+void DurableReminders::begin(HandlerRun& run) {
+  run.has_successor = book_.has_successor(run.reminder);
+  book_.begin(run.reminder);
+  unsaved_[run.number] = run.reminder;
 }
 
-void DurableReminders::end(const ReminderBook::Key& key, const Result<Bytes>& how) {
-  const auto* reminder = how || how.error().answered ? nullptr : book_.begin(key);
-  if (reminder != nullptr) lose({key.second, key.first, reminder->message}, how.error().message);
-  book_.end(key);
-  life_.change();
-}
-
-DurableReminders::Keys DurableReminders::to_blame(bool in_message) const {
-  if (in_handler_) return {handled_.back()};
-  return in_message ? Keys() : book_.running();
+void DurableReminders::end(const HandlerRun& run) {
+  book_.end(run.reminder);
+  unsaved_[run.number] = run.reminder;
+  saves_.change();
 }
 
 }  // namespace processhub::runtime

@@ -2,61 +2,47 @@
 // reminder is removed by the save that contains its effects. Turns of the worker only.
 #pragma once
 
-#include <functional>
-#include <memory>
-#include <optional>
+#include <cstdint>
+#include <map>
 #include <string>
-#include <utility>
+#include <string_view>
 #include <vector>
 
-#include "core/protocol/event.hpp"
+#include "core/worker/durable/handler_runs.hpp"
 #include "core/worker/durable/reminder_book.hpp"
+#include "core/worker/durable/saves.hpp"
 
 namespace processhub::runtime {
 
-class DurableLife;
+/// The start of a reminder's call_id(), which is also the tag of its dead letter.
+inline constexpr std::string_view kReminderTag = "ph.reminder-";
 
 class DurableReminders {
  public:
-  using Keys = std::vector<ReminderBook::Key>;
-  /// False: the handler has thrown.
-  using Handle = std::function<bool(protocol::PostedMessage&)>;
-  /// Called for a reminder that is dropped.
-  using Lose = std::function<void(const Reminder&, const std::string& why)>;
+  /// `activation`: identifies it in the whole cluster.
+  DurableReminders(Saves& saves, std::uint64_t activation) : saves_(saves), last_id_(activation) {}
 
-  DurableReminders(DurableLife& life, Lose lose) : life_(life), lose_(std::move(lose)) {}
-
-  void set(Reminder reminder);
-  void forget(const std::string& name);
-  /// By the wall clock, in µs.
-  std::optional<std::uint64_t> next() const { return book_.next(); }
-  /// Runs those that are due, the earliest first, until a handler throws; false then. The rest stay due once
-  /// `held_back()` is true.
-  bool run_due(std::uint64_t now, const Handle& handle, const std::function<bool()>& held_back);
-  /// For a handler that is a coroutine: its reminder ends when this is answered. Null: the message in the
-  /// handler is no reminder.
-  std::shared_ptr<ReplySink> prolong();
-
-  // -- for DurableLife
   ReminderBook& book() { return book_; }
-  bool in_handler() const { return in_handler_; }
-  const Keys& handled_since_save() const { return handled_; }
-  void on_save() { handled_.clear(); }
-  /// After a crash. `in_message`: the handler of a message threw, so no suspended reminder is to blame.
-  Keys to_blame(bool in_message) const;
-  void lose(const Reminder& reminder, const std::string& why) const { lose_(reminder, why); }
+  bool has_timer_fired = false;  ///< and not all that are due have run since
+
+  /// `by`: the handler that sets it, or null.
+  void set(Reminder reminder, const HandlerRun* by);
+  void forget(const std::string& name);
+  std::string call_id_of(const ReminderBook::Key& key) const;
+
+  void begin(HandlerRun& run);
+  void end(const HandlerRun& run);
+  void on_save() { unsaved_.clear(); }
+  /// The reminders that have begun or ended since the last save began, by run.
+  const std::map<std::uint64_t, ReminderBook::Key>& unsaved() const { return unsaved_; }
 
  private:
-  class End;
-  void end(const ReminderBook::Key& key, const Result<Bytes>& how);
+  bool repeats_successor(const std::string& name, const HandlerRun& by) const;
 
-  DurableLife& life_;
-  const Lose lose_;
+  Saves& saves_;
   ReminderBook book_{};
-  Keys handled_{};
-  bool in_handler_ = false;     ///< the last of handled_ is in its handler
-  bool prolonged_ = false;      ///< that handler is a coroutine
-  bool has_successor_ = false;  ///< that reminder had a successor when its handler began
+  std::map<std::uint64_t, ReminderBook::Key> unsaved_{};
+  std::uint64_t last_id_;
 };
 
 }  // namespace processhub::runtime

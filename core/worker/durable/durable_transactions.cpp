@@ -5,54 +5,56 @@
 #include "core/api/sending.hpp"
 #include "core/base/containers.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
-#include "core/worker/durable/durable_life.hpp"
 
 namespace processhub::runtime {
 
-DurableTransactions::DurableTransactions(DurableLife& life, std::uint64_t lease)
-    : inbox(life, life.limits_.inbox),
-      tables(life.name_, *life.store_, life.limits_.max_state),
-      life_(life),
-      lease_(lease),
-      is_used_(is_entity()) {
-  if (life.follows_lost_node_) inbox.suspect_first();
-}
-
-store::Writer DurableTransactions::writer() const {
-  return {life_.claim_.uid, life_.claim_.id, life_.claim_.generation, lease_};
-}
+DurableTransactions::DurableTransactions(Saves& saves, const Inbox::Rules& rules, std::uint64_t max_state,
+                                         std::uint64_t name, std::uint64_t activation)
+    : inbox(saves, rules),
+      tables(name, saves.store(), max_state),
+      saves_(saves),
+      activation_(activation),
+      is_used_(saves.is_entity()) {}
 
 void DurableTransactions::load(std::uint32_t last_table) {
   is_used_ = true;
   tables.set_last(last_table);
-  if (!is_entity()) inbox.ring();
-  if (last_table != 0) read_entries(0, {});
+  if (!saves_.is_entity()) inbox.ring();
+  read_tables();
+}
+
+void DurableTransactions::read_tables() {
+  if (tables.last() != 0) read_entries(0, {});
 }
 
 void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
   is_loading_ = true;
-  life_.ask(store::ReadEntries{writer(), table, std::move(key)}, [this](const store::Answer& answer) {
+  saves_.ask(store::ReadEntries{saves_.writer(), table, std::move(key)}, [this](const store::Answer& answer) {
     is_loading_ = false;
-    if (answer.outcome != store::Outcome::done) return life_.refuse(answer);
+    if (answer.outcome != store::Outcome::done) return saves_.refuse(answer);
     tables.add_page(answer.entries);
     if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
   });
 }
 
 bool DurableTransactions::send(store::Message message) {
-  life_.change();
+  saves_.change();
   if (message.tag.empty())
-    message.tag =
-        tag_with_trace(protocol::call_id_of({life_.seen_.lives().back().life, ++last_tag_}), present_trace());
+    message.tag = tag_with_trace(protocol::call_id_of({activation_, ++last_tag_}), present_trace());
   sent_bytes_ += message.body.size();
   return rung_.insert(local_hash(changes_.sent.emplace_back(std::move(message)).receiver)).second;
+}
+
+void DurableTransactions::discard_sent() {
+  changes_.sent.clear();
+  rung_.clear();
+  sent_bytes_ = 0;
 }
 
 bool DurableTransactions::holds_back() const {
   constexpr std::size_t kMostSent = 10'000;
   constexpr std::uint64_t kMostSentBytes = 16U << 20;
-  return is_loading_ || !inbox.failure().empty() || (inbox.waits_for_save() && !life_.is_saved()) ||
-         changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes;
+  return is_loading_ || changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes;
 }
 
 void DurableTransactions::begin_save() { tables.begin_save(changes_); }

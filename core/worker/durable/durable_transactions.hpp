@@ -16,20 +16,21 @@ namespace processhub::runtime {
 
 class DurableTransactions {
  public:
-  /// `lease`: 0 for a child.
-  DurableTransactions(DurableLife& life, std::uint64_t lease);
+  /// `name`: of the activation in this program. `activation`: the same in the whole cluster.
+  DurableTransactions(Saves& saves, const Inbox::Rules& rules, std::uint64_t max_state, std::uint64_t name,
+                      std::uint64_t activation);
 
   Inbox inbox;
   StoredTables tables;
-  std::uint64_t now = 0;  ///< the wall clock in µs, as of this turn
 
-  bool is_entity() const { return lease_ != 0; }
-  store::Writer writer() const;
   /// Of a record that has Record::last_table. It reads the entries and the inbox.
   void load(std::uint32_t last_table);
+  /// Reads the entries again, for the next load of the state.
+  void read_tables();
   bool is_loading() const { return is_loading_; }
   /// With the next save. True: it is the first for this receiver, who is to be rung.
   bool send(store::Message message);
+  void discard_sent();
   /// The worker must take no more mail for now.
   bool holds_back() const;
 
@@ -44,8 +45,8 @@ class DurableTransactions {
  private:
   void read_entries(std::uint32_t table, Bytes key);
 
-  DurableLife& life_;
-  const std::uint64_t lease_;
+  Saves& saves_;
+  const std::uint64_t activation_;
   store::Changes changes_{};
   HashSet<std::uint64_t> rung_{};  ///< hashes of the receivers in changes_
   std::uint64_t sent_bytes_ = 0;   ///< in changes_

@@ -6,18 +6,16 @@
 #include <cstdint>
 #include <functional>
 #include <list>
-#include <memory>
+#include <map>
 #include <optional>
 #include <string>
 #include <vector>
 
 #include "core/store/store.hpp"
-#include "processhub/handlers.hpp"
+#include "core/worker/durable/saves.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
-
-class DurableLife;
 
 class Inbox {
  public:
@@ -26,53 +24,51 @@ class Inbox {
     Duration backoff{};
     /// Reports a failed attempt, with the name of the message.
     std::function<void(const store::Postpone&, const std::string& message)> on_failure{};
-    /// The name in the HandlerEntry whose code the calling thread runs.
-    const std::string* (*running_handler)() = nullptr;
   };
+  Inbox(Saves& saves, const Rules& rules) : saves_(saves), rules_(rules) {}
 
-  Inbox(DurableLife& life, const Rules& rules) : life_(life), rules_(rules) {}
-
-  /// The store may have more.
-  void ring() { is_stale_ = true; }
+  /// The store may have more. `was_edited`: an operator has changed messages that may be in the page.
+  void ring(bool was_edited = false) {
+    is_stale_ = true;
+    was_edited_ = was_edited_ || was_edited;
+  }
   /// The previous activation ended with its node, which the first message may have caused.
   void suspect_first() { suspects_first_ = true; }
   /// False: it needs none, or cannot have one now. Otherwise read_page() must follow.
   bool begin_read();
   void read_page();
 
-  /// Null: there is none, or it has to wait.
+  /// The head. Null: there is none, or it has to wait.
   store::Message* next();
   /// When the head may be tried again; nothing: it does not wait for that.
   std::optional<std::uint64_t> retry_at() const;
-  /// Whether the head may begin now. If not, the worker takes no mail until all is saved.
-  bool may_begin(bool answers_later);
-  /// The head goes to its handler, which is null if it is a raw one. Returns what that answers to.
-  std::shared_ptr<ReplySink> begin(const HandlerEntry* handler);
-  /// The handler has returned or is suspended.
-  void on_returned();
-  /// The head needs no handler.
-  void take();
-  /// No code of the worker has seen the head.
-  void refuse(const std::string& why);
+  /// A message of this page has failed before. Each is saved before the next, so that blame is exact.
+  bool goes_one_by_one() const { return one_by_one_; }
 
-  /// A handler has begun and not ended. Nothing is saved meanwhile.
-  bool is_open() const { return is_open_; }
-  /// The code that runs now is that handler's.
-  bool in_handler() const;
-  std::string tag() const { return suspect_ ? suspect_->message.tag : std::string(); }
-  /// The error that a handler has returned: the activation must end, to undo it. Empty: there is none.
-  const std::string& failure() const { return failure_; }
-  bool waits_for_save() const { return waits_for_save_; }
+  /// The head goes to its handler. One of the next four follows.
+  void begin(std::uint64_t run);
+  void take();
+  /// Counts a failed attempt.
+  void fail(const std::string& why);
+  /// Makes it a dead letter at once, after so many more attempts.
+  void give_up(const std::string& why, std::uint32_t attempts = 1);
+  /// It waits for another version of the class, and no attempt is counted.
+  void pause(const std::string& why);
+
+  /// The activation crashes. Each counts a failed attempt, and returns false if no such message is unsaved.
+  bool blame_run(std::uint64_t run, const std::string& why);
+  bool blame_taken(const std::string& why);
+
+  bool is_reading() const { return is_reading_; }
   bool is_postponing() const { return is_postponing_; }
   bool is_idle() const { return page_.empty() && !is_stale_ && !is_reading_ && !is_postponing_; }
   bool has_taken() const { return !taken_.empty(); }
-  std::vector<store::TakenMessage> take_for_save();
-  /// The activation ends with an exception. `in_save`: its state could not be saved. True: a sent message is
-  /// to blame.
-  bool on_crash(const std::string& why, bool in_save);
+  std::vector<store::TakenMessage> take_for_save() { return std::exchange(taken_, {}); }
+
+  /// By tag: the errors of the reminders that pass through this inbox to become dead letters.
+  std::map<std::string, std::string> reminder_errors{};
 
  private:
-  class End;
   struct Attempt {
     store::TakenMessage message{};
     std::string name{};
@@ -80,27 +76,25 @@ class Inbox {
   };
 
   Attempt head() const;
-  bool is_paused() const;
+  bool is_paused() const { return page_.front().retry_at > saves_.now; }
   void on_page(const store::Answer& answer);
-  void end(const Result<Bytes>& how);
-  void postpone(const Attempt& attempt, const std::string& why, bool is_certain);
+  void count_failure(const Attempt& attempt, const std::string& why, bool is_certain);
+  void postpone(const store::Postpone& request);
 
-  DurableLife& life_;
+  Saves& saves_;
   const Rules& rules_;
   std::list<store::Message> page_{};
   std::vector<store::TakenMessage> taken_{};  ///< since the last save began
-  std::optional<Attempt> first_taken_{};      ///< of these
-  std::optional<Attempt> suspect_{};          ///< while its handler runs
-  const HandlerEntry* handler_ = nullptr;
-  std::string failure_{};
+  Attempt first_taken_{};                     ///< of these
+  Attempt last_begun_{};
+  std::uint64_t last_run_ = 0;  ///< of that attempt
   bool is_stale_ = false;
+  bool was_edited_ = false;
   bool is_reading_ = false;
   bool is_postponing_ = false;
-  bool is_open_ = false;
-  bool has_returned_ = false;
+  bool is_open_ = false;  ///< the head is in its handler
   bool suspects_first_ = false;
-  bool one_by_one_ = false;  ///< each message of this page is saved before the next, so that blame is exact
-  bool waits_for_save_ = false;
+  bool one_by_one_ = false;
 };
 
 }  // namespace processhub::runtime

@@ -12,6 +12,11 @@ constexpr std::size_t kWithPublishers = kChecked + 2;  // these have a checksum 
 constexpr std::size_t kWithEnd = kWithPublishers + 2;  // and so has that
 constexpr std::size_t kTransactional = kWithEnd + 2;
 
+void put_reminder(protocol::Writer& w, const Reminder& one) {
+  if (one.id != 0) return put(w, one);
+  protocol::detail::put_fields(w, one.name, one.due, one.message, one.body, one.failures);
+}
+
 /// `put_members` writes the first fields of Record. Neither store notices a byte that has changed on the
 /// disk.
 template <class Put>
@@ -47,7 +52,8 @@ Bytes encode_record(const Record& record) {
                          put(w, record.state);
                          put(w, record.callers);
                          put(w, record.forgotten);
-                         put(w, record.reminders);
+                         w.array(record.reminders.size());
+                         for (const auto& reminder : record.reminders) put_reminder(w, reminder);
                          put(w, record.lives);
                        });
 }
@@ -61,7 +67,7 @@ Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders
                          put(w, state);
                          calls.put(w);
                          w.array(reminders.size());
-                         for (const auto& [name, reminder] : reminders) put(w, reminder);
+                         for (const auto& [name, reminder] : reminders) put_reminder(w, reminder);
                          put(w, lives);
                        });
 }

@@ -50,8 +50,10 @@ struct Reminder {
   std::uint64_t due = 0;  ///< by the wall clock, in µs
   std::string message{};
   Bytes body{};
-  std::uint32_t failures = 0;  ///< how often its handler has thrown
-  PROCESSHUB_FIELDS(name, due, message, body, failures)
+  std::uint32_t failures = 0;  ///< attempts that have failed
+  std::uint64_t id = 0;        ///< for its call_id(); 0: its due time stands in
+  std::string error{};         ///< of the last attempt, once it has failed for good
+  PROCESSHUB_FIELDS(name, due, message, body, failures, id, error)
 };
 
 struct Record {

@@ -3,11 +3,14 @@
 #include <algorithm>
 #include <string_view>
 
+#include "core/api/sending.hpp"
+
 namespace processhub::runtime {
 
 namespace {
 
 constexpr std::string_view kRunning = "ph.running/";
+constexpr std::uint64_t kMicrosecondsPerSecond = 1'000'000;
 
 /// "ph.running/DUE/NAME"
 std::string private_name(const ReminderBook::Key& key) {
@@ -25,7 +28,8 @@ void ReminderBook::load(std::vector<Reminder> stored) {
   std::stable_partition(stored.begin(), stored.end(),
                         [](const Reminder& one) { return !one.name.starts_with(kRunning); });
   for (auto& reminder : stored) {
-    if (auto name = key_of(reminder).second; !all_.contains(name)) reminder.name = std::move(name);
+    if (auto name = key_of(reminder).second; !all_.contains(name) && reminder.failures < kMostFailures)
+      reminder.name = std::move(name);
     set(std::move(reminder));
   }
 }
@@ -42,60 +46,88 @@ bool ReminderBook::is_running(const Reminder& reminder) const {
 std::optional<std::uint64_t> ReminderBook::next() const {
   std::optional<std::uint64_t> first;
   for (const auto& [name, reminder] : all_)
-    if (!is_running(reminder)) first = std::min(first.value_or(reminder.due), reminder.due);
+    if (!is_running(reminder)) first = std::min(first.value_or(UINT64_MAX), next_attempt(reminder));
   return first;
 }
 
 std::uint64_t ReminderBook::earliest() const {
-  const auto first = std::ranges::min_element(all_, {}, [](const auto& one) { return one.second.due; });
-  return first != all_.end() ? std::max<std::uint64_t>(first->second.due, 1) : 0;
+  const auto first =
+      std::ranges::min_element(all_, {}, [this](const auto& one) { return next_attempt(one.second); });
+  return first != all_.end() ? std::max<std::uint64_t>(next_attempt(first->second), 1) : 0;
 }
 
 std::vector<ReminderBook::Key> ReminderBook::due(std::uint64_t now) const {
   std::vector<Key> keys;
   for (const auto& [name, reminder] : all_)
-    if (reminder.due <= now && !is_running(reminder)) keys.push_back(key_of(reminder));
+    if (next_attempt(reminder) <= now && !is_running(reminder)) keys.push_back(key_of(reminder));
   std::ranges::sort(keys);
   return keys;
 }
 
-const Reminder* ReminderBook::begin(const Key& key) {
-  const auto name = private_name(key);
-  if (const auto found = all_.find(key.second); found != all_.end() && found->second.due == key.first) {
-    auto reminder = std::move(all_.extract(found).mapped());
-    reminder.name = name;
-    set(std::move(reminder));
-  }
-  const auto found = all_.find(name);
-  if (found == all_.end()) return nullptr;
+const Reminder* ReminderBook::find(const Key& key) const {
+  auto found = all_.find(private_name(key));
+  if (found == all_.end()) found = all_.find(key.second);
+  return found != all_.end() && found->second.due == key.first ? &found->second : nullptr;
+}
+
+std::optional<Reminder> ReminderBook::take(const Key& key) {
+  running_.erase(key);
+  skipped_until_.erase(key);
+  const auto* found = find(key);
+  if (found == nullptr) return std::nullopt;
+  return std::move(all_.extract(all_.find(found->name)).mapped());
+}
+
+/// Under its own name, by which the worker can cancel it, unless a successor has that.
+void ReminderBook::put_back(Reminder reminder, const std::string& name) {
+  reminder.name = all_.contains(name) ? private_name({reminder.due, name}) : name;
+  set(std::move(reminder));
+}
+
+void ReminderBook::begin(const Key& key) {
+  auto reminder = take(key).value();
+  reminder.name = private_name(key);
+  set(std::move(reminder));
   running_.insert(key);
-  return &found->second;
 }
 
 bool ReminderBook::has_successor(const Key& key) const {
   return all_.contains(private_name(key)) && all_.contains(key.second);
 }
 
-void ReminderBook::end(const Key& key) {
-  running_.erase(key);
-  all_.erase(private_name(key));
+void ReminderBook::end(const Key& key) { take(key); }
+
+std::uint32_t ReminderBook::fail(const Key& key, std::uint64_t now, const std::string& why) {
+  auto reminder = take(key);
+  if (!reminder) return 0;
+  if (reminder->id == 0) reminder->id = reminder->due + 1;
+  const auto failures = ++reminder->failures;
+  if (failures < kMostFailures) {
+    reminder->due = now + (kMicrosecondsPerSecond << (failures - 1));
+    put_back(std::move(*reminder), key.second);
+  } else {
+    reminder->due = now;
+    reminder->error = storable_text(why);
+    reminder->name = private_name({now, key.second});
+    set(std::move(*reminder));
+  }
+  return failures;
 }
 
-ReminderBook::Failed ReminderBook::fail(const Key& key, std::uint64_t now) {
-  auto found = all_.find(private_name(key));
-  const bool is_private = found != all_.end();
-  if (!is_private) found = all_.find(key.second);
-  if (found == all_.end() || found->second.due != key.first) return {};
-  auto reminder = std::move(all_.extract(found).mapped());
-  const bool was_retry = reminder.failures > 0;
-  if (++reminder.failures >= kMostFailures) {
-    reminder.name = key.second;
-    return {was_retry, std::move(reminder)};
-  }
-  reminder.due = now + (std::uint64_t{1'000'000} << (reminder.failures - 1));
-  if (is_private) reminder.name = private_name({reminder.due, key.second});
-  set(std::move(reminder));
-  return {was_retry, {}};
+/// The pause grows with the wait, so that an entity can become dormant.
+void ReminderBook::skip(const Key& key, std::uint64_t now) {
+  put_back(take(key).value(), key.second);
+  skipped_until_[key] = now + std::clamp((now - std::min(now, key.first)) / 4, kMicrosecondsPerSecond,
+                                         600 * kMicrosecondsPerSecond);
+}
+
+bool ReminderBook::has_skipped() const {
+  return std::ranges::any_of(skipped_until_, [this](const auto& one) { return find(one.first) != nullptr; });
+}
+
+std::uint64_t ReminderBook::next_attempt(const Reminder& reminder) const {
+  const auto skipped = skipped_until_.empty() ? skipped_until_.end() : skipped_until_.find(key_of(reminder));
+  return skipped != skipped_until_.end() ? skipped->second : reminder.due;
 }
 
 }  // namespace processhub::runtime

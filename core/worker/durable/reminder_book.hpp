@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
@@ -16,7 +17,7 @@ namespace processhub::runtime {
 
 class ReminderBook {
  public:
-  /// A handler that throws is tried again after 1, 2, 4, 8 and 16 seconds.
+  /// A handler that fails is tried again after 1, 2, 4, 8 and 16 seconds.
   static constexpr std::uint32_t kMostFailures = 6;
   /// When a reminder is due, and its name.
   using Key = std::pair<std::uint64_t, std::string>;
@@ -34,25 +35,30 @@ class ReminderBook {
   std::uint64_t earliest() const;
   /// The earliest first.
   std::vector<Key> due(std::uint64_t now) const;
-  /// Null: it has been replaced or forgotten since due(). Valid until end().
-  const Reminder* begin(const Key& key);
+  /// Null: it has been replaced or forgotten since due().
+  const Reminder* find(const Key& key) const;
+  void begin(const Key& key);
   void end(const Key& key);
   /// Another reminder has taken its name while its handler ran. Ask before begin().
   bool has_successor(const Key& key) const;
   std::vector<Key> running() const { return {running_.begin(), running_.end()}; }
 
-  struct Failed {
-    bool was_retry = false;
-    std::optional<Reminder> given_up{};
-  };
-  /// Of a book that was just loaded: the handler has thrown.
-  Failed fail(const Key& key, std::uint64_t now);
+  /// Counts a failed attempt, and returns their number. After the last one the reminder is due at once, to
+  /// become a dead letter.
+  std::uint32_t fail(const Key& key, std::uint64_t now, const std::string& why);
+  /// This class cannot handle it. It stays due for the next activation, and this one skips it for a while.
+  void skip(const Key& key, std::uint64_t now);
+  bool has_skipped() const;
 
  private:
   bool is_running(const Reminder& reminder) const;
+  std::uint64_t next_attempt(const Reminder& reminder) const;
+  void put_back(Reminder reminder, const std::string& name);
+  std::optional<Reminder> take(const Key& key);
 
   Reminders all_{};
   std::set<Key> running_{};
+  std::map<Key, std::uint64_t> skipped_until_{};
 };
 
 }  // namespace processhub::runtime

@@ -283,6 +283,7 @@ struct EffectText {
   }
   std::string operator()(const effect::CloseGates&) { return "close gates"; }
   std::string operator()(const effect::OpenGates&) { return "open gates"; }
+  std::string operator()(const effect::MemberOffers& e) { return "offers of " + e.node.str(); }
   std::string operator()(const effect::Discard&) { return "discard"; }
   std::string operator()(const effect::MeasureLoad&) { return "measure load"; }
   std::string operator()(const effect::AskStore& e) {

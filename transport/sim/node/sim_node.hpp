@@ -166,6 +166,7 @@ class SimNode final {
   }
   void carry_out(protocol::effect::CloseGates&) { workers_->set_gates_open(false); }
   void carry_out(protocol::effect::OpenGates&) { workers_->set_gates_open(true); }
+  void carry_out(protocol::effect::MemberOffers& e) { workers_->engine().note_member(e); }
   void carry_out(protocol::effect::Discard&) {}
   void carry_out(protocol::effect::MeasureLoad&) { deliver(protocol::event::LoadMeasured{load_}); }
   void carry_out(protocol::effect::AskStore& e) {

@@ -74,7 +74,12 @@ class Relay {
 
  private:
   static void resume(Relay* relay) {
-    if (const auto waiting = relay->arrive()) waiting.resume();
+    const auto waiting = relay->arrive();
+    if (!waiting) return;
+    const auto outer = current_handler();
+    continue_handler(relay->handler_);
+    waiting.resume();
+    continue_handler(outer);
   }
   static void destroy(Relay* relay) { WaitPtr(relay->wait_)->abandon(); }
 
@@ -98,6 +103,7 @@ class Relay {
   [[maybe_unused]] void (*destroy_)(Relay*) = &destroy;
   std::atomic<ResumedIn>* of_type_;
   WaitPtr wait_{};
+  std::uint64_t handler_ = current_handler();
 };
 
 template <class A>

@@ -1,0 +1,111 @@
+#include "core/worker/durable/deduplication.hpp"
+
+#include <algorithm>
+
+#include "core/base/check.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+const protocol::CallNumber* callers_number(const HandlerRun& run) {
+  const auto& number = run.message->number;
+  return run.reply && number && !number->of_a_life ? number.get() : nullptr;
+}
+
+/// Only such a handler can be lost half done.
+bool may_run_again(const protocol::CallNumber& call, const HandlerEntry* handler) {
+  return call.idempotent && handler != nullptr && handler->answers_later && !handler->transactional;
+}
+
+}  // namespace
+
+bool Deduplication::admit(HandlerRun& run) {
+  const auto* call = callers_number(run);
+  if (call != nullptr && run.answers_later() && memory.look_up(*call) == CallMemory::Seen::open) {
+    memory.deduplicate(*call, run.message->until);
+    retries_[{call->caller, call->number}].push_back(run.reply);
+    return false;
+  }
+  auto known = !run.reads ? enter(run) : call != nullptr ? known_answer(*call, run.handler) : std::nullopt;
+  if (!known) {
+    unanswered_ += run.reply ? 1 : 0;
+    return true;
+  }
+  if (run.reply) output_.answer(run.reply, std::move(*known));
+  return false;
+}
+
+bool Deduplication::admit_effect(HandlerRun& run) {
+  if (std::exchange(run.reads, false)) run.known_answer = enter(run);
+  return !run.known_answer;
+}
+
+std::optional<Result<Bytes>> Deduplication::enter(HandlerRun& run) {
+  if (saves_.is_passive())
+    return Error{ErrorCode::refused, "this instance of '" + saves_.claim.id +
+                                         "' is passive and runs const handlers only; call the active one"};
+  auto& message = *run.message;
+  if (!seen.is_new_publication(message) || !seen.number(message))
+    return Error{ErrorCode::unknown, "it was handled, and its answer is lost"};
+  saves_.change();
+  const auto* call = callers_number(run);
+  if (call == nullptr) return std::nullopt;
+  const auto state = memory.deduplicate(*call, message.until);
+  if (state != CallMemory::Seen::never && !(may_run_again(*call, run.handler) && memory.reopen(*call)))
+    return answer_to_retry(*call, state);
+  run.call = message.number;
+  return std::nullopt;
+}
+
+std::optional<Result<Bytes>> Deduplication::known_answer(const protocol::CallNumber& call,
+                                                         const HandlerEntry* handler) const {
+  using enum CallMemory::Seen;
+  const auto state = call.of_a_life ? never : memory.look_up(call);
+  const bool reads = handler != nullptr && handler->reads;
+  if (state == never || state == open || (state != answered && reads)) return std::nullopt;
+  return answer_to_retry(call, state);
+}
+
+Result<Bytes> Deduplication::answer_to_retry(const protocol::CallNumber& call, CallMemory::Seen state) const {
+  if (state == CallMemory::Seen::answered) return memory.answer_to(call);
+  return Error{ErrorCode::unknown,
+               state == CallMemory::Seen::too_old
+                   ? "the call may have been handled: the child has forgotten callers that called later. "
+                     "If this repeats, check the caller's clock"
+                   : "the call was begun, and its worker moved or ended before it answered",
+               true};
+}
+
+void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
+  PH_CHECK(unanswered_ > 0);
+  --unanswered_;
+  if (run.call) {
+    saves_.change();
+    memory.answer(*run.call, result);
+    if (auto waiting = retries_.extract({run.call->caller, run.call->number}))
+      for (auto& retry : waiting.mapped()) output_.answer(std::move(retry), Result<Bytes>(result));
+  }
+  output_.answer(run.reply, std::move(run.known_answer ? *run.known_answer : result));
+}
+
+void Deduplication::keep(const HandlerRun& run) {
+  if (saves_.due() > saves_.done())
+    unsaved_.push_back(
+        {saves_.due(), std::move(*run.message), run.reply, run.reads || run.known_answer ? 0 : run.number});
+}
+
+void Deduplication::forget_saved() {
+  PH_CHECK_COSTLY(std::ranges::is_sorted(unsaved_, {}, &UnsavedMessage::revision));
+  unsaved_.erase(unsaved_.begin(),
+                 std::ranges::upper_bound(unsaved_, saves_.done(), {}, &UnsavedMessage::revision));
+}
+
+std::vector<UnsavedMessage> Deduplication::take_unsaved(
+    const std::function<bool(const UnsavedMessage&)>& wanted) {
+  std::vector<UnsavedMessage> taken;
+  for (auto& one : std::exchange(unsaved_, {})) (wanted(one) ? taken : unsaved_).push_back(std::move(one));
+  return taken;
+}
+
+}  // namespace processhub::runtime

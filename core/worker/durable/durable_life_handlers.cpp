@@ -1,0 +1,136 @@
+// How a DurableLife begins and ends a handler. Calls, casts, sent messages and reminders all pass here, so
+// this is the contract of docs/concepts/handlers.md.
+#include <exception>
+
+#include "core/base/mutation.hpp"
+#include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/durable/durable_life.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+bool is_dropped_reply(const Result<Bytes>& result) {
+  return !result && !result.error().answered && result.error().code == ErrorCode::no_reply;
+}
+
+}  // namespace
+
+std::string returned_error_text(const Error& error) {
+  return "its handler returned an error: " + (error.reason.empty() ? "" : error.reason + ": ") +
+         error.message;
+}
+
+class DurableLife::RunReply final : public ReplySink {
+ public:
+  RunReply(DurableLife& life, std::uint64_t run)
+      : life_(&life), name_(life.name_), tasks_(life.saves.tasks), run_(run) {}
+
+  /// If an exception destroys a Reply, only the next turn knows whether the worker has caught it.
+  void finish(Result<Bytes> result) override {
+    const bool in_turn = current_ != nullptr && current_->name_ == name_;
+    if (in_turn && !(is_dropped_reply(result) && std::uncaught_exceptions() > 0))
+      return life_->end(run_, std::move(result));
+    tasks_->post([life = life_, run = run_, result = std::move(result)]() mutable {
+      life->end(run, std::move(result));
+    });
+  }
+
+ private:
+  DurableLife* const life_;  ///< valid in its turns
+  const std::uint64_t name_;
+  const std::shared_ptr<TurnTasks> tasks_;
+  const std::uint64_t run_;
+};
+
+std::shared_ptr<ReplySink> DurableLife::reply_of(const HandlerRun& run) {
+  return std::make_shared<RunReply>(*this, run.number);
+}
+
+/// A transaction begins from a saved state if something leaves it that no save covers: its requests, or the
+/// error of a call. It also does if undoing it would lose work that cannot be repeated from a message.
+bool DurableLife::may_begin(const HandlerRun& run) {
+  if (!run.is_transaction() || saves.is_saved()) return true;
+  const bool is_sent = run.way == HandlerRun::Way::sent;
+  const bool endangers_others = handlers.any_suspended() || last_resumption_ > saves.done();
+  waits_for_save_ = run.answers_later() || (run.may_fail() && (!is_sent || endangers_others)) ||
+                    (is_sent && transactions_->inbox.goes_one_by_one());
+  return !waits_for_save_;
+}
+
+void DurableLife::begin(HandlerRun& run) {
+  handlers.begin(run);
+  if (run.is_from_store()) saves.change();
+  if (run.way == HandlerRun::Way::sent) transactions_->inbox.begin(run.number);
+  if (run.way == HandlerRun::Way::reminder) reminders.begin(run);
+  first_progress_ = std::min(first_progress_, saves.due());
+}
+
+std::uint64_t DurableLife::resume(std::uint64_t number) {
+  saves.suspect_change();
+  if (handlers.find(number) == nullptr) return 0;
+  handlers.note_other_work(number);
+  last_resumption_ = saves.due();
+  return number;
+}
+
+void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
+  auto* const run = is_over_ ? nullptr : handlers.find(number);
+  auto* const transaction = handlers.is_transaction(number) ? handlers.transaction() : nullptr;
+  if (run == nullptr || (transaction != nullptr && transaction->failure)) return;
+  const bool is_error = !result && !is_dropped_reply(result);
+  const bool is_misfit =
+      is_error && !result.error().answered && run->handler != nullptr && run == handlers.present();
+  if (is_error && !is_misfit && transaction != nullptr && !mutated(Mutation::commits_failed_transactions)) {
+    transaction->failure = std::make_unique<const Error>(result.error());
+    return;
+  }
+  if (starting_) saves.change();
+  if (run->way == HandlerRun::Way::call)
+    messages.answer(*run, std::move(result));
+  else if (is_misfit)
+    run->misfit = result.error().message;
+  else if (run->way == HandlerRun::Way::sent)
+    transactions_->inbox.take();
+  else if (run->way == HandlerRun::Way::reminder)
+    reminders.end(*run);
+  if (run != handlers.present()) last_resumption_ = saves.due();
+  handlers.end(*run);
+}
+
+/// Such a transaction has begun from a saved state, so all that is held is its own.
+void DurableLife::undo_transaction() {
+  auto& transaction = *handlers.transaction();
+  PH_CHECK(transaction.failure && transaction.snapshot && !saves.is_under_way());
+  auto& run = *handlers.find(transaction.run);
+  const auto& error = *transaction.failure;
+  reminders.book() = std::move(transaction.snapshot->reminders);
+  output.discard();
+  if (transactions_) transactions_->discard_sent();
+  if (run.way == HandlerRun::Way::call) messages.answer(run, error);
+  if (run.way == HandlerRun::Way::sent) transactions_->inbox.fail(returned_error_text(error));
+  if (run.way == HandlerRun::Way::reminder)
+    reminders.book().fail(run.reminder, saves.now, returned_error_text(error));
+  handlers.end_undone(run);
+}
+
+bool DurableLife::in_waiting_transaction() const {
+  const auto* open = handlers.transaction();
+  return open != nullptr && open->answers_later && !open->failure && open->run == limits_.running_handler();
+}
+
+bool DurableLife::admit_effect() {
+  auto* const run = handlers.present();
+  return (run == nullptr || messages.admit_effect(*run)) && !saves.is_passive();
+}
+
+std::string DurableLife::call_id() {
+  const auto number = limits_.running_handler();
+  const auto* run = handlers.present();  // it may have answered before it returns
+  if (run == nullptr || run->number != number) run = handlers.find(number);
+  if (run == nullptr) return {};
+  const auto& call = run->reads && run->message != nullptr ? run->message->number : run->call;
+  return call && !call->of_a_life ? protocol::call_id_of(*call) : run->id;
+}
+
+}  // namespace processhub::runtime

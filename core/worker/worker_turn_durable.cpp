@@ -1,0 +1,195 @@
+// What a turn does differently for a durable worker: its three sources of messages take turns, and each
+// handler is a HandlerRun, which may be a transaction.
+#include "core/base/mutation.hpp"
+#include "core/worker/transitions.hpp"
+#include "core/worker/unawaited_reply.hpp"
+#include "core/worker/worker_turn.hpp"
+
+namespace processhub::runtime {
+
+namespace {
+
+bool has_deferred_work(WorkerCell& cell) {
+  const auto* exclusive = cell.existing_exclusive_handlers();
+  if (exclusive == nullptr || exclusive->deferred.empty()) return false;
+  const auto* open = cell.durable()->handlers.transaction();
+  return (open == nullptr || !open->isolates) && !cell.stopping && cell.ending() == nullptr &&
+         !cell.durable()->full();
+}
+
+std::optional<Result<Bytes>> answer_to_retry(const WorkerCell& cell, const std::string& message,
+                                             const protocol::CallNumberPtr& call) {
+  if (!call) return std::nullopt;
+  return cell.durable()->messages.known_answer(*call, cell.worker_class()->find(message));
+}
+
+/// False: it ends when its handler returns. Nobody may ever answer the kept Reply of a reminder.
+bool ends_with_answer(const HandlerRun& run) {
+  if (run.way == HandlerRun::Way::call || run.is_transaction()) return true;
+  return run.answers_later() && (run.way == HandlerRun::Way::cast || run.handler->is_coroutine);
+}
+
+}  // namespace
+
+/// Nothing: the turn goes on. Only a new message begins a new entity, so a doorbell or a retry runs none of
+/// its code.
+std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
+  durable.saves.now = cell_->wall_clock();
+  durable.saves.tasks->run();
+  if (durable.saves.refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
+  if (durable.has_ended_child() && !cell_->begun.up)
+    return end_activation({protocol::WorkerExit::stop_self, {}}, false);
+  const auto* transactions = durable.existing_transactions();
+  if (transactions == nullptr || cell_->stopping) return std::nullopt;
+  const auto* cause = durable.cause.get();
+  const bool is_rung =
+      cause != nullptr && cause->message == kDoorbell && !mutated(Mutation::doorbells_begin_entities);
+  if (transactions->is_loading() || (is_rung && transactions->inbox.is_reading()))
+    return release_turn(cell_, {}), TurnEnd::again;
+  if (cause == nullptr) return std::nullopt;
+  if (durable.is_new_entity() && is_rung && transactions->inbox.is_idle())
+    return end_activation({.exit = protocol::WorkerExit::finished, .is_routine = true}, false);
+  if (durable.is_new_entity() && answer_to_retry(*cell_, cause->message, cause->call))
+    return answer_retries(durable);
+  if (cause->message == kStopEntity)
+    durable.expects_stop_until = engine_.executor().steady_now() + std::chrono::seconds(1);
+  durable.cause = nullptr;
+  return std::nullopt;
+}
+
+/// An activation without an object. It comes up to get its mail, and leaves all else to the next one.
+TurnEnd WorkerTurn::answer_retries(Durable& durable) {
+  if (durable.transactions().inbox.is_reading()) return release_turn(cell_, {}), TurnEnd::again;
+  if (!cell_->begun.up) return mark_up(*cell_), release_turn(cell_, {}), TurnEnd::again;
+  MailQueue others;
+  for (auto batch = cell_->turn().unload_batch(); auto item = batch.pop_front();) {
+    auto* message = std::get_if<protocol::PostedMessage>(&item->work);
+    if (message == nullptr) continue;
+    if (auto answer = answer_to_retry(*cell_, message->message, message->number))
+      answer_now(engine_.port(), *message, std::move(*answer));
+    else
+      others.push_back(std::move(item));
+  }
+  cell_->turn().put_back(std::move(others));
+  return end_activation({.exit = protocol::WorkerExit::finished, .is_routine = true}, false);
+}
+
+/// A source that makes the worker wait goes last in the next turn, or first if it has not got to its message.
+WorkerTurn::Step WorkerTurn::run_sources(Durable& durable) {
+  auto step = run_deferred();
+  if (step != Step::done || durable.full()) return step;
+  if (cell_->activity()->is_exclusive() || durable.handlers.transaction() != nullptr) return run_batch();
+  if (mutated(Mutation::mailbox_goes_first)) durable.first_source = Durable::from_mailbox;
+  for (int offset = 0; offset < Durable::kSources; ++offset) {
+    const int source = (durable.first_source + offset) % Durable::kSources;
+    const auto before = handled_;
+    step = source == Durable::from_mailbox ? run_batch()
+           : source == Durable::from_inbox ? run_inbox(durable)
+                                           : run_reminders(durable);
+    if (step != Step::done) break;
+    if (!was_exclusive_ && !cell_->activity()->is_exclusive() && !durable.full()) continue;
+    durable.first_source =
+        static_cast<std::uint8_t>((source + (handled_ != before ? 1 : 0)) % Durable::kSources);
+    break;
+  }
+  return step;
+}
+
+/// Before any new message, so that one transaction after another cannot starve the other handlers.
+WorkerTurn::Step WorkerTurn::run_deferred() {
+  while (has_deferred_work(*cell_) && engine_.gate().may_run() && !engine_.closing()) {
+    const auto item = cell_->exclusive_handlers().deferred.pop_front();
+    bool fine = true;
+    began_ = true;
+    const auto step = user_code("a continuation", [&] { fine = run_item(*item); });
+    if (step != Step::done || !fine) return step == Step::done ? Step::crashed : step;
+  }
+  return Step::done;
+}
+
+/// In user code. False: the handler has thrown.
+bool WorkerTurn::run_handler(HandlerRun& run) {
+  auto& durable = *cell_->durable();
+  auto& message = *run.message;
+  note_handled(message);
+  auto measured = measure(message, run.handler);
+  if (measured.timing && run.waited > Duration(0))
+    measured.timing->queued = measured.timing->began - run.waited;
+  const TraceScope scope(measured.timing ? measured.timing->trace : Trace());
+  std::shared_ptr<CallerReply> caller;
+  if (run.way == HandlerRun::Way::call) {
+    run.reply = caller = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
+    caller->measure(measured.figures, measured.timing);
+    if (!cell_->begin_call(caller))
+      return caller->finish({ErrorCode::stopped, cell_->describe() + " was given up"}), true;
+    cell_->turn().end_call();
+  }
+  if (!run.is_from_store() && !durable.messages.admit(run)) {
+    if (caller && !caller->done()) durable.messages.keep(run);  // the next activation may have to answer
+    return true;
+  }
+  durable.begin(run);
+  running_code.handler = run.number;
+  const bool answers = ends_with_answer(run);
+  Delivery delivery{
+      message.message, message.body, message.named_reply, answers ? durable.reply_of(run) : nullptr, {},
+      !caller};
+  if (!caller && run.handler != nullptr && (answers || run.answers_later()))
+    delivery.reply = std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured.figures,
+                                                      durable.reply_of(run));
+  if (message.topic) cell_->set_topic(message.topic);
+  const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
+  const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
+    if (durable.behind()) cell_->catch_up();
+    if (run.is_transaction() && run.may_fail() && durable.handlers.any_suspended())
+      durable.handlers.transaction()->snapshot = std::make_unique<Transaction::Snapshot>(
+          Transaction::Snapshot{cell_->record(), durable.reminders.book()});
+  });
+  if (message.topic) cell_->set_topic(nullptr);
+  if (delivery.refused) report_failure(*cell_, run.way, message.message, *delivery.refused);
+  if (fine && delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
+  if (fine && !answers)
+    durable.end(run.number, delivery.refused ? Result<Bytes>(*delivery.refused) : Bytes());
+  durable.handlers.on_returned();
+  if (!fine && !run.is_from_store() && give_back(message, caller.get())) return false;
+  if (!caller) end_cast(measured, fine, delivery.refused);
+  if (!fine && !run.call && caller)
+    caller->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
+  if (!run.is_from_store() && (fine || run.call)) durable.messages.keep(run);
+  return fine;
+}
+
+/// At the end of a turn. A transaction that has returned an error is undone by recreating the worker. If
+/// other handlers are suspended, only its state is restored now, and it is recreated when they have ended.
+WorkerTurn::Step WorkerTurn::settle_transaction(Durable& durable) {
+  using protocol::WorkerExit;
+  if (const auto* ending = cell_->ending(); ending != nullptr && ending->exit == WorkerExit::crashed)
+    return Step::done;
+  auto* const open = durable.handlers.transaction();
+  if (open != nullptr && cell_->activity()->is_interrupted) {
+    open->is_last_attempt = true;
+    open->failure = std::make_unique<const Error>(
+        Error{ErrorCode::stopped, "a stop of the entity has interrupted the handler", true});
+    cell_->end_with(WorkerExit::crashed, open->failure->message);
+  } else if (open != nullptr && open->failure) {
+    auto step = Step::crashed;
+    if (open->snapshot && !cell_->stopping && cell_->ending() == nullptr) {
+      if (!std::exchange(open->snapshot->has_asked_for_tables, true)) durable.transactions().read_tables();
+      if (durable.transactions().is_loading()) return Step::done;
+      step = user_code("load_state", [&] { cell_->restore(Bytes(open->snapshot->state)); });
+    }
+    if (step == Step::given_up) return step;
+    step == Step::done && open->snapshot
+        ? durable.undo_transaction()
+        : cell_->end_with(WorkerExit::crashed, returned_error_text(*open->failure));
+  } else if (open != nullptr && cell_->ending() != nullptr) {
+    cell_->end_with(WorkerExit::crashed, "the worker ended itself before the handler had ended");
+  } else if (durable.handlers.any_undone() && !durable.handlers.any_suspended() && durable.safe() &&
+             cell_->ending() == nullptr && !cell_->stopping) {
+    cell_->end_routinely(WorkerExit::crashed);
+  }
+  if (cell_->has_stored_work() || has_deferred_work(*cell_)) durable.saves.tasks->post([] {});
+  return Step::done;
+}
+
+}  // namespace processhub::runtime
