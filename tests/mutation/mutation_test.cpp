@@ -162,7 +162,9 @@ TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(1,
 TEST_CASE("the bank finds every bug that is put into entities and sent messages") {
   for (const auto mutation :
        {Mutation::late_batches_count, Mutation::ignores_leases, Mutation::ends_leases_again,
-        Mutation::never_polls, Mutation::keeps_taken_messages, Mutation::sends_twice}) {
+        Mutation::never_polls, Mutation::keeps_taken_messages, Mutation::sends_twice,
+        Mutation::commits_failed_transactions, Mutation::doorbells_begin_entities,
+        Mutation::mailbox_goes_first, Mutation::effects_before_saves}) {
     std::string what;
     const auto seed = first_broken(mutation, 400, what, run_bank);
     std::printf("%-28d seed %-13llu %s\n", static_cast<int>(mutation), static_cast<unsigned long long>(seed),

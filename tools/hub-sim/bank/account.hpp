@@ -37,6 +37,17 @@ struct Pay {
   PROCESSHUB_FIELDS(to, deposit)
 };
 
+/// The same in a transactional handler, which declines every fifth transfer after it has booked it.
+struct SlowPay {
+  Pay pay{};
+  PROCESSHUB_FIELDS(pay)
+};
+inline bool is_declined(const SlowPay& m) { return m.pay.deposit.transfer % 5 == 0; }
+/// Keeps a reentrant handler suspended.
+struct Linger {
+  std::chrono::milliseconds time{};
+  PROCESSHUB_FIELDS(time)
+};
 struct Audit {
   PROCESSHUB_FIELDS()
 };
@@ -74,6 +85,7 @@ class Account : public Worker {
   static void handlers(Handlers<Account>& h) {
     h.template on<&Account::pay>().template on<&Account::deposit>();
     h.template on<&Account::deposit_slowly>().template on<&Account::audit>();
+    h.template on<&Account::pay_slowly>(transactional).template on<&Account::linger>(reentrant);
   }
   State& state() { return state_; }
 
@@ -114,6 +126,16 @@ class Account : public Worker {
     --state_.cents;
     co_return deposit(m.deposit);
   }
+
+  Task<Result<void>> pay_slowly(SlowPay m) {
+    pay(m.pay);
+    ++state_.cents;
+    co_await ctx().sleep(std::chrono::milliseconds(1 + m.pay.deposit.transfer % 40));
+    --state_.cents;
+    co_return is_declined(m) ? Result<void>(Error::of("declined", "it is declined")) : Result<void>();
+  }
+
+  Task<> linger(Linger m) { co_await ctx().sleep(m.time); }
 
   Statement audit(const Audit& /*unused*/) const {
     Statement out{state_.cents, {}, state_.out_of_order};

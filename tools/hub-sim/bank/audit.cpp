@@ -15,6 +15,7 @@ const char* fault_of(const Transfer& transfer, const Booked& booked, const Excus
   const auto& asked = *transfer.asked;
   if (booked.debits > 1 || booked.credits > 1) return "was booked twice";
   if (!transfer.from.empty() && booked.debits != booked.credits) return "was booked on one side only";
+  if (transfer.is_declined) return asked.ok() || booked.debits != 0 ? "was not undone" : nullptr;
   if (excuses.store_went_back) return nullptr;
   if (asked.ok() && booked.credits == 0) return "was acknowledged and is lost";
   const bool was_refused = asked.error && delivered(*asked.error) == Delivered::no;

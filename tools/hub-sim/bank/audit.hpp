@@ -19,6 +19,7 @@ struct Transfer {
   std::string from{};  ///< empty: a program has sent the deposit
   std::string to{};
   const Operation* asked = nullptr;
+  bool is_declined = false;
 };
 
 struct Excuses {

@@ -8,6 +8,7 @@
 
 #include "core/api/sending.hpp"
 #include "tools/hub-sim/bank/audit.hpp"
+#include "tools/hub-sim/bank/office.hpp"
 #include "tools/hub-sim/swarm/life.hpp"
 #include "tools/hub-sim/swarm/swarm_faults.hpp"
 #include "tools/hub-sim/swarm/swarm_more.hpp"
@@ -27,6 +28,7 @@ class Bank {
  public:
   Bank(std::uint64_t seed, const SwarmOptions& options, const Trace::Sink& sink)
       : rng_(seed * 0xBF58476D1CE4E5B9ULL + 0x94D049BB133111EBULL),
+        handlers_rng_(~seed),
         trouble_(rng_.chance(0.7)   ? Trouble::all
                  : rng_.chance(0.7) ? Trouble::kills
                                     : Trouble::long_partition),
@@ -41,9 +43,10 @@ class Bank {
     open();
     if (trouble_ == Trouble::long_partition) work_through_partition();
     for (const auto end = life_.now() + active_; life_.now() < end && life_.unbroken();) step();
-    if (come_to_rest()) await_messages();
+    if (come_to_rest() && finish_upgrade()) await_messages();
     if (life_.unbroken()) check_calls();
     if (life_.unbroken() && has_quorum()) check_books();
+    if (life_.unbroken() && has_quorum()) office_.check(cluster(), goes_back_);
     auto result = life_.result();
     result.seed = seed;
     result.setup = fmt::format("a bank: {} nodes, {} accounts, faults [{}], actions [{}], more [{}]", nodes_,
@@ -79,18 +82,35 @@ class Bank {
                                 .reentrant = rng_.chance(0.3)};
     const auto small = [this] { return std::make_unique<SmallAccount>(attempts_); };
     const auto large = [this] { return std::make_unique<LargeAccount>(attempts_); };
-    auto classes = std::make_shared<UserClasses>();
-    classes->types.entity<SmallAccount>("small", options, small)
+    classes_->types.entity<SmallAccount>("small", options, small)
         .entity<LargeAccount>("large", options, large);
-    classes->types.add<SmallAccount>("small-vault", small).add<LargeAccount>("large-vault", large);
-    classes->rebuild = rng_.chance(0.1);
-    return classes;
+    classes_->types.add<SmallAccount>("small-vault", small).add<LargeAccount>("large-vault", large);
+    classes_->rebuild = rng_.chance(0.1);
+    if (handlers_rng_.chance(0.5)) old_types_ = office_.with_clerks(classes_->types, false, options.idle);
+    classes_->types = office_.with_clerks(classes_->types, true, options.idle);
+    return classes_;
   }
 
   void act(Words words) {
     if (words.empty()) return;
     if (words.front() == "boot" && trouble_ == Trouble::all) more_.change_boot(words);
+    if (words.front() == "boot" || words.front() == "restart") draw_version(words.at(1));
     life_.act(life_.now(), std::move(words));
+  }
+
+  void draw_version(const std::string& node) {
+    classes_->types_of.erase(node);
+    if (old_types_ && handlers_rng_.chance(0.5)) classes_->types_of[node] = *old_types_;
+  }
+
+  bool finish_upgrade() {
+    while (!classes_->types_of.empty()) {
+      const auto node = classes_->types_of.begin()->first;
+      act({"crash", node});
+      act({"restart", node});
+      if (!life_.settle()) return false;
+    }
+    return has_quorum();
   }
 
   void open() {
@@ -130,6 +150,11 @@ class Bank {
       const SendOptions options{.after = deposit.style == Style::delayed ? 3s : 0s};
       const auto body = encode(envelope_of(message_name<Deposit>(), encode(deposit), options));
       transfer.asked = &cluster().call(asker, transfer.to, std::string(kSendMessage), body, timeout);
+    } else if (trouble_ != Trouble::long_partition && handlers_rng_.chance(0.3)) {
+      const SlowPay pay{{transfer.to, deposit}};
+      transfer.is_declined = is_declined(pay);
+      transfer.asked =
+          &cluster().call(asker, transfer.from, std::string(message_name<SlowPay>()), encode(pay), timeout);
     } else {
       transfer.asked = &cluster().call(asker, transfer.from, std::string(message_name<Pay>()),
                                        encode(Pay{transfer.to, deposit}), timeout);
@@ -143,6 +168,10 @@ class Bank {
     const auto asker = nodes.empty() || rng_.chance(0.3) ? std::string(kTeller) : rng_.pick(nodes)->name();
     if (asker != kTeller && rng_.chance(0.1)) start_vaults(asker);
     for (auto left = rng_.below(8); left > 0; --left) transfer(asker);
+    if (trouble_ != Trouble::long_partition) office_.work(cluster(), asker, handlers_rng_);
+    if (handlers_rng_.chance(0.3))
+      cluster().call(asker, handlers_rng_.pick(accounts_), std::string(message_name<Linger>()),
+                     encode(Linger{900ms}), 5s);
     // Most windows are a few store requests wide.
     life_.run_to(life_.now() + rng_.between(Duration(0), 6 * plan_.faults.store.delay_max));
   }
@@ -186,6 +215,7 @@ class Bank {
 
   bool come_to_rest() {
     life_.stop_faults();
+    old_types_.reset();
     life_.run_to(life_.now() + 1s);
     for (const auto* node : cluster().nodes())
       if (!node->running()) act({"restart", node->name()});
@@ -219,7 +249,7 @@ class Bank {
   void check_calls() {
     if (trouble_ != Trouble::kills) return;
     for (const auto& transfer : transfers_)
-      if (const auto& op = *transfer.asked; op.error && !op.node_lost)
+      if (const auto& op = *transfer.asked; op.error && !op.node_lost && op.error->reason != "declined")
         return cluster().report("I21", fmt::format("call #{} to {} has failed: {}", op.number, op.ids.front(),
                                                    op.error->message));
   }
@@ -238,12 +268,16 @@ class Bank {
   }
 
   Rng rng_;
+  Rng handlers_rng_;  ///< for the versions of nodes, the office, and the handlers that payments use
   const Trouble trouble_;
   SwarmMore more_;
   Plan plan_;
   const std::uint32_t nodes_;
   const Duration active_;
   Attempts attempts_{};
+  Office office_{};
+  std::shared_ptr<UserClasses> classes_ = std::make_shared<UserClasses>();
+  std::optional<WorkerTypes> old_types_{};  ///< none: every node starts with the new version
   Life life_;
   SwarmFaults faults_;
   std::vector<std::string> accounts_{};

@@ -1,5 +1,5 @@
 // A bank under the faults of the swarm: entities and durable children pay each other with send(). Besides the
-// invariants of audit.hpp it checks:
+// invariants of audit.hpp and office.hpp it checks:
 //
 //   I19  no message and no reminder that is due waits for ever, though nobody calls its receiver
 //   I20  two sides of a network partition do not keep displacing each other's activations
