@@ -36,6 +36,7 @@ nav:
       - concepts/life-cycle.md
       - concepts/messages.md
       - concepts/durability.md
+      - concepts/handlers.md
       - concepts/moves.md
       - concepts/partitions.md
       - concepts/guarantees.md
