@@ -370,7 +370,6 @@ void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
   protocol::CallView view{request.id, request.message, request.body, 0, request.timeout};
   if (request.named_reply) view.flags = protocol::CallView::kNamedReply;
   if (is_usual && !trace && protocol::MessageBatch::takes(view)) {
-    if (!tap_.open() && loop_.lender().send(view, answer)) return;
     if (const auto written = write(view, answer, LoopTraffic::bucket_of(hash)); !written)
       OpenAnswers::end_call(shared_.callbacks, answer, written.error());
     return;

@@ -47,28 +47,6 @@ bool ZmqTransport::poll(microseconds timeout, TransportEvents& events, int budge
   return !readers_.empty();
 }
 
-/// The poll set is level-triggered, so the next poll() sees what has ended the sleep.
-void ZmqTransport::sleep(microseconds timeout) {
-  if (wake_up_.fall_asleep()) poll_.wait(sleep_limit(timeout));
-  wake_up_.woke_up();
-}
-
-int ZmqTransport::take_input() {
-  poll_.change(router_.fd, static_cast<std::uint64_t>(Source::router), 0);
-  return router_.fd;
-}
-
-void ZmqTransport::return_input() {
-  poll_.change(router_.fd, static_cast<std::uint64_t>(Source::router), EPOLLIN);
-}
-
-bool ZmqTransport::read_input(TransportEvents& events, int budget) {
-  Turn turn{events, budget};
-  const bool more = serve_router(turn, budget);
-  if (more) queue_router();
-  return more;
-}
-
 microseconds ZmqTransport::sleep_limit(microseconds timeout) const {
   if (timers_.empty()) return timeout;
   const auto left = std::chrono::ceil<microseconds>(timers_.begin()->first - steady_clock::now());

@@ -107,8 +107,7 @@ Result<std::string> ZmqTransport::open_server(Server& server, zmq::socket_t sock
     close_server(server);
     return {ErrorCode::system, fmt::format("cannot listen on {}: {}", address.str(), reason)};
   }
-  server.fd = server.socket.get(zmq::sockopt::fd);
-  if (!watch(server.fd, source) || !watch(server.monitor.fd(), monitor)) {
+  if (!watch(server.socket.get(zmq::sockopt::fd), source) || !watch(server.monitor.fd(), monitor)) {
     const std::string reason = zmq_strerror(errno);
     close_server(server);
     return {ErrorCode::system, fmt::format("cannot watch {}: {}", address.str(), reason)};

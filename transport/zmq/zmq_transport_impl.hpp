@@ -11,7 +11,7 @@
 #include <vector>
 #include <zmq.hpp>
 
-#include "core/runtime/loop/lendable_transport.hpp"
+#include "processhub/transport.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
 #include "transport/zmq/capacity.hpp"
 #include "transport/zmq/connection_table.hpp"
@@ -42,7 +42,7 @@ enum class Source : std::uint8_t {
 /// may be closed, or be another one's, which its own port shows.
 bool came_to(const std::string& endpoint, int fd);
 
-class ZmqTransport final : public runtime::LendableTransport {
+class ZmqTransport final : public Transport {
  public:
   /// Throws zmq::error_t or std::system_error if there are no descriptors left.
   ZmqTransport(const HubConfig& config, std::optional<CurveSettings> curve);
@@ -63,19 +63,12 @@ class ZmqTransport final : public runtime::LendableTransport {
   void wake() override { wake_up_.give(); }
   void close() override;
 
-  bool is_idle() const override { return !closed_ && readers_.empty() && !connections_.any_unusable(); }
-  void sleep(std::chrono::microseconds timeout) override;
-  int take_input() override;
-  void return_input() override;
-  bool read_input(TransportEvents& events, int budget) override;
-
   ZmqCounters counters() const;
 
  private:
   struct Server {
     zmq::socket_t socket{};
     SocketMonitor monitor{};
-    int fd = -1;  ///< signals input
     bool queued = false;
     ConnectionHistory history{};
     std::string endpoint{};

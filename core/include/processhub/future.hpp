@@ -22,21 +22,12 @@ namespace detail {
 /// True on a thread that is running a worker's turn.
 PROCESSHUB_API bool inside_worker();
 
-/// Lets a thread that waits for a call's answer read it from the network itself.
-class AnswerReader {
- public:
-  virtual ~AnswerReader() = default;
-  /// Returns when the future with this state is complete, or when the hub's loop will complete it.
-  virtual void read(const void* state) = 0;
-};
-
 template <class T>
 struct FutureState {
   std::mutex mutex{};
   std::condition_variable ready{};
   std::optional<Result<T>> value{};
   std::vector<std::function<void(const Result<T>&)>> callbacks{};
-  std::shared_ptr<AnswerReader> reader{};  ///< set before the caller gets the future, or never
 
   /// The first answer wins; later ones are ignored.
   void complete(Result<T>&& answer) {
@@ -100,18 +91,6 @@ class CallSink {
   /// False, and the answer untouched: users' callbacks would have to run, and may not on this thread; then it
   /// is called again on the callback pool. So a thread that waits for the answer is woken without a detour.
   virtual bool finish(Result<std::string>& answer, bool may_run_callbacks) = 0;
-  /// Returns the state of its future. Null: it has none, so no thread can wait for it.
-  virtual const void* set_reader(const std::shared_ptr<AnswerReader>& /*reader*/) { return nullptr; }
-};
-
-/// A call's future and the way its answer gets there, in one piece of memory.
-template <class T>
-class FutureCall : public FutureState<T>, public CallSink {
- public:
-  const void* set_reader(const std::shared_ptr<AnswerReader>& with) final {
-    this->reader = with;
-    return static_cast<const FutureState<T>*>(this);
-  }
 };
 }  // namespace detail
 
@@ -132,11 +111,6 @@ class Future {
     std::unique_lock lock(state_->mutex);
     if (!state_->value && detail::inside_worker())
       return {ErrorCode::would_block, "a worker must not wait for a future"};
-    if (!state_->value && state_->reader) {
-      lock.unlock();
-      state_->reader->read(state_.get());
-      lock.lock();
-    }
     state_->ready.wait(lock, [&] { return state_->value.has_value(); });
     return *state_->value;
   }

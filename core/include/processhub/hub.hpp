@@ -36,9 +36,9 @@ class StrategyCatalog;
 struct Metrics;
 
 namespace detail {
-/// A call whose answer is decoded.
+/// A call's future and the way its answer gets there, in one piece of memory.
 template <class R>
-class TypedCall final : public FutureCall<R> {
+class TypedCall final : public FutureState<R>, public CallSink {
  public:
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
     auto result = decode_answer<R>(answer);

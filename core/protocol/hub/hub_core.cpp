@@ -172,17 +172,6 @@ std::optional<ClusterSnapshot> HubCore::take_cluster_change() {
   return make_snapshot(hub_);
 }
 
-LentLink* HubCore::lend_link(Time now) {
-  auto& link = hub_.data_path.lent_link();
-  return link.lend(now) ? &link : nullptr;
-}
-
-void HubCore::take_link_back(Time now, Effects& fx) {
-  hub_.ctx.fx = &fx;
-  hub_.ctx.now = now;
-  hub_.data_path.lent_link().take_back();  // before the stall guard, which may send
-}
-
 DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); }
 Time HubCore::direct_deadline() const { return hub_.calls.open_calls().direct_deadline(); }
 std::vector<CallAnswer> HubCore::abandon_calls() { return hub_.calls.open_calls().abandon_all(); }

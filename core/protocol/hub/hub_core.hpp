@@ -31,7 +31,6 @@
 namespace processhub::protocol {
 
 class DirectCalls;
-class LentLink;
 class TapSink;
 struct Meters;
 struct Parts;
@@ -59,11 +58,6 @@ class HubCore {
   NodeId self() const;
   /// Who is shown every message from now on; null: nobody. Outlives this or is taken back.
   void set_tap(TapSink* tap);
-
-  /// Before the driver sleeps: what callers may use meanwhile. Unless it is null, the next call to this class
-  /// must be take_link_back(), within LentLink::kLongest.
-  LentLink* lend_link(Time now);
-  void take_link_back(Time now, Effects& fx);
 
   /// Any thread may use it.
   DirectCalls& direct_calls();

@@ -346,28 +346,6 @@ bool LinkSession::take_body(In& in, std::uint8_t flags, std::string_view body, c
   return true;
 }
 
-std::optional<SessionHeader> LinkSession::next_header() const {
-  if (!idle() || has_gap()) return std::nullopt;
-  return header_for(Lane::data, sent(Lane::data) + 1, 0);
-}
-
-void LinkSession::resume(Time now, const SessionHeader& next, std::string_view unanswered, Time sent_at) {
-  constexpr int kData = static_cast<int>(Lane::data);
-  auto& out = lanes_[kData];
-  PH_CHECK(idle() && next.seq > out.next_seq && next.ack[kData] >= in_[kData].received);
-  out.next_seq = next.seq;
-  in_[kData].received = next.ack[kData];
-  // Each call has acknowledged all before it, so at most the last answer is not acknowledged.
-  bytes_in_ = 0;
-  unacked_in_ = unanswered.empty() ? 1 : 0;
-  ack_due_ = unanswered.empty() ? now + limits_.ack_delay : kNever;
-  if (unanswered.empty()) return;
-  out.unacked.push_back({next.seq - 1, Bytes(unanswered), sent_at});
-  out.bytes += unanswered.size() - kSessionHeaderSize;
-  out.under_way += unanswered.size();
-  out.waits_since = sent_at;
-}
-
 void LinkSession::reconnected() {
   quickest_ = kNever;  // it may be another line
   for (auto& out : lanes_)

@@ -116,10 +116,6 @@ class LinkSession {
   /// False: the frame is malformed; the session should end. `deliver` gets each part that `skim` leaves.
   bool on_frame(Time now, const SessionHeader& header, std::string_view rest, const Deliver& deliver,
                 const Skim& skim = {});
-  /// The header of the next frame of the data lane, for a LentLink. None unless both directions are at rest.
-  std::optional<SessionHeader> next_header() const;
-  /// Continues where a LentLink has got to. `unanswered`: its last frame, if that is not acknowledged.
-  void resume(Time now, const SessionHeader& next, std::string_view unanswered, Time sent_at);
   /// The link came up again: everything unacknowledged goes out with the next flush.
   void reconnected();
   /// The link took no frame, its queue is full: asks soon what arrived, and less and less often until the

@@ -41,13 +41,6 @@ LinkSession* Links::session_for_sending(NodeId peer) {
   return it->second.session.get();
 }
 
-std::optional<Links::IdleLink> Links::idle_link(NodeId peer) const {
-  const auto it = peers_.find(peer);
-  if (it == peers_.end() || !it->second.session || relayed(peer)) return std::nullopt;
-  const auto next = it->second.session->next_header();
-  return next ? std::optional(IdleLink{it->second.link, *next}) : std::nullopt;
-}
-
 bool Links::has_session(NodeId peer) const {
   auto it = peers_.find(peer);
   return it != peers_.end() && it->second.session;

@@ -107,13 +107,6 @@ class Links {
   /// Null: there is none. What it is given leaves with the next flush().
   LinkSession* session_for_sending(NodeId peer);
 
-  struct IdleLink {
-    LinkId link = 0;
-    SessionHeader next{};
-  };
-  /// None, unless the peer is reached directly and its session is at rest.
-  std::optional<IdleLink> idle_link(NodeId peer) const;
-
   void on(const event::LinkFrame& frame);
   void on(const event::RouteFrame& frame);
   void on(const event::LinkUp& up);

@@ -133,14 +133,6 @@ Route CallRouter::open_route(std::string_view id, std::uint32_t hops) {
   return route;
 }
 
-bool CallRouter::is_settled_at(std::string_view id, NodeId peer) {
-  const auto* child = registry_.winner(id);
-  if (child == nullptr || child->value->failed || child->durable() || child->is_entity()) return false;
-  constexpr std::uint32_t kLeavesNoTrail = 1;
-  return !held_.contains(child->spec->spec.id) && drains_.leads_to(*child, peer) &&
-         route_to_child(*child, kLeavesNoTrail).node == peer;
-}
-
 void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time until) {
   if (request.flush) return ends_.end({request.origin, request.token}, Bytes{});
   ctx_.emit(effect::Post{local.serial, posted(std::move(request), until), local.uid});

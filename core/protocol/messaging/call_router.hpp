@@ -52,9 +52,6 @@ class CallRouter {
   /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
   /// send a message on this route, or pass it to this class.
   Route open_route(std::string_view id, std::uint32_t hops);
-  /// For a lent link: open_route() would choose `peer`, as for the last message, and the child is neither
-  /// durable nor an entity. It changes no route.
-  bool is_settled_at(std::string_view id, NodeId peer);
   void on(event::CallChild&& call);
   void on(event::CastChild&& cast);
   void on(event::Broadcast&& broadcast);

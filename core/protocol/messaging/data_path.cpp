@@ -90,7 +90,6 @@ inline bool DataPath::take_reply(const ReplyView& reply) {
 std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
   LastRoute last;
   CallView message;
-  const auto all = parts.size();
   for (ReplyView reply;; ++handled_, ++ctx_.stats.messages_in) {
     auto part = read_first(parts, message);
     if (!part.empty()) {
@@ -101,8 +100,6 @@ std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
     } else {
       part = read_first(parts, reply);
       if (part.empty() || !take_reply(reply)) return parts;
-      if (part.size() == all && CallToken(reply.token).kind() == CallToken::Kind::program)
-        lent_link_.on_single_answer(peer);
     }
     parts.remove_prefix(part.size());
   }

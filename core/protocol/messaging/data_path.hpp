@@ -9,7 +9,6 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/messaging/call_router.hpp"
-#include "core/protocol/messaging/lent_link.hpp"
 
 namespace processhub::protocol {
 
@@ -24,7 +23,6 @@ class DataPath {
   std::string_view on_peer_parts(NodeId peer, std::string_view parts);
   std::string_view on_client_parts(std::uint64_t client, const Principal& who, std::string_view parts);
 
-  LentLink& lent_link() { return lent_link_; }
   /// Grows whenever this path has handled a message.
   std::uint64_t handled() const { return handled_; }
 
@@ -49,7 +47,6 @@ class DataPath {
   Links& links_;
   CallRouter& router_;
   OpenCalls& calls_;
-  LentLink lent_link_{ctx_, links_, router_};
   std::uint64_t handled_ = 0;
 };
 

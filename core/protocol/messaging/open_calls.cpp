@@ -56,29 +56,6 @@ CallToken OpenCalls::open_own(std::string_view id, Time deadline, CallAnswer&& a
   return added.token;
 }
 
-CallToken OpenCalls::open_lent(std::string_view id, Time now, Time deadline, CallAnswer&& answer) {
-  return table_.add_shared(CallToken::Kind::program, 0, [&](CallToken, OpenCall& call) {
-    if (call.id != id) call.id = id;
-    call.answer = std::move(answer);
-    call.since = now;
-    call.deadline = deadline;
-  });
-}
-
-CallAnswer OpenCalls::end_lent(CallToken token) {
-  CallAnswer answer;
-  table_.erase_shared(token, [&](OpenCall& call) { answer = std::move(call.answer); });
-  PH_CHECK(answer != nullptr);
-  return answer;
-}
-
-const OpenCall& OpenCalls::adopt_lent(CallToken token, NodeId at) {
-  auto* call = adopt(token);
-  PH_CHECK(call != nullptr);
-  call->at = at;
-  return *call;
-}
-
 OpenCall* OpenCalls::adopt(CallToken token) {
   auto* call = table_.adopt(token);
   if (call == nullptr) return nullptr;

@@ -34,10 +34,6 @@ class OpenCalls {
                      NodeId at = {});
   /// Of the core itself, whose `answer` gets the result at once, and not by an effect.
   CallToken open_own(std::string_view id, Time deadline, CallAnswer&& answer);
-  // The call on a lent link is shared: the borrower opens it, and ends it unless the loop has adopted it.
-  CallToken open_lent(std::string_view id, Time now, Time deadline, CallAnswer&& answer);
-  CallAnswer end_lent(CallToken token);
-  const OpenCall& adopt_lent(CallToken token, NodeId at);
   /// A direct call is the loop's from now on. Null: the call has ended.
   OpenCall* own(CallToken token) {
     auto* call = table_.find(token);

@@ -26,10 +26,6 @@ class RouteDrains {
   /// The same for an entity, which outlives its activations.
   bool keeps_order(const std::string& entity, NodeId to);
   bool contains(const std::string& id) const { return drains_.contains(id); }
-  /// The last message to this child, which is no entity, went to `node`, and no drain is under way.
-  bool leads_to(const Child& child, NodeId node) const {
-    return child.slot < trails_.size() && trails_[child.slot].node == node && !contains(child.spec->spec.id);
-  }
   /// This node has sent it something.
   bool knows_way(const Child& child) const {
     return child.is_entity() || (child.slot < trails_.size() && trails_[child.slot].node);

@@ -20,7 +20,7 @@
 namespace processhub::runtime {
 
 /// A call whose answer is handed over as it is.
-class RawCall final : public processhub::detail::FutureCall<Bytes> {
+class RawCall final : public processhub::detail::FutureState<Bytes>, public processhub::detail::CallSink {
  public:
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
     if (!may_run_callbacks) return complete_quietly(answer);

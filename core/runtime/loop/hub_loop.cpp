@@ -21,8 +21,6 @@ HubLoop::HubLoop(World world)
       performer_(*world_.transport, world_.host, world_.traffic, answers_, world_.callbacks, world_.hooks,
                  world_.log, world_.admin, world_.ask_store),
       arrivals_(lag_, world_.log),
-      lender_(std::make_shared<ConnectionLender>(
-          ConnectionLender::Loop{*world_.transport, world_.commands, arrivals_, world_.callbacks})),
       taken_(world_.commands) {}
 
 HubLoop::~HubLoop() {
@@ -93,22 +91,11 @@ void HubLoop::look_at_network(Duration timeout) {
   more_ = !arrivals_.empty();
   if (!more_) {
     lag_.wait();
-    if (timeout > Duration(0) && lend_while_sleeping(timeout)) timeout = Duration(0);
     more_ = world_.transport->poll(timeout, arrivals_, frames_.size());
   }
   sleeps_until_.store(0);
   see_time();
   lag_.wake_up(now_);  // with the first thing that arrived, or with nothing
-}
-
-/// False: nothing was lent, and the loop has not slept.
-bool HubLoop::lend_while_sleeping(Duration timeout) {
-  auto* link = lender_->can_lend() ? world_.core->lend_link(now_) : nullptr;
-  if (link == nullptr) return false;
-  lender_->sleep(*link, timeout);
-  see_time();
-  world_.core->take_link_back(now_, effects_);
-  return true;
 }
 
 /// A frame may carry hundreds of specs: what does not fit into this turn waits, and the network waits behind
@@ -218,7 +205,6 @@ void HubLoop::wind_down() {
   answers_.end_all(in_flight);
   for (const auto& answer : world_.core->abandon_calls())
     OpenAnswers::end_call(world_.callbacks, answer, in_flight);
-  lender_->close();
   world_.transport->close();
   world_.cluster.end(performer_.why_terminated());
   if (performer_.terminated()) world_.on_terminated();

@@ -17,7 +17,6 @@
 #include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/loop/arrivals.hpp"
 #include "core/runtime/loop/command_queue.hpp"
-#include "core/runtime/loop/connection_lender.hpp"
 #include "core/runtime/loop/effect_performer.hpp"
 #include "core/runtime/loop/legacy.hpp"
 #include "core/runtime/loop/load_meter.hpp"
@@ -70,7 +69,6 @@ class HubLoop {
   Legacy take_legacy() { return legacy_.take(); }
   /// For any thread.
   protocol::DirectCalls& direct_calls() { return world_.core->direct_calls(); }
-  ConnectionLender& lender() { return *lender_; }
   /// Any thread: the loop looks at its queue soon.
   void wake() { world_.transport->wake(); }
   /// An answer that a worker gives on the loop thread, in an inline handler: it goes out in this very turn.
@@ -86,7 +84,6 @@ class HubLoop {
   void turn();
   Duration idle_time();
   void look_at_network(Duration timeout);
-  bool lend_while_sleeping(Duration timeout);
   void take_arrivals();
   void take_commands();
   void step(Command&& command);
@@ -119,7 +116,6 @@ class HubLoop {
   TurnSlice slice_{};
   FrameBudget frames_{};
   Arrivals arrivals_;
-  const std::shared_ptr<ConnectionLender> lender_;
   TakenCommands taken_;
   std::vector<LoopTraffic::Bucket> taken_buckets_{};
   InlineAnswers inline_answers_{};

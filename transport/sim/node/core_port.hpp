@@ -41,8 +41,6 @@ class CorePort {
   virtual std::optional<protocol::ClusterSnapshot> take_cluster_change() = 0;
   /// Null: a stand-in, which gets every message as an event of the control path.
   virtual protocol::DirectCalls* direct_calls() { return nullptr; }
-  virtual protocol::LentLink* lend_link(Time /*now*/) { return nullptr; }
-  virtual void take_link_back(Time /*now*/, protocol::Effects& /*fx*/) {}
   virtual HubStats stats() const { return {}; }
   virtual protocol::Meters meters() { return {}; }
   virtual CoreView view() const { return {}; }

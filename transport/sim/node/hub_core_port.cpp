@@ -28,8 +28,6 @@ class HubCorePort : public CorePort {
     return core_.take_cluster_change();
   }
   protocol::DirectCalls* direct_calls() override { return &core_.direct_calls(); }
-  protocol::LentLink* lend_link(Time now) override { return core_.lend_link(now); }
-  void take_link_back(Time now, protocol::Effects& fx) override { core_.take_link_back(now, fx); }
   HubStats stats() const override { return core_.stats(); }
   protocol::Meters meters() override { return core_.meters(); }
   CoreView view() const override {

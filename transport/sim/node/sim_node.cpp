@@ -5,7 +5,6 @@
 
 #include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
-#include "core/protocol/messaging/lent_link.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -24,19 +23,6 @@ bool has_one_for(const std::string& id, const protocol::MessageBatch& batch) {
   bool found = false;
   batch.each_message([&](const protocol::CallView& message, std::string_view) { found |= message.id == id; });
   return found;
-}
-
-bool is_from_network(const protocol::Event& event) {
-  namespace e = protocol::event;
-  return holds_alternative<e::RouteFrame>(event) || holds_alternative<e::Publication>(event) ||
-         holds_alternative<e::LinkUp>(event) || holds_alternative<e::LinkDown>(event);
-}
-
-/// None: it takes the control path.
-std::optional<protocol::CallView> view_for_data_path(const protocol::event::CallChild& call) {
-  const protocol::CallView view{call.id, call.message, call.body, 0, call.timeout};
-  const bool is_usual = !call.retry && !call.to && !call.trace && !call.named_reply;
-  return is_usual && protocol::MessageBatch::takes(view) ? std::optional(view) : std::nullopt;
 }
 
 }  // namespace
@@ -66,7 +52,7 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   loop_.boot();
   views_.clear();
   closed_.clear();
-  services_.network.attach(host_, [this](protocol::Event event) { from_network(std::move(event)); });
+  services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
   open_stores();
   workers_ = std::make_unique<SimWorkers>(
       WorkerSite{services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
@@ -120,7 +106,6 @@ void SimNode::end_life(NodeLife life, SimNetwork::Detach how) {
   loop_.end();
   effects_.clear();
   services_.network.detach(host_, how);
-  lent_link_ = nullptr;
   core_.reset();
   services_.observer.on_life(*this);
 }
@@ -179,7 +164,6 @@ void SimNode::cast(protocol::event::CastChild cast) {
 }
 
 void SimNode::call(protocol::event::CallChild call) {
-  if (send_on_lent_link(call)) return;
   const auto serial = call.retry || call.to || call.message == kSendMessage ? 0 : direct_target(call.id);
   if (serial == 0 || !registry().at(call.id)->spec->spec.kind->durable) return submit(std::move(call));
   protocol::PostedMessage message{std::move(call.message), std::move(call.body), call.named_reply};
@@ -188,37 +172,15 @@ void SimNode::call(protocol::event::CallChild call) {
   loop_.wake();  // for its deadline
 }
 
-/// As ConnectionLender::send() does.
-bool SimNode::send_on_lent_link(protocol::event::CallChild& call) {
-  if (lent_link_ == nullptr || !process_.up() || !std::ranges::all_of(loop_.inbox(), is_from_network))
-    return false;
-  const auto view = view_for_data_path(call);
-  const auto frame = view ? lent_link_->send(clock_.now(), *view, call.answer) : std::string_view();
-  if (frame.empty()) return false;
-  effects_.emplace_back(protocol::effect::SendLink{lent_link_->link(), Bytes(frame)});
-  perform();
-  return true;
-}
-
-/// A caller on a lent link reads its answer itself, unless it has not begun to wait yet.
-void SimNode::from_network(protocol::Event event) {
-  const auto* arrived = get_if<protocol::event::RouteFrame>(&event);
-  const bool is_read = arrived != nullptr && lent_link_ != nullptr && process_.up() &&
-                       loop_.inbox().empty() && rng_.chance(0.9);
-  const auto answered = is_read ? lent_link_->receive(clock_.now(), arrived->frame) : std::nullopt;
-  if (!answered) return deliver(std::move(event));
-  services_.observer.on_event(*this, event);
-  Result<Bytes> answer = Bytes(answered->body);
-  answered->caller->finish(answer, true);
-}
-
 /// As the threads of a HubNode do. False: no batch takes it.
 bool SimNode::write_into_batch(protocol::Event& event) {
   if (!core_ || core_->direct_calls() == nullptr) return false;
   if (auto* call = get_if<protocol::event::CallChild>(&event)) {
-    const auto view = view_for_data_path(*call);
-    if (view) loop_.open_batch<protocol::event::SendMessages>().add(*view, std::move(call->answer));
-    return view.has_value();
+    const protocol::CallView view{call->id, call->message, call->body, 0, call->timeout};
+    if (call->retry || call->to || call->trace || call->named_reply || !protocol::MessageBatch::takes(view))
+      return false;
+    loop_.open_batch<protocol::event::SendMessages>().add(view, std::move(call->answer));
+    return true;
   }
   if (const auto* cast = get_if<protocol::event::CastChild>(&event)) {
     const protocol::CallView view{cast->id, cast->message, cast->body, 0, protocol::kCastPatience};
@@ -263,7 +225,6 @@ void SimNode::step(protocol::Event event) {
 }
 
 void SimNode::turn() {
-  if (std::exchange(lent_link_, nullptr) != nullptr) core_->take_link_back(clock_.now(), effects_);
   for (std::size_t taken = 0; taken < kTurnBatch && !loop_.inbox().empty(); ++taken) step(loop_.take());
   const bool more = core_->run(clock_.now(), effects_);
   perform();
@@ -273,13 +234,8 @@ void SimNode::turn() {
   workers_->engine().set_alive_until(core_->turns_until());
   services_.observer.on_turn(*this);
   if (const auto ending = process_.ending()) return end_life(*ending, SimNetwork::Detach::closed);
-  auto deadline = core_->next_deadline();
-  if (more || !loop_.inbox().empty())
-    loop_.wake();
-  else
-    lent_link_ = core_->lend_link(clock_.now());
-  if (lent_link_ != nullptr) deadline = std::min(deadline, clock_.now() + protocol::LentLink::kLongest);
-  loop_.arm(deadline);
+  if (more || !loop_.inbox().empty()) loop_.wake();
+  loop_.arm(core_->next_deadline());
 }
 
 const protocol::ClusterSnapshot& SimNode::look() {

@@ -125,8 +125,6 @@ class SimNode final {
   std::uint64_t direct_target(const std::string& id) const;
   void post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message);
   bool write_into_batch(protocol::Event& event);
-  bool send_on_lent_link(protocol::event::CallChild& call);
-  void from_network(protocol::Event event);
   void from_worker(protocol::Event event);
   void step(protocol::Event event);
   void turn();
@@ -217,7 +215,6 @@ class SimNode final {
   std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process
   std::shared_ptr<SimStore> open_crash_file_{};
   std::unique_ptr<CorePort> core_{};
-  protocol::LentLink* lent_link_ = nullptr;  ///< between two turns
   std::unique_ptr<SimWorkers> workers_{};
 };
 

@@ -10,8 +10,6 @@
 #include <cstdint>
 #include <system_error>
 
-#include "core/base/check.hpp"
-
 namespace processhub::zmq_detail {
 namespace {
 
@@ -60,14 +58,6 @@ bool EventPoll::add(int fd, std::uint64_t tag, std::uint32_t events) {
   event.events = events;
   event.data.u64 = tag;
   return control(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
-}
-
-void EventPoll::change(int fd, std::uint64_t tag, std::uint32_t events) {
-  epoll_event event{};
-  event.events = events;
-  event.data.u64 = tag;
-  const auto result = control(epoll_.get(), EPOLL_CTL_MOD, fd, &event);
-  PH_CHECK(result == 0);
 }
 
 void EventPoll::remove(int fd) { control(epoll_.get(), EPOLL_CTL_DEL, fd, nullptr); }

@@ -23,8 +23,6 @@ class EventPoll {
   EventPoll();  ///< throws std::system_error
 
   bool add(int fd, std::uint64_t tag, std::uint32_t events = EPOLLIN);
-  /// For a descriptor that was added. Also while another thread waits.
-  void change(int fd, std::uint64_t tag, std::uint32_t events);
   void remove(int fd);
   /// Up to 64 ready descriptors, valid until the next call; none after the timeout or a signal.
   std::span<const epoll_event> wait(std::chrono::microseconds timeout);
