@@ -6,6 +6,7 @@
 #include <list>
 #include <map>
 #include <memory>
+#include <mutex>
 #include <optional>
 #include <random>
 #include <set>
@@ -60,6 +61,20 @@ TEST_CASE("restore: any state becomes the earlier one, and its common parts stay
     REQUIRE(ph::encode(live) == expected);
     REQUIRE(kept == &live.lists[9].front());
   }
+}
+
+struct Guarded {
+  int number = 0;
+  std::mutex mutex{};
+  PROCESSHUB_FIELDS(number)
+};
+
+TEST_CASE("restore: elements need not be movable") {
+  std::list<Guarded> live;
+  std::list<Guarded> earlier;
+  earlier.emplace_back().number = 7;
+  ph::detail::restore(live, earlier);
+  CHECK(live.back().number == 7);
 }
 
 }  // namespace restore_test

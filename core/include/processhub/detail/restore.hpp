@@ -51,7 +51,12 @@ void restore_by_position(T& live, T& earlier) {
     detail::restore(*to++, *from++);
   if constexpr (requires { live.pop_back(); }) {
     while (live.size() > earlier.size()) live.pop_back();
-    for (; from != earlier.end(); ++from) live.push_back(std::move(*from));
+    for (; from != earlier.end(); ++from) {
+      if constexpr (std::is_move_constructible_v<typename T::value_type>)
+        live.push_back(std::move(*from));
+      else
+        detail::restore(live.emplace_back(), *from);
+    }
   }
 }
 
