@@ -26,6 +26,7 @@ bool DurableReminders::repeats_successor(const std::string& name, const HandlerR
 
 void DurableReminders::set(Reminder reminder, const HandlerRun* by) {
   if (saves_.is_passive() || (by != nullptr && repeats_successor(reminder.name, *by))) return;
+  if (by == nullptr && book_.is_retried(reminder, saves_.now)) return;
   saves_.change();
   // An on_start may set the same reminder in each activation. That is no new one.
   const auto earlier = book_.all().find(reminder.name);

@@ -121,6 +121,18 @@ void ReminderBook::skip(const Key& key, std::uint64_t now) {
                                          600 * kMicrosecondsPerSecond);
 }
 
+bool ReminderBook::is_retried(const Reminder& reminder, std::uint64_t now) const {
+  const auto is_same = [&](const Reminder& known) {
+    return known.failures > 0 && key_of(known).second == reminder.name && known.message == reminder.message &&
+           known.body == reminder.body && reminder.due <= std::max(known.due, now + kMicrosecondsPerSecond);
+  };
+  for (auto at = all_.lower_bound(std::string(kRunning)); at != all_.end() && at->first.starts_with(kRunning);
+       ++at)
+    if (is_same(at->second)) return true;
+  const auto named = all_.find(reminder.name);
+  return named != all_.end() && is_same(named->second);
+}
+
 bool ReminderBook::has_skipped() const {
   return std::ranges::any_of(skipped_until_, [this](const auto& one) { return find(one.first) != nullptr; });
 }

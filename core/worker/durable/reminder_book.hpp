@@ -49,6 +49,9 @@ class ReminderBook {
   /// This class cannot handle it. It stays due for the next activation, and this one skips it for a while.
   void skip(const Key& key, std::uint64_t now);
   bool has_skipped() const;
+  /// The same reminder has failed, and setting this one would cut its pause short. Each failure recreates the
+  /// worker, so an on_start that sets it would otherwise spin.
+  bool is_retried(const Reminder& reminder, std::uint64_t now) const;
 
  private:
   bool is_running(const Reminder& reminder) const;

@@ -48,7 +48,7 @@ class StoredWorkTest(NodesTest):
     def test_a_dead_reminder_is_retried_with_its_call_id(self):
         self.give('call', 'plan', 'permit', message='require')
         tags = eventually(lambda: 'is a dead letter' in self.log('a') and self.tags('--dead'), limit=70)
-        self.assertRegex(self.log('a'), "the reminder 'require' has failed.*the file is missing")
+        self.assertRegex(self.log('a'), "reminder's message 'require' has failed.*the file is missing")
         (self.folder / 'permit').touch()
         self.run_tool('hubctl', 'messages', 'retry', '--dead', '--message', 'require')
         self.assertEqual(eventually(self.state), tags)

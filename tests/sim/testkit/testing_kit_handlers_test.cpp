@@ -23,6 +23,7 @@ struct World {
   int starts = 0;
   int printed = 0;
   bool refuses_bonus = false;
+  bool plans_at_start = false;
   std::set<std::string> bonus_ids{};
 };
 
@@ -37,6 +38,7 @@ struct Branch : Shop {
   }
   void on_start(ph::StartReason /*why*/) override {
     ++world.starts;
+    if (world.plans_at_start) ctx().remind("bonus", ctx().now(), Bonus{});
     if (ctx().id() == "shop/expired") ctx().stop_self();
   }
   void on_stop(ph::StopReason /*why*/) override {
@@ -324,6 +326,16 @@ TEST_CASE("handlers: a reminder that fails for good is a stored dead letter, wit
     mall.cluster.run_for(11s);
     CHECK(mall.notes(id) == Texts{"bonus"});
     CHECK(mall.world.bonus_ids.size() == 2);
+  });
+}
+
+TEST_CASE("handlers: an on_start that sets a failing reminder again does not restart its attempts") {
+  for_child_and_entity([](Mall& mall, const std::string& id) {
+    mall.world.refuses_bonus = mall.world.plans_at_start = true;
+    CHECK_FALSE(mall.call(id, Sell{0ms, true}));
+    mall.cluster.run_for(50s);
+    CHECK(mall.world.bonus_ids.size() == 1);
+    CHECK(mall.cluster.dead_letters().size() == 1);
   });
 }
 
