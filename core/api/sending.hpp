@@ -21,7 +21,8 @@ inline constexpr std::string_view kDoorbell = "ph.inbox";
 inline constexpr std::string_view kInboxEdited = "\xc3";
 /// A cast that looks for a call cycle. No handler sees it.
 inline constexpr std::string_view kCycleProbe = "ph.cycle_probe";
-/// A call that clears an entity.
+/// A call that clears an entity. If it has interrupted the handler of a sent message, its body is that
+/// message's number.
 inline constexpr std::string_view kStopEntity = "ph.stop";
 
 struct SendEnvelope {
@@ -32,6 +33,7 @@ struct SendEnvelope {
   PROCESSHUB_FIELDS(message, body, after_us, tag)
 };
 
+inline constexpr const char* kInterruptedByStop = "a stop of the entity has interrupted the handler";
 inline constexpr const char* kSendNeedsStore = "send needs a store, and this node has none (option store)";
 
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);

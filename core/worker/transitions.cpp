@@ -3,11 +3,18 @@
 #include <iterator>
 #include <utility>
 
+#include "processhub/message.hpp"
+
 namespace processhub::runtime {
 
 namespace {
 
-constexpr std::chrono::seconds kStopPatience{2};
+/// Whether a stop with so much time left interrupts a handler of this age. A thread that does not return
+/// takes another shutdown_timeout to be given up.
+bool interrupts(Duration age, Duration time_left, Duration shutdown_timeout, bool holds_thread) {
+  using namespace std::chrono_literals;
+  return age >= shutdown_timeout || (age >= 2s && time_left <= 3s + (holds_thread ? shutdown_timeout : 0s));
+}
 
 WorkerTable::Locked lock_shard_of(const WorkerCell& cell) {
   return cell.engine().table().lock(cell.serial());
@@ -303,30 +310,43 @@ void check_stop_deadline(const CellPtr& cell) {
 
 void watch_stop(const WorkerCell& cell) {
   auto& executor = cell.engine().executor();
-  executor.arm({executor.steady_now() + kStopPatience, cell.serial(), kStopWaits});
+  executor.arm({executor.steady_now() + std::chrono::milliseconds(500), cell.serial(), kStopWaits});
 }
 
-/// The activation ends, and the next one gets the stop first.
+/// The activation ends, and the next one gets the stop first. The messages before it must not begin a new
+/// entity.
 void check_waiting_stop(const CellPtr& cell) {
   auto& engine = cell->engine();
   const auto now = engine.executor().now();
-  const auto is_awaited = [now](const protocol::PostedMessage& one) {
-    return is_stop(one) && one.until > now;
+  Time deadline{};
+  const auto is_awaited = [&](const protocol::PostedMessage& one) {
+    return is_stop(one) && (deadline = one.until) > now;
   };
   auto shard = lock_shard_of(*cell);
   auto* const activity = cell->activity();
-  if (cell->gone() || cell->stopping || activity == nullptr || !activity->inbox.has_message(is_awaited))
+  if (cell->gone() || cell->stopping || activity == nullptr || activity->is_interrupted ||
+      !activity->inbox.has_message(is_awaited))
     return;
   const auto running = activity->turn.running();
-  const auto since = activity->is_exclusive()        ? activity->exclusive_since
-                     : running.place.name != nullptr ? running.since
-                                                     : now;
-  if (now - since < kStopPatience) return watch_stop(*cell);
-  activity->urgent_stop = activity->inbox.pop_message_if(is_awaited);
+  const bool holds_thread = running.place.name != nullptr;
+  const auto since = activity->is_exclusive() ? activity->exclusive_since
+                     : holds_thread           ? running.since
+                                              : now;
+  if (!interrupts(now - since, deadline - now, shutdown_timeout_of(*cell), holds_thread))
+    return watch_stop(*cell);
+  MailQueue earlier;
+  while (auto item = activity->turn.drop_oldest_message()) earlier.push_back(std::move(item));
+  auto& stop = activity->urgent_stop;
+  while (!is_awaited(std::get<protocol::PostedMessage>((stop = activity->inbox.drop_oldest_message())->work)))
+    earlier.push_back(std::move(stop));
+  if (auto* durable = cell->durable())
+    std::get<protocol::PostedMessage>(stop->work).body = encode(durable->transactions().inbox.open_number());
   activity->is_interrupted = true;
   shard.unlock();
+  for (auto& message : earlier.take_messages())
+    engine.discard(*cell, message, {ErrorCode::stopped, "the entity '" + cell->id() + "' was stopped", true});
   engine.report(protocol::LogLevel::warn,
-                cell->describe() + ": a stop interrupts a handler that has not ended within 2 s");
+                cell->describe() + ": a stop interrupts a handler that has not ended");
   engine.stop(cell->serial(), StopReason::restart);
 }
 
@@ -341,7 +361,7 @@ bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& wh
   if (runner) engine.executor().abandon(*runner);
   engine.counters().stuck();
   protocol::event::WorkerDown down{cell.serial(), protocol::WorkerExit::stopped, why, remove_cell(cell)};
-  cell.fail_open_calls({ErrorCode::unknown, cell.describe() + " " + why});
+  cell.fail_open_calls({ErrorCode::unknown, cell.describe() + " " + why, cell.activity()->is_interrupted});
   engine.report(protocol::LogLevel::error,
                 cell.describe() + " " + why + (runner ? "; its thread is left behind" : ""));
   engine.notify(std::move(down));

@@ -12,6 +12,7 @@
 #include "core/worker/transitions.hpp"
 #include "core/worker/unawaited_reply.hpp"
 #include "processhub/future.hpp"
+#include "processhub/message.hpp"
 #include "processhub/trace.hpp"
 
 namespace processhub {
@@ -55,6 +56,15 @@ class TurnScope {
 Trace trace_in_handler(const protocol::PostedMessage& message) {
   if (!message.trace) return {};
   return wants_answer(message) ? *message.trace : without_mark(*message.trace);
+}
+
+void handle_stop(Worker& /*worker*/, Delivery& delivery) {
+  auto* const durable = running_code.turn->durable();
+  if (durable != nullptr && !delivery.body.empty())
+    if (const auto number = decode<std::uint64_t>(delivery.body))
+      durable->transactions().inbox.give_up_interrupted(*number);
+  running_code.turn->stop_self();
+  processhub::detail::answer(delivery, Result<void>());
 }
 
 [[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
@@ -371,11 +381,8 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
 /// Null: the message is no stop of this entity.
 const HandlerEntry* WorkerTurn::stop_handler(const protocol::PostedMessage& message) const {
   if (!cell_->setup().entity || !is_stop(message)) return nullptr;
-  static const auto& stop = *new HandlerEntry{// never destroyed: a worker may run while the program exits
-                                              std::string(kStopEntity), [](Worker&, Delivery& delivery) {
-                                                running_code.turn->stop_self();
-                                                processhub::detail::answer(delivery, Result<void>());
-                                              }};
+  // Never destroyed: a worker may run while the program exits.
+  static const auto& stop = *new HandlerEntry{std::string(kStopEntity), &handle_stop};
   return &stop;
 }
 

@@ -168,8 +168,7 @@ WorkerTurn::Step WorkerTurn::settle_transaction(Durable& durable) {
   auto* const open = durable.handlers.transaction();
   if (open != nullptr && cell_->activity()->is_interrupted) {
     open->is_last_attempt = true;
-    open->failure = std::make_unique<const Error>(
-        Error{ErrorCode::stopped, "a stop of the entity has interrupted the handler", true});
+    open->failure = std::make_unique<const Error>(Error{ErrorCode::stopped, kInterruptedByStop, true});
     cell_->end_with(WorkerExit::crashed, open->failure->message);
   } else if (open != nullptr && open->failure) {
     auto step = Step::crashed;

@@ -19,7 +19,8 @@ constexpr const char* kAwaitsOtherVersion = "it waits for a node that can handle
 /// It always starts at the head, because numbers are committed out of order.
 bool Inbox::begin_read() {
   const bool has_work = !page_.empty() && !is_paused() && !was_edited_;
-  if (!is_stale_ || is_reading_ || is_postponing_ || is_open_ || has_work || !taken_.empty()) return false;
+  if (!is_stale_ || is_reading_ || is_postponing_ || open_number_ != 0 || has_work || !taken_.empty())
+    return false;
   is_stale_ = was_edited_ = false;
   return is_reading_ = true;
 }
@@ -47,7 +48,8 @@ Inbox::Attempt Inbox::head() const {
 }
 
 store::Message* Inbox::next() {
-  return page_.empty() || is_reading_ || is_open_ || was_edited_ || is_paused() ? nullptr : &page_.front();
+  return page_.empty() || is_reading_ || open_number_ != 0 || was_edited_ || is_paused() ? nullptr
+                                                                                         : &page_.front();
 }
 
 std::optional<std::uint64_t> Inbox::retry_at() const {
@@ -58,12 +60,12 @@ std::optional<std::uint64_t> Inbox::retry_at() const {
 void Inbox::begin(std::uint64_t run) {
   last_begun_ = head();
   last_run_ = run;
-  is_open_ = true;
+  open_number_ = last_begun_.message.number;
 }
 
 void Inbox::take() {
   saves_.change();
-  is_open_ = false;
+  open_number_ = 0;
   if (taken_.empty()) first_taken_ = head();
   taken_.push_back({page_.front().number, std::move(page_.front().tag)});
   page_.pop_front();
@@ -79,6 +81,13 @@ void Inbox::give_up(const std::string& why, std::uint32_t attempts) {
       saves_.claim.id, attempt.message, attempt.failed_before + attempts, 0, storable_text(why), true};
   rules_.on_failure(dead, attempt.name);
   postpone(dead);
+}
+
+void Inbox::give_up_interrupted(std::uint64_t number) {
+  const auto found = std::ranges::find(page_, number, &store::Message::number);
+  if (found == page_.end()) return;
+  page_.erase(page_.begin(), found);
+  give_up(kInterruptedByStop);
 }
 
 void Inbox::pause(const std::string& why) {
@@ -119,7 +128,7 @@ void Inbox::count_failure(const Attempt& attempt, const std::string& why, bool i
 
 void Inbox::postpone(const store::Postpone& request) {
   page_.clear();
-  is_open_ = false;
+  open_number_ = 0;
   last_run_ = 0;
   is_stale_ = is_postponing_ = true;
   saves_.ask(request, [this](const store::Answer&) { is_postponing_ = false; });

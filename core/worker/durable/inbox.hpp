@@ -3,6 +3,7 @@
 // of the worker only.
 #pragma once
 
+#include <atomic>
 #include <cstdint>
 #include <functional>
 #include <list>
@@ -59,6 +60,11 @@ class Inbox {
   bool blame_run(std::uint64_t run, const std::string& why);
   bool blame_taken(const std::string& why);
 
+  /// Of the message that is in its handler, or 0. Any thread.
+  std::uint64_t open_number() const { return open_number_; }
+  /// Makes that message of an earlier activation a dead letter, if it is still there.
+  void give_up_interrupted(std::uint64_t number);
+
   bool is_reading() const { return is_reading_; }
   bool is_postponing() const { return is_postponing_; }
   bool is_idle() const { return page_.empty() && !is_stale_ && !is_reading_ && !is_postponing_; }
@@ -88,11 +94,11 @@ class Inbox {
   Attempt first_taken_{};                     ///< of these
   Attempt last_begun_{};
   std::uint64_t last_run_ = 0;  ///< of that attempt
+  std::atomic<std::uint64_t> open_number_{0};
   bool is_stale_ = false;
   bool was_edited_ = false;
   bool is_reading_ = false;
   bool is_postponing_ = false;
-  bool is_open_ = false;  ///< the head is in its handler
   bool suspects_first_ = false;
   bool one_by_one_ = false;
 };

@@ -271,10 +271,12 @@ TEST_CASE("handlers: a stop interrupts a handler that hangs") {
   mall.send("shop/sent", Sell{1h});
   const auto called = mall.begin("shop/called", Sell{1h});
   const auto exclusive = mall.begin("shop/exclusive", Slow{1h});
+  const auto queued = mall.begin("shop/exclusive", Note{"before the stop"});
   mall.cluster.run_for(1s);
   CHECK(mall.cluster.stop("a", {"shop/sent", "shop/called", "shop/exclusive"}).value().status ==
         ph::CallStatus::ok);
   CHECK(mall.await(called).error().code == ph::ErrorCode::stopped);
+  CHECK(mall.await(queued).error().code == ph::ErrorCode::stopped);
   CHECK(mall.await(exclusive).error().code == ph::ErrorCode::unknown);
   mall.cluster.run_for(10s);
   CHECK(mall.cluster.stored_entities().empty());
