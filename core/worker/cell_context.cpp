@@ -198,6 +198,7 @@ void CellContext::unmonitor(MonitorId monitor) {
 
 void CellContext::subscribe(std::string_view pattern) {
   if (given_up() || follows()) return;
+  if (durable_) durable_->has_subscribed = true;
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
   with_node([&](WorkerEvents& node) {
@@ -273,6 +274,24 @@ std::optional<std::uint64_t> CellContext::handler_of(const MailItem& item) const
   if (const auto* answered = std::get_if<CallAnswered>(&item.work)) return in(own_->calls, answered->call);
   const auto* news = std::get_if<MonitorNews>(&item.work);
   return news != nullptr ? in(own_->monitors, news->monitor) : 0;
+}
+
+bool CellContext::drop_callbacks_of(std::uint64_t handler) {
+  if (!own_) return false;
+  std::vector<std::uint64_t> numbers;  // all three kinds share one series
+  const auto collect = [&](const auto& callbacks) {
+    for (const auto& [number, callback] : callbacks)
+      if (callback.handler == handler) numbers.push_back(number);
+  };
+  collect(own_->timers);
+  collect(own_->calls);
+  collect(own_->monitors);
+  for (const auto number : numbers) {
+    cancel(number);
+    unmonitor(number);
+    own_->calls.erase(number);
+  }
+  return !numbers.empty();
 }
 
 void CellContext::drop_callbacks() {

@@ -29,7 +29,9 @@ struct Durable final : DurableLife {
   enum Source : std::uint8_t { from_inbox, from_reminders, from_mailbox, kSources };
 
   std::uint8_t first_source = from_inbox;  ///< of the next turn
-  SteadyTime timer = SteadyTime::max();    ///< when kStoreTimer is due, if it is armed
+  bool has_subscribed = false;
+  bool must_be_recreated = false;        ///< when no handler is suspended, whatever else is lost
+  SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
   std::shared_ptr<const protocol::effect::StartWorker::Cause> cause{};  ///< until its object is constructed
   std::optional<SteadyTime> expects_stop_until{};  ///< meanwhile it begins no stored work, which might hang
 };
@@ -114,6 +116,8 @@ class CellContext : public WorkerContext {
   bool has_open_call(std::uint64_t continuation) const { return own_ && own_->calls.contains(continuation); }
   /// RunningCode::handler of the code that has asked for this item. None: it may concern any handler.
   std::optional<std::uint64_t> handler_of(const MailItem& item) const;
+  /// Ends the timers, continuations and monitors of that run. False: it had none.
+  bool drop_callbacks_of(std::uint64_t handler);
   ExclusiveHandlers& exclusive_handlers();
   ExclusiveHandlers* existing_exclusive_handlers() const {
     return own_ && own_->rare ? own_->rare->exclusive.get() : nullptr;

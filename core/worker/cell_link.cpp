@@ -163,8 +163,8 @@ void CellLink::post_resumption(std::function<void()> resume, std::uint64_t handl
 Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
   auto& engine = owner_->engine();
   const auto& limits = engine.limits();
-  auto* const durable =
-      owner_->follows() || mutated(Mutation::effects_before_saves) ? nullptr : owner_->durable();
+  auto* durable = mutated(Mutation::effects_before_saves) ? nullptr : owner_->durable();
+  if (durable != nullptr && durable->starts_blocking_at_once()) durable = nullptr;
   // Held jobs are counted apart, so that a store outage does not fill the pool for ordinary workers.
   auto& jobs = engine.blocking_jobs();
   auto& count = durable != nullptr ? jobs.held : jobs.in_pool;
@@ -175,7 +175,7 @@ Result<CellLink::WaitPtr> CellLink::run_blocking(std::function<void()> work) {
   }
   const auto job = std::make_shared<BlockingJob>(*this, count, std::move(work));
   if (durable != nullptr)
-    durable->hold_request([job] {
+    durable->hold([job] {
       if (!BlockingJob::start(job)) job->run();  // it is too late to refuse it
     });
   else if (!BlockingJob::start(job))

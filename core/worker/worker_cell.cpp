@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/worker/cell_link.hpp"
+#include "core/worker/worker_engine.hpp"
 
 namespace processhub::runtime {
 
@@ -65,8 +66,9 @@ bool WorkerCell::free_to_freeze() {
   if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
   // The stop that follows a freeze without state waits for the store.
   const auto owes_answers = [this] {
-    return durable_ && freeze.how == Freeze::without_state ? durable_->messages.has_unanswered_calls()
-                                                           : turn().owes_answers();
+    return durable_ && freeze.how == Freeze::without_state
+               ? durable_->handlers.has_waiting_caller(engine().executor().now())
+               : turn().owes_answers();
   };
   const bool free =
       !expects_answers() && merges_waiting.load() == 0 && !activity_->is_exclusive() && !owes_answers();

@@ -82,9 +82,14 @@ class WorkerObject : public CellContext {
   /// At the end of a turn: saves what has changed, and arms the timer of the next reminder or save.
   void save_record();
   void on_store_timer();
+  /// Recreating the object would lose something besides handlers.
+  bool has_work_in_memory() const {
+    return has_background_work() || has_open_call() || durable_->has_subscribed;
+  }
+  std::size_t coroutines() const { return tasks() != nullptr ? tasks()->size() : 0; }
   /// A doorbell has come.
   void ring(bool was_edited);
-  /// Sets the living object back to an earlier record(). User code; it also throws if that is impossible.
+  /// Sets the existing object back to an earlier record(). User code; it also throws if that is impossible.
   void restore(const Bytes& state);
   /// The last code of the activation. `reason`: none if on_stop is left out.
   void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);

@@ -74,7 +74,7 @@ class WorkerTurn {
   bool run_hosted(MailItem& first);
   bool give_back(protocol::PostedMessage& message, CallerReply* answer);
   std::optional<TurnEnd> begin_durable_turn(Durable& durable);
-  TurnEnd answer_retries(Durable& durable);
+  TurnEnd answer_retries();
   Step run_sources(Durable& durable);
   Step run_deferred();
   Step run_inbox(Durable& durable);

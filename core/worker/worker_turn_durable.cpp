@@ -29,6 +29,25 @@ bool ends_with_answer(const HandlerRun& run) {
   return run.answers_later() && (run.way == HandlerRun::Way::cast || run.handler->is_coroutine);
 }
 
+/// Its state has been restored. Only the end of the object destroys a coroutine that the handler has spawned.
+void undo_in_place(WorkerCell& cell) {
+  auto& durable = *cell.durable();
+  const auto& open = *durable.handlers.transaction();
+  const bool had_callbacks = cell.drop_callbacks_of(open.run);
+  const bool leaves_coroutines =
+      cell.setup().hosted ? had_callbacks : cell.coroutines() > open.snapshot->coroutines;
+  durable.must_be_recreated = durable.must_be_recreated || leaves_coroutines || !open.is_marked;
+  durable.undo_transaction();
+}
+
+/// After an undo in place, for the members outside its state.
+bool is_due_for_recreation(const WorkerCell& cell) {
+  const auto& durable = *cell.durable();
+  if (!durable.handlers.any_undone() || durable.handlers.any_suspended() || !durable.safe()) return false;
+  return cell.ending() == nullptr && !cell.stopping &&
+         (durable.must_be_recreated || !cell.has_work_in_memory());
+}
+
 }  // namespace
 
 /// Nothing: the turn goes on. Only a new message begins a new entity, so a doorbell or a retry runs none of
@@ -44,13 +63,13 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
   const auto* cause = durable.cause.get();
   const bool is_rung =
       cause != nullptr && cause->message == kDoorbell && !mutated(Mutation::doorbells_begin_entities);
-  if (transactions->is_loading() || (is_rung && transactions->inbox.is_reading()))
+  if (transactions->is_loading() || (!cell_->begun.up && durable.awaits_claim()))
     return release_turn(cell_, {}), TurnEnd::again;
   if (cause == nullptr) return std::nullopt;
   if (durable.is_new_entity() && is_rung && transactions->inbox.is_idle())
     return end_activation({.exit = protocol::WorkerExit::finished, .is_routine = true}, false);
   if (durable.is_new_entity() && answer_to_retry(*cell_, cause->message, cause->call))
-    return answer_retries(durable);
+    return answer_retries();
   if (cause->message == kStopEntity)
     durable.expects_stop_until = engine_.executor().steady_now() + std::chrono::seconds(1);
   durable.cause = nullptr;
@@ -58,8 +77,7 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
 }
 
 /// An activation without an object. It comes up to get its mail, and leaves all else to the next one.
-TurnEnd WorkerTurn::answer_retries(Durable& durable) {
-  if (durable.transactions().inbox.is_reading()) return release_turn(cell_, {}), TurnEnd::again;
+TurnEnd WorkerTurn::answer_retries() {
   if (!cell_->begun.up) return mark_up(*cell_), release_turn(cell_, {}), TurnEnd::again;
   MailQueue others;
   for (auto batch = cell_->turn().unload_batch(); auto item = batch.pop_front();) {
@@ -141,9 +159,10 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
     if (durable.behind()) cell_->catch_up();
-    if (run.is_transaction() && run.may_fail() && durable.handlers.any_suspended())
+    if (run.is_transaction() && run.may_fail() &&
+        (durable.handlers.any_suspended() || (run.is_marked() && cell_->has_work_in_memory())))
       durable.handlers.transaction()->snapshot = std::make_unique<Transaction::Snapshot>(
-          Transaction::Snapshot{cell_->record(), durable.reminders.book()});
+          Transaction::Snapshot{cell_->record(), durable.reminders.book(), cell_->coroutines()});
   });
   if (message.topic) cell_->set_topic(nullptr);
   if (delivery.refused) report_failure(*cell_, run.way, message.message, *delivery.refused);
@@ -159,8 +178,8 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   return fine;
 }
 
-/// At the end of a turn. A transaction that has returned an error is undone by recreating the worker. If
-/// other handlers are suspended, only its state is restored now, and it is recreated when they have ended.
+/// At the end of a turn. A transaction that has returned an error is undone by recreating the worker. If that
+/// would destroy other work, only its state is restored now.
 WorkerTurn::Step WorkerTurn::settle_transaction(Durable& durable) {
   using protocol::WorkerExit;
   if (const auto* ending = cell_->ending(); ending != nullptr && ending->exit == WorkerExit::crashed)
@@ -179,12 +198,11 @@ WorkerTurn::Step WorkerTurn::settle_transaction(Durable& durable) {
     }
     if (step == Step::given_up) return step;
     step == Step::done && open->snapshot
-        ? durable.undo_transaction()
+        ? undo_in_place(*cell_)
         : cell_->end_with(WorkerExit::crashed, returned_error_text(*open->failure));
   } else if (open != nullptr && cell_->ending() != nullptr) {
     cell_->end_with(WorkerExit::crashed, "the worker ended itself before the handler had ended");
-  } else if (durable.handlers.any_undone() && !durable.handlers.any_suspended() && durable.safe() &&
-             cell_->ending() == nullptr && !cell_->stopping) {
+  } else if (is_due_for_recreation(*cell_)) {
     cell_->end_routinely(WorkerExit::crashed);
   }
   if (cell_->has_stored_work() || has_deferred_work(*cell_)) durable.saves.tasks->post([] {});

@@ -48,6 +48,7 @@ class Shop : public ph::Worker {
     state_.notes.push_back(m.text);
     if (m.text == "fail") return ph::Error::of("broken", "the pen is broken");
     if (m.text == "close") ctx().stop_self();
+    if (m.text == "later") ctx().after(milliseconds(1'000), [this] { state_.notes.emplace_back("timer"); });
     if (m.text == "finish") ctx().finish();
     if (m.text == "remind") ctx().remind("note", ctx().now(), Note{"reminded"});
     return {};
@@ -62,7 +63,13 @@ class Shop : public ph::Worker {
     ctx().remind("sale", ctx().now(), Note{"reminded"});
     ctx().cast(ctx().id(), Note{"cast"});
     co_await ctx().sleep(m.time);
+    if (m.fails) ctx().after({}, [this] { state_.notes.emplace_back("undone timer"); });
+    if (m.fails && state_.notes == Texts(1, "watching")) spawn(note_after_blocking());
     co_return m.fails ? ph::Result<void>(ph::Error::of("declined", "no credit")) : ph::Result<void>();
+  }
+  ph::Task<> note_after_blocking() {
+    static_cast<void>(co_await ctx().blocking([] {}));
+    state_.notes.emplace_back("undone coroutine");
   }
   ph::Task<> slow(Slow m) {
     state_.notes.emplace_back("begun");

@@ -51,7 +51,7 @@ void HostObject::construct(std::shared_ptr<const WorkerClass> type, const Bytes&
 
 void HostObject::handle(std::uint64_t step, const host::Message& message) {
   if (std::exchange(is_closed_for_move_, false)) link_->set_closed_for_move(false);
-  if (is_durable) running_code.handler = step;
+  if (is_durable) running_code.handler = last_message_ = step;
   const auto* handler = type_->find(message.name);
   Delivery delivery{message.name, message.body.bytes, message.named};
   if (message.wants_answer)
@@ -81,6 +81,7 @@ void HostObject::run(host::Frame& step) {
   } else if (kind == "save") {
     state_ = save(step);
   } else if (kind == "load" || kind == "restore") {
+    if (kind == "restore" && link_) link_->drop_work_of(last_message_);
     load(step);
   } else if (kind == "merge") {
     type_->merge(*worker_, step.text());

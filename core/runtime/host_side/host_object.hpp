@@ -37,6 +37,7 @@ class HostObject final : public ObjectContext, public std::enable_shared_from_th
   std::shared_ptr<const WorkerClass> type_{};
   std::unique_ptr<Worker> worker_{};
   Bytes state_{};
+  std::uint64_t last_message_ = 0;  ///< its step; a `restore` undoes this one
   bool defers_move_ = false;
   bool is_closed_for_move_ = false;
   /// Of Replies that an exception has destroyed. If the worker catches it, they were only dropped.

@@ -32,9 +32,16 @@ void ObjectLink::run_posted(bool is_resume, std::uint64_t only_handler, bool wit
   }
   lock.unlock();
   for (; !due.empty(); due.pop_front()) {
+    if (undone_.contains(due.front().handler.value_or(0))) continue;
     processhub::detail::continue_handler(due.front().handler.value_or(with_background ? 0 : only_handler));
     due.front().run();
   }
+}
+
+void ObjectLink::drop_work_of(std::uint64_t handler) {
+  constexpr std::size_t kRemembered = 4'096;
+  undone_.insert(handler);
+  if (undone_.size() > kRemembered) undone_.erase(undone_.begin());
 }
 
 void ObjectLink::set_closed_for_move(bool closed) {

@@ -6,6 +6,7 @@
 #include <deque>
 #include <functional>
 #include <memory>
+#include <set>
 
 #include "core/runtime/host_side/host_facilities.hpp"
 #include "core/worker/pinning_link.hpp"
@@ -31,6 +32,8 @@ class ObjectLink final : public PinningLink {
   // -- steps of the object
   /// User code. `is_resume`: the node has answered the last wake. The rest is as in the step `resume`.
   void run_posted(bool is_resume, std::uint64_t only_handler = 0, bool with_background = false);
+  /// That handler has been undone, so what it has started must not continue.
+  void drop_work_of(std::uint64_t handler);
   void set_closed_for_move(bool closed);
   /// The object ends. It is destroyed with the last owner of `object`, and other threads that may still use
   /// its memory own it until they have returned.
@@ -52,6 +55,7 @@ class ObjectLink final : public PinningLink {
   HostFacilities& host_;
   const std::uint64_t object_;
   const AwaitSave await_save_;
+  std::set<std::uint64_t> undone_{};  ///< steps of the object only
   std::deque<Action> posted_ PH_GUARDED_BY(mutex_){};
   bool is_woken_ PH_GUARDED_BY(mutex_) = false;
   bool is_closed_for_move_ PH_GUARDED_BY(mutex_) = false;

@@ -166,7 +166,7 @@ void HostedWorker::Requests::handler(Frame& frame) {
 
 Bytes HostedWorker::Requests::saved(Frame& frame) {
   const auto callback = new_callback(frame);
-  if (frame.flag() && cell_.durable() != nullptr && cell_.durable()->in_waiting_transaction())
+  if (frame.flag() && cell_.durable() != nullptr && cell_.durable()->starts_blocking_at_once())
     return encode_body(false);
   const bool waits = cell_.when_saved([&worker = worker_, callback] {
     --worker.open_calls_;

@@ -28,10 +28,7 @@ bool Deduplication::admit(HandlerRun& run) {
     return false;
   }
   auto known = !run.reads ? enter(run) : call != nullptr ? known_answer(*call, run.handler) : std::nullopt;
-  if (!known) {
-    unanswered_ += run.reply ? 1 : 0;
-    return true;
-  }
+  if (!known) return true;
   if (run.reply) output_.answer(run.reply, std::move(*known));
   return false;
 }
@@ -78,8 +75,6 @@ Result<Bytes> Deduplication::answer_to_retry(const protocol::CallNumber& call, C
 }
 
 void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
-  PH_CHECK(unanswered_ > 0);
-  --unanswered_;
   if (run.call) {
     saves_.change();
     memory.answer(*run.call, result);

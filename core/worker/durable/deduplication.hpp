@@ -44,8 +44,6 @@ class Deduplication {
                                             const HandlerEntry* handler) const;
   /// The handler of an admitted call has ended.
   void answer(HandlerRun& run, Result<Bytes>&& result);
-  /// Some call has no answer yet, not even one that waits for the store.
-  bool has_unanswered_calls() const { return unanswered_ != 0; }
 
   /// Takes the message of a run whose handler has returned, thrown or been skipped.
   void keep(const HandlerRun& run);
@@ -67,7 +65,6 @@ class Deduplication {
   /// The retries of open calls, by caller and number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<std::shared_ptr<OpenReply>>> retries_{};
   std::vector<UnsavedMessage> unsaved_{};  ///< in order
-  std::uint32_t unanswered_ = 0;
 };
 
 }  // namespace processhub::runtime

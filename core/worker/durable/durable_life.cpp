@@ -29,7 +29,7 @@ DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared
       reminders(saves, messages.seen.lives().back().life),
       name_(new_name()),
       limits_(limits),
-      follows_lost_node_(start.reason == StartReason::takeover) {
+      start_reason_(start.reason) {
   if (saves.is_entity()) transactions();
 }
 
@@ -37,7 +37,7 @@ DurableTransactions& DurableLife::transactions() {
   if (transactions_) return *transactions_;
   transactions_ = std::make_unique<DurableTransactions>(saves, limits_.inbox, limits_.max_state, name_,
                                                         messages.seen.lives().back().life);
-  if (follows_lost_node_) transactions_->inbox.suspect_first();
+  if (start_reason_ == StartReason::takeover) transactions_->inbox.suspect_first();
   return *transactions_;
 }
 
@@ -50,11 +50,15 @@ void DurableLife::claim() {
         if (row.uid == saves.claim.uid && row.record) follow(row.revision, *row.record);
     });
   const auto then = [this](const store::Answer& answer) { on_claimed(answer); };
-  if (!saves.is_entity()) return saves.ask(saves.claim, then);
-  auto& inbox = transactions_->inbox;
+  // Calls that keep recreating a child must not starve its inbox.
+  const bool reads_inbox =
+      saves.is_entity() || (start_reason_ == StartReason::restart && saves.store().format() >= 2);
+  if (!reads_inbox) return saves.ask(saves.claim, then);
+  auto& inbox = transactions().inbox;
   inbox.ring();
   inbox.begin_read();
-  saves.ask(store::Activate{saves.writer()}, then);
+  is_claiming_ = true;
+  saves.is_entity() ? saves.ask(store::Activate{saves.writer()}, then) : saves.ask(saves.claim, then);
   inbox.read_page();
 }
 
@@ -66,6 +70,7 @@ void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
 }
 
 void DurableLife::on_claimed(const store::Answer& answer) {
+  is_claiming_ = false;
   if (answer.outcome != store::Outcome::done) return saves.refuse(answer);
   saves.on_claimed(answer);
   if (saves.is_entity() && answer.more) transactions_->inbox.suspect_first();
@@ -80,6 +85,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   messages.memory.load(*record);
   messages.seen.load(*record);
   reminders.book().load(std::move(record->reminders));
+  reminders.has_timer_fired = reminders.book().next().value_or(UINT64_MAX) <= saves.now;
   saved_state_ = hash64(record->state);
   if (left_.recovered) left_.state = std::make_shared<const Bytes>(std::move(record->state));
 }

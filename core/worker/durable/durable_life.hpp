@@ -72,6 +72,8 @@ class DurableLife {
   /// Claims the child in the store, or asks for the record that a passive one begins with; the worker is
   /// woken by the answer.
   void claim();
+  /// The answers that claim() has asked for are not all there. Only before the worker has started.
+  bool awaits_claim() const { return is_claiming_ || (transactions_ && transactions_->inbox.is_reading()); }
   /// Of a passive one. Records come in any order.
   void follow(std::uint64_t revision, const Bytes& record);
   /// Of a passive one: a record has come since take_state().
@@ -104,6 +106,8 @@ class DurableLife {
   }
   /// The running code is that of a transaction that can be suspended.
   bool in_waiting_transaction() const;
+  /// In a transaction, and for a timer during a sent message, whose handler may be waiting for that timer.
+  bool starts_blocking_at_once() const;
   /// Whether the store lacks something that the worker has done. Without `state`, any code counts as a
   /// change.
   bool has_unsaved_changes(const State& state);
@@ -189,7 +193,8 @@ class DurableLife {
   const std::uint64_t name_;  ///< of this activation, in this program
   const Limits& limits_;
   std::atomic<bool> given_up_{false};
-  const bool follows_lost_node_;
+  const StartReason start_reason_;
+  bool is_claiming_ = false;  ///< while the inbox is read too, whose page may come first
   bool closed_ = false;
   bool ended_child_ = false;
   bool is_over_ = false;                       ///< it has crashed or ended, so no handler ends any more

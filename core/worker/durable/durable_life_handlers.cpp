@@ -59,6 +59,7 @@ bool DurableLife::may_begin(const HandlerRun& run) {
 }
 
 void DurableLife::begin(HandlerRun& run) {
+  run.deadline = run.message->until;
   handlers.begin(run);
   if (run.is_from_store()) saves.change();
   if (run.way == HandlerRun::Way::sent) transactions_->inbox.begin(run.number);
@@ -78,9 +79,10 @@ void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
   auto* const run = is_over_ ? nullptr : handlers.find(number);
   auto* const transaction = handlers.is_transaction(number) ? handlers.transaction() : nullptr;
   if (run == nullptr || (transaction != nullptr && transaction->failure)) return;
-  const bool is_error = !result && !is_dropped_reply(result);
-  const bool is_misfit =
-      is_error && !result.error().answered && run->handler != nullptr && run == handlers.present();
+  // Only a caller takes a dropped Reply for an error.
+  const bool is_error = !result && (run->way == HandlerRun::Way::call || !is_dropped_reply(result));
+  const bool is_misfit = is_error && !is_dropped_reply(result) && !result.error().answered &&
+                         run->handler != nullptr && run == handlers.present();
   if (is_error && !is_misfit && transaction != nullptr && !mutated(Mutation::commits_failed_transactions)) {
     transaction->failure = std::make_unique<const Error>(result.error());
     return;
@@ -117,6 +119,12 @@ void DurableLife::undo_transaction() {
 bool DurableLife::in_waiting_transaction() const {
   const auto* open = handlers.transaction();
   return open != nullptr && open->answers_later && !open->failure && open->run == limits_.running_handler();
+}
+
+bool DurableLife::starts_blocking_at_once() const {
+  const auto* open = handlers.transaction();
+  return saves.is_passive() || in_waiting_transaction() ||
+         (open != nullptr && !open->is_marked && open->answers_later && !open->failure);
 }
 
 bool DurableLife::admit_effect() {

@@ -2,6 +2,7 @@
 // messages came, and the transaction that one of them may be. Turns of the worker only.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <memory>
@@ -33,6 +34,7 @@ struct HandlerRun {
   protocol::CallNumberPtr call{};  ///< set if the memory of calls has it
   std::shared_ptr<OpenReply> reply{};
   ReminderBook::Key reminder{};
+  Time deadline{};    ///< of a call; zero: not known
   Duration waited{};  ///< of a sent message, in the store
   /// Of a const handler whose effects must be dropped: what its caller gets instead of its answer.
   std::optional<Result<Bytes>> known_answer{};
@@ -47,10 +49,11 @@ struct HandlerRun {
 
 /// Nothing is saved while a transaction is open, so ending the activation undoes it.
 struct Transaction {
-  /// For undoing it in the living object, which other handlers still need.
+  /// For undoing it in the existing object, which has other work.
   struct Snapshot {
     Bytes state{};
     ReminderBook reminders{};
+    std::size_t coroutines = 0;
     bool has_asked_for_tables = false;
   };
 
@@ -86,7 +89,9 @@ class HandlerRuns {
   }
   /// Ends a transaction that has been undone in place. What its handler has started must not run.
   void end_undone(HandlerRun& run) {
+    constexpr std::size_t kRemembered = 4'096;
     undone_.insert(run.number);
+    if (undone_.size() > kRemembered) undone_.erase(undone_.begin());
     end(run);
   }
 
@@ -99,6 +104,12 @@ class HandlerRuns {
   /// The run whose handler has been called and has not returned; mostly null.
   HandlerRun* present() const { return present_; }
   bool any_suspended() const { return !suspended_.empty(); }
+  /// A kept Reply whose caller has timed out holds up no move.
+  bool has_waiting_caller(Time now) const {
+    return std::ranges::any_of(suspended_, [now](const auto& one) {
+      return one.second.reply && (one.second.deadline == Time() || now < one.second.deadline);
+    });
+  }
   bool was_undone(std::uint64_t number) const { return undone_.contains(number); }
   bool any_undone() const { return !undone_.empty(); }
 

@@ -14,6 +14,8 @@ using namespace std::chrono_literals;
 // clang-format off
 struct Print { using ph_answer = void; bool blocks = false; PROCESSHUB_FIELDS(blocks) };
 struct Bonus { using ph_answer = void; PROCESSHUB_FIELDS() };
+struct Keep  { using ph_answer = void; PROCESSHUB_FIELDS() };
+struct Flush { using ph_answer = void; PROCESSHUB_FIELDS() };
 struct Plan  { using ph_answer = void; PROCESSHUB_FIELDS() };
 namespace v1 { struct Count { std::uint8_t by = 0; PROCESSHUB_FIELDS(by) }; }
 namespace v2 { struct Count { int by = 0; PROCESSHUB_FIELDS(by) }; }
@@ -32,7 +34,7 @@ struct Branch : Shop {
   explicit Branch(World& outside) : world(outside) {}
   static void handlers(ph::Handlers<Branch>& h) {
     Shop::handlers(h);
-    h.on<&Branch::print>().on<&Branch::plan>();
+    h.on<&Branch::print>().on<&Branch::plan>().on<&Branch::keep>(ph::reentrant).on<&Branch::flush_soon>();
     if (is_new) h.on<&Branch::bonus>(ph::transactional).on<&Branch::count<v2::Count>>();
     if (!is_new) h.on<&Branch::count<v1::Count>>();
   }
@@ -63,6 +65,15 @@ struct Branch : Shop {
   void count(Count m) {
     state().notes.push_back(std::to_string(m.by));
   }
+  void keep(Keep /*m*/, const ph::Reply<void>& reply) { kept.push_back(reply); }
+  void flush_soon(Flush /*m*/) {
+    ctx().after(1s, [this] { spawn(flush()); });
+  }
+  ph::Task<> flush() {
+    static_cast<void>(co_await ctx().blocking([] {}));
+    for (const auto& reply : std::exchange(kept, {})) reply();
+  }
+  std::vector<ph::Reply<void>> kept;
   World& world;
 };
 
@@ -338,6 +349,38 @@ TEST_CASE("handlers: an on_start that sets a failing reminder again does not res
     mall.cluster.run_for(50s);
     CHECK(mall.world.bonus_ids.size() == 1);
     CHECK(mall.cluster.dead_letters().size() == 1);
+  });
+}
+
+TEST_CASE("handlers: a declined transaction loses no timer of another handler, and starves no inbox") {
+  for_child_and_entity([](Mall& mall, const std::string& id) {
+    REQUIRE(mall.call(id, Note{"later"}));
+    CHECK_FALSE(mall.call(id, Sell{10ms, true}));
+    mall.cluster.run_for(2s);
+    CHECK(mall.notes(id) == Texts{"later", "timer"});
+  });
+  for_child_and_entity([](Mall& mall, const std::string& id) {
+    for (int call = 0; call < 100; ++call) mall.begin(id, Sell{100ms, true});
+    mall.cluster.run_for(500ms);
+    mall.send(id, Note{"between"});
+    CHECK(mall.cluster.run_until([&] { return mall.cluster.waiting_messages().empty(); }, 1s));
+  });
+}
+
+TEST_CASE("handlers: a sent handler may wait for the blocking function of a timer") {
+  for_child_and_entity([](Mall& mall, const std::string& id) {
+    REQUIRE(mall.call(id, Flush{}));
+    mall.send(id, Keep{});
+    CHECK(mall.cluster.run_until([&] { return mall.cluster.waiting_messages().empty(); }, 2s));
+  });
+}
+
+TEST_CASE("handlers: a kept Reply whose caller has timed out holds up no move") {
+  for_child_and_entity([](Mall& mall, const std::string& id) {
+    CHECK_FALSE(mall.cluster.call("client", id, Keep{}, 1s));
+    mall.cluster.run_for(1s);
+    const auto left = mall.cluster.begin_leave(mall.home(id));
+    CHECK(mall.cluster.run_until([&] { return left.ready(); }, 4s));
   });
 }
 
