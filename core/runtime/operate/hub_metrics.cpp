@@ -313,7 +313,7 @@ void add_entities(Builder& b, const MetricSources& from) {
   b.gauge("sent_messages_oldest_seconds", "Age of the oldest of these messages",
           seconds(Duration(stored.oldest_age)));
   b.gauge("sent_messages_dead",
-          "Dead letters in the store: sent messages that have failed send_attempts times",
+          "Dead letters in the store: sent messages and reminders that have failed for good",
           static_cast<double>(stored.dead_letters));
 }
 

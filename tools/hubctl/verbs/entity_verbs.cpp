@@ -108,6 +108,9 @@ Result<Json> list_messages(const Command& command, const LookOptions& options) {
   });
 }
 
+/// It is asked when the messages have been counted.
+constexpr const char* kDropQuestion = "Delete them for good?";
+
 /// The messages that a retry or drop has selected, as the arguments of its requests.
 struct MessageSelection {
   std::vector<Json> parts{};
@@ -145,8 +148,8 @@ Result<Json> resolve_selected(Client& client, const Command& command) {
   const auto dead = read_selection(client, command, true);
   if (!dead) return dead.error();
   if (drops && !command.has("yes") && dead->count + waiting->count != 0) {
-    const auto yes = confirm("Delete " + std::to_string(dead->count) + " dead letters and " +
-                                 std::to_string(waiting->count) + " waiting messages for good?",
+    const auto yes = confirm(std::to_string(dead->count) + " dead letters and " +
+                                 std::to_string(waiting->count) + " waiting messages match. " + kDropQuestion,
                              "messages drop");
     if (!yes) return yes.error();
     if (!*yes) return {ErrorCode::invalid, "nothing was dropped"};
@@ -276,7 +279,9 @@ std::vector<Verb> entity_verbs() {
                  {"message", "NAME", "only those with this name"},
                  {"yes", "", "do not ask for confirmation"}},
                 {"messages --dead", "messages retry --dead --type counter"}},
-       .run = run_messages},
+       .run = run_messages,
+       .asks = kDropQuestion,
+       .harms = [](const Command&) { return false; }},
       {.rule = {"store",
                 "[upgrade|purge]",
                 "shows the store, upgrades its format or purges tombstones",
