@@ -142,7 +142,7 @@ bool WorkerObject::when_saved(const std::function<void()>& then) {
 void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                               std::string_view message, Bytes body) {
   if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
-  if (!durable_->admit_effect()) return;
+  if (follows() || !durable_->admit_effect()) return;
   const auto due = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();
   durable_->reminders.set({std::string(name), static_cast<std::uint64_t>(std::max<std::int64_t>(due, 0)),
                            std::string(message), std::move(body)},
@@ -150,7 +150,7 @@ void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::
 }
 
 void WorkerObject::forget_reminder(std::string_view name) {
-  if (durable_ && durable_->admit_effect()) durable_->reminders.forget(std::string(name));
+  if (durable_ && !follows() && durable_->admit_effect()) durable_->reminders.forget(std::string(name));
 }
 
 void WorkerObject::ring(bool was_edited) {
