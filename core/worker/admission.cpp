@@ -38,15 +38,20 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
   return item;
 }
 
-/// A doorbell must get through, however many messages wait. True: it was one, and the lock is released.
+/// A doorbell neither waits behind calls nor delays them. True: it has rung, and the lock is released.
 bool rings_past_mailbox(WorkerTable::Locked& shard, const CellPtr& cell,
                         const protocol::PostedMessage& message) {
-  if (!is_doorbell(message) || cell->durable() == nullptr) return false;
+  if (!is_doorbell(message) || !cell->begun.up || cell->passivated()) return false;
   const auto tasks = cell->durable()->saves.tasks;
   const auto ring = [own = cell.get(), was_edited = message.body == kInboxEdited] { own->ring(was_edited); };
   shard.unlock();
   tasks->post(ring);
   return true;
+}
+
+/// Only deliver() knows what to do with those.
+bool is_own_message(const WorkerCell& cell, const protocol::PostedMessage& message) {
+  return (cell.durable() != nullptr && is_doorbell(message)) || (cell.setup().entity && is_stop(message));
 }
 
 void reverse(MailQueue& queue) {
@@ -78,12 +83,12 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
   for (;;) {
     const auto* found = shard->find(serial);
     if (found == nullptr || !accepts(**found, path)) return false;
+    if ((*found)->durable() != nullptr && rings_past_mailbox(shard, *found, message)) return true;
     if ((*found)->setup().entity && is_stop(message)) watch_stop(**found);
     if (!full(**found, message)) {
       admit(shard, *found, message, left);
       return true;
     }
-    if (rings_past_mailbox(shard, *found, message)) return true;
     if (policy_ == Policy::block && may_wait(**found, path)) {
       shard.wait_for_room();
       continue;
@@ -135,7 +140,6 @@ MailQueue Admission::make_room(WorkerCell& cell, const protocol::PostedMessage& 
 
 /// An exclusive handler waits, so only a probe is due. Releases the lock.
 void Admission::hold_back(WorkerTable::Locked& shard, const CellPtr& cell, protocol::PostedMessage& message) {
-  if (rings_past_mailbox(shard, cell, message)) return;
   const bool is_probe = is_cycle_probe(message, *cell->worker_class());
   auto& activity = *cell->activity();
   (is_probe ? activity.overtaking : activity.inbox).push_back(item_of(shard, message, engine_));
@@ -163,7 +167,7 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
   if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
   for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.pop_post()) {
     auto* next = left.next_to(cell->serial());
-    if (next == nullptr || full(*cell, *next) || (cell->setup().entity && is_stop(*next))) break;
+    if (next == nullptr || full(*cell, *next) || is_own_message(*cell, *next)) break;
     inbox.push_back(item_of(shard, *next, engine_));
   }
   shard->note_mail(*cell);
