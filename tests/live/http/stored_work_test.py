@@ -12,7 +12,8 @@ class StoredWorkTest(NodesTest):
         self.start('a', python_host('tests/live/http/clerk_worker.py'), f'--config={self.folder}/config')
 
     def give(self, verb, name, file, **fields):
-        self.run_tool('hubctl', verb, 'clerk/1', name, json.dumps({'path': str(self.folder / file), **fields}))
+        body = json.dumps({'path': str(self.folder / file), **fields})
+        self.run_tool('hubctl', verb, 'clerk/1', name, body)
 
     def state(self):
         return self.hubctl('call', 'clerk/1', 'get')
