@@ -2,10 +2,10 @@
 // it while the loop polls.
 #pragma once
 
-#include <deque>
 #include <set>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "core/api/rights.hpp"
 #include "core/protocol/event.hpp"
@@ -34,8 +34,12 @@ class Arrivals final : public TransportEvents {
   Arrivals(LoopLag& lag, const Logger& log) : lag_(lag), log_(log) {}
 
   bool empty() const { return events_.empty(); }
-  protocol::Event& front() { return events_.front(); }
-  void pop_front() { events_.pop_front(); }
+  protocol::Event& front() { return events_[next_]; }
+  void pop_front() {
+    if (++next_ < events_.size()) return;
+    events_.clear();
+    next_ = 0;
+  }
 
   /// The node winds down: what arrives from now on is ignored, and the core receives nothing more.
   void close() { closed_ = true; }
@@ -55,7 +59,8 @@ class Arrivals final : public TransportEvents {
 
   LoopLag& lag_;
   const Logger& log_;
-  std::deque<protocol::Event> events_{};
+  std::vector<protocol::Event> events_{};  ///< of one poll; a deque would allocate for each
+  std::size_t next_ = 0;
   bool closed_ = false;
 };
 
