@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <span>
 #include <stdexcept>
 
 #include <fmt/format.h>
@@ -23,6 +24,9 @@ enum class Trouble : std::uint8_t { all, kills, long_partition };
 
 constexpr const char* kTeller = "teller";  // a client
 constexpr Duration kPatience = 60s;
+constexpr Duration kSlowStore = 50ms;
+
+bool is_over(const Transfer& transfer) { return transfer.asked->done() || transfer.asked->node_lost; }
 
 class Bank {
  public:
@@ -69,7 +73,7 @@ class Bank {
     }
     if (rng_.chance(0.5)) plan.faults.store.loss = 0.05;
     if (rng_.chance(0.5)) plan.faults.store.repeat = 0.1;
-    if (rng_.chance(0.3)) plan.faults.store.delay_max = 50ms;
+    if (rng_.chance(0.3)) plan.faults.store.delay_max = kSlowStore;
     for (const auto& [name, value] : options.faults)
       if (auto set = plan.faults.set(name, value); !set) throw std::invalid_argument(set.error().message);
     return plan;
@@ -110,7 +114,9 @@ class Bank {
       act({"restart", node});
       if (!life_.settle()) return false;
     }
-    return has_quorum();
+    if (!has_quorum()) return false;
+    start_vaults(cluster().running_nodes().front()->name());
+    return true;
   }
 
   void open() {
@@ -176,9 +182,13 @@ class Bank {
     life_.run_to(life_.now() + rng_.between(Duration(0), 6 * plan_.faults.store.delay_max));
   }
 
-  /// A call that two nodes die with is not retried, so kills keep a distance.
+  /// A call that two nodes die with is not retried, so kills keep a distance. With a slow store,
+  /// calls can queue behind transactions for longer than that.
   void kill_or_restart(const SimNode& node) {
-    if (node.running() && life_.now() >= next_kill_) {
+    const bool has_backlog = plan_.faults.store.delay_max >= kSlowStore &&
+                             !std::ranges::all_of(std::span(transfers_).first(before_last_kill_), is_over);
+    if (node.running() && life_.now() >= next_kill_ && !has_backlog) {
+      before_last_kill_ = transfers_.size();
       next_kill_ = life_.now() + 2s;
       act({"crash", node.name()});
     }
@@ -220,9 +230,6 @@ class Bank {
     for (const auto* node : cluster().nodes())
       if (!node->running()) act({"restart", node->name()});
     if (!life_.settle() || !has_quorum()) return false;
-    const auto& node = cluster().running_nodes().front()->name();
-    start_vaults(node);
-    const auto is_over = [](const Transfer& one) { return one.asked->done() || one.asked->node_lost; };
     return cluster().run_until([&] { return std::ranges::all_of(transfers_, is_over); }, 2 * kPatience);
   }
 
@@ -284,6 +291,7 @@ class Bank {
   std::vector<ChildSpec> vaults_{};  ///< the accounts that are durable children
   std::vector<Transfer> transfers_{};
   Time next_kill_{};
+  std::size_t before_last_kill_ = 0;  ///< transfers
   bool goes_back_ = false;
 };
 
