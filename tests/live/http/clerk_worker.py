@@ -1,6 +1,7 @@
 """The worker of stored_work_test.py."""
 
 import os
+import threading
 from datetime import timedelta
 
 import processhub
@@ -21,6 +22,11 @@ class Clerk:
         while not os.path.exists(path):
             await self.ctx.sleep(0.01)
         self.state.append(os.path.basename(path))
+
+    @processhub.handler
+    def hang(self, path: str):
+        open(path, 'w').close()
+        threading.Event().wait()
 
     @processhub.handler
     def plan(self, message: str, path: str):

@@ -9,7 +9,8 @@ class StoredWorkTest(NodesTest):
     def setUp(self):
         super().setUp()
         (self.folder / 'config').write_text('[entity.clerk]\ndurable = true\n')
-        self.start('a', python_host('tests/live/http/clerk_worker.py'), f'--config={self.folder}/config')
+        self.start('a', python_host('tests/live/http/clerk_worker.py'), f'--config={self.folder}/config',
+                   '--shutdown_timeout=1s')
 
     def give(self, verb, name, file, **fields):
         body = json.dumps({'path': str(self.folder / file), **fields})
@@ -45,6 +46,12 @@ class StoredWorkTest(NodesTest):
         (self.folder / 'gate').touch()
         self.assertEqual(self.state(), ['gate'])
         self.assertNotIn('handler_blocks', self.doctor())
+
+    def test_a_stop_ends_a_sent_handler_that_blocks_its_thread(self):
+        self.give('send', 'hang', 'begun')
+        eventually((self.folder / 'begun').exists)
+        self.run_tool('hubctl', '--timeout=20s', 'stop', 'clerk/1')
+        self.assertEqual((len(self.tags()), len(self.tags('--dead'))), (0, 1))
 
     def test_a_dead_reminder_is_retried_with_its_call_id(self):
         self.give('call', 'plan', 'permit', message='require')
