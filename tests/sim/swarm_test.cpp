@@ -64,6 +64,10 @@ TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a
   for (const std::uint64_t seed : {373, 452, 678}) CHECK_FALSE(run_bank(seed, small).violation);
 }
 
+TEST_CASE("a bank: without a quorum, the activations of a lost node stay listed") {
+  CHECK_FALSE(run_bank(8480, {.nodes_min = 3, .nodes_max = 7}).violation);
+}
+
 TEST_CASE("a bank: a killed node that restarts at once is noticed before the next one is killed") {
   const SwarmOptions small{
       .nodes_max = 5, .active_min = std::chrono::seconds(8), .active_max = std::chrono::seconds(8)};

@@ -356,12 +356,15 @@ std::optional<Violation> QuietChecks::check_child(const Component& component, co
   return check_listing(component, records, owners.size());
 }
 
-/// An activation never moves. If it is not durable, it stays listed while its node may come back.
+/// An activation never moves. If it is not durable, it stays listed while its node may come back. So does a
+/// durable one without a quorum, where nothing is taken over or removed: it may run on the other side.
 std::optional<Violation> QuietChecks::check_activation(const Component& component, const Records& records,
                                                        const std::vector<NodeId>& running) {
   const auto& spec = *records.front()->spec;
   const auto is_host = [&](const SimNode* node) { return node->id() == spec.uid.origin; };
-  if (!spec.spec.kind->durable && std::ranges::none_of(component, is_host)) return {};
+  const bool may_stay =
+      !spec.spec.kind->durable || (component.front()->cluster().partitioned && running.empty());
+  if (may_stay && std::ranges::none_of(component, is_host)) return {};
   if (running == std::vector{spec.uid.origin}) return check_listing(component, records, 1);
   return broken("I1", fmt::format("{} was activated on {} but runs on {}", spec.spec.id,
                                   spec.uid.origin.str(), names(running)));
