@@ -251,17 +251,19 @@ void WorkerObject::save_record() {
   auto* const transactions = durable_->existing_transactions();
   durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
-  auto reminder = durable_->reminders.has_timer_fired ? std::nullopt : durable_->reminders.book().next();
+  constexpr auto kNothingDue = UINT64_MAX;
+  auto due = durable_->reminders.has_timer_fired ? kNothingDue
+                                                 : durable_->reminders.book().next().value_or(kNothingDue);
   if (transactions != nullptr && !durable_->closed()) {
     auto& inbox = transactions->inbox;
     if (inbox.begin_read()) inbox.read_page();
-    if (const auto retry = inbox.retry_at()) reminder = std::min(*retry, reminder.value_or(*retry));
+    due = std::min(due, inbox.retry_at().value_or(kNothingDue));
   }
-  if (!reminder) return;
+  if (due == kNothingDue) return;
   using std::chrono::microseconds;
   constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
   wake_by(steady_now() +
-          std::clamp(microseconds(*reminder) - microseconds(wall_clock()), microseconds(0), kLongest));
+          std::clamp(microseconds(due) - microseconds(wall_clock()), microseconds(0), kLongest));
 }
 
 /// The timer is never postponed, although each call may postpone a reminder. A timer that fires too early
