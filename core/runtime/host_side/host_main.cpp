@@ -9,6 +9,7 @@
 #include <map>
 #include <memory>
 
+#include "core/base/clock.hpp"
 #include "core/runtime/host_side/host_crash.hpp"
 #include "core/runtime/host_side/host_object.hpp"
 #include "core/runtime/hosts/host_command.hpp"
