@@ -68,6 +68,10 @@ enum class Mutation : std::uint8_t {
   doorbells_begin_entities,     ///< a doorbell starts a new entity although its inbox is empty
   mailbox_goes_first,           ///< sent messages and reminders wait until no call does
   effects_before_saves,         ///< a blocking function starts before the state is saved
+  express_passes_fence,         ///< a message takes the express line although a fence waits
+  leaves_bucket_early,          ///< a message leaves its bucket before it is in the mailbox
+  direct_call_overtakes,        ///< a call takes the direct path although earlier messages are queued
+  repeats_host_step,            ///< a step that a host had begun is run again after the host's crash
 };
 
 #ifdef PROCESSHUB_MUTATIONS
