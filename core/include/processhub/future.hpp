@@ -4,8 +4,9 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
+#include <condition_variable>  // released programs may rely on it
 #include <coroutine>
+#include <cstdint>
 #include <functional>
 #include <memory>
 #include <mutex>
@@ -22,37 +23,76 @@ namespace detail {
 /// True on a thread that is running a worker's turn.
 PROCESSHUB_API bool inside_worker();
 
+/// Sleeps while `word` has that value, at most until the deadline. It may return early.
+PROCESSHUB_API void sleep_while(const std::atomic<std::uint32_t>& word, std::uint32_t value,
+                                std::chrono::steady_clock::time_point deadline);
+PROCESSHUB_API void wake_sleepers(const std::atomic<std::uint32_t>& word);
+
+/// A hub's loop completes futures, and must not wait for a reader that has lost its processor. So only
+/// callbacks need a lock.
 template <class T>
-struct FutureState {
-  std::mutex mutex{};
-  std::condition_variable ready{};
-  std::optional<Result<T>> value{};
-  std::vector<std::function<void(const Result<T>&)>> callbacks{};
+class FutureState {
+ public:
+  using Callback = std::function<void(const Result<T>&)>;
+  using Deadline = std::chrono::steady_clock::time_point;
 
   /// The first answer wins; later ones are ignored.
   void complete(Result<T>&& answer) {
-    std::vector<std::function<void(const Result<T>&)>> waiting;
-    {
-      std::lock_guard lock(mutex);
-      if (value) return;
-      value.emplace(std::move(answer));
-      waiting.swap(callbacks);
-    }
-    ready.notify_all();
-    for (auto& callback : waiting) callback(*value);
+    const auto before = flags_.fetch_or(kClaimed);
+    if ((before & kClaimed) != 0) return;
+    publish(answer);
+    if ((before & kHasCallbacks) == 0) return;
+    std::unique_lock lock(mutex_);
+    const auto waiting = std::exchange(callbacks_, {});
+    lock.unlock();
+    for (const auto& callback : waiting) callback(*value_);
   }
   /// The same for threads that must not run users' callbacks: false, and `answer` untouched, if there are
   /// any.
   bool complete_quietly(Result<T>& answer) {
-    {
-      std::lock_guard lock(mutex);
-      if (value) return true;
-      if (!callbacks.empty()) return false;
-      value.emplace(std::move(answer));
-    }
-    ready.notify_all();
+    for (std::uint32_t seen = 0; !flags_.compare_exchange_weak(seen, seen | kClaimed);)
+      if ((seen & (kClaimed | kHasCallbacks)) != 0) return (seen & kClaimed) != 0;
+    publish(answer);
     return true;
   }
+
+  bool is_ready() const { return (flags_.load(std::memory_order_acquire) & kReady) != 0; }
+  /// False: the deadline has passed first.
+  bool wait_until(Deadline deadline) {
+    while (!is_ready()) {
+      if (deadline != Deadline::max() && std::chrono::steady_clock::now() >= deadline) return false;
+      const auto flags = flags_.fetch_or(kHasSleepers) | kHasSleepers;
+      if ((flags & kReady) == 0) sleep_while(flags_, flags, deadline);
+    }
+    return true;
+  }
+  /// False, and `callback` is untouched: the answer is ready.
+  bool add_callback(Callback& callback) {
+    if (const std::lock_guard lock(mutex_); (flags_.fetch_or(kHasCallbacks) & kClaimed) == 0) {
+      callbacks_.push_back(std::move(callback));
+      return true;
+    }
+    wait_until(Deadline::max());
+    return false;
+  }
+  /// Only when it is ready.
+  const Result<T>& value() const { return *value_; }
+
+ private:
+  static constexpr std::uint32_t kClaimed = 1;  ///< a thread has begun to store its answer
+  static constexpr std::uint32_t kReady = 2;
+  static constexpr std::uint32_t kHasSleepers = 4;
+  static constexpr std::uint32_t kHasCallbacks = 8;
+
+  void publish(Result<T>& answer) {
+    value_.emplace(std::move(answer));
+    if ((flags_.fetch_add(kReady) & kHasSleepers) != 0) wake_sleepers(flags_);
+  }
+
+  std::atomic<std::uint32_t> flags_{0};
+  std::optional<Result<T>> value_{};
+  std::mutex mutex_{};
+  std::vector<Callback> callbacks_{};
 };
 
 /// Resumes a coroutine of the program on the thread that completes the future.
@@ -68,16 +108,14 @@ class FutureAwait {
 
   bool await_ready() const noexcept { return false; }
   bool await_suspend(std::coroutine_handle<> waiting) {
-    const auto state = state_;  // this object may be gone as soon as the lock is released
-    const std::lock_guard lock(state->mutex);
-    if (state->value) return false;
+    const auto state = state_;  // this object may be gone as soon as the callback is added
     waiting_ = std::make_shared<std::atomic<void*>>(waiting.address());
-    state->callbacks.push_back([slot = waiting_](const Result<T>&) {
+    typename FutureState<T>::Callback resume = [slot = waiting_](const Result<T>&) {
       if (void* address = slot->exchange(nullptr)) std::coroutine_handle<>::from_address(address).resume();
-    });
-    return true;
+    };
+    return state->add_callback(resume);
   }
-  Result<T> await_resume() const { return *state_->value; }
+  Result<T> await_resume() const { return state_->value(); }
 
  private:
   std::shared_ptr<FutureState<T>> state_;
@@ -99,44 +137,34 @@ class Future {
  public:
   Future() : state_(std::make_shared<detail::FutureState<T>>()) {}
   /// A future that is complete from the start.
-  explicit Future(Result<T> value) : Future() { state_->value.emplace(std::move(value)); }
+  explicit Future(Result<T> value) : Future() { state_->complete_quietly(value); }
   explicit Future(std::shared_ptr<detail::FutureState<T>> state) : state_(std::move(state)) {}
 
-  bool ready() const {
-    std::lock_guard lock(state_->mutex);
-    return state_->value.has_value();
-  }
+  bool ready() const { return state_->is_ready(); }
   /// Waits for the answer. Every request has a deadline of its own, so this ends.
   Result<T> get() const {
-    std::unique_lock lock(state_->mutex);
-    if (!state_->value && detail::inside_worker())
+    if (!ready() && detail::inside_worker())
       return {ErrorCode::would_block, "a worker must not wait for a future"};
-    state_->ready.wait(lock, [&] { return state_->value.has_value(); });
-    return *state_->value;
+    state_->wait_until(std::chrono::steady_clock::time_point::max());
+    return state_->value();
   }
   /// The answer if it comes within `time`.
   template <class Rep, class Period>
   std::optional<Result<T>> wait_for(std::chrono::duration<Rep, Period> time) const {
-    std::unique_lock lock(state_->mutex);
-    if (!state_->value && detail::inside_worker()) return std::nullopt;
-    const auto answered = [&] { return state_->value.has_value(); };
-    // The clock would overflow with the max() or min() of a duration.
-    if (std::chrono::duration<double>(time) >= std::chrono::years(100))
-      state_->ready.wait(lock, answered);
-    else if (time.count() > 0)
-      state_->ready.wait_for(lock, time, answered);
-    return state_->value;
+    using Clock = std::chrono::steady_clock;
+    if (ready()) return state_->value();
+    if (detail::inside_worker() || time.count() <= 0) return std::nullopt;
+    // The clock would overflow with the max() of a duration.
+    const bool is_endless = std::chrono::duration<double>(time) >= std::chrono::years(100);
+    if (!state_->wait_until(is_endless ? Clock::time_point::max()
+                                       : Clock::now() + std::chrono::ceil<Clock::duration>(time)))
+      return std::nullopt;
+    return state_->value();
   }
   /// Calls `callback` once with the answer: at once on this thread if it is there, else on the hub's callback
   /// pool.
   void then(std::function<void(const Result<T>&)> callback) const {
-    std::unique_lock lock(state_->mutex);
-    if (!state_->value) {
-      state_->callbacks.push_back(std::move(callback));
-      return;
-    }
-    lock.unlock();
-    callback(*state_->value);
+    if (!state_->add_callback(callback)) callback(state_->value());
   }
   /// Yields the Result<T>. A worker's Task continues as a turn of the worker, any other coroutine on the
   /// hub's callback pool. For Boost.Asio see <processhub/asio.hpp>.
