@@ -7,59 +7,37 @@ namespace processhub::runtime {
 void ClusterView::publish(protocol::ClusterSnapshot snapshot) {
   locked_.store(snapshot.locked);
   partitioned_.store(snapshot.partitioned);
-  auto next = std::make_shared<const protocol::ClusterSnapshot>(std::move(snapshot));
-  {
-    const LockGuard lock(mutex_);
-    snapshot_.swap(next);
-  }
-  changed_.notify_all();
+  const auto next = std::make_shared<const protocol::ClusterSnapshot>(std::move(snapshot));
+  state_.change([next](State& state) { state.snapshot = next; });
+  if (next->joined) joined_or_ended_.complete({});
 }
 
 void ClusterView::publish(const HubStats& stats, const LoopMeters& meters) {
-  const LockGuard lock(mutex_);
-  stats_ = stats;
-  meters_ = meters;
+  const auto apply = [](State& state, const HubStats& new_stats, const LoopMeters& new_meters) {
+    state.stats = new_stats;
+    state.meters = new_meters;
+  };
+  state_.change(apply, stats, meters);
 }
 
 void ClusterView::end(std::string why) {
-  {
-    const LockGuard lock(mutex_);
-    ended_ = true;
-    why_ended_ = std::move(why);
-  }
-  changed_.notify_all();
+  state_.change([why = std::move(why)](State& state) {
+    state.ended = true;
+    state.why_ended = why;
+  });
+  joined_or_ended_.complete({});
 }
 
 std::shared_ptr<const protocol::ClusterSnapshot> ClusterView::get() const {
-  const LockGuard lock(mutex_);
-  return snapshot_;
+  return state_.read(&State::snapshot);
 }
-
-HubStats ClusterView::stats() const {
-  const LockGuard lock(mutex_);
-  return stats_;
-}
-
-LoopMeters ClusterView::meters() const {
-  const LockGuard lock(mutex_);
-  return meters_;
-}
+HubStats ClusterView::stats() const { return state_.read(&State::stats); }
+LoopMeters ClusterView::meters() const { return state_.read(&State::meters); }
+bool ClusterView::ended() const { return state_.read(&State::ended); }
+std::string ClusterView::why_ended() const { return state_.read(&State::why_ended); }
 
 bool ClusterView::wait_joined(std::chrono::milliseconds timeout) const {
-  UniqueLock lock(mutex_);
-  changed_.wait_for(lock, in_range(timeout),
-                    [&]() PH_REQUIRES(mutex_) { return ended_ || snapshot_->joined; });
-  return !ended_ && snapshot_->joined;
-}
-
-bool ClusterView::ended() const {
-  const LockGuard lock(mutex_);
-  return ended_;
-}
-
-std::string ClusterView::why_ended() const {
-  const LockGuard lock(mutex_);
-  return why_ended_;
+  return joined_or_ended_.wait_until(std::chrono::steady_clock::now() + in_range(timeout)) && !ended();
 }
 
 }  // namespace processhub::runtime

@@ -3,13 +3,13 @@
 
 #include <atomic>
 #include <chrono>
-#include <condition_variable>
 #include <memory>
 #include <string>
 
-#include "core/base/mutex.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
+#include "core/runtime/views/published_state.hpp"
+#include "processhub/future.hpp"
 
 namespace processhub::runtime {
 
@@ -37,14 +37,16 @@ class ClusterView {
   std::string why_ended() const;
 
  private:
-  mutable Mutex mutex_{};
-  mutable std::condition_variable changed_{};
-  std::shared_ptr<const protocol::ClusterSnapshot> snapshot_ PH_GUARDED_BY(mutex_) =
-      std::make_shared<protocol::ClusterSnapshot>();
-  HubStats stats_ PH_GUARDED_BY(mutex_){};
-  LoopMeters meters_ PH_GUARDED_BY(mutex_){};
-  bool ended_ PH_GUARDED_BY(mutex_) = false;
-  std::string why_ended_ PH_GUARDED_BY(mutex_){};
+  struct State {
+    std::shared_ptr<const protocol::ClusterSnapshot> snapshot = std::make_shared<protocol::ClusterSnapshot>();
+    HubStats stats{};
+    LoopMeters meters{};
+    bool ended = false;
+    std::string why_ended{};
+  };
+
+  PublishedState<State> state_{};
+  mutable processhub::detail::FutureState<void> joined_or_ended_{};
   std::atomic<bool> locked_{false};
   std::atomic<bool> partitioned_{false};
 };

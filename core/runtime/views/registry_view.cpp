@@ -242,12 +242,13 @@ void RegistryView::erase(const std::string& id, std::uint64_t hash) {
 
 void RegistryView::note_parent(const std::string& id, const std::string& before, const std::string& now) {
   if (before == now) return;
-  const LockGuard lock(families_mutex_);
-  if (const auto family = families_.find(before); family != families_.end()) {
-    family->second.erase(id);
-    if (family->second.empty()) families_.erase(family);
-  }
-  if (!now.empty()) families_[now].insert(id);
+  families_.change([id, before, now](Families& families) {
+    if (const auto family = families.find(before); family != families.end()) {
+      family->second.erase(id);
+      if (family->second.empty()) families.erase(family);
+    }
+    if (!now.empty()) families[now].insert(id);
+  });
 }
 
 std::vector<ChildInfo> RegistryView::children_of(std::string_view parent) const {
@@ -258,15 +259,16 @@ std::vector<ChildInfo> RegistryView::children_of(std::string_view parent) const 
 }
 
 std::vector<std::string> RegistryView::family(const ListFilter& filter) const {
-  std::vector<std::string> ids;
-  SharedLock lock(families_mutex_);
-  const auto family = families_.find(filter.parent);
-  if (family == families_.end()) return ids;
-  for (auto id = family->second.upper_bound(filter.after); id != family->second.end(); ++id) {
-    if (filter.limit > 0 && ids.size() == filter.limit) break;
-    if (filter.wants(*id)) ids.push_back(*id);
-  }
-  return ids;
+  return families_.read([&](const Families& families) {
+    std::vector<std::string> ids;
+    const auto family = families.find(filter.parent);
+    if (family == families.end()) return ids;
+    for (auto id = family->second.upper_bound(filter.after); id != family->second.end(); ++id) {
+      if (filter.limit > 0 && ids.size() == filter.limit) break;
+      if (filter.wants(*id)) ids.push_back(*id);
+    }
+    return ids;
+  });
 }
 
 /// Where the id goes. At most 5/8 of the slots carry a hash; a new table starts with a third at most and

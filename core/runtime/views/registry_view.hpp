@@ -18,8 +18,8 @@
 
 #include "core/api/rights.hpp"
 #include "core/base/indexes.hpp"
-#include "core/base/mutex.hpp"
 #include "core/protocol/hub/hub_core.hpp"
+#include "core/runtime/views/published_state.hpp"
 #include "core/runtime/views/read_section.hpp"
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
@@ -102,6 +102,7 @@ class RegistryView {
   using EntryPtr = std::unique_ptr<const Entry, FreeEntry>;
   struct Slot;
   struct Table;
+  using Families = std::map<std::string, std::set<std::string>, std::less<>>;  ///< ids by parent
 
   static constexpr std::size_t kParts = 256;
   static std::size_t part_of(std::uint64_t hash) { return UnevenParts<kParts>::of(hash); }
@@ -124,9 +125,7 @@ class RegistryView {
   /// the loop.
   std::array<std::atomic<Table*>, kParts> tables_{};
   std::atomic<std::size_t> size_{0};
-  mutable SharedMutex families_mutex_{};
-  std::map<std::string, std::set<std::string>, std::less<>> families_
-      PH_GUARDED_BY(families_mutex_){};  // ids by parent
+  PublishedState<Families> families_{};
   Retired<EntryPtr> retired_entries_;
   Retired<std::unique_ptr<Table>> retired_tables_;
 };
