@@ -7,13 +7,13 @@
 #include <string>
 #include <vector>
 
+#include "core/base/home_process.hpp"
 #include "core/base/mutex.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/hub_node.hpp"
 #include "core/runtime/hub_parts.hpp"
-#include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/signals.hpp"
 #include "processhub/hub.hpp"

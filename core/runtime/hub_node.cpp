@@ -6,10 +6,10 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/node/batch_writers.hpp"
 #include "core/runtime/calls/traced_call.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/identity.hpp"
-#include "core/runtime/loop/batch_writers.hpp"
 #include "core/runtime/loop/no_network.hpp"
 #include "core/worker/durable/durable_life.hpp"
 
@@ -140,7 +140,7 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
       endpoint_(network.told.router),
       storage_(std::move(storage)),
       crash_site_(watch_for_crashes(config_, id_, storage_)),
-      commands_(config_.command_queue, kQueueBytes),
+      commands_(*this, config_.command_queue, kQueueBytes),
       watch_({[this](const std::string& id) { return registry_.lookup(id); },
               [this](const std::string& parent) { return registry_.children_of(parent); }},
              [this](std::uint64_t serial, MonitorId monitor, ChildNews news) {

@@ -9,15 +9,15 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/home_process.hpp"
+#include "core/node/commands.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/hub_parts.hpp"
-#include "core/runtime/loop/command_queue.hpp"
 #include "core/runtime/loop/hub_loop.hpp"
 #include "core/runtime/node_storage.hpp"
-#include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/cluster_view.hpp"
@@ -27,7 +27,7 @@
 
 namespace processhub::runtime {
 
-class HubNode final : private WorkerEvents {
+class HubNode final : private WorkerEvents, private NodeClock {
  public:
   /// What the lives of one hub share; outlives them.
   struct Shared {
@@ -125,6 +125,7 @@ class HubNode final : private WorkerEvents {
   void push_worker_event(protocol::Event&& event);
   void note_lost(std::string_view to, std::string_view message, const Result<void>& sent);
 
+  Time now() const override { return boot_now(); }
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
   void on_watch(std::chrono::steady_clock::time_point now) override { loop_.watch(now); }
   void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;

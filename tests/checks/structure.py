@@ -46,7 +46,8 @@ LAYERS = [
     *[(folder, [*API, STORE, PROTOCOL_ROOT, *PROTOCOL[:at + 1]]) for at, folder in enumerate(PROTOCOL)],
     ('core/protocol/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0]]),
     ('core/worker/', [*API, STORE, 'core/protocol/', 'core/worker/']),
-    ('core/runtime/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/runtime/']),
+    ('core/node/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/node/']),
+    ('core/runtime/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/node/', 'core/runtime/']),
     ('core/', []),
     ('strategies/', [INTERFACE, 'strategies/']),
     ('transport/zmq/', ['core/', 'transport/zmq/']),
@@ -110,8 +111,8 @@ BANS = [
     (r'\bstd::(map|set)\s*<[^<>,]*\*\s*[,>]', 'orders by pointer; the order differs from run to run'),
     (r'\bzmq\b|\bzmq_\w+', 'knows ZeroMQ; the core only knows its transport port'),
 ]
-# The simulator runs this folder in virtual time.
-WITHOUT_THREADS = ['core/worker/']
+# The simulator runs these folders in virtual time.
+WITHOUT_THREADS = ['core/worker/', 'core/node/']
 THREAD_BANS = [
     (r'\b\w*_clock\s*::\s*now\b|\bboot_now\b', 'reads a clock; ask the executor'),
     (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b',

@@ -15,11 +15,11 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/home_process.hpp"
 #include "core/base/mutex.hpp"
+#include "core/node/open_answers.hpp"
 #include "core/protocol/clients/client_core.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
-#include "core/runtime/calls/open_answers.hpp"
-#include "core/runtime/operate/home_process.hpp"
 #include "processhub/client.hpp"
 #include "transport/zmq/client_poller.hpp"
 

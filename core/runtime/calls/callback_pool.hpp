@@ -11,19 +11,20 @@
 #include <vector>
 
 #include "core/base/mutex.hpp"
+#include "core/node/environment.hpp"
 
 namespace processhub::runtime {
 
-class CallbackPool {
+class CallbackPool final : public CallbackRunner {
  public:
   /// `report` is told, on a pool thread, of a callback that threw.
   CallbackPool(std::size_t threads, std::function<void(std::string)> report);
-  ~CallbackPool();  ///< stop()
+  ~CallbackPool() override;  ///< stop()
   CallbackPool(const CallbackPool&) = delete;
   CallbackPool& operator=(const CallbackPool&) = delete;
 
   /// Any thread. After stop() the task is dropped, unrun.
-  void post(std::function<void()> task);
+  void post(std::function<void()> task) override;
   /// Runs what was posted, then ends the threads. Not from a pool thread.
   void stop();
   /// True on a thread of any CallbackPool.

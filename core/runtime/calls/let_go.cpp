@@ -4,8 +4,8 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/home_process.hpp"
 #include "core/base/thread_roster.hpp"
-#include "core/runtime/operate/home_process.hpp"
 
 namespace processhub::runtime {
 namespace {

@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/api/rights.hpp"
+#include "core/node/turn_budget.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/loop/turn_budget.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "processhub/time.hpp"
 #include "processhub/transport.hpp"

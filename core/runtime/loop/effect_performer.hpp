@@ -9,12 +9,13 @@
 #include <utility>
 #include <vector>
 
+#include "core/node/commands.hpp"
+#include "core/node/open_answers.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
-#include "core/runtime/calls/open_answers.hpp"
+#include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
 #include "core/runtime/hooks/hook_runner.hpp"
-#include "core/runtime/loop/command_queue.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "core/worker/effects_left.hpp"
 #include "processhub/result.hpp"

@@ -20,10 +20,10 @@
 #include <thread>
 #include <utility>
 
+#include "core/base/home_process.hpp"
 #include "core/base/mutex.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
-#include "core/runtime/operate/home_process.hpp"
 #include "core/runtime/operate/signals.hpp"
 
 namespace processhub::runtime {

@@ -6,18 +6,13 @@
 #include <memory>
 #include <string>
 
+#include "core/node/turn_budget.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
 #include "core/runtime/views/published_state.hpp"
 #include "processhub/future.hpp"
 
 namespace processhub::runtime {
-
-/// What is measured in the loop.
-struct LoopMeters {
-  protocol::Meters core{};
-  protocol::Histogram lag{};  ///< stretches without returning to the poll
-};
 
 class ClusterView {
  public:

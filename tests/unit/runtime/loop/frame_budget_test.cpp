@@ -1,4 +1,4 @@
-#include "core/runtime/loop/turn_budget.hpp"
+#include "core/node/turn_budget.hpp"
 
 #include <doctest/doctest.h>
 

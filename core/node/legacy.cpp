@@ -1,4 +1,4 @@
-#include "core/runtime/loop/legacy.hpp"
+#include "core/node/legacy.hpp"
 
 #include <algorithm>
 #include <iterator>

@@ -10,10 +10,10 @@
 #include <variant>
 
 #include "core/api/hub_port.hpp"
+#include "core/node/environment.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
 #include "core/protocol/messaging/token_table.hpp"
-#include "core/runtime/calls/callback_pool.hpp"
 #include "processhub/child.hpp"
 #include "processhub/future.hpp"
 
@@ -31,7 +31,7 @@ class RawCall final : public processhub::detail::FutureState<Bytes>, public proc
 
 class OpenAnswers {
  public:
-  explicit OpenAnswers(CallbackPool& callbacks) : callbacks_(callbacks) {}
+  explicit OpenAnswers(CallbackRunner& callbacks) : callbacks_(callbacks) {}
 
   void open(protocol::Token token, Answer&& answer) { open_.add(token, std::move(answer)); }
   /// An unknown token is ignored: the request has ended already.
@@ -51,9 +51,9 @@ class OpenAnswers {
   void end_all(const Error& error);
 
   /// Any thread: ends a request that did not get as far as the loop.
-  static void end(CallbackPool& callbacks, Answer answer, const Error& error);
+  static void end(CallbackRunner& callbacks, Answer answer, const Error& error);
   /// Any thread.
-  static void end_call(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
+  static void end_call(CallbackRunner& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
     // Decoding a large answer is work for the pool, too.
     constexpr std::size_t kSmall = 64U << 10;
     if ((result && result->size() > kSmall) || !call->finish(result, false))
@@ -61,14 +61,14 @@ class OpenAnswers {
   }
 
  private:
-  static void end_on_pool(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result);
+  static void end_on_pool(CallbackRunner& callbacks, const CallAnswer& call, Result<Bytes>&& result);
   template <class T>
-  static void end_promise(CallbackPool& callbacks, const Promise<T>& promise, Result<T>&& result) {
+  static void end_promise(CallbackRunner& callbacks, const Promise<T>& promise, Result<T>&& result) {
     if (promise.complete_quietly(result)) return;
     callbacks.post([promise, result = std::move(result)]() mutable { promise.complete(std::move(result)); });
   }
 
-  CallbackPool& callbacks_;
+  CallbackRunner& callbacks_;
   protocol::TokenTable<Answer> open_{};
 };
 

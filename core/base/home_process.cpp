@@ -1,4 +1,4 @@
-#include "core/runtime/operate/home_process.hpp"
+#include "core/base/home_process.hpp"
 
 #include <pthread.h>
 

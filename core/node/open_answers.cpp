@@ -1,4 +1,4 @@
-#include "core/runtime/calls/open_answers.hpp"
+#include "core/node/open_answers.hpp"
 
 #include <sys/mman.h>
 
@@ -8,13 +8,13 @@
 
 namespace processhub::runtime {
 
-void OpenAnswers::end_on_pool(CallbackPool& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
+void OpenAnswers::end_on_pool(CallbackRunner& callbacks, const CallAnswer& call, Result<Bytes>&& result) {
   callbacks.post([call, result = std::move(result)]() mutable { call->finish(result, true); });
 }
 
-void OpenAnswers::end(CallbackPool& callbacks, Answer answer, const Error& error) {
+void OpenAnswers::end(CallbackRunner& callbacks, Answer answer, const Error& error) {
   struct Ender {
-    CallbackPool& callbacks;
+    CallbackRunner& callbacks;
     const Error& error;
     void operator()(std::monostate) const {}
     void operator()(Promise<StartResult>& p) const { end_promise<StartResult>(callbacks, p, error); }

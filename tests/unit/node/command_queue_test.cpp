@@ -1,4 +1,4 @@
-#include "core/runtime/loop/command_queue.hpp"
+#include "core/node/command_queue.hpp"
 
 #include <doctest/doctest.h>
 
@@ -7,14 +7,21 @@
 #include <string>
 #include <thread>
 
+#include "core/node/loop_traffic.hpp"
+
 namespace processhub::runtime::command_queue_test {
 namespace {
+
+struct StoppedClock final : NodeClock {
+  Time now() const override { return {}; }
+};
+const StoppedClock kClock{};
 
 using Queue = CommandQueue<std::unique_ptr<int>>;
 using Batch = CommandBatch<std::unique_ptr<int>>;
 
 TEST_CASE("command queue: what is pushed is taken in order, all at once") {
-  Queue queue(10);
+  Queue queue(kClock, 10);
   CHECK(queue.push(std::make_unique<int>(1)) == Pushed::ok);
   CHECK(queue.push(std::make_unique<int>(2)) == Pushed::ok);
   Batch batch;
@@ -48,7 +55,7 @@ TEST_CASE("command batch: it grows without moving what it has, and lets go of al
 }
 
 TEST_CASE("command queue: only the first push after the reader went to sleep wakes it") {
-  Queue queue(10);
+  Queue queue(kClock, 10);
   REQUIRE(queue.prepare_to_sleep());
   CHECK(queue.push(std::make_unique<int>(1)) == Pushed::wake);
   CHECK(queue.push(std::make_unique<int>(2)) == Pushed::ok);
@@ -62,7 +69,7 @@ TEST_CASE("command queue: only the first push after the reader went to sleep wak
 TEST_CASE(
     "command queue: over its limit it refuses and leaves the item to the caller, but what must come is "
     "taken") {
-  Queue queue(1);
+  Queue queue(kClock, 1);
   CHECK(queue.push(std::make_unique<int>(1)) == Pushed::ok);
   auto second = std::make_unique<int>(2);
   CHECK(queue.push(std::move(second)) == Pushed::full);
@@ -71,7 +78,7 @@ TEST_CASE(
 }
 
 TEST_CASE("command queue: bytes are bounded too, and an empty queue takes any") {
-  Queue queue(10, 100);
+  Queue queue(kClock, 10, 100);
   CHECK(queue.push(std::make_unique<int>(1), Place::line, 500) == Pushed::ok);
   CHECK(queue.push(std::make_unique<int>(2), Place::line, 1) == Pushed::full);
   CHECK(queue.push_always(std::make_unique<int>(3)) == Pushed::ok);
@@ -84,7 +91,7 @@ TEST_CASE("command queue: bytes are bounded too, and an empty queue takes any") 
 }
 
 TEST_CASE("command queue: what has to do with nothing that waits passes it, but no fence") {
-  Queue queue(10);
+  Queue queue(kClock, 10);
   queue.push(std::make_unique<int>(1));
   queue.push(std::make_unique<int>(2), Place::alone);
   queue.push(std::make_unique<int>(3), Place::fence);
@@ -120,7 +127,7 @@ TEST_CASE("command queue: what has to do with nothing that waits passes it, but 
 }
 
 TEST_CASE("command queue: after close it refuses everything and still gives what it has") {
-  Queue queue(10);
+  Queue queue(kClock, 10);
   CHECK(queue.push(std::make_unique<int>(1)) == Pushed::ok);
   queue.close();
   auto late = std::make_unique<int>(2);
@@ -151,7 +158,7 @@ struct Sleeper {
 
 TEST_CASE("command queue: no wake-up is lost and each writer's commands keep their order") {
   constexpr std::uint64_t kEach = 20'000;
-  CommandQueue<std::uint64_t> queue(1U << 20);
+  CommandQueue<std::uint64_t> queue(kClock, 1U << 20);
   Sleeper sleeper;
   auto write = [&](std::uint64_t writer) {
     for (std::uint64_t i = 0; i < kEach; ++i) {

@@ -4,9 +4,8 @@
 #include <algorithm>
 #include <cstddef>
 
-#include "core/protocol/hub/hub_core.hpp"
 #include "core/protocol/meters.hpp"
-#include "core/runtime/views/cluster_view.hpp"
+#include "core/protocol/published.hpp"
 #include "processhub/status.hpp"
 #include "processhub/time.hpp"
 
@@ -50,6 +49,12 @@ class TurnSlice {
 
   std::size_t size_ = protocol::kSlice;
   Time began_{};
+};
+
+/// What is measured in the loop.
+struct LoopMeters {
+  protocol::Meters core{};
+  protocol::Histogram lag{};  ///< stretches without returning to the poll
 };
 
 /// How long the loop works between two polls of the network, and how long commands wait for it. Loop

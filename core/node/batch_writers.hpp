@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "core/runtime/loop/command_queue.hpp"
+#include "core/node/commands.hpp"
 
 namespace processhub::runtime {
 

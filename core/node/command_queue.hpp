@@ -1,0 +1,163 @@
+// CommandQueue: a bounded queue with many writers and one reader, the loop thread.
+// The reader is woken only when it has announced that it would sleep, so a busy loop costs its callers no
+// system call.
+#pragma once
+
+#include <algorithm>
+#include <atomic>
+#include <cstddef>
+#include <cstdint>
+#include <utility>
+
+#include "core/base/check.hpp"
+#include "core/base/spin.hpp"
+#include "core/node/command_batch.hpp"
+#include "core/node/environment.hpp"
+#include "processhub/time.hpp"
+
+namespace processhub::runtime {
+
+enum class Pushed : unsigned char {
+  ok,
+  wake,    ///< in the queue, and the caller must wake the reader
+  full,    ///< the bound is reached; the item is untouched
+  closed,  ///< the reader is gone; the item is untouched
+};
+
+/// Which earlier items an item may pass.
+enum class Place : unsigned char {
+  line,     ///< none
+  fence,    ///< none; and only `express` items pass this item
+  alone,    ///< all, unless a fence waits: no other item concerns the same child
+  express,  ///< all
+};
+
+/// It has two lines. Items that may pass the others are in the express line, which the reader takes first.
+template <class T>
+class CommandQueue {
+ public:
+  CommandQueue(const NodeClock& clock, std::size_t limit,
+               std::size_t byte_limit = static_cast<std::size_t>(-1))
+      : clock_(clock), limit_(limit), byte_limit_(byte_limit) {}
+
+  /// Any thread. Takes the item, which carries so many bytes, only if it answers ok or wake. An empty queue
+  /// takes any.
+  Pushed push(T&& item, Place place = Place::line, std::size_t bytes = 0) {
+    return push(std::move(item), place, bytes, true);
+  }
+  /// Any thread: for what must not be lost, such as the end of a worker. Not bound by the limits.
+  Pushed push_always(T&& item, Place place = Place::line) { return push(std::move(item), place, 0, false); }
+
+  /// Any thread. Writes one more message into the last item of a line, or else into a new one; it counts
+  /// against the limits like an item. `writer` runs under the lock, and has three functions:
+  /// `Place place(T* last_in_line)`, `bool add_to(T&)`, and `T new_item()`, to which add_to() must add.
+  template <class Writer>
+  Pushed write(Writer& writer, std::size_t bytes, bool bound) {
+    const LockGuard lock(mutex_);
+    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
+    auto& to = line_for(writer.place(line_.last()));
+    if (to.last() == nullptr || !writer.add_to(*to.last())) {
+      to.items.push_back(writer.new_item());
+      const bool added = writer.add_to(*to.last());
+      PH_CHECK(added);
+    }
+    return count_in(to, bytes);
+  }
+
+  // Reader only.
+  /// Swaps everything there is into the two, which must be empty; what is in `express` goes first. False if
+  /// there is nothing.
+  bool take(CommandBatch<T>& line, CommandBatch<T>& express) {
+    const LockGuard lock(mutex_);
+    sleeping_ = false;
+    if (line_.items.empty() && express_.items.empty()) return false;
+    taken_since_ = std::min(line_.since(), express_.since());
+    line_.give(line);
+    express_.give(express);
+    return true;
+  }
+  /// Takes only the items that may pass those taken before.
+  void take_express(CommandBatch<T>& express) {
+    const LockGuard lock(mutex_);
+    express_.give(express);
+  }
+  /// The reader has executed a fence.
+  void passed_fence() { fences_.fetch_sub(1, std::memory_order_acq_rel); }
+  /// When the first command of the last batch was pushed: it waited longest.
+  Time waiting_since() const { return taken_since_; }
+  /// True if the queue is empty: then the next push answers `wake`.
+  bool prepare_to_sleep() {
+    const LockGuard lock(mutex_);
+    sleeping_ = line_.items.empty() && express_.items.empty();
+    return sleeping_;
+  }
+  /// Any thread. Each message of a batch counts.
+  std::size_t size() const {
+    const LockGuard lock(mutex_);
+    return line_.count + express_.count;
+  }
+  /// Every later push is refused; the caller takes what is left.
+  void close() {
+    const LockGuard lock(mutex_);
+    closed_ = true;
+  }
+
+ private:
+  // A burst does not keep its memory, but a flood does.
+  static constexpr std::size_t kKept = 1U << 12;
+  static constexpr std::size_t kKeptForEach = 16;
+
+  struct Waiting {
+    CommandBatch<T> items{};
+    std::size_t count = 0;
+    std::size_t bytes = 0;
+    Time first{};
+
+    T* last() { return items.empty() ? nullptr : &items.back(); }
+    Time since() const { return items.empty() ? kNever : first; }
+    void give(CommandBatch<T>& batch) {
+      batch.keep(std::max(kKept, kKeptForEach * items.size()));
+      items.swap(batch);
+      count = bytes = 0;
+    }
+  };
+
+  Pushed push(T&& item, Place place, std::size_t bytes, bool bound) {
+    const LockGuard lock(mutex_);
+    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
+    if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
+    auto& to = line_for(place);
+    to.items.push_back(std::move(item));
+    return count_in(to, bytes);
+  }
+  Pushed check_room(std::size_t bytes, bool bound) const PH_REQUIRES(mutex_) {
+    if (closed_) return Pushed::closed;
+    const auto waiting = line_.count + express_.count;
+    const bool full =
+        waiting >= limit_ || (waiting > 0 && line_.bytes + express_.bytes + bytes > byte_limit_);
+    return bound && full ? Pushed::full : Pushed::ok;
+  }
+  Waiting& line_for(Place place) PH_REQUIRES(mutex_) {
+    const bool passes =
+        place == Place::express || (place == Place::alone && fences_.load(std::memory_order_acquire) == 0);
+    return passes ? express_ : line_;
+  }
+  Pushed count_in(Waiting& to, std::size_t bytes) PH_REQUIRES(mutex_) {
+    if (to.count++ == 0) to.first = clock_.now();
+    to.bytes += bytes;
+    return std::exchange(sleeping_, false) ? Pushed::wake : Pushed::ok;
+  }
+
+  const NodeClock& clock_;
+  const std::size_t limit_;
+  const std::size_t byte_limit_;
+  mutable SpinLock mutex_{};
+  Waiting line_ PH_GUARDED_BY(mutex_){};
+  Waiting express_ PH_GUARDED_BY(mutex_){};
+  std::atomic<std::uint32_t> fences_{0};  ///< pushed and not passed
+  bool sleeping_ PH_GUARDED_BY(mutex_) = false;
+  bool closed_ PH_GUARDED_BY(mutex_) = false;
+  Time taken_since_{};  // reader's own
+};
+
+}  // namespace processhub::runtime
