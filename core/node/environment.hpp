@@ -2,8 +2,11 @@
 // implements it with threads (core/runtime), and the simulator in virtual time (transport/sim/node).
 #pragma once
 
+#include <cstdint>
 #include <functional>
+#include <string_view>
 
+#include "core/protocol/hub/hub_core.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::runtime {
@@ -20,6 +23,41 @@ class CallbackRunner {
  public:
   virtual ~CallbackRunner() = default;
   virtual void post(std::function<void()> task) = 0;
+};
+
+/// The process in which a node runs. Any thread.
+class NodeProcess : public NodeClock {
+ public:
+  virtual void log(protocol::effect::Log&& line) = 0;
+  /// Chooses the child's bucket in LoopTraffic.
+  virtual std::uint64_t hash_of(std::string_view id) const = 0;
+  /// The answer comes back as event::StoreAnswered.
+  virtual void ask_store(store::Request&& request) = 0;
+};
+
+/// Where the loop makes its results visible to the program. Loop thread.
+class LoopOutput {
+ public:
+  virtual ~LoopOutput() = default;
+  /// Takes the core's changes of the registry and the members.
+  virtual void publish_views(protocol::Core& core) = 0;
+  /// A hook, a user's event, a publication or a client's query. The views already show its cause.
+  virtual void notify(protocol::Effect&& effect) = 0;
+  virtual LoadSample measure_load() = 0;
+};
+
+/// Lets the simulator watch and disturb a node. A hub has none.
+class NodeProbe {
+ public:
+  virtual ~NodeProbe() = default;
+  virtual void before_event(const protocol::Event& event) = 0;
+  /// It may change the effect.
+  virtual void before_effect(protocol::Effect& effect) = 0;
+  virtual void after_effect(const protocol::Effect& effect) = 0;
+  /// Here other threads of a real node could run in the middle of a turn.
+  virtual void between_phases() = 0;
+  /// Asked after each arrival and command, because a turn takes no virtual time.
+  virtual bool is_out_of_time() = 0;
 };
 
 }  // namespace processhub::runtime

@@ -45,9 +45,6 @@ TracePtr trace_of_call() {
   return present ? std::make_shared<const Trace>(present.next()) : nullptr;
 }
 
-/// Bodies of messages that wait for the loop.
-constexpr std::size_t kQueueBytes = 128U << 20;
-
 /// Who listens everywhere is found where it says, and so are its publications.
 std::string told_publisher(const HubConfig& config, const BoundAddresses& bound) {
   if (!config.pub_advertise.empty()) return config.pub_advertise;
@@ -140,13 +137,14 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
       endpoint_(network.told.router),
       storage_(std::move(storage)),
       crash_site_(watch_for_crashes(config_, id_, storage_)),
-      commands_(*this, config_.command_queue, kQueueBytes),
       watch_({[this](const std::string& id) { return registry_.lookup(id); },
               [this](const std::string& parent) { return registry_.children_of(parent); }},
              [this](std::uint64_t serial, MonitorId monitor, ChildNews news) {
                host_->child_news(serial, monitor, std::move(news));
              }),
-      loop_(world(std::move(network), std::move(strategies))),
+      core_(identity(network.told), config_, std::move(strategies)),
+      transport_(std::move(network.transport)),
+      loop_(world()),
       host_(config_,
             {id_,
              [types = shared_.types](const std::string& type) { return types->find(type).get(); },
@@ -156,7 +154,9 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
              {},
              {},
              shared_.spans},
-            *this) {}
+            *this) {
+  node_.workers = &host_.engine();
+}
 
 /// Where it listens, and where others find it if that is another address.
 void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told) const {
@@ -175,42 +175,37 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
                          crash_site_->problem());
 }
 
-HubLoop::World HubNode::world(Network network, StrategySet strategies) {
+protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
   const auto store_id = store() != nullptr ? store()->id() : std::string();
   const auto entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
-  protocol::Identity identity{id_,
-                              network.told.router,
-                              network.told.publisher,
-                              random_number(),
-                              protocol::offers_of(*shared_.types, entities, store_id),
-                              store_id,
-                              {},
-                              shared_.parts.make_strategies,
-                              storage_.notes_at_start,
-                              entities};
-  return {config_,
-          std::make_unique<protocol::HubCore>(std::move(identity), config_, std::move(strategies)),
-          std::move(network.transport),
-          commands_,
-          traffic_,
-          host_,
-          registry_,
-          watch_,
-          cluster_,
-          shared_.callbacks,
-          shared_.hooks,
-          shared_.log,
-          tap_,
-          [this](protocol::effect::AdminQuery query) {
-            shared_.callbacks.post([this, query = std::move(query)] { shared_.admin(*this, query); });
-          },
-          [this](const store::Request& request) {
-            storage_.for_request(request).ask(request, [this, request](store::Answer answer) {
-              push_worker_event(event::StoreAnswered{request, std::move(answer)});
-            });
-          },
-          shared_.on_end,
-          crash_site_.get()};
+  return {id_,
+          advertised.router,
+          advertised.publisher,
+          random_number(),
+          protocol::offers_of(*shared_.types, entities, store_id),
+          store_id,
+          {},
+          shared_.parts.make_strategies,
+          storage_.notes_at_start,
+          entities};
+}
+
+HubLoop::World HubNode::world() {
+  const auto admin = [this](protocol::effect::AdminQuery query) {
+    shared_.callbacks.post([this, query = std::move(query)] { shared_.admin(*this, query); });
+  };
+  return {node_,       registry_, watch_, cluster_,       shared_.hooks,
+          shared_.log, tap_,      admin,  shared_.on_end, crash_site_.get()};
+}
+
+void HubNode::log(protocol::effect::Log&& line) {
+  shared_.log.log(line.part, line.level, line.text, std::move(line.ids), std::move(line.others), line.ago);
+}
+
+void HubNode::ask_store(store::Request&& request) {
+  storage_.for_request(request).ask(request, [this, request](store::Answer answer) {
+    push_worker_event(event::StoreAnswered{request, std::move(answer)});
+  });
 }
 
 HubNode::~HubNode() {
@@ -242,27 +237,27 @@ LoopMeters HubNode::meters() const {
 Result<void> HubNode::push(Command& command, LoopTraffic::Bucket bucket, bool always, std::size_t bytes) {
   if (home_.left()) return HomeProcess::error();
   if (bucket != LoopTraffic::kNone) {
-    const auto place = traffic_.enter_for_message(bucket);
+    const auto place = node_.traffic.enter_for_message(bucket);
     if (bucket != LoopTraffic::kEveryBucket) command.place = place;
     command.buckets.push_back(bucket);
   }
   const auto place = command.place;
-  auto pushed = on_pushed(always ? commands_.push_always(std::move(command), place)
-                                 : commands_.push(std::move(command), place, bytes));
-  if (!pushed) traffic_.leave(bucket);
+  auto pushed = on_pushed(always ? node_.commands.push_always(std::move(command), place)
+                                 : node_.commands.push(std::move(command), place, bytes));
+  if (!pushed) node_.traffic.leave(bucket);
   return pushed;
 }
 
 inline Result<void> HubNode::write(const protocol::CallView& message, CallAnswer& answer,
                                    LoopTraffic::Bucket bucket) {
   if (home_.left()) return HomeProcess::error();
-  MessageWriter writer(message, answer, traffic_, bucket);
-  const auto pushed = commands_.write(writer, message.body.size(), true);
+  MessageWriter writer(message, answer, node_.traffic, bucket);
+  const auto pushed = node_.commands.write(writer, message.body.size(), true);
   return pushed == Pushed::ok ? Result<void>() : on_pushed(pushed);
 }
 
 Result<void> HubNode::on_pushed(Pushed pushed) {
-  if (pushed == Pushed::wake) loop_.wake();
+  if (pushed == Pushed::wake) transport_->wake();
   if (pushed == Pushed::ok || pushed == Pushed::wake) return {};
   if (pushed == Pushed::full) return overloaded(config_);
   const auto why = cluster_.why_ended();
@@ -299,7 +294,7 @@ RegistryView::Active HubNode::direct_target(std::string_view id, std::uint64_t h
   // In this order: where the bucket is closed for a child that comes here, it is before the registry shows
   // it.
   const auto active = registry_.direct_to(id, hash);
-  return active.ref.node == id_ && traffic_.quiet(bucket) ? active : RegistryView::Active{};
+  return active.ref.node == id_ && node_.traffic.quiet(bucket) ? active : RegistryView::Active{};
 }
 
 void HubNode::note_queued(std::string_view kind, std::string_view id, std::string_view message,
@@ -391,7 +386,10 @@ bool HubNode::call_directly(OutgoingCall& request, std::uint64_t hash, const Tra
   direct_calls_.open({request.id, to.durable, boot_now(), request.timeout, thread_stripe()}, posted,
                      std::move(answer));
   const auto deadline = posted.until;
-  if (host_->deliver(to.ref.serial, std::move(posted))) return loop_.due_at(deadline), true;
+  if (host_->deliver(to.ref.serial, std::move(posted))) {
+    if (deadline < node_.sleeps_until.load()) transport_->wake();
+    return true;
+  }
   // NOLINTBEGIN(bugprone-use-after-move): what is not taken stays
   request.body = std::move(posted.body);
   answer = direct_calls_.take_back(posted.reply);
@@ -413,11 +411,11 @@ void HubNode::push_worker_event(Event&& event) {
 [[gnu::flatten]] void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
   if (const auto caller = direct_calls_.answered(to, answer, boot_now))
     return OpenAnswers::end_call(shared_.callbacks, caller, std::move(answer));
-  if (loop_.take_answer(to, answer) || home_.left()) return;
+  if (node_.inline_answers.take(to, answer) || home_.left()) return;
   if (!protocol::AnswerBatch::takes(answer))
     return push_worker_event(event::WorkerAnswer{to, std::move(answer)});
   AnswerWriter writer{to, *answer};
-  if (commands_.write(writer, 0, false) == Pushed::wake) loop_.wake();
+  if (node_.commands.write(writer, 0, false) == Pushed::wake) transport_->wake();
 }
 
 /// Workers are not told what they send in vain.

@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "core/base/home_process.hpp"
-#include "core/node/commands.hpp"
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
@@ -27,7 +27,7 @@
 
 namespace processhub::runtime {
 
-class HubNode final : private WorkerEvents, private NodeClock {
+class HubNode final : private WorkerEvents, private NodeProcess {
  public:
   /// What the lives of one hub share; outlives them.
   struct Shared {
@@ -73,7 +73,7 @@ class HubNode final : private WorkerEvents, private NodeClock {
   const ClusterView& cluster() const { return home_.left() ? nothing().cluster : cluster_; }
   HubStats stats() const;
   LoopMeters meters() const;
-  std::size_t commands_waiting() const { return commands_.size(); }
+  std::size_t commands_waiting() const { return node_.commands.size(); }
   WorkerCounts worker_counters() const { return host_->counts(); }
   WorkerLoad load() const { return host_.threads().load(); }
   const WorkerHost& workers() const { return host_; }
@@ -108,7 +108,8 @@ class HubNode final : private WorkerEvents, private NodeClock {
   static const Nothing& nothing();
   void log_start(const BoundAddresses& bound, const BoundAddresses& told) const;
   static Result<Network> open_network(const HubConfig& config, const HubParts& parts);
-  HubLoop::World world(Network network, StrategySet strategies);
+  protocol::Identity identity(const BoundAddresses& advertised) const;
+  HubLoop::World world();
 
   /// The running local worker that a message may be given to directly; none: it goes through the loop.
   RegistryView::Active direct_target(std::string_view id, std::uint64_t hash,
@@ -125,7 +126,13 @@ class HubNode final : private WorkerEvents, private NodeClock {
   void push_worker_event(protocol::Event&& event);
   void note_lost(std::string_view to, std::string_view message, const Result<void>& sent);
 
+  // -- NodeProcess
   Time now() const override { return boot_now(); }
+  void log(protocol::effect::Log&& line) override;
+  std::uint64_t hash_of(std::string_view id) const override { return RegistryView::hash_of(id); }
+  void ask_store(store::Request&& request) override;
+
+  // -- WorkerEvents
   void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
   void on_watch(std::chrono::steady_clock::time_point now) override { loop_.watch(now); }
   void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
@@ -152,8 +159,6 @@ class HubNode final : private WorkerEvents, private NodeClock {
   const std::string endpoint_;
   const NodeStorage storage_;
   const std::shared_ptr<CrashSite> crash_site_;  ///< null: `crash_handler` is off
-  Commands commands_;
-  LoopTraffic traffic_{};
   RegistryView registry_;
   const ListPages pages_{registry_};
   ChildWatch watch_;
@@ -161,8 +166,11 @@ class HubNode final : private WorkerEvents, private NodeClock {
   std::atomic<protocol::Token> last_token_{0};
   std::atomic<std::uint64_t> dead_letters_{0};
   Tap tap_{};
+  protocol::HubCore core_;
+  const std::unique_ptr<Transport> transport_;
+  NodeContext node_{config_, id_, core_, *transport_, *this, shared_.callbacks, &tap_};
   HubLoop loop_;  // its thread ends in the destructor's body, before anything it uses
-  protocol::DirectCalls& direct_calls_ = loop_.direct_calls();
+  protocol::DirectCalls& direct_calls_ = core_.direct_calls();
   WorkerHost host_;  // goes first: to the very end its workers' answers are told to the loop
 };
 

@@ -1,6 +1,6 @@
 // HubCore: the hub as a function of time and events. It owns no thread, socket or clock, and only routes
-// events to parts that each own their state. One driver at a time calls it: the loop thread in a program, the
-// scheduler in the simulator.
+// events to parts that each own their state. NodeLoop (core/node) drives it, in a program and in the
+// simulator.
 //
 //   core.start(now, fx);                      // once, after the addresses are bound
 //   for (;;) {
@@ -35,37 +35,59 @@ class TapSink;
 struct Meters;
 struct Parts;
 
-class HubCore {
+/// What a driver uses of a core. The tests of the simulator's checkers drive faulty stand-ins through it.
+class Core {
  public:
-  HubCore(Identity identity, HubConfig config, StrategySet strategies);
-  ~HubCore();
-
-  void start(Time now, Effects& fx);
-  void step(Time now, Event&& event, Effects& fx);
+  virtual ~Core() = default;
+  virtual void start(Time now, Effects& fx) = 0;
+  virtual void step(Time now, Event&& event, Effects& fx) = 0;
   /// `slice`: children looked at by each part. A driver that measures its turns makes it smaller.
-  bool run(Time now, Effects& fx, std::size_t slice = kSlice);
-  void flush(Time now, Effects& fx);
-  Time next_deadline() const;
+  virtual bool run(Time now, Effects& fx, std::size_t slice) = 0;
+  virtual void flush(Time now, Effects& fx) = 0;
+  virtual Time next_deadline() const = 0;
   /// False: this turn has only moved calls and answers, so the registry and the members are unchanged.
-  bool kept_house() const;
+  virtual bool kept_house() const = 0;
   /// No turn of a worker may start later, by the clock that gives `now`. Changes with every call above.
-  Time turns_until() const;
+  virtual Time turns_until() const = 0;
 
-  std::vector<RegistryChange> take_registry_changes();
-  std::optional<ClusterSnapshot> take_cluster_change();
-  HubStats stats() const;
-  const Meters& meters();
-  NodeId self() const;
+  virtual std::vector<RegistryChange> take_registry_changes() = 0;
+  virtual std::optional<ClusterSnapshot> take_cluster_change() = 0;
+  virtual HubStats stats() const = 0;
+  virtual const Meters& meters() = 0;
   /// Who is shown every message from now on; null: nobody. Outlives this or is taken back.
-  void set_tap(TapSink* tap);
+  virtual void set_tap(TapSink* tap) = 0;
 
   /// Any thread may use it.
-  DirectCalls& direct_calls();
+  virtual DirectCalls& direct_calls() = 0;
   /// The part of next_deadline() that other threads lower.
-  Time direct_deadline() const;
+  virtual Time direct_deadline() const = 0;
   /// At the node's end: who in this process still waits for an answer.
-  std::vector<CallAnswer> abandon_calls();
+  virtual std::vector<CallAnswer> abandon_calls() = 0;
+};
 
+class HubCore final : public Core {
+ public:
+  HubCore(Identity identity, HubConfig config, StrategySet strategies);
+  ~HubCore() override;
+
+  void start(Time now, Effects& fx) override;
+  void step(Time now, Event&& event, Effects& fx) override;
+  bool run(Time now, Effects& fx, std::size_t slice) override;
+  void flush(Time now, Effects& fx) override;
+  Time next_deadline() const override;
+  bool kept_house() const override;
+  Time turns_until() const override;
+  std::vector<RegistryChange> take_registry_changes() override;
+  std::optional<ClusterSnapshot> take_cluster_change() override;
+  HubStats stats() const override;
+  const Meters& meters() override;
+  void set_tap(TapSink* tap) override;
+  DirectCalls& direct_calls() override;
+  Time direct_deadline() const override;
+  std::vector<CallAnswer> abandon_calls() override;
+
+  bool run(Time now, Effects& fx) { return run(now, fx, kSlice); }
+  NodeId self() const;
   /// For tests and tools: read-only access to the parts.
   const Parts& parts() const { return hub_; }
 

@@ -1,0 +1,39 @@
+// NodeContext: what the loop of a node shares with the threads that submit work to it. Everything that it
+// refers to outlives it.
+#pragma once
+
+#include <atomic>
+#include <cstddef>
+#include <string>
+
+#include "core/node/commands.hpp"
+#include "core/node/environment.hpp"
+#include "core/node/inline_answers.hpp"
+#include "core/worker/worker_engine.hpp"
+#include "processhub/transport.hpp"
+
+namespace processhub::runtime {
+
+struct NodeContext {
+  /// The limit for the bodies of the messages in the command queue.
+  static constexpr std::size_t kQueueBytes = 128U << 20;
+
+  const HubConfig& config;
+  const NodeId self;
+  protocol::Core& core;  ///< other threads than the loop use only direct_calls()
+  Transport& transport;  ///< other threads than the loop use only wake()
+  NodeProcess& process;
+  CallbackRunner& callbacks;
+  protocol::TapSink* tap = nullptr;
+  NodeProbe* probe = nullptr;
+  WorkerEngine* workers = nullptr;  ///< set before the loop starts
+
+  Commands commands{process, config.command_queue, kQueueBytes};
+  LoopTraffic traffic{};
+  InlineAnswers inline_answers{};
+  std::atomic<Time> sleeps_until{};  ///< zero while the loop works
+  /// The answer to commands that come too late. It is written before `commands` is closed.
+  Error stopped{ErrorCode::stopped, "the hub stopped"};
+};
+
+}  // namespace processhub::runtime

@@ -1,0 +1,117 @@
+#include "core/node/node_shutdown.hpp"
+
+#include <utility>
+
+#include "core/protocol/messaging/direct_calls.hpp"
+
+namespace processhub::runtime {
+
+namespace event = protocol::event;
+
+NodeShutdown::NodeShutdown(Parts parts, StopWorkers how, const std::vector<ChildInfo>& children)
+    : node_(parts.node),
+      taken_(parts.taken),
+      answers_(parts.answers),
+      performer_(parts.performer),
+      how_(how) {
+  if (performer_.terminated()) {
+    node_.stopped.message = "the hub ended: " + performer_.why_terminated();
+    node_.process.log({LogPart::hub, LogLevel::error, "this node ends: " + performer_.why_terminated()});
+  }
+  if (how == StopWorkers::with_state)
+    save_workers(children);
+  else if (how == StopWorkers::gracefully || performer_.terminated())
+    stop_workers();
+  else
+    close();
+}
+
+void NodeShutdown::advance(Time now) {
+  drop_commands();
+  if (phase_ == Phase::saving && (legacy_.all_saved() || now >= deadline_)) {
+    for (const auto& id : legacy_.unsaved())
+      node_.process.log({LogPart::workers, LogLevel::warn, "'" + id + "' did not save its state in time"});
+    stop_workers();
+  }
+  if (phase_ == Phase::stopping && (performer_.running().empty() || now >= deadline_)) close();
+}
+
+/// The extra second lets the executor give up a hanging worker first, and report it.
+void NodeShutdown::enter(Phase phase) {
+  phase_ = phase;
+  deadline_ = node_.process.now() + Duration(node_.config.shutdown_timeout) + std::chrono::seconds(1);
+}
+
+/// A worker that misses the deadline restarts from its args.
+void NodeShutdown::save_workers(const std::vector<ChildInfo>& children) {
+  for (const auto& child : children)
+    for (const auto& instance : child.instances) legacy_.know(instance.ref.serial, child.spec.id);
+  performer_.running().for_each([&](std::uint64_t serial) {
+    legacy_.await(serial);
+    node_.workers->freeze({serial, true, true});
+  });
+  enter(Phase::saving);
+}
+
+void NodeShutdown::stop_workers() {
+  const auto planned = how_ == StopWorkers::with_state ? StopReason::move : StopReason::shutdown;
+  const auto reason = performer_.terminated() ? StopReason::conflict : planned;
+  performer_.running().for_each([&](std::uint64_t serial) { node_.workers->stop(serial, reason); });
+  enter(Phase::stopping);
+}
+
+void NodeShutdown::close() {
+  node_.workers->close_gates();
+  node_.commands.close();
+  drop_commands();
+  const Error in_flight{ErrorCode::unknown, node_.stopped.message + " with the request in flight"};
+  answers_.end_all(in_flight);
+  for (const auto& answer : node_.core.abandon_calls())
+    OpenAnswers::end_call(node_.callbacks, answer, in_flight);
+  node_.transport.close();
+  phase_ = Phase::done;
+}
+
+/// Takes what is in the queue; only the ends of workers still count.
+void NodeShutdown::drop_commands() {
+  taken_.drop_all([&](Command& command) { drop(command); });
+}
+
+void NodeShutdown::drop(Command& command) {
+  OpenAnswers::end(node_.callbacks, std::move(command.answer), node_.stopped);
+  for (const auto bucket : command.buckets) node_.traffic.leave(bucket);
+  if (command.place == Place::fence) node_.commands.passed_fence();
+  if (auto* down = get_if<event::WorkerDown>(&command.event)) {
+    performer_.worker_is_down(down->serial);
+    end_direct_calls(down->leftovers);
+    legacy_.take_from(*down);
+  } else if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) {
+    end_direct_calls(frozen->leftovers);
+    legacy_.take_from(*frozen);
+  } else {
+    drop_message(command.event);
+  }
+}
+
+void NodeShutdown::drop_message(protocol::Event& event) {
+  const auto keep = [this](event::CastChild&& cast) {
+    if (how_ == StopWorkers::with_state) legacy_.keep(std::move(cast));
+  };
+  if (auto* cast = get_if<event::CastChild>(&event)) keep(std::move(*cast));
+  if (const auto* call = get_if<event::CallChild>(&event))
+    OpenAnswers::end_call(node_.callbacks, call->answer, node_.stopped);
+  if (auto* messages = get_if<event::SendMessages>(&event))
+    messages->batch.each([&](const protocol::CallView& message, std::string_view, const CallAnswer& answer) {
+      answer ? OpenAnswers::end_call(node_.callbacks, answer, node_.stopped) : keep(event::cast_of(message));
+    });
+}
+
+/// Their handlers have not run, so they need not end as `unknown`.
+void NodeShutdown::end_direct_calls(const std::vector<protocol::PostedMessage>& left) {
+  for (const auto& message : left)
+    if (const auto answer = node_.core.direct_calls().answered(message.reply, node_.stopped,
+                                                               [this] { return node_.process.now(); }))
+      OpenAnswers::end_call(node_.callbacks, answer, node_.stopped);
+}
+
+}  // namespace processhub::runtime
