@@ -32,6 +32,14 @@ enum class Place : unsigned char {
   express,  ///< all
 };
 
+/// How an item counts against the limits of the queue.
+struct QueueCost {
+  std::size_t bytes = 0;
+  bool may_be_refused = true;
+};
+/// For what must not be lost, such as the end of a worker.
+inline constexpr QueueCost kUnlimited{0, false};
+
 /// It has two lines. Items that may pass the others are in the express line, which the reader takes first.
 template <class T>
 class CommandQueue {
@@ -40,28 +48,30 @@ class CommandQueue {
                std::size_t byte_limit = static_cast<std::size_t>(-1))
       : clock_(clock), limit_(limit), byte_limit_(byte_limit) {}
 
-  /// Any thread. Takes the item, which carries so many bytes, only if it answers ok or wake. An empty queue
-  /// takes any.
-  Pushed push(T&& item, Place place = Place::line, std::size_t bytes = 0) {
-    return push(std::move(item), place, bytes, true);
+  /// Any thread. Takes the item only if it answers ok or wake. An empty queue takes an item of any size.
+  Pushed push(T&& item, Place place = Place::line, QueueCost cost = {}) {
+    const LockGuard lock(mutex_);
+    if (const auto room = check_room(cost); room != Pushed::ok) return room;
+    if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
+    auto& to = line_for(place);
+    to.items.push_back(std::move(item));
+    return count_in(to, cost.bytes);
   }
-  /// Any thread: for what must not be lost, such as the end of a worker. Not bound by the limits.
-  Pushed push_always(T&& item, Place place = Place::line) { return push(std::move(item), place, 0, false); }
 
   /// Any thread. Writes one more message into the last item of a line, or else into a new one; it counts
   /// against the limits like an item. `writer` runs under the lock, and has three functions:
   /// `Place place(T* last_in_line)`, `bool add_to(T&)`, and `T new_item()`, to which add_to() must add.
   template <class Writer>
-  Pushed write(Writer& writer, std::size_t bytes, bool bound) {
+  Pushed write(Writer& writer, QueueCost cost) {
     const LockGuard lock(mutex_);
-    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
+    if (const auto room = check_room(cost); room != Pushed::ok) return room;
     auto& to = line_for(writer.place(line_.last()));
     if (to.last() == nullptr || !writer.add_to(*to.last())) {
       to.items.push_back(writer.new_item());
       const bool added = writer.add_to(*to.last());
       PH_CHECK(added);
     }
-    return count_in(to, bytes);
+    return count_in(to, cost.bytes);
   }
 
   // Reader only.
@@ -122,20 +132,12 @@ class CommandQueue {
     }
   };
 
-  Pushed push(T&& item, Place place, std::size_t bytes, bool bound) {
-    const LockGuard lock(mutex_);
-    if (const auto room = check_room(bytes, bound); room != Pushed::ok) return room;
-    if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
-    auto& to = line_for(place);
-    to.items.push_back(std::move(item));
-    return count_in(to, bytes);
-  }
-  Pushed check_room(std::size_t bytes, bool bound) const PH_REQUIRES(mutex_) {
+  Pushed check_room(QueueCost cost) const PH_REQUIRES(mutex_) {
     if (closed_) return Pushed::closed;
     const auto waiting = line_.count + express_.count;
     const bool full =
-        waiting >= limit_ || (waiting > 0 && line_.bytes + express_.bytes + bytes > byte_limit_);
-    return bound && full ? Pushed::full : Pushed::ok;
+        waiting >= limit_ || (waiting > 0 && line_.bytes + express_.bytes + cost.bytes > byte_limit_);
+    return cost.may_be_refused && full ? Pushed::full : Pushed::ok;
   }
   Waiting& line_for(Place place) PH_REQUIRES(mutex_) {
     const bool passes =

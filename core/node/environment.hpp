@@ -6,6 +6,7 @@
 #include <functional>
 #include <string_view>
 
+#include "core/node/message_path.hpp"
 #include "core/protocol/hub/hub_core.hpp"
 #include "processhub/time.hpp"
 
@@ -31,6 +32,16 @@ class NodeProcess : public NodeClock {
   virtual void log(protocol::effect::Log&& line) = 0;
   /// Chooses the child's bucket in LoopTraffic.
   virtual std::uint64_t hash_of(std::string_view id) const = 0;
+  struct LocalWorker {
+    std::uint64_t serial = 0;  ///< 0: there is none
+    bool is_durable = false;
+  };
+  /// The child's active instance, if the published registry shows it running on this node.
+  virtual LocalWorker find_local(std::string_view id, std::uint64_t hash) const = 0;
+  /// Shows a message to the tap, the log and the span recorder, which may replace `trace` and `answer`.
+  virtual void observe(const OutgoingMessage& message, TracePtr& trace, CallAnswer& answer) = 0;
+  /// A worker's message was refused, and the worker does not learn of that.
+  virtual void on_lost(std::string_view to, std::string_view message, const Error& why) = 0;
   /// The answer comes back as event::StoreAnswered.
   virtual void ask_store(store::Request&& request) = 0;
 };
@@ -54,6 +65,9 @@ class NodeProbe {
   /// It may change the effect.
   virtual void before_effect(protocol::Effect& effect) = 0;
   virtual void after_effect(const protocol::Effect& effect) = 0;
+  /// The worker may still refuse the message.
+  virtual void before_direct(std::string_view id, std::uint64_t serial,
+                             const protocol::PostedMessage& message) = 0;
   /// Here other threads of a real node could run in the middle of a turn.
   virtual void between_phases() = 0;
   /// Asked after each arrival and command, because a turn takes no virtual time.

@@ -25,6 +25,7 @@ struct NodeContext {
   NodeProcess& process;
   CallbackRunner& callbacks;
   protocol::TapSink* tap = nullptr;
+  bool records_spans = false;
   NodeProbe* probe = nullptr;
   WorkerEngine* workers = nullptr;  ///< set before the loop starts
 

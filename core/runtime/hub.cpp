@@ -137,14 +137,14 @@ Future<void> Hub::send_raw(std::string_view id, std::string_view message, Bytes 
   return Future<void>(stored);
 }
 Result<void> Hub::cast_raw(std::string_view id, std::string_view message, Bytes body) {
-  return impl_->listener().cast(id, message, std::move(body));
+  return impl_->listener().cast({id, message, std::move(body)});
 }
 Result<void> Hub::broadcast_raw(std::string_view tag, std::string_view message, Bytes body) {
   return impl_->listener().broadcast(tag, message, std::move(body));
 }
 
 Result<void> Hub::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
-  return impl_->listener().cast(id, message, std::move(body), protocol::target_of(to));
+  return impl_->listener().cast({.id = id, .message = message, .body = std::move(body), .to = to});
 }
 Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {
   return impl_->listener().broadcast(tag, message, std::move(body), to.which() == To::Which::all);
@@ -153,7 +153,7 @@ Result<void> Hub::broadcast_to(std::string_view tag, std::string_view message, B
 Result<void> Hub::publish_raw(std::string_view topic, std::string_view message, Bytes body,
                               PublishOptions options) {
   if (auto good = check_publication(topic, message, body); !good) return good;
-  return impl_->node().tell(
+  return impl_->node().ingress().tell(
       event::PublishTopic{std::string(topic), std::string(message), std::move(body), options.reliable});
 }
 Result<SubscriptionId> Hub::subscribe(std::string_view pattern, TopicHandler handler) {

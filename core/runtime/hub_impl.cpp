@@ -123,7 +123,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
              [&node, client = query.client, request = query.request,
               too_long = runtime::too_long_answer(query.verb)](runtime::AdminResult reply) {
                // Refused only when the node has ended, and its clients with it.
-               [[maybe_unused]] const auto told = node.tell(event::AdminAnswered{
+               [[maybe_unused]] const auto told = node.ingress().tell(event::AdminAnswered{
                    client, request, reply.code, std::move(reply.body), too_long.body, too_long.code});
              });
        },
@@ -134,7 +134,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
 void Hub::Impl::note_change(runtime::Change change) {
   if (change.ids.empty()) return log_.info(LogPart::clients, change.text);
   [[maybe_unused]] const auto told =
-      node().tell(event::ClientChange{std::move(change.text), std::move(change.ids)});
+      node().ingress().tell(event::ClientChange{std::move(change.text), std::move(change.ids)});
 }
 
 void Hub::Impl::note_refused(const Principal& who, const Error& why) {
@@ -149,7 +149,7 @@ void Hub::Impl::use(std::unique_ptr<HubNode> node) {
   using protocol::SubscriberKind;
   for (auto& [id, pattern] : hooks_.subscriptions()) {
     [[maybe_unused]] const auto told =
-        nodes_.back()->tell(event::SubscribeTopic{SubscriberKind::program, id, std::move(pattern)});
+        nodes_.back()->ingress().tell(event::SubscribeTopic{SubscriberKind::program, id, std::move(pattern)});
   }
 }
 
@@ -159,8 +159,8 @@ Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(std::string_view patt
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
   if (home_.left()) return runtime::HomeProcess::error();
   const auto id = hooks_.subscribe(std::string(pattern), std::move(handler));
-  const auto told =
-      node().tell(event::SubscribeTopic{protocol::SubscriberKind::program, id, std::string(pattern)});
+  const auto told = node().ingress().tell(
+      event::SubscribeTopic{protocol::SubscriberKind::program, id, std::string(pattern)});
   if (!told) {
     hooks_.unsubscribe(id);
     return told.error();
@@ -184,7 +184,7 @@ void Hub::Impl::unsubscribe(SubscriptionId id) {
   if (home_.left()) return;
   hooks_.unsubscribe(id);
   [[maybe_unused]] const auto told =
-      node().tell(event::UnsubscribeTopic{protocol::SubscriberKind::program, id, {}});
+      node().ingress().tell(event::UnsubscribeTopic{protocol::SubscriberKind::program, id, {}});
 }
 
 /// Those of the file go through the child_data hooks of the file, before the node knows them.
@@ -249,7 +249,7 @@ void Hub::Impl::check_and_join(request::Join join, runtime::Answer answer) {
 Result<void> Hub::Impl::pass_to_core(request::Any request, runtime::Answer answer) {
   auto& to = node();
   if (std::holds_alternative<std::monostate>(answer))
-    return to.tell(protocol::event_of(0, std::move(request)));
+    return to.ingress().tell(protocol::event_of(0, std::move(request)));
   const auto token = to.new_token();
   auto event = protocol::event_of(token, std::move(request), RequestDeadline::current());
   if (auto* start = get_if<event::StartChildren>(&event)) {
@@ -259,7 +259,7 @@ Result<void> Hub::Impl::pass_to_core(request::Any request, runtime::Answer answe
     start->answers.resize(start->specs.size());
     for (auto& child : start->answers) child.instances.reserve(1);
   }
-  to.ask(token, std::move(event), std::move(answer));
+  to.ingress().ask(token, std::move(event), std::move(answer));
   return {};
 }
 
@@ -271,7 +271,7 @@ Future<Bytes> Hub::Impl::call_raw(std::string_view id, std::string_view message,
 }
 
 Result<void> Hub::Impl::cast_raw(std::string_view id, std::string_view message, Bytes body) {
-  return listener().cast(id, message, std::move(body));
+  return listener().cast({id, message, std::move(body)});
 }
 
 /// A node whose name the other cluster has, too, would have to end: that is found out first.

@@ -35,7 +35,7 @@ class Hub::Impl final : public runtime::AdminHub {
   runtime::HubNode& node() const { return *current_.load(); }
   /// To whom messages go. While the hub is promoted that is the node before, which refuses them, until the
   /// children run in the next one.
-  runtime::HubNode& listener() const { return *listener_.load(); }
+  runtime::NodeIngress& listener() const { return listener_.load()->ingress(); }
   runtime::HookRunner& hooks() { return hooks_; }
   const runtime::HookRunner& hooks() const { return hooks_; }
   const std::string& hub_id() const { return hub_id_; }

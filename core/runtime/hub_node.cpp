@@ -5,20 +5,15 @@
 #include <functional>
 #include <utility>
 
-#include "core/api/sending.hpp"
-#include "core/node/batch_writers.hpp"
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "core/runtime/calls/traced_call.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
-#include "core/worker/durable/durable_life.hpp"
 
 namespace processhub::runtime {
 
 namespace {
-
-using protocol::Event;
-namespace event = protocol::event;
 
 /// Boot time in µs, and never the same twice in one program.
 std::uint64_t new_incarnation() {
@@ -39,12 +34,6 @@ std::string pub_address(const HubConfig& config) {
   return config.listen + ".pub";
 }
 
-/// What the present thread calls next carries this: the present trace, told by a new caller.
-TracePtr trace_of_call() {
-  const auto& present = present_trace();
-  return present ? std::make_shared<const Trace>(present.next()) : nullptr;
-}
-
 /// Who listens everywhere is found where it says, and so are its publications.
 std::string told_publisher(const HubConfig& config, const BoundAddresses& bound) {
   if (!config.pub_advertise.empty()) return config.pub_advertise;
@@ -55,44 +44,11 @@ std::string told_publisher(const HubConfig& config, const BoundAddresses& bound)
   return config.advertise.substr(0, config.advertise.rfind(':')) + bound.publisher.substr(port);
 }
 
-/// What a durable worker has asked for, until its state is safe. If that never comes, nothing was asked.
-class HeldAnswer {
- public:
-  HeldAnswer(CallbackPool& callbacks, Answer answer) : callbacks_(callbacks), answer_(std::move(answer)) {}
-  HeldAnswer(const HeldAnswer&) = delete;
-  HeldAnswer& operator=(const HeldAnswer&) = delete;
-  ~HeldAnswer() {
-    if (!taken_)
-      OpenAnswers::end(callbacks_, std::move(answer_),
-                       {ErrorCode::stopped, "the durable worker that asked ended before that was saved"});
-  }
-  Answer take() {
-    taken_ = true;
-    return std::move(answer_);
-  }
-
- private:
-  CallbackPool& callbacks_;
-  Answer answer_;
-  bool taken_ = false;
-};
-
 std::shared_ptr<CrashSite> watch_for_crashes(const HubConfig& config, NodeId node,
                                              const NodeStorage& storage) {
   if (!config.crash_handler) return nullptr;
   install_crash_handler();
   return std::make_shared<CrashSite>(config, node, storage.notes != nullptr);
-}
-
-Error overloaded(const HubConfig& config) {
-  return {ErrorCode::overloaded, "the hub's command queue is full (command_queue is " +
-                                     std::to_string(config.command_queue) + ", or 128 MiB wait)"};
-}
-
-std::size_t body_size(const Event& event) {
-  if (const auto* publication = get_if<event::PublishTopic>(&event)) return publication->body.size();
-  const auto* dispatch = get_if<event::DispatchEvent>(&event);
-  return dispatch != nullptr ? dispatch->body.size() : 0;
 }
 
 }  // namespace
@@ -131,7 +87,8 @@ Result<std::unique_ptr<HubNode>> HubNode::make(HubConfig config, const Shared& s
 
 HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network network, StrategySet strategies,
                  NodeStorage storage)
-    : config_(std::move(config)),
+    : WorkerRelay(&ingress_),
+      config_(std::move(config)),
       id_(id),
       shared_(shared),
       endpoint_(network.told.router),
@@ -204,7 +161,7 @@ void HubNode::log(protocol::effect::Log&& line) {
 
 void HubNode::ask_store(store::Request&& request) {
   storage_.for_request(request).ask(request, [this, request](store::Answer answer) {
-    push_worker_event(event::StoreAnswered{request, std::move(answer)});
+    ingress_.report(protocol::event::StoreAnswered{request, std::move(answer)});
   });
 }
 
@@ -230,226 +187,31 @@ HubStats HubNode::stats() const {
 
 LoopMeters HubNode::meters() const {
   auto meters = cluster().meters();
-  direct_calls_.add_to(meters.core);
+  node_.core.direct_calls().add_to(meters.core);
   return meters;
 }
 
-Result<void> HubNode::push(Command& command, LoopTraffic::Bucket bucket, bool always, std::size_t bytes) {
-  if (home_.left()) return HomeProcess::error();
-  if (bucket != LoopTraffic::kNone) {
-    const auto place = node_.traffic.enter_for_message(bucket);
-    if (bucket != LoopTraffic::kEveryBucket) command.place = place;
-    command.buckets.push_back(bucket);
-  }
-  const auto place = command.place;
-  auto pushed = on_pushed(always ? node_.commands.push_always(std::move(command), place)
-                                 : node_.commands.push(std::move(command), place, bytes));
-  if (!pushed) node_.traffic.leave(bucket);
-  return pushed;
-}
-
-inline Result<void> HubNode::write(const protocol::CallView& message, CallAnswer& answer,
-                                   LoopTraffic::Bucket bucket) {
-  if (home_.left()) return HomeProcess::error();
-  MessageWriter writer(message, answer, node_.traffic, bucket);
-  const auto pushed = node_.commands.write(writer, message.body.size(), true);
-  return pushed == Pushed::ok ? Result<void>() : on_pushed(pushed);
-}
-
-Result<void> HubNode::on_pushed(Pushed pushed) {
-  if (pushed == Pushed::wake) transport_->wake();
-  if (pushed == Pushed::ok || pushed == Pushed::wake) return {};
-  if (pushed == Pushed::full) return overloaded(config_);
-  const auto why = cluster_.why_ended();
-  return {ErrorCode::stopped, why.empty() ? "the hub stopped" : "the hub ended: " + why};
-}
-
-void HubNode::ask(protocol::Token token, Event event, Answer answer) {
-  if (auto* life = DurableLife::current()) {
-    const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
-    return life->hold_request(
-        [this, token, held](Event&& later) { ask(token, std::move(later), held->take()); }, std::move(event));
-  }
-  Command command{std::move(event), token, std::move(answer)};
-  if (auto pushed = push(command, LoopTraffic::kNone, false); !pushed) {
-    OpenAnswers::end(shared_.callbacks, std::move(command.answer), pushed.error());
-  }
-}
-
-// What a durable worker sends through its program's Hub is held like all else that it sends.
-
-Result<void> HubNode::tell(Event event) {
-  if (auto* life = DurableLife::current()) {
-    life->hold([this](Event&& later) { note_lost({}, {}, tell(std::move(later))); }, std::move(event));
-    return {};
-  }
-  const auto bytes = body_size(event);
-  Command command{std::move(event)};
-  return push(command, LoopTraffic::kNone, false, bytes);
-}
-
-RegistryView::Active HubNode::direct_target(std::string_view id, std::uint64_t hash,
-                                            LoopTraffic::Bucket bucket) const {
-  if (home_.left()) return {};
-  // In this order: where the bucket is closed for a child that comes here, it is before the registry shows
-  // it.
+NodeProcess::LocalWorker HubNode::find_local(std::string_view id, std::uint64_t hash) const {
   const auto active = registry_.direct_to(id, hash);
-  return active.ref.node == id_ && node_.traffic.quiet(bucket) ? active : RegistryView::Active{};
+  return {active.ref.node == id_ ? active.ref.serial : 0, active.durable};
 }
 
-void HubNode::note_queued(std::string_view kind, std::string_view id, std::string_view message,
-                          std::string_view body, const TracePtr& trace) {
-  if (tap_.open() && !home_.left())
-    tap_.note({protocol::Hop::queued, kind, {}, id, message, {}, 0, body, trace.get()});
+void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& answer) {
+  if (shared_.spans && answer)
+    answer = trace_call(shared_.spans, trace, sent.id, sent.message, std::move(answer));
+  else if (shared_.spans)
+    trace_cast(*shared_.spans, trace, sent.id, sent.message);
+  const std::string_view kind = answer ? "call" : "cast";
+  if (tap_.open())
+    tap_.note({protocol::Hop::queued, kind, {}, sent.id, sent.message, {}, 0, sent.body, trace.get()});
   if (trace && shared_.log.enabled(LogPart::workers, LogLevel::debug))
-    shared_.log.debug(LogPart::workers, std::string(kind) + " " + std::string(message) + " to '" +
-                                            std::string(id) + "', trace " + trace->str());
+    shared_.log.debug(LogPart::workers, std::string(kind) + " " + std::string(sent.message) + " to '" +
+                                            std::string(sent.id) + "', trace " + trace->str());
 }
 
-Result<void> HubNode::cast(std::string_view id, std::string_view message, Bytes&& body,
-                           protocol::TargetPtr to) {
-  if (auto* life = DurableLife::current()) {
-    life->hold(
-        [this, to = std::move(to)](std::string_view child, std::string_view name, Bytes&& bytes) {
-          note_lost(child, name, cast(child, name, std::move(bytes), to));
-        },
-        id, message, std::move(body));
-    return {};
-  }
-  auto trace = trace_of_call();
-  if (shared_.spans) trace_cast(*shared_.spans, trace, id, message);
-  note_queued("cast", id, message, body, trace);
-  const auto hash = RegistryView::hash_of(id);
-  const auto bucket = LoopTraffic::bucket_of(hash);
-  if (const auto serial = to ? 0 : direct_target(id, hash, bucket).ref.serial) {
-    protocol::PostedMessage posted{std::string(message), std::move(body), false, {}, {}, trace};
-    if (host_->deliver(serial, std::move(posted))) return {};
-    body = std::move(posted.body);  // NOLINT(bugprone-use-after-move): what is not taken stays
-  }
-  const protocol::CallView view{id, message, body, 0, protocol::kCastPatience};
-  if (CallAnswer none; !trace && !to && protocol::MessageBatch::takes(view)) return write(view, none, bucket);
-  const auto bytes = body.size();
-  Command command{event::CastChild{std::string(id), std::string(message), std::move(body), std::move(trace),
-                                   std::move(to)}};
-  return push(command, bucket, false, bytes);
-}
-
-Result<void> HubNode::broadcast(std::string_view tag, std::string_view message, Bytes body, bool everyone) {
-  if (auto* life = DurableLife::current()) {
-    life->hold(std::bind_front(&HubNode::broadcast_from_worker, this), tag, message, std::move(body),
-               everyone);
-    return {};
-  }
-  const auto bytes = body.size();
-  Command command{event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone}};
-  return push(command, LoopTraffic::kEveryBucket, false, bytes);
-}
-
-void HubNode::call(OutgoingCall&& request, CallAnswer answer) {
-  if (auto* life = DurableLife::current()) {
-    const auto held = std::make_shared<HeldAnswer>(shared_.callbacks, std::move(answer));
-    const auto later = [this, held, timeout = request.timeout, named = request.named_reply,
-                        retry = request.retry](std::string_view id, std::string_view message, Bytes&& body,
-                                               To to) {
-      call({id, message, std::move(body), timeout, named, retry, to}, std::get<CallAnswer>(held->take()));
-    };
-    return life->hold_request(later, request.id, request.message, std::move(request.body), request.to);
-  }
-  auto trace = trace_of_call();
-  if (shared_.spans)
-    answer = trace_call(shared_.spans, trace, request.id, request.message, std::move(answer));
-  note_queued("call", request.id, request.message, request.body, trace);
-  const auto hash = RegistryView::hash_of(request.id);
-  const bool is_usual = !request.retry && request.to.which() == To::Which::active;
-  if (is_usual && call_directly(request, hash, trace, answer)) return;
-  protocol::CallView view{request.id, request.message, request.body, 0, request.timeout};
-  if (request.named_reply) view.flags = protocol::CallView::kNamedReply;
-  if (is_usual && !trace && protocol::MessageBatch::takes(view)) {
-    if (const auto written = write(view, answer, LoopTraffic::bucket_of(hash)); !written)
-      OpenAnswers::end_call(shared_.callbacks, answer, written.error());
-    return;
-  }
-  const auto bytes = request.body.size();
-  Command command{event::CallChild{answer, std::string(request.id), std::string(request.message),
-                                   std::move(request.body), request.timeout, request.named_reply,
-                                   std::move(trace), request.retry, protocol::target_of(request.to)}};
-  if (const auto pushed = push(command, LoopTraffic::bucket_of(hash), false, bytes); !pushed)
-    OpenAnswers::end_call(shared_.callbacks, answer, pushed.error());
-}
-
-bool HubNode::call_directly(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace,
-                            CallAnswer& answer) {
-  const auto to = direct_target(request.id, hash, LoopTraffic::bucket_of(hash));
-  if (!to.ref || request.message == kSendMessage) return false;
-  protocol::PostedMessage posted{
-      std::string(request.message), std::move(request.body), request.named_reply, {}, {}, trace};
-  direct_calls_.open({request.id, to.durable, boot_now(), request.timeout, thread_stripe()}, posted,
-                     std::move(answer));
-  const auto deadline = posted.until;
-  if (host_->deliver(to.ref.serial, std::move(posted))) {
-    if (deadline < node_.sleeps_until.load()) transport_->wake();
-    return true;
-  }
-  // NOLINTBEGIN(bugprone-use-after-move): what is not taken stays
-  request.body = std::move(posted.body);
-  answer = direct_calls_.take_back(posted.reply);
-  // NOLINTEND(bugprone-use-after-move)
-  return answer == nullptr;
-}
-
-void HubNode::push_worker_event(Event&& event) {
-  Command command{std::move(event)};
-  // What is left of a worker that ends must not be passed by what comes for it later. All else that workers
-  // say holds whatever the program asks for meanwhile, and does not wait behind a flood.
-  const bool ends = holds_alternative<event::WorkerDown>(command.event) ||
-                    holds_alternative<event::WorkerFrozen>(command.event);
-  if (!ends) command.place = Place::express;
-  // Refused only when the loop has ended, and then nobody asks any more.
-  [[maybe_unused]] const auto pushed = push(command, LoopTraffic::kNone, true);
-}
-
-[[gnu::flatten]] void HubNode::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
-  if (const auto caller = direct_calls_.answered(to, answer, boot_now))
-    return OpenAnswers::end_call(shared_.callbacks, caller, std::move(answer));
-  if (node_.inline_answers.take(to, answer) || home_.left()) return;
-  if (!protocol::AnswerBatch::takes(answer))
-    return push_worker_event(event::WorkerAnswer{to, std::move(answer)});
-  AnswerWriter writer{to, *answer};
-  if (node_.commands.write(writer, 0, false) == Pushed::wake) transport_->wake();
-}
-
-/// Workers are not told what they send in vain.
-void HubNode::note_lost(std::string_view to, std::string_view message, const Result<void>& sent) {
-  if (sent || message == kDoorbell) return;
+void HubNode::on_lost(std::string_view to, std::string_view message, const Error& why) {
   ++dead_letters_;
-  shared_.hooks.emit(hook::DeadLetter{std::string(to), std::string(message), sent.error().message});
-}
-
-void HubNode::cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) {
-  note_lost(id, message, cast(id, message, std::move(body), protocol::target_of(to)));
-}
-
-void HubNode::broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
-                                    bool everyone) {
-  note_lost(tag, message, broadcast(tag, message, std::move(body), everyone));
-}
-
-void HubNode::on_event(Event&& event) {
-  if (!holds_alternative<event::PublishTopic>(event)) return push_worker_event(std::move(event));
-  const auto topic = get<event::PublishTopic>(event).topic;
-  note_lost(topic, {}, tell(std::move(event)));
-}
-
-void HubNode::call_from_worker(std::string_view to, std::string_view message, Bytes body,
-                               const CallOptions& options, std::function<void(Result<Bytes>)> done) {
-  call({to, message, std::move(body), in_range(options.timeout), false, options.retry, options.to},
-       std::make_shared<CallTo>(std::move(done)));
-}
-
-void HubNode::call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
-                                    const CallOptions& options, std::function<void(Result<Bytes>)> done) {
-  call({to, message, std::move(body), in_range(options.timeout), true, options.retry, options.to},
-       std::make_shared<CallTo>(std::move(done)));
+  shared_.hooks.emit(hook::DeadLetter{std::string(to), std::string(message), why.message});
 }
 
 void HubNode::on_dead_letter(std::string_view child, std::string_view message, std::string_view why) {

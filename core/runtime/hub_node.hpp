@@ -1,6 +1,6 @@
-// HubNode: one life of a hub as a node, from bind to stop: the loop with its core and transport, the workers,
-// and what other threads read. Any thread may call it until it is destroyed; after stop() everything answers
-// `stopped`.
+// HubNode: one incarnation of a hub as a node, from bind to stop. It gives core/node real threads, sockets
+// and a clock, and owns the views that other threads read. Any thread may call it until it is destroyed;
+// after stop(), everything answers `stopped`.
 #pragma once
 
 #include <atomic>
@@ -10,7 +10,7 @@
 #include <string_view>
 
 #include "core/base/home_process.hpp"
-#include "core/protocol/messaging/direct_calls.hpp"
+#include "core/node/worker_relay.hpp"
 #include "core/runtime/calls/callback_pool.hpp"
 #include "core/runtime/crash/crash_site.hpp"
 #include "core/runtime/executors/thread_executor.hpp"
@@ -27,9 +27,9 @@
 
 namespace processhub::runtime {
 
-class HubNode final : private WorkerEvents, private NodeProcess {
+class HubNode final : private WorkerRelay, private NodeProcess {
  public:
-  /// What the lives of one hub share; outlives them.
+  /// What the incarnations of one hub share; outlives them.
   struct Shared {
     std::shared_ptr<const WorkerTypes> types;
     const HubParts& parts;
@@ -80,23 +80,7 @@ class HubNode final : private WorkerEvents, private NodeProcess {
   store::Store* store() const { return storage_.children.get(); }
 
   protocol::Token new_token() { return ++last_token_; }
-  /// Hands a request to the loop; its answer ends in any case. `event` carries `token`.
-  void ask(protocol::Token token, protocol::Event event, Answer answer);
-  /// Hands over something without an answer.
-  Result<void> tell(protocol::Event event);
-
-  Result<void> cast(std::string_view id, std::string_view message, Bytes&& body, protocol::TargetPtr to = {});
-  Result<void> broadcast(std::string_view tag, std::string_view message, Bytes body, bool everyone = false);
-  struct OutgoingCall {
-    std::string_view id{};
-    std::string_view message{};
-    Bytes body{};
-    Duration timeout{};
-    bool named_reply = false;
-    bool retry = false;
-    To to{};
-  };
-  void call(OutgoingCall&& request, CallAnswer answer);
+  NodeIngress& ingress() { return ingress_; }
   Tap& tap() { return tap_; }
 
  private:
@@ -111,38 +95,17 @@ class HubNode final : private WorkerEvents, private NodeProcess {
   protocol::Identity identity(const BoundAddresses& advertised) const;
   HubLoop::World world();
 
-  /// The running local worker that a message may be given to directly; none: it goes through the loop.
-  RegistryView::Active direct_target(std::string_view id, std::uint64_t hash,
-                                     LoopTraffic::Bucket bucket) const;
-  /// False: it goes through the loop, and `request` and `answer` are untouched.
-  bool call_directly(OutgoingCall& request, std::uint64_t hash, const TracePtr& trace, CallAnswer& answer);
-  /// `answer` is untouched if it fails.
-  Result<void> write(const protocol::CallView& message, CallAnswer& answer, LoopTraffic::Bucket bucket);
-  Result<void> push(Command& command, LoopTraffic::Bucket bucket, bool always, std::size_t bytes = 0);
-  Result<void> on_pushed(Pushed pushed);
-  /// The first station of a message from this process: shown to who watches, and logged if it has a trace.
-  void note_queued(std::string_view kind, std::string_view id, std::string_view message,
-                   std::string_view body, const TracePtr& trace);
-  void push_worker_event(protocol::Event&& event);
-  void note_lost(std::string_view to, std::string_view message, const Result<void>& sent);
-
   // -- NodeProcess
   Time now() const override { return boot_now(); }
   void log(protocol::effect::Log&& line) override;
   std::uint64_t hash_of(std::string_view id) const override { return RegistryView::hash_of(id); }
+  LocalWorker find_local(std::string_view id, std::uint64_t hash) const override;
+  void observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& answer) override;
+  void on_lost(std::string_view to, std::string_view message, const Error& why) override;
   void ask_store(store::Request&& request) override;
 
   // -- WorkerEvents
-  void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
   void on_watch(std::chrono::steady_clock::time_point now) override { loop_.watch(now); }
-  void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
-  void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
-                             bool everyone) override;
-  void on_event(protocol::Event&& event) override;
-  void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
-                        std::function<void(Result<Bytes>)> done) override;
-  void call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
-                             const CallOptions& options, std::function<void(Result<Bytes>)> done) override;
   ChildWatch& watch() override { return watch_; }
   HubPort& hub() override { return shared_.hub; }
   bool alters_starts() override { return shared_.hooks.alters_starts(); }
@@ -168,10 +131,11 @@ class HubNode final : private WorkerEvents, private NodeProcess {
   Tap tap_{};
   protocol::HubCore core_;
   const std::unique_ptr<Transport> transport_;
-  NodeContext node_{config_, id_, core_, *transport_, *this, shared_.callbacks, &tap_};
-  HubLoop loop_;  // its thread ends in the destructor's body, before anything it uses
-  protocol::DirectCalls& direct_calls_ = core_.direct_calls();
-  WorkerHost host_;  // goes first: to the very end its workers' answers are told to the loop
+  NodeContext node_{
+      config_, id_, core_, *transport_, *this, shared_.callbacks, &tap_, shared_.spans != nullptr};
+  NodeIngress ingress_{node_};
+  HubLoop loop_;     // its thread ends in the destructor's body, before anything it uses
+  WorkerHost host_;  // destroyed first, because its workers use the members above
 };
 
 }  // namespace processhub::runtime

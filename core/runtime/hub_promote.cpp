@@ -79,10 +79,10 @@ Result<void> Hub::Impl::promote(std::string name, std::string endpoint) {
   if (!start.specs.empty()) {
     const Promise<StartResult> promise;
     const auto token = start.token = node().new_token();
-    node().ask(token, std::move(start), promise);
+    node().ingress().ask(token, std::move(start), promise);
     started = promise.future().get();
   }
-  for (auto& cast : legacy.casts) [[maybe_unused]] const auto told = node().tell(std::move(cast));
+  for (auto& cast : legacy.casts) [[maybe_unused]] const auto told = node().ingress().tell(std::move(cast));
   listener_.store(&node());
   const auto all = all_or_error(std::move(started));
   return all ? Result<void>() : Result<void>(all.error());

@@ -74,20 +74,20 @@ TEST_CASE(
   auto second = std::make_unique<int>(2);
   CHECK(queue.push(std::move(second)) == Pushed::full);
   REQUIRE(second != nullptr);
-  CHECK(queue.push_always(std::move(second)) == Pushed::ok);
+  CHECK(queue.push(std::move(second), Place::line, kUnlimited) == Pushed::ok);
 }
 
 TEST_CASE("command queue: bytes are bounded too, and an empty queue takes any") {
   Queue queue(kClock, 10, 100);
-  CHECK(queue.push(std::make_unique<int>(1), Place::line, 500) == Pushed::ok);
-  CHECK(queue.push(std::make_unique<int>(2), Place::line, 1) == Pushed::full);
-  CHECK(queue.push_always(std::make_unique<int>(3)) == Pushed::ok);
+  CHECK(queue.push(std::make_unique<int>(1), Place::line, {500}) == Pushed::ok);
+  CHECK(queue.push(std::make_unique<int>(2), Place::line, {1}) == Pushed::full);
+  CHECK(queue.push(std::make_unique<int>(3), Place::line, kUnlimited) == Pushed::ok);
   Batch batch;
   Batch express;
   REQUIRE(queue.take(batch, express));
-  CHECK(queue.push(std::make_unique<int>(4), Place::line, 60) == Pushed::ok);
-  CHECK(queue.push(std::make_unique<int>(5), Place::line, 40) == Pushed::ok);
-  CHECK(queue.push(std::make_unique<int>(6), Place::line, 1) == Pushed::full);
+  CHECK(queue.push(std::make_unique<int>(4), Place::line, {60}) == Pushed::ok);
+  CHECK(queue.push(std::make_unique<int>(5), Place::line, {40}) == Pushed::ok);
+  CHECK(queue.push(std::make_unique<int>(6), Place::line, {1}) == Pushed::full);
 }
 
 TEST_CASE("command queue: what has to do with nothing that waits passes it, but no fence") {
@@ -132,7 +132,7 @@ TEST_CASE("command queue: after close it refuses everything and still gives what
   queue.close();
   auto late = std::make_unique<int>(2);
   CHECK(queue.push(std::move(late)) == Pushed::closed);
-  CHECK(queue.push_always(std::move(late)) == Pushed::closed);
+  CHECK(queue.push(std::move(late), Place::line, kUnlimited) == Pushed::closed);
   CHECK(late != nullptr);
   Batch batch;
   Batch express;

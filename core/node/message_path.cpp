@@ -1,0 +1,19 @@
+#include "core/node/message_path.hpp"
+
+#include "core/api/sending.hpp"
+#include "core/base/mutation.hpp"
+
+namespace processhub::runtime {
+
+MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
+  // Only the core retries, and finds other instances than the active one.
+  if (message.retry || message.to.which() != To::Which::active) return MessagePath::command;
+  const bool keeps_order = facts.is_quiet || (facts.is_call && mutated(Mutation::direct_call_overtakes));
+  // A send goes to the store, not to the mailbox.
+  if (facts.is_local && keeps_order && !(facts.is_call && message.message == kSendMessage))
+    return MessagePath::direct;
+  const bool fits_batch = !facts.is_traced && protocol::MessageBatch::takes(message.view());
+  return fits_batch ? MessagePath::batch : MessagePath::command;
+}
+
+}  // namespace processhub::runtime

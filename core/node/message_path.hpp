@@ -1,0 +1,52 @@
+// The choice of the path on which a call or cast leaves its sender, for nodes and clients alike.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <string_view>
+
+#include "core/protocol/wire/call_batches.hpp"
+#include "processhub/to.hpp"
+#include "processhub/trace.hpp"
+
+namespace processhub::runtime {
+
+/// A call or cast, as its sender describes it.
+struct OutgoingMessage {
+  std::string_view id{};
+  std::string_view message{};
+  Bytes body{};
+  Duration timeout = protocol::kCastPatience;
+  bool named_reply = false;
+  bool retry = false;
+  To to{};
+
+  protocol::CallView view() const {
+    protocol::CallView wire{id, message, body, 0, timeout};
+    if (named_reply) wire.flags = protocol::CallView::kNamedReply;
+    return wire;
+  }
+};
+
+/// The trace for the next message of the calling thread; null if the thread has none.
+inline TracePtr next_trace() {
+  const auto& present = present_trace();
+  return present ? std::make_shared<const Trace>(present.next()) : nullptr;
+}
+
+enum class MessagePath : std::uint8_t {
+  direct,   ///< the sender puts it into the mailbox
+  batch,    ///< the sender appends its wire form to a batch for the loop
+  command,  ///< the loop gets it as a command of its own
+};
+
+struct PathFacts {
+  bool is_call = false;
+  bool is_traced = false;
+  bool is_local = false;  ///< the active instance runs on this node
+  bool is_quiet = false;  ///< no earlier message to the child is on its way
+};
+
+MessagePath choose_path(const OutgoingMessage& message, PathFacts facts);
+
+}  // namespace processhub::runtime

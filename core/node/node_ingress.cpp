@@ -1,0 +1,242 @@
+#include "core/node/node_ingress.hpp"
+
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "core/api/sending.hpp"
+#include "core/base/mutation.hpp"
+#include "core/node/batch_writers.hpp"
+#include "core/node/open_answers.hpp"
+#include "core/protocol/messaging/direct_calls.hpp"
+#include "core/worker/durable/durable_life.hpp"
+
+namespace processhub::runtime {
+
+namespace event = protocol::event;
+
+namespace {
+
+/// The answer to a durable worker's request that waits for a save. Without the save, the request fails.
+class HeldAnswer {
+ public:
+  HeldAnswer(CallbackRunner& callbacks, Answer answer) : callbacks_(callbacks), answer_(std::move(answer)) {}
+  HeldAnswer(const HeldAnswer&) = delete;
+  HeldAnswer& operator=(const HeldAnswer&) = delete;
+  ~HeldAnswer() {
+    if (!taken_)
+      OpenAnswers::end(callbacks_, std::move(answer_),
+                       {ErrorCode::stopped, "the durable worker that asked ended before that was saved"});
+  }
+  Answer take() {
+    taken_ = true;
+    return std::move(answer_);
+  }
+
+ private:
+  CallbackRunner& callbacks_;
+  Answer answer_;
+  bool taken_ = false;
+};
+
+Error overloaded(const HubConfig& config) {
+  return {ErrorCode::overloaded, "the hub's command queue is full (command_queue is " +
+                                     std::to_string(config.command_queue) + ", or 128 MiB wait)"};
+}
+
+std::size_t body_size(const protocol::Event& event) {
+  if (const auto* publication = get_if<event::PublishTopic>(&event)) return publication->body.size();
+  const auto* dispatch = get_if<event::DispatchEvent>(&event);
+  return dispatch != nullptr ? dispatch->body.size() : 0;
+}
+
+}  // namespace
+
+// -- calls and casts
+
+[[gnu::always_inline]] inline bool NodeIngress::send_directly(NodeProcess::LocalWorker worker,
+                                                              OutgoingMessage& message, const TracePtr& trace,
+                                                              CallAnswer& answer) {
+  const bool is_call = answer != nullptr;
+  protocol::PostedMessage posted{
+      std::string(message.message), std::move(message.body), message.named_reply, {}, {}, trace};
+  if (is_call)
+    direct_calls_.open({message.id, worker.is_durable, node_.process.now(), message.timeout, thread_stripe()},
+                       posted, std::move(answer));
+  const auto deadline = posted.until;
+  if (node_.probe != nullptr) node_.probe->before_direct(message.id, worker.serial, posted);
+  if (node_.workers->deliver(worker.serial, std::move(posted))) {
+    if (is_call && deadline < node_.sleeps_until.load()) node_.transport.wake();
+    return true;
+  }
+  // NOLINTBEGIN(bugprone-use-after-move): a refused message is untouched
+  message.body = std::move(posted.body);
+  if (!is_call) return false;
+  answer = direct_calls_.take_back(posted.reply);
+  // NOLINTEND(bugprone-use-after-move)
+  return answer == nullptr;
+}
+
+[[gnu::always_inline]] inline Result<void> NodeIngress::send(OutgoingMessage& message, CallAnswer& answer) {
+  if (home_.left()) return HomeProcess::error();
+  auto trace = next_trace();
+  if (trace || node_.records_spans || (node_.tap != nullptr && node_.tap->open()))
+    node_.process.observe(message, trace, answer);
+  const auto hash = node_.process.hash_of(message.id);
+  const auto bucket = LoopTraffic::bucket_of(hash);
+  // The registry first: the core enters the bucket of a child that moves here before the registry shows it.
+  const auto worker = node_.process.find_local(message.id, hash);
+  PathFacts facts{
+      .is_call = answer != nullptr, .is_traced = trace != nullptr, .is_local = worker.serial != 0};
+  facts.is_quiet = facts.is_local && node_.traffic.quiet(bucket);
+  auto path = choose_path(message, facts);
+  if (path == MessagePath::direct) {
+    if (send_directly(worker, message, trace, answer)) return {};
+    facts.is_local = false;
+    path = choose_path(message, facts);
+  }
+  if (path == MessagePath::command) return send_as_command(message, std::move(trace), answer, bucket);
+  const auto view = message.view();
+  MessageWriter writer(view, answer, node_.traffic, bucket);
+  const auto pushed = node_.commands.write(writer, {message.body.size()});
+  return pushed == Pushed::ok ? Result<void>() : on_pushed(pushed);
+}
+
+Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr trace, const CallAnswer& answer,
+                                          LoopTraffic::Bucket bucket) {
+  const QueueCost cost{message.body.size()};
+  Command command;
+  if (answer)
+    command.event = event::CallChild{answer,
+                                     std::string(message.id),
+                                     std::string(message.message),
+                                     std::move(message.body),
+                                     message.timeout,
+                                     message.named_reply,
+                                     std::move(trace),
+                                     message.retry,
+                                     protocol::target_of(message.to)};
+  else
+    command.event =
+        event::CastChild{std::string(message.id), std::string(message.message), std::move(message.body),
+                         std::move(trace), protocol::target_of(message.to)};
+  return push(command, bucket, cost);
+}
+
+void NodeIngress::call(OutgoingMessage&& message, CallAnswer answer) {
+  if (auto* life = DurableLife::current()) return hold_call(*life, std::move(message), std::move(answer));
+  if (const auto sent = send(message, answer); !sent)
+    OpenAnswers::end_call(node_.callbacks, answer, sent.error());
+}
+
+Result<void> NodeIngress::cast(OutgoingMessage&& message) {
+  if (auto* life = DurableLife::current()) return hold_cast(*life, std::move(message)), Result<void>();
+  CallAnswer none;
+  return send(message, none);
+}
+
+void NodeIngress::hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer) {
+  const auto held = std::make_shared<HeldAnswer>(node_.callbacks, std::move(answer));
+  const auto later = [this, held, timeout = message.timeout, named = message.named_reply,
+                      retry = message.retry](std::string_view id, std::string_view name, Bytes&& body,
+                                             To to) {
+    call({id, name, std::move(body), timeout, named, retry, to}, std::get<CallAnswer>(held->take()));
+  };
+  life.hold_request(later, message.id, message.message, std::move(message.body), message.to);
+}
+
+void NodeIngress::hold_cast(DurableLife& life, OutgoingMessage&& message) {
+  const auto later = [this](std::string_view id, std::string_view name, Bytes&& body, To to) {
+    check_sent(id, name, cast({.id = id, .message = name, .body = std::move(body), .to = to}));
+  };
+  life.hold(later, message.id, message.message, std::move(message.body), message.to);
+}
+
+// -- fences
+
+Result<void> NodeIngress::broadcast(std::string_view tag, std::string_view message, Bytes body,
+                                    bool everyone) {
+  if (auto* life = DurableLife::current()) {
+    const auto later = [this, everyone](std::string_view to, std::string_view name, Bytes&& bytes) {
+      check_sent(to, name, broadcast(to, name, std::move(bytes), everyone));
+    };
+    life->hold(later, tag, message, std::move(body));
+    return {};
+  }
+  const QueueCost cost{body.size()};
+  Command command{event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone}};
+  return push(command, LoopTraffic::kEveryBucket, cost);
+}
+
+void NodeIngress::ask(protocol::Token token, protocol::Event event, Answer answer) {
+  if (auto* life = DurableLife::current()) {
+    const auto held = std::make_shared<HeldAnswer>(node_.callbacks, std::move(answer));
+    return life->hold_request(
+        [this, token, held](protocol::Event&& later) { ask(token, std::move(later), held->take()); },
+        std::move(event));
+  }
+  Command command{std::move(event), token, std::move(answer)};
+  if (const auto pushed = push(command, LoopTraffic::kNone, {}); !pushed)
+    OpenAnswers::end(node_.callbacks, std::move(command.answer), pushed.error());
+}
+
+Result<void> NodeIngress::tell(protocol::Event event) {
+  if (auto* life = DurableLife::current()) {
+    life->hold([this](protocol::Event&& later) { check_sent({}, {}, tell(std::move(later))); },
+               std::move(event));
+    return {};
+  }
+  const QueueCost cost{body_size(event)};
+  Command command{std::move(event)};
+  return push(command, LoopTraffic::kNone, cost);
+}
+
+// -- from workers
+
+void NodeIngress::report(protocol::Event&& event) {
+  // New messages must not pass those that an ended worker returns. Other reports do not wait behind a flood.
+  const bool returns_messages =
+      holds_alternative<event::WorkerDown>(event) || holds_alternative<event::WorkerFrozen>(event);
+  Command command{.event = std::move(event), .place = returns_messages ? Place::fence : Place::express};
+  // It is refused only after the node's end.
+  [[maybe_unused]] const auto pushed = push(command, LoopTraffic::kNone, kUnlimited);
+}
+
+[[gnu::flatten]] void NodeIngress::answer(protocol::ReplyRef to, Result<Bytes>&& result) {
+  if (const auto caller = direct_calls_.answered(to, result, [this] { return node_.process.now(); }))
+    return OpenAnswers::end_call(node_.callbacks, caller, std::move(result));
+  if (node_.inline_answers.take(to, result) || home_.left()) return;
+  if (!protocol::AnswerBatch::takes(result)) return report(event::WorkerAnswer{to, std::move(result)});
+  AnswerWriter writer{to, *result};
+  if (node_.commands.write(writer, kUnlimited) == Pushed::wake) node_.transport.wake();
+}
+
+void NodeIngress::check_sent(std::string_view to, std::string_view message, const Result<void>& sent) {
+  if (!sent && message != kDoorbell) node_.process.on_lost(to, message, sent.error());
+}
+
+// -- the queue
+
+[[gnu::noinline]] Result<void> NodeIngress::push(Command& command, LoopTraffic::Bucket bucket,
+                                                 QueueCost cost) {
+  if (home_.left()) return HomeProcess::error();
+  if (bucket != LoopTraffic::kNone) {
+    const auto place = node_.traffic.enter_for_message(bucket);
+    if (bucket != LoopTraffic::kEveryBucket) command.place = place;
+    command.buckets.push_back(bucket);
+  }
+  if (command.place == Place::fence && mutated(Mutation::express_passes_fence)) command.place = Place::line;
+  const auto place = command.place;
+  auto pushed = on_pushed(node_.commands.push(std::move(command), place, cost));
+  if (!pushed) node_.traffic.leave(bucket);
+  return pushed;
+}
+
+Result<void> NodeIngress::on_pushed(Pushed pushed) {
+  if (pushed == Pushed::full) return overloaded(node_.config);
+  if (pushed == Pushed::closed) return node_.stopped;
+  if (pushed == Pushed::wake) node_.transport.wake();
+  return {};
+}
+
+}  // namespace processhub::runtime
