@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/base/lock_free_inbox.hpp"
 #include "core/base/spin.hpp"
 #include "core/node/command_batch.hpp"
 #include "core/node/environment.hpp"
@@ -51,11 +52,21 @@ class CommandQueue {
   /// Any thread. Takes the item only if it answers ok or wake. An empty queue takes an item of any size.
   Pushed push(T&& item, Place place = Place::line, QueueCost cost = {}) {
     const LockGuard lock(mutex_);
+    admit_unlocked();
     if (const auto room = check_room(cost); room != Pushed::ok) return room;
-    if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
-    auto& to = line_for(place);
-    to.items.push_back(std::move(item));
-    return count_in(to, cost.bytes);
+    append(std::move(item), place, cost);
+    return end_sleep();
+  }
+  /// The same without the lock, which a thread with a low priority could hold for seconds. It is slower, and
+  /// concurrent calls can exceed the limits by one item each.
+  Pushed push_unlocked(T&& item, Place place, QueueCost cost) {
+    if (cost.may_be_refused && is_full(cost)) return Pushed::full;
+    unlocked_load_.add(cost.bytes);
+    Unlocked entry{std::move(item), place, cost};
+    if (unlocked_.add(entry)) return Pushed::wake;
+    unlocked_load_.remove(cost.bytes);
+    item = std::move(entry.item);
+    return Pushed::closed;
   }
 
   /// Any thread. Writes one more message into the last item of a line, or else into a new one; it counts
@@ -64,6 +75,7 @@ class CommandQueue {
   template <class Writer>
   Pushed write(Writer& writer, QueueCost cost) {
     const LockGuard lock(mutex_);
+    admit_unlocked();
     if (const auto room = check_room(cost); room != Pushed::ok) return room;
     auto& to = line_for(writer.place(line_.last()));
     if (to.last() == nullptr || !writer.add_to(*to.last())) {
@@ -71,7 +83,8 @@ class CommandQueue {
       const bool added = writer.add_to(*to.last());
       PH_CHECK(added);
     }
-    return count_in(to, cost.bytes);
+    count_in(to, cost);
+    return end_sleep();
   }
 
   // Reader only.
@@ -79,17 +92,21 @@ class CommandQueue {
   /// there is nothing.
   bool take(CommandBatch<T>& line, CommandBatch<T>& express) {
     const LockGuard lock(mutex_);
+    admit_unlocked();
     sleeping_ = false;
     if (line_.items.empty() && express_.items.empty()) return false;
     taken_since_ = std::min(line_.since(), express_.since());
     line_.give(line);
     express_.give(express);
+    publish_load();
     return true;
   }
   /// Takes only the items that may pass those taken before.
   void take_express(CommandBatch<T>& express) {
     const LockGuard lock(mutex_);
+    admit_unlocked();
     express_.give(express);
+    publish_load();
   }
   /// The reader has executed a fence.
   void passed_fence() { fences_.fetch_sub(1, std::memory_order_acq_rel); }
@@ -98,17 +115,16 @@ class CommandQueue {
   /// True if the queue is empty: then the next push answers `wake`.
   bool prepare_to_sleep() {
     const LockGuard lock(mutex_);
+    admit_unlocked();
     sleeping_ = line_.items.empty() && express_.items.empty();
     return sleeping_;
   }
   /// Any thread. Each message of a batch counts.
-  std::size_t size() const {
-    const LockGuard lock(mutex_);
-    return line_.count + express_.count;
-  }
+  std::size_t size() const { return load_.count.load() + unlocked_load_.count.load(); }
   /// Every later push is refused; the caller takes what is left.
   void close() {
     const LockGuard lock(mutex_);
+    unlocked_.close([this](Unlocked& entry) PH_REQUIRES(mutex_) { admit(entry); });
     closed_ = true;
   }
 
@@ -132,34 +148,73 @@ class CommandQueue {
     }
   };
 
+  struct Unlocked {
+    T item;
+    Place place;
+    QueueCost cost;
+  };
+  struct Load {
+    std::atomic<std::size_t> count{0};
+    std::atomic<std::size_t> bytes{0};
+
+    void add(std::size_t item_bytes) { ++count, bytes += item_bytes; }
+    void remove(std::size_t item_bytes) { --count, bytes -= item_bytes; }
+  };
+
+  /// Each holder of the lock does this first, so those items keep their place in the order.
+  void admit_unlocked() PH_REQUIRES(mutex_) {
+    unlocked_.take([this](Unlocked& entry) PH_REQUIRES(mutex_) { admit(entry); });
+  }
+  void admit(Unlocked& entry) PH_REQUIRES(mutex_) {
+    append(std::move(entry.item), entry.place, entry.cost);
+    unlocked_load_.remove(entry.cost.bytes);
+  }
+  void append(T&& item, Place place, QueueCost cost) PH_REQUIRES(mutex_) {
+    if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
+    auto& to = line_for(place);
+    to.items.push_back(std::move(item));
+    count_in(to, cost);
+  }
+  bool is_full(QueueCost cost) const {
+    const auto waiting = size();
+    return waiting >= limit_ ||
+           (waiting > 0 && load_.bytes.load() + unlocked_load_.bytes.load() + cost.bytes > byte_limit_);
+  }
   Pushed check_room(QueueCost cost) const PH_REQUIRES(mutex_) {
     if (closed_) return Pushed::closed;
-    const auto waiting = line_.count + express_.count;
-    const bool full =
-        waiting >= limit_ || (waiting > 0 && line_.bytes + express_.bytes + cost.bytes > byte_limit_);
-    return cost.may_be_refused && full ? Pushed::full : Pushed::ok;
+    return cost.may_be_refused && is_full(cost) ? Pushed::full : Pushed::ok;
   }
   Waiting& line_for(Place place) PH_REQUIRES(mutex_) {
     const bool passes =
         place == Place::express || (place == Place::alone && fences_.load(std::memory_order_acquire) == 0);
     return passes ? express_ : line_;
   }
-  Pushed count_in(Waiting& to, std::size_t bytes) PH_REQUIRES(mutex_) {
+  void count_in(Waiting& to, QueueCost cost) PH_REQUIRES(mutex_) {
     if (to.count++ == 0) to.first = clock_.now();
-    to.bytes += bytes;
+    to.bytes += cost.bytes;
+    publish_load();
+  }
+  void publish_load() PH_REQUIRES(mutex_) {
+    load_.count.store(line_.count + express_.count, std::memory_order_relaxed);
+    load_.bytes.store(line_.bytes + express_.bytes, std::memory_order_relaxed);
+  }
+  Pushed end_sleep() PH_REQUIRES(mutex_) {
     return std::exchange(sleeping_, false) ? Pushed::wake : Pushed::ok;
   }
 
   const NodeClock& clock_;
   const std::size_t limit_;
   const std::size_t byte_limit_;
-  mutable SpinLock mutex_{};
+  SpinLock mutex_{};
+  Load load_{};  ///< of the two lines, for threads without the lock
   Waiting line_ PH_GUARDED_BY(mutex_){};
   Waiting express_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::uint32_t> fences_{0};  ///< pushed and not passed
   bool sleeping_ PH_GUARDED_BY(mutex_) = false;
   bool closed_ PH_GUARDED_BY(mutex_) = false;
   Time taken_since_{};  // reader's own
+  Load unlocked_load_{};
+  LockFreeInbox<Unlocked> unlocked_{};
 };
 
 }  // namespace processhub::runtime

@@ -30,6 +30,8 @@ class CallbackRunner {
 class NodeProcess : public NodeClock {
  public:
   virtual void log(protocol::effect::Log&& line) = 0;
+  /// The calling thread has a lower priority than the loop thread.
+  virtual bool caller_has_low_priority() const = 0;
   /// Chooses the child's bucket in LoopTraffic.
   virtual std::uint64_t hash_of(std::string_view id) const = 0;
   struct LocalWorker {

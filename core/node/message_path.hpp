@@ -43,8 +43,10 @@ enum class MessagePath : std::uint8_t {
 struct PathFacts {
   bool is_call = false;
   bool is_traced = false;
-  bool is_local = false;  ///< the active instance runs on this node
-  bool is_quiet = false;  ///< no earlier message to the child is on its way
+  bool is_local = false;          ///< the active instance runs on this node
+  bool is_quiet = false;          ///< no earlier message to the child is on its way
+  bool has_low_priority = false;  ///< the sender must take no lock that the loop needs
+  bool may_block = false;         ///< `mailbox_policy = block`, which works only on the direct path
 };
 
 MessagePath choose_path(const OutgoingMessage& message, PathFacts facts);

@@ -86,8 +86,11 @@ std::size_t body_size(const protocol::Event& event) {
   const auto bucket = LoopTraffic::bucket_of(hash);
   // The registry first: the core enters the bucket of a child that moves here before the registry shows it.
   const auto worker = node_.process.find_local(message.id, hash);
-  PathFacts facts{
-      .is_call = answer != nullptr, .is_traced = trace != nullptr, .is_local = worker.serial != 0};
+  PathFacts facts{.is_call = answer != nullptr,
+                  .is_traced = trace != nullptr,
+                  .is_local = worker.serial != 0,
+                  .has_low_priority = node_.process.caller_has_low_priority(),
+                  .may_block = mailboxes_block_};
   facts.is_quiet = facts.is_local && node_.traffic.quiet(bucket);
   auto path = choose_path(message, facts);
   if (path == MessagePath::direct) {
@@ -206,7 +209,8 @@ void NodeIngress::report(protocol::Event&& event) {
   if (const auto caller = direct_calls_.answered(to, result, [this] { return node_.process.now(); }))
     return OpenAnswers::end_call(node_.callbacks, caller, std::move(result));
   if (node_.inline_answers.take(to, result) || home_.left()) return;
-  if (!protocol::AnswerBatch::takes(result)) return report(event::WorkerAnswer{to, std::move(result)});
+  if (!protocol::AnswerBatch::takes(result) || node_.process.caller_has_low_priority())
+    return report(event::WorkerAnswer{to, std::move(result)});
   AnswerWriter writer{to, *result};
   if (node_.commands.write(writer, kUnlimited) == Pushed::wake) node_.transport.wake();
 }
@@ -227,7 +231,9 @@ void NodeIngress::check_sent(std::string_view to, std::string_view message, cons
   }
   if (command.place == Place::fence && mutated(Mutation::express_passes_fence)) command.place = Place::line;
   const auto place = command.place;
-  auto pushed = on_pushed(node_.commands.push(std::move(command), place, cost));
+  auto pushed = on_pushed(node_.process.caller_has_low_priority()
+                              ? node_.commands.push_unlocked(std::move(command), place, cost)
+                              : node_.commands.push(std::move(command), place, cost));
   if (!pushed) node_.traffic.leave(bucket);
   return pushed;
 }

@@ -51,6 +51,7 @@ class NodeIngress {
   const HomeProcess home_{};
   NodeContext& node_;
   protocol::DirectCalls& direct_calls_;
+  const bool mailboxes_block_ = node_.config.mailbox_policy == "block";
 };
 
 }  // namespace processhub::runtime

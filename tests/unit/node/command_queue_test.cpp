@@ -139,6 +139,29 @@ TEST_CASE("command queue: after close it refuses everything and still gives what
   CHECK(queue.take(batch, express));
 }
 
+TEST_CASE("command queue: a push without the lock obeys the order, the fences, the limits and the end") {
+  Queue queue(kClock, 3, 100);
+  auto refused = std::make_unique<int>(0);
+  const auto offer = [&](std::size_t bytes) {
+    return queue.push_unlocked(std::move(refused), Place::line, {bytes});
+  };
+  CHECK(queue.push_unlocked(std::make_unique<int>(1), Place::fence, {60}) == Pushed::wake);
+  CHECK(offer(60) == Pushed::full);
+  CHECK(queue.push(std::make_unique<int>(2), Place::alone) == Pushed::ok);
+  CHECK(queue.push_unlocked(std::make_unique<int>(3), Place::alone, {}) == Pushed::wake);
+  CHECK(queue.size() == 3);
+  CHECK(offer(0) == Pushed::full);
+  queue.close();
+  Batch line;
+  Batch express;
+  REQUIRE(queue.take(line, express));
+  REQUIRE(line.size() == 3);
+  for (int i = 0; i < 3; ++i) CHECK(*line[i] == i + 1);
+  CHECK(offer(0) == Pushed::closed);
+  CHECK(refused != nullptr);
+  CHECK(queue.size() == 0);
+}
+
 /// A reader that sleeps as the loop does: on something that only `wake` answers ring.
 struct Sleeper {
   std::mutex mutex{};
@@ -162,7 +185,9 @@ TEST_CASE("command queue: no wake-up is lost and each writer's commands keep the
   Sleeper sleeper;
   auto write = [&](std::uint64_t writer) {
     for (std::uint64_t i = 0; i < kEach; ++i) {
-      if (queue.push(writer << 32 | i) == Pushed::wake) sleeper.ring();
+      const auto pushed =
+          i % 5 < 2 ? queue.push_unlocked(writer << 32 | i, Place::line, {}) : queue.push(writer << 32 | i);
+      if (pushed == Pushed::wake) sleeper.ring();
     }
   };
   std::thread first(write, 0);

@@ -1,5 +1,6 @@
 // Threads of a program that call another node, one call at a time.
 #include <doctest/doctest.h>
+#include <unistd.h>
 
 #include <optional>
 #include <thread>
@@ -41,7 +42,10 @@ TEST_CASE("remote calls: calls of several threads keep their order with casts") 
   };
   {
     const std::jthread second(send, "y", 300);
-    const std::jthread third(send, "z", 600);
+    const std::jthread third([&] {
+      CHECK(::nice(1) != -1);  // so it takes no lock of the command queue
+      send("z", 600);
+    });
     send("x", 1'500);
   }
   CHECK(failures == 0);
