@@ -5,6 +5,7 @@
 #include "core/api/outcomes.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/clock.hpp"
+#include "core/node/open_answers.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "core/runtime/calls/let_go.hpp"
 #include "core/runtime/operate/signals.hpp"
@@ -19,7 +20,7 @@ namespace processhub {
 
 using assembly::AdminCall;
 using assembly::ClientEngine;
-using assembly::ClientRequest;
+using protocol::ClientRequest;
 
 namespace {
 
@@ -34,55 +35,38 @@ std::chrono::milliseconds bounded(std::chrono::milliseconds time) {
 
 Time deadline_in(std::chrono::milliseconds time) { return boot_now() + bounded(time); }
 
-bool fits_a_batch(const protocol::CallView& message, const To& to) {
-  return to.which() == To::Which::active && !present_trace() && protocol::MessageBatch::takes(message);
-}
-
-void refuse(const CallAnswer& answer, const Error& why) {
-  Result<Bytes> refused = why;
-  answer->finish(refused, true);
-}
-
 }  // namespace
 
 class Client::Impl {
  public:
-  static std::unique_ptr<Impl> make(ClientConfig config, std::unique_ptr<ClientPoller> poller);
-  Impl(ClientConfig config, std::unique_ptr<ClientPoller> poller)  ///< use make()
-      : engine_(std::move(config), std::move(poller)) {}
+  static std::unique_ptr<Impl> make(const ClientConfig& config, std::unique_ptr<ClientPoller> poller);
+  Impl(const ClientConfig& config, std::unique_ptr<ClientPoller> poller)  ///< use make()
+      : engine_(config, std::move(poller)) {}
 
   ClientEngine& engine() { return engine_; }
   const runtime::HomeProcess& home() const { return engine_.home(); }
   bool on_own_thread() const { return engine_.on_own_thread(); }
 
-  void submit(ClientRequest request) {
-    const auto answer = request.answer;
-    if (auto taken = engine_.submit(std::move(request)); !taken) refuse(answer, taken.error());
-  }
-  void submit(const protocol::CallView& call, CallAnswer& answer) {
-    if (auto taken = engine_.submit(call, answer); !taken) refuse(answer, taken.error());
-  }
-
   void request(std::string_view verb, Bytes arguments, Time deadline,
                std::shared_ptr<detail::CallSink> answered) {
-    submit({ClientRequest::Kind::admin,
-            {},
-            std::string(verb),
-            std::move(arguments),
-            false,
-            deadline,
-            std::move(answered)});
+    engine_.ask({ClientRequest::Kind::admin,
+                 {},
+                 std::string(verb),
+                 std::move(arguments),
+                 false,
+                 deadline,
+                 std::move(answered)});
   }
 
   /// Nobody waits for the answer.
   Result<void> tell(std::string_view verb, Bytes arguments) {
-    return engine_.submit({ClientRequest::Kind::admin,
-                           {},
-                           std::string(verb),
-                           std::move(arguments),
-                           false,
-                           deadline_in(kPatience),
-                           nullptr});
+    return engine_.tell({ClientRequest::Kind::admin,
+                         {},
+                         std::string(verb),
+                         std::move(arguments),
+                         false,
+                         deadline_in(kPatience),
+                         nullptr});
   }
 
   template <class T>
@@ -117,7 +101,7 @@ class Client::Impl {
   }
   Future<void> subscribe(std::chrono::milliseconds timeout) {
     const auto answered = std::make_shared<AdminCall<void>>(assembly::read_nothing);
-    submit({ClientRequest::Kind::subscribe, {}, {}, {}, false, deadline_in(timeout), answered});
+    engine_.ask({ClientRequest::Kind::subscribe, {}, {}, {}, false, deadline_in(timeout), answered});
     return Future<void>(answered);
   }
   Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {
@@ -140,9 +124,10 @@ Client& Client::operator=(Client&& other) noexcept {
 Client::~Client() { runtime::let_go(std::move(impl_)); }
 
 /// Its threads take no signals.
-std::unique_ptr<Client::Impl> Client::Impl::make(ClientConfig config, std::unique_ptr<ClientPoller> poller) {
+std::unique_ptr<Client::Impl> Client::Impl::make(const ClientConfig& config,
+                                                 std::unique_ptr<ClientPoller> poller) {
   const runtime::SignalsBlocked for_our_threads;
-  return std::make_unique<Impl>(std::move(config), std::move(poller));
+  return std::make_unique<Impl>(config, std::move(poller));
 }
 
 Result<Client> Client::connect(ClientConfig config) {
@@ -158,7 +143,7 @@ Result<Client> Client::connect(ClientConfig config) {
   if (!poller) return poller.error();
   const auto timeout = config.connect_timeout;
   try {
-    Client client(Impl::make(std::move(config), std::move(*poller)));
+    Client client(Impl::make(config, std::move(*poller)));
     if (auto connected = client.impl_->engine().wait_connected(timeout); !connected) return connected.error();
     return client;
   } catch (const std::exception& e) {  // no thread left
@@ -169,15 +154,9 @@ Result<Client> Client::connect(ClientConfig config) {
 void Client::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                        bool named, std::shared_ptr<detail::CallSink> answered) {
   const TraceScope scope(options.trace ? options.trace : present_trace());
-  protocol::CallView view{id, message, body, 0, bounded(options.timeout)};
-  if (named) view.flags = protocol::CallView::kNamedReply;
-  if (!options.retry && fits_a_batch(view, options.to)) return impl_->submit(view, answered);
-  ClientRequest request{ClientRequest::Kind::call, std::string(id), std::string(message),
-                        std::move(body),           named,           deadline_in(options.timeout),
-                        std::move(answered)};
-  if (options.retry) request.retry.emplace();
-  request.to = protocol::target_of(options.to);
-  impl_->submit(std::move(request));
+  impl_->engine().call(
+      {id, message, std::move(body), bounded(options.timeout), named, options.retry, options.to},
+      std::move(answered));
 }
 
 Future<Bytes> Client::call_raw(std::string_view id, std::string_view message, Bytes body, ms timeout,
@@ -206,13 +185,7 @@ Result<void> Client::cast_raw(std::string_view id, std::string_view message, Byt
 }
 
 Result<void> Client::cast_to(std::string_view id, std::string_view message, Bytes body, To to) {
-  const protocol::CallView view{id, message, body, 0, kPatience};
-  if (CallAnswer none; fits_a_batch(view, to)) return impl_->engine().submit(view, none);
-  ClientRequest request{
-      ClientRequest::Kind::cast, std::string(id), std::string(message), std::move(body), false,
-      deadline_in(kPatience),    nullptr};
-  request.to = protocol::target_of(to);
-  return impl_->engine().submit(std::move(request));
+  return impl_->engine().cast({.id = id, .message = message, .body = std::move(body), .to = to});
 }
 
 Result<void> Client::broadcast_to(std::string_view tag, std::string_view message, Bytes body, To to) {
@@ -235,7 +208,7 @@ Result<void> Client::publish_raw(std::string_view topic, std::string_view messag
 Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler handler, ms timeout) {
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
-  const auto id = impl_->engine().add_subscription(std::string(pattern), std::move(handler));
+  const auto id = impl_->engine().topics().add(std::string(pattern), std::move(handler));
   const auto confirmed = impl_->subscribe(timeout).get();
   if (confirmed) return id;
   unsubscribe(id);
@@ -243,7 +216,7 @@ Result<SubscriptionId> Client::subscribe(std::string_view pattern, TopicHandler 
 }
 
 void Client::unsubscribe(SubscriptionId subscription) {
-  impl_->engine().remove_subscription(subscription);
+  impl_->engine().topics().remove(subscription);
   [[maybe_unused]] const auto asked = impl_->subscribe(kPatience);  // else its news come for nothing
 }
 

@@ -1,0 +1,122 @@
+#include "core/node/client_driver.hpp"
+
+#include <utility>
+
+#include "core/node/open_answers.hpp"
+
+namespace processhub::runtime {
+
+using protocol::ClientRequest;
+
+namespace {
+
+/// On the calling thread, because the callback pool of a closed client runs nothing.
+void complete_if_refused(const CallAnswer& answer, const Result<void>& admitted) {
+  if (admitted) return;
+  Result<Bytes> refusal = admitted.error();
+  answer->finish(refusal, true);
+}
+
+}  // namespace
+
+template <class Add>
+Result<void> ClientDriver::admit(std::size_t size, Add add) {
+  if (home_.left()) return HomeProcess::error();
+  {
+    const LockGuard lock(mutex_);
+    if (is_closing_) return {ErrorCode::stopped, "the client is closed"};
+    // Checked here, because the sender of a cast would not learn of a later refusal.
+    if (auto fits = protocol::check_size(size, last_gateway_); !fits) return fits;
+    if (queued_ + open_ >= max_waiting_)
+      return {ErrorCode::overloaded, "too many requests of this client wait for an answer"};
+    add(queue_);
+    if (++queued_ > 1) return {};
+  }
+  wake();
+  return {};
+}
+
+Result<void> ClientDriver::tell(ClientRequest request) {
+  request.trace = next_trace();
+  return admit(request.size(), [&](auto& requests) { requests.push_back(std::move(request)); });
+}
+
+void ClientDriver::ask(ClientRequest request) {
+  const auto answer = request.answer;
+  complete_if_refused(answer, tell(std::move(request)));
+}
+
+/// `answer`: null for a cast. It is untouched if this fails.
+Result<void> ClientDriver::submit(OutgoingMessage& message, CallAnswer& answer) {
+  const PathFacts facts{.is_call = answer != nullptr, .is_traced = static_cast<bool>(present_trace())};
+  if (choose_path(message, facts) == MessagePath::batch)
+    return admit(message.id.size() + message.message.size() + message.body.size(), [&](auto& requests) {
+      protocol::add_to_batch(requests, message.view(), std::move(answer));
+    });
+  ClientRequest request{.kind = answer ? ClientRequest::Kind::call : ClientRequest::Kind::cast,
+                        .child = std::string(message.id),
+                        .name = std::string(message.message),
+                        .body = std::move(message.body),
+                        .named = message.named_reply,
+                        .deadline = now() + message.timeout,
+                        .answer = answer,
+                        .to = protocol::target_of(message.to)};
+  if (message.retry) request.retry.emplace();
+  return tell(std::move(request));
+}
+
+void ClientDriver::call(OutgoingMessage&& message, CallAnswer answer) {
+  complete_if_refused(answer, submit(message, answer));
+}
+
+Result<void> ClientDriver::cast(OutgoingMessage&& message) {
+  CallAnswer none;
+  return submit(message, none);
+}
+
+void ClientDriver::begin_close() {
+  {
+    const LockGuard lock(mutex_);
+    is_closing_ = true;
+  }
+  wake();
+}
+
+bool ClientDriver::has_queued_requests() const {
+  const LockGuard lock(mutex_);
+  return queued_ > 0;
+}
+
+void ClientDriver::turn() {
+  PH_CHECK(!has_ended_);
+  std::deque<ClientRequest> requests;
+  UniqueLock lock(mutex_);
+  requests.swap(queue_);
+  open_ += std::exchange(queued_, 0);
+  const bool is_closing = is_closing_;
+  lock.unlock();
+  const auto time = now();
+  core_.turn(time, std::move(requests));
+  lock.lock();
+  open_ = core_.open_requests();
+  lock.unlock();
+  if (!is_closing) return;
+  // The sender of a cast or a publication would never learn of its loss, so the client waits for those.
+  closes_at_ = std::min(closes_at_, time + Client::kPatience);
+  has_ended_ = !core_.has_unconfirmed() || time >= closes_at_;
+  if (has_ended_) core_.close(time);
+}
+
+void ClientDriver::finish(const CallAnswer& answer, Result<Bytes> result) {
+  OpenAnswers::end_call(callbacks(), answer, std::move(result));
+}
+
+void ClientDriver::on_gateway(protocol::Gateway gateway) {
+  if (gateway.node) {
+    const LockGuard lock(mutex_);
+    last_gateway_ = gateway;
+  }
+  on_connection(gateway.node);
+}
+
+}  // namespace processhub::runtime

@@ -1,0 +1,78 @@
+// ClientDriver: a client without its thread, sockets and clock. It admits the requests of any thread, gives
+// them to a ClientCore in turns, and closes it. ClientEngine completes it for a program, and SimClient for
+// the simulator.
+#pragma once
+
+#include <algorithm>
+#include <cstddef>
+#include <deque>
+
+#include "core/node/client_topics.hpp"
+#include "core/node/message_path.hpp"
+#include "core/protocol/clients/client_core.hpp"
+#include "processhub/client.hpp"
+
+namespace processhub::runtime {
+
+class ClientDriver : protected protocol::ClientPort, public NodeClock {
+ public:
+  /// `self` must never have been used before.
+  ClientDriver(NodeId self, const ClientConfig& config)
+      : max_waiting_(config.max_waiting), core_(self, config.nodes, *this, config.one_node) {}
+
+  // -- any thread. If call() or ask() is refused, its answer gets the error.
+  void call(OutgoingMessage&& message, CallAnswer answer);
+  Result<void> cast(OutgoingMessage&& message);
+  void ask(protocol::ClientRequest request);
+  Result<void> tell(protocol::ClientRequest request);
+  ClientTopics& topics() { return topics_; }
+  /// Refuses new requests. The turns continue until has_ended().
+  void begin_close();
+  bool has_queued_requests() const;
+  const HomeProcess& home() const { return home_; }
+
+ protected:
+  // -- the client's thread
+  void turn();
+  /// When the next turn is due, unless a frame or wake() comes first.
+  Time next_deadline() const { return std::min(core_.next_deadline(), closes_at_); }
+  bool has_ended() const { return has_ended_; }
+  protocol::ClientCore& core() { return core_; }
+  const protocol::ClientCore& core() const { return core_; }
+
+ private:
+  /// Any thread: a turn is needed.
+  virtual void wake() = 0;
+  virtual CallbackRunner& callbacks() = 0;
+  /// No node: none answers.
+  virtual void on_connection(NodeId gateway) = 0;
+
+  Result<void> submit(OutgoingMessage& message, CallAnswer& answer);
+  /// Calls add(requests) under the lock, if there is room.
+  template <class Add>
+  Result<void> admit(std::size_t size, Add add);
+
+  // -- ClientPort
+  void finish(const CallAnswer& answer, Result<Bytes> result) final;
+  void on_gateway(protocol::Gateway gateway) final;
+  protocol::SubscribeArgs subscriptions(bool changes) final { return topics_.patterns(changes); }
+  void on_news(protocol::TopicNews news) final { topics_.deliver(std::move(news), callbacks()); }
+
+  const HomeProcess home_{};
+  const std::size_t max_waiting_;
+  ClientTopics topics_{};
+
+  mutable Mutex mutex_{};
+  std::deque<protocol::ClientRequest> queue_ PH_GUARDED_BY(mutex_){};
+  std::size_t queued_ PH_GUARDED_BY(mutex_) = 0;  ///< each message of a batch counts
+  std::size_t open_ PH_GUARDED_BY(mutex_) = 0;    ///< requests that the core has not answered
+  bool is_closing_ PH_GUARDED_BY(mutex_) = false;
+  protocol::Gateway last_gateway_ PH_GUARDED_BY(mutex_){};  ///< also while there is none
+
+  // Of the client's thread.
+  protocol::ClientCore core_;
+  Time closes_at_ = kNever;
+  bool has_ended_ = false;
+};
+
+}  // namespace processhub::runtime
