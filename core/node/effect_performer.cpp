@@ -16,7 +16,9 @@ struct EffectPerformer::Now {
   bool operator()(effect::Subscribe& e) const { return to.node_.transport.subscribe(e.endpoint), true; }
   bool operator()(effect::Unsubscribe& e) const { return to.node_.transport.unsubscribe(e.endpoint), true; }
   bool operator()(effect::SendLink& e) const {
-    return to.count(to.node_.transport.send(e.link, e.frame)), true;
+    const auto status = to.node_.transport.send(e.link, e.frame);
+    if (status != SendStatus::ok) to.results_.emplace_back(protocol::event::SendRefused{e.link, status});
+    return true;
   }
   bool operator()(effect::SendRoute& e) const {
     return to.count(to.node_.transport.reply(e.route, e.frame)), true;
@@ -43,7 +45,9 @@ struct EffectPerformer::Now {
   bool operator()(effect::CloseGates&) const { return to.node_.workers->close_gates(), true; }
   bool operator()(effect::OpenGates&) const { return to.node_.workers->open_gates(), true; }
   bool operator()(effect::MemberOffers& e) const { return to.node_.workers->note_member(e), true; }
-  bool operator()(effect::MeasureLoad&) const { return to.measure_ = true; }
+  bool operator()(effect::MeasureLoad&) const {
+    return to.results_.emplace_back(protocol::event::LoadMeasured{to.output_.measure_load()}), true;
+  }
   bool operator()(effect::Discard& e) const { return to.answers_.discard(std::move(e)), true; }
   bool operator()(effect::AskStore& e) const {
     return to.node_.process.ask_store(std::move(e.request)), true;
@@ -106,7 +110,8 @@ void EffectPerformer::perform_all(std::span<protocol::Effect> effects) {
     if (auto* post = left_.next_post()) {
       left_.pop_post();
       if (!node_.workers->post(post->serial, post->message, left_))
-        undelivered_.push_back({post->serial, post->child, std::move(post->message)});
+        results_.emplace_back(
+            protocol::event::Undelivered{post->serial, post->child, std::move(post->message)});
     } else if (auto& e = left_.take(); !visit(Now{*this}, e)) {
       later_.push_back(std::move(e));
     }

@@ -52,11 +52,9 @@ class EffectPerformer {
   /// What users see, of all perform() calls since the last one.
   void settle();
 
-  /// Messages whose worker has ended.
-  std::vector<protocol::event::Undelivered> take_undelivered() { return std::exchange(undelivered_, {}); }
-
-  /// MeasureLoad is to be answered.
-  bool take_measure() { return std::exchange(measure_, false); }
+  /// What the core has to learn from its effects: refused frames, undelivered messages, the measured load.
+  std::vector<protocol::Event> take_results() { return std::exchange(results_, {}); }
+  bool has_results() const { return !results_.empty(); }
 
   void worker_is_down(std::uint64_t serial) { running_.erase(serial); }
   const SerialSet& running() const { return running_; }
@@ -67,7 +65,7 @@ class EffectPerformer {
  private:
   struct Now;
   struct Later;
-  /// A missing connection is not counted here: links report it, and sessions send again.
+  /// Of routes and publications. The core counts the refusals of links.
   void count(SendStatus status) { send_refusals_ += status == SendStatus::full ? 1 : 0; }
   void perform_all(std::span<protocol::Effect> effects);
   void perform_with_probe(std::span<protocol::Effect> effects);
@@ -77,9 +75,8 @@ class EffectPerformer {
   OpenAnswers& answers_;
   EffectsLeft left_{};
   protocol::Effects later_{};
-  std::vector<protocol::event::Undelivered> undelivered_{};
+  std::vector<protocol::Event> results_{};
   SerialSet running_{};  // serials whose WorkerDown has not come
-  bool measure_ = false;
   bool terminated_ = false;
   std::string why_terminated_{};
   std::uint64_t send_refusals_ = 0;

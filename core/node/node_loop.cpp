@@ -40,7 +40,7 @@ void NodeLoop::take_over(LoopTenure& interrupted) {
 /// The wait ends in time to renew the workers' lease. The deadline of a new direct call is either seen here,
 /// or its caller sees `sleeps_until`.
 Duration NodeLoop::prepare_to_sleep() {
-  const bool is_idle = shutdown_ || (!has_work_ && taken_.done() && node_.inline_answers.empty());
+  const bool is_idle = shutdown_ || (!has_work_ && taken_.done() && !has_results());
   if (!is_idle || !node_.commands.prepare_to_sleep()) return {};
   read_clock();
   const auto due = shutdown_ ? shutdown_->deadline() : node_.core.next_deadline();
@@ -136,14 +136,11 @@ void NodeLoop::finish_turn() {
   renew_worker_lease();
 }
 
-/// While effects are performed, inline handlers answer, and messages find that their worker has ended.
+/// Only one round, so that the turn ends. The next turn takes the results of these effects.
 void NodeLoop::take_results_of_effects() {
-  auto undelivered = performer_.take_undelivered();
-  const bool measure = performer_.take_measure();
-  if (node_.inline_answers.empty() && undelivered.empty() && !measure) return;
+  if (!has_results()) return;
   node_.inline_answers.pass_to([this](protocol::Event&& answer) { step(std::move(answer)); });
-  for (auto& message : undelivered) step(std::move(message));
-  if (measure) step(protocol::event::LoadMeasured{output_.measure_load()});
+  for (auto& result : performer_.take_results()) step(std::move(result));
   node_.core.flush(now_, effects_);
   performer_.perform(effects_);
 }

@@ -48,6 +48,7 @@ class NodeLoop {
   void execute(Command&& command);
   void step(protocol::Event&& event);
   void finish_turn();
+  bool has_results() { return !node_.inline_answers.empty() || performer_.has_results(); }
   void take_results_of_effects();
   void leave_buckets();
   void continue_shutdown();
