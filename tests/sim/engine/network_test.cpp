@@ -162,11 +162,11 @@ TEST_CASE("frames for a link that is not connected wait for it, or are refused")
     net.network.connect(net.a, 1, router_endpoint("b"));
     net.run(10ms);
     net.at_a.clear();
-    net.network.send_link(net.a, 1, "early");
+    CHECK(net.network.send_link(net.a, 1, "early") == (keep ? SendStatus::ok : SendStatus::unroutable));
     net.attach(net.b, net.at_b);
     net.run(1s);
     CHECK(net.at_b == (keep ? Lines{"route early"} : Lines{}));
-    CHECK(net.at_a == (keep ? Lines{"link 1 up"} : Lines{"link 1 refused a frame", "link 1 up"}));
+    CHECK(net.at_a == Lines{"link 1 up"});
   }
 }
 

@@ -203,24 +203,22 @@ void SimNetwork::establish(std::uint64_t id, Dial& dial) {
 
 // -- sending
 
-void SimNetwork::send_link(HostId from, LinkId link, Bytes frame) {
+SendStatus SimNetwork::send_link(HostId from, LinkId link, Bytes frame) {
   auto& links = hosts_[from].links;
   auto found = links.find(link);
-  if (found == links.end()) return;
+  if (found == links.end()) return SendStatus::unroutable;
   ++counters_.frames;
   counters_.bytes += frame.size();
   auto& dial = dials_.at(found->second);
   const bool connected = dial.connection != 0;
   if (connected && waiting(connections_.at(dial.connection).there) < faults_.link_queue)
-    return push(dial.connection, true, {std::move(frame), false}, true);
+    return push(dial.connection, true, {std::move(frame), false}, true), SendStatus::ok;
   if (!connected && faults_.keep_unsent && dial.unsent.size() < faults_.link_queue) {
     dial.unsent.push_back(std::move(frame));
-  } else {
-    ++counters_.lost;
-    const bool full = connected || faults_.keep_unsent;
-    hosts_[from].deliver(
-        protocol::event::SendRefused{link, full ? SendStatus::full : SendStatus::unroutable});
+    return SendStatus::ok;
   }
+  ++counters_.lost;
+  return connected || faults_.keep_unsent ? SendStatus::full : SendStatus::unroutable;
 }
 
 void SimNetwork::send_route(HostId from, RouteId route, Bytes frame) {

@@ -75,7 +75,7 @@ class SimNetwork {
   void disconnect(HostId from, LinkId link);
   void subscribe(HostId from, const std::string& endpoint);
   void unsubscribe(HostId from, const std::string& endpoint);
-  void send_link(HostId from, LinkId link, Bytes frame);
+  SendStatus send_link(HostId from, LinkId link, Bytes frame);
   void send_route(HostId from, RouteId route, Bytes frame);
   void publish(HostId from, Bytes frame);
 
