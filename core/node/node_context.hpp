@@ -19,7 +19,6 @@ struct NodeContext {
   static constexpr std::size_t kQueueBytes = 128U << 20;
 
   const HubConfig& config;
-  const NodeId self;
   protocol::Core& core;  ///< other threads than the loop use only direct_calls()
   Transport& transport;  ///< other threads than the loop use only wake()
   NodeProcess& process;

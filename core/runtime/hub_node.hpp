@@ -132,8 +132,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   Tap tap_{};
   protocol::HubCore core_;
   const std::unique_ptr<Transport> transport_;
-  NodeContext node_{
-      config_, id_, core_, *transport_, *this, shared_.callbacks, &tap_, shared_.spans != nullptr};
+  NodeContext node_{config_, core_, *transport_, *this, shared_.callbacks, &tap_, shared_.spans != nullptr};
   NodeIngress ingress_{node_};
   HubLoop loop_;     // its thread ends in the destructor's body, before anything it uses
   WorkerHost host_;  // destroyed first, because its workers use the members above

@@ -40,12 +40,12 @@ struct One {
 };
 
 /// Remembers when it was asked to do what.
-class ProbeCore : public CorePort {
+class ProbeCore : public StandInCore {
  public:
   explicit ProbeCore(std::vector<Time>& turns) : turns_(turns) {}
   void start(Time now, protocol::Effects&) override { next_ = now + 100ms; }
-  void step(Time, protocol::Event, protocol::Effects&) override {}
-  bool run(Time now, protocol::Effects&) override {
+  void step(Time /*now*/, protocol::Event&& /*event*/, protocol::Effects& /*fx*/) override {}
+  bool run(Time now, protocol::Effects& /*fx*/, std::size_t /*slice*/) override {
     turns_.push_back(now);
     if (now >= next_) next_ += 100ms;
     return false;

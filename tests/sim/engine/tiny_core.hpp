@@ -8,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/protocol/messaging/direct_calls.hpp"
 #include "transport/sim/node/core_port.hpp"
 
 namespace processhub::sim {
@@ -34,7 +35,27 @@ enum class Bug {
   lies_about_a_call,
 };
 
-class TinyCore : public CorePort {
+/// Has no direct calls, no counters and no lease.
+class StandInCore : public CorePort, public protocol::Core {
+ public:
+  protocol::Core& core() override { return *this; }
+  bool allows_direct_path() const override { return false; }
+  bool kept_house() const override { return true; }
+  Time turns_until() const override { return kNever; }
+  HubStats stats() const override { return {}; }
+  const protocol::Meters& meters() override { return meters_; }
+  void set_tap(protocol::TapSink* /*tap*/) override {}
+  protocol::DirectCalls& direct_calls() override { return direct_; }
+  Time direct_deadline() const override { return kNever; }
+  std::vector<CallAnswer> abandon_calls() override { return {}; }
+
+ private:
+  protocol::CallTable table_{};
+  protocol::DirectCalls direct_{table_, {}};
+  protocol::Meters meters_{};
+};
+
+class TinyCore : public StandInCore {
  public:
   /// `members`: whom it believes up, itself included.
   TinyCore(protocol::Identity identity, Bug bug, std::vector<NodeId> members)
@@ -57,12 +78,12 @@ class TinyCore : public CorePort {
     if (bug_ == Bug::answers_unasked) fx.emplace_back(protocol::effect::CompleteVoid{77, {}});
   }
 
-  void step(Time now, protocol::Event event, protocol::Effects& fx) override {
+  void step(Time now, protocol::Event&& event, protocol::Effects& fx) override {
     now_ = now;
     visit([&](auto& e) { on(e, fx); }, event);
   }
 
-  bool run(Time now, protocol::Effects& fx) override {
+  bool run(Time now, protocol::Effects& fx, std::size_t /*slice*/) override {
     if (late_ && now >= late_at_) {
       fx.emplace_back(std::move(*late_));
       late_.reset();
@@ -136,6 +157,20 @@ class TinyCore : public CorePort {
       changes_.push_back({id, std::nullopt});
     }
     answer(protocol::effect::CompleteStop{e.token, result}, fx);
+  }
+
+  void on(protocol::event::SendMessages& e, protocol::Effects& fx) {
+    e.batch.each([&](const protocol::CallView& message, std::string_view, CallAnswer& caller) {
+      if (caller) step(now_, protocol::event::call_of(message, std::move(caller)), fx);
+    });
+  }
+
+  void on(protocol::event::SendAnswers& e, protocol::Effects& fx) {
+    e.batch.each_run([&](NodeId origin, std::string_view parts) {
+      protocol::each_reply(parts, [&](const protocol::ReplyView& reply) {
+        step(now_, protocol::event::WorkerAnswer{{origin, reply.token}, Bytes(reply.body)}, fx);
+      });
+    });
   }
 
   void on(protocol::event::CallChild& e, protocol::Effects& fx) {

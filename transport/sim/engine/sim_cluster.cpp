@@ -6,7 +6,6 @@
 #include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
-#include "transport/sim/node/next_version.hpp"
 
 namespace processhub::sim {
 
@@ -25,12 +24,17 @@ SimCluster::SimCluster(ClusterOptions options)
     : options_(std::move(options)),
       faults_(options_.faults),
       rng_(options_.seed),
-      network_(scheduler_, rng_.fork(), faults_) {
+      network_(scheduler_, rng_.fork(), faults_),
+      operations_(scheduler_, {[this](Operation& done) {
+                                 if (has_node(done.node.name()))
+                                   done.paused_after = node(done.node.name()).paused_for();
+                                 for (auto* observer : observers_) observer->on_completed(done);
+                               },
+                               [this](std::string what) { report("I6", std::move(what)); }}) {
   costly_checks_enabled = true;
   if (!options_.make_core) options_.make_core = hub_core_factory(options_.strategies);
   if (options_.store) store_ = std::make_shared<SharedStore>(options_.seed * 0x9E3779B97F4A7C15ULL);
   if (options_.lean) pools_ = std::make_shared<protocol::SharedPools>();
-  make_next_core_ = next_version_cores(options_.make_core);
 }
 
 SimCluster::~SimCluster() = default;
@@ -60,10 +64,9 @@ SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::st
   config.seeds.clear();
   for (const auto& seed : seeds) config.seeds.push_back(router_endpoint(seed));
   if (adjust) adjust(config);
-  const auto& make_core = next_version_.contains(name) ? make_next_core_ : options_.make_core;
   const SimNode::Services services{
-      scheduler_, network_,      faults_, log_,  make_core, options_.classes.get(),
-      *this,      options_.lean, pools_,  store_};
+      scheduler_, network_,      faults_, log_,   options_.make_core,          options_.classes.get(),
+      *this,      options_.lean, pools_,  store_, next_version_.contains(name)};
   auto& slot = nodes_[name];
   if (slot) retired_.push_back(std::move(slot));
   slot =
@@ -197,49 +200,13 @@ void SimCluster::on_turn(const SimNode& node) {
 }
 
 void SimCluster::on_life(const SimNode& node) {
-  if (!node.running()) {
-    for (auto& operation : operations_) {
-      if (operation.node == node.id() && !operation.done()) operation.node_lost = true;
-    }
-  }
+  if (!node.running()) operations_.on_node_ended(node.id());
   for (auto* observer : observers_) observer->on_life(node);
 }
 
 void SimCluster::on_effect(const SimNode& node, const Effect& effect) {
   for (auto* observer : observers_) observer->on_effect(node, effect);
-  if (const auto* start = get_if<effect::CompleteStart>(&effect)) {
-    complete(node, start->token, start->result,
-             [](Operation& op, const StartResult& value) { op.started = value; });
-  } else if (const auto* stop = get_if<effect::CompleteStop>(&effect)) {
-    complete(node, stop->token, stop->result,
-             [](Operation& op, const StopResult& value) { op.stopped = value; });
-  } else if (const auto* lock = get_if<effect::CompleteLock>(&effect)) {
-    complete(node, lock->token, lock->result, [](Operation& op, std::uint64_t value) { op.lock = value; });
-  } else if (const auto* other = get_if<effect::CompleteVoid>(&effect)) {
-    const auto result = other->result ? Result<bool>(true) : Result<bool>(other->result.error());
-    complete(node, other->token, result, [](Operation&, bool) {});
-  }
-}
-
-template <class Value, class Keep>
-void SimCluster::complete(const SimNode& node, Token token, const Result<Value>& result, Keep keep) {
-  if (token & kWorkerRequest) return;
-  const auto open = tokens_.find({node.id(), token});
-  if (open == tokens_.end())
-    return report("I6", fmt::format("{} answered token {} that nobody holds", node.id().str(), token));
-  auto* operation = &operations_[open->second];
-  if (++operation->completions > 1) {
-    return report("I6", fmt::format("{} #{} on {} was answered {} times", to_string(operation->kind),
-                                    operation->number, node.id().str(), operation->completions));
-  }
-  operation->completed = now();
-  operation->paused_after = node.paused_for();
-  if (result) {
-    keep(*operation, *result);
-  } else {
-    operation->error = result.error();
-  }
-  for (auto* observer : observers_) observer->on_completed(*operation);
+  operations_.on_effect(node.id(), effect);
 }
 
 bool has_table(const SimCluster& cluster, const protocol::ChildRecord& child) {

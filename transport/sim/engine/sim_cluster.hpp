@@ -13,6 +13,7 @@
 #include <variant>
 #include <vector>
 
+#include "transport/sim/engine/operation_log.hpp"
 #include "transport/sim/node/sim_node.hpp"
 
 namespace processhub::sim {
@@ -27,60 +28,6 @@ struct ClusterOptions {
   StrategyCatalog strategies{};  ///< beside the built-in ones, for the default core and the checkers
   bool lean = false;   ///< for very large clusters: no readers' copies of the registry, specs are shared
   bool store = false;  ///< all nodes have one, for durable children
-};
-
-enum class OpKind : std::uint8_t {
-  start,
-  stop,
-  metadata,
-  restart,
-  migrate,
-  call,
-  cast,
-  broadcast,
-  lock,
-  unlock,
-  dispatch,
-  reset_size,
-  forget,
-  join,
-  operate,
-  leave
-};
-std::string_view to_string(OpKind kind);
-
-/// One thing a user asked of a node, and what came of it.
-struct Operation {
-  std::size_t number = 0;
-  OpKind kind = OpKind::start;
-  NodeId node{};
-  protocol::Token token = 0;       ///< 0: no answer is expected
-  std::vector<std::string> ids{};  ///< of a stop: what `select` selects by
-  protocol::event::Select select = protocol::event::Select::ids;
-  std::set<std::string> durable{};     ///< of a start: children that only a stop removes
-  std::vector<std::uint64_t> specs{};  ///< of a start: the spec_fingerprint() for each id
-  std::uint64_t message = 0;           ///< of a call or cast: the number in its body
-  std::string booking{};               ///< of a call to a ledger: its body
-  bool known = false;                  ///< of a call or cast: its node knew the child then
-  std::optional<WorkerRef> listed{};   ///< of a call or cast: the worker its node listed as running then
-  Time issued{};
-  Duration timeout{};        ///< as asked for; zero: none
-  Duration paused_before{};  ///< of the node, when it was issued
-  Duration slowness{};       ///< of each turn of its loop, then
-  std::uint32_t completions = 0;
-  Time completed{};
-  Duration paused_after{};  ///< of the node, when it completed
-  bool node_lost = false;   ///< its node ended first: no answer will come
-  std::optional<Error> error{};
-  StartResult started{};
-  StopResult stopped{};
-  Bytes answer{};
-  std::uint64_t lock = 0;
-
-  /// It may have changed the fate of this child.
-  bool touches(const std::string& id) const;
-  bool done() const { return completions > 0; }
-  bool ok() const { return done() && !error; }
 };
 
 /// A broken promise of the product.
@@ -162,9 +109,9 @@ class SimCluster : private NodeObserver {
   const Operation& migrate(std::string_view node, const std::string& id, const std::string& target,
                            Duration timeout = std::chrono::seconds(10));
   const Operation& call(std::string_view node, const std::string& id, const std::string& message, Bytes body,
-                        Duration timeout, bool retry = false, protocol::TargetPtr to = {});
+                        Duration timeout, bool retry = false, To to = {});
   const Operation& cast(std::string_view node, const std::string& id, const std::string& message, Bytes body,
-                        protocol::TargetPtr to = {});
+                        To to = {});
   const Operation& broadcast(std::string_view node, const std::string& tag, const std::string& message,
                              Bytes body);
   const Operation& lock(std::string_view node, const std::string& reason, int level = 10);
@@ -177,7 +124,7 @@ class SimCluster : private NodeObserver {
   using OperatorRequest = std::variant<protocol::event::OperatorAction, request::Unisolate>;
   const Operation& operate(std::string_view node, OperatorRequest what);
   const Operation& leave(std::string_view node);
-  const std::deque<Operation>& operations() const { return operations_; }
+  const std::deque<Operation>& operations() const { return operations_.all(); }
 
   // -- what happened
   const WorkerLog& workers() const { return log_; }
@@ -194,16 +141,12 @@ class SimCluster : private NodeObserver {
   void on_turn(const SimNode& node) override;
   void on_life(const SimNode& node) override;
 
-  Operation& new_operation(std::string_view node, OpKind kind, std::vector<std::string> ids, Duration timeout,
-                           bool answered);
   Operation& new_message(std::string_view from, OpKind kind, const std::string& id, Duration timeout,
                          const Bytes& body);
-  void call_answered(std::size_t operation, const Result<Bytes>& result);
-  template <class Value, class Keep>
-  void complete(const SimNode& node, protocol::Token token, const Result<Value>& result, Keep keep);
+  template <class Request>
+  const Operation& ask(std::string_view node, Operation& operation, Request request);
 
   ClusterOptions options_;
-  CoreFactory make_next_core_{};
   std::shared_ptr<protocol::SharedPools> pools_{};  ///< of a lean cluster
   std::shared_ptr<SharedStore> store_{};
   std::set<std::string> next_version_{};
@@ -217,9 +160,7 @@ class SimCluster : private NodeObserver {
   /// Ended nodes whose name another node took: what they had scheduled still looks whether they live.
   std::vector<std::unique_ptr<SimNode>> retired_{};
   std::map<std::string, std::uint64_t, std::less<>> lives_{};
-  std::deque<Operation> operations_{};
-  std::map<std::pair<NodeId, protocol::Token>, std::size_t> tokens_{};
-  protocol::Token last_token_ = 0;
+  OperationLog operations_;
   std::vector<ClusterObserver*> observers_{};
   std::vector<Violation> violations_{};
 };

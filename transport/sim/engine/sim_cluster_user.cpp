@@ -2,8 +2,6 @@
 // its answer.
 #include <algorithm>
 
-#include <fmt/format.h>
-
 #include "transport/sim/engine/sim_cluster.hpp"
 
 namespace processhub::sim {
@@ -21,6 +19,10 @@ std::optional<WorkerRef> listed_worker(const SimNode& node, const std::string& i
   return instance.ref;
 }
 
+void note_refusal(Operation& operation, const Result<void>& sent) {
+  if (!sent) operation.error = sent.error();
+}
+
 /// One that belongs to another may go with it.
 bool is_durable(const ChildSpec& spec) {
   return spec.restart == Restart::permanent && spec.parent.empty() && spec.type != "broken" &&
@@ -29,76 +31,17 @@ bool is_durable(const ChildSpec& spec) {
 
 }  // namespace
 
-std::string_view to_string(OpKind kind) {
-  switch (kind) {
-    case OpKind::start:
-      return "start";
-    case OpKind::stop:
-      return "stop";
-    case OpKind::metadata:
-      return "metadata";
-    case OpKind::restart:
-      return "restart";
-    case OpKind::migrate:
-      return "migrate";
-    case OpKind::call:
-      return "call";
-    case OpKind::cast:
-      return "cast";
-    case OpKind::broadcast:
-      return "broadcast";
-    case OpKind::lock:
-      return "lock";
-    case OpKind::unlock:
-      return "unlock";
-    case OpKind::dispatch:
-      return "dispatch";
-    case OpKind::reset_size:
-      return "reset_size";
-    case OpKind::forget:
-      return "forget";
-    case OpKind::join:
-      return "join";
-    case OpKind::operate:
-      return "operate";
-    case OpKind::leave:
-      return "leave";
-  }
-  return "?";
-}
-
-bool Operation::touches(const std::string& id) const {
-  if (kind != OpKind::start && kind != OpKind::stop) return false;
-  switch (select) {
-    case event::Select::ids:
-      return std::find(ids.begin(), ids.end(), id) != ids.end();
-    case event::Select::prefix:
-      return std::any_of(ids.begin(), ids.end(),
-                         [&id](const std::string& prefix) { return id.starts_with(prefix); });
-    case event::Select::tag:
-    case event::Select::parent:
-      return true;  // which children these were is not remembered
-  }
-  return true;
-}
-
-Operation& SimCluster::new_operation(std::string_view name, OpKind kind, std::vector<std::string> ids,
-                                     Duration timeout, bool answered) {
-  const auto& target = node(name);
-  auto& operation = operations_.emplace_back();
-  operation.number = operations_.size();
-  operation.kind = kind;
-  operation.node = target.id();
-  operation.ids = std::move(ids);
-  operation.issued = now();
-  operation.timeout = timeout;
-  operation.paused_before = target.paused_for();
-  operation.slowness = target.slowness();
-  operation.node_lost = !target.running();
-  if (answered) {
-    operation.token = ++last_token_;
-    tokens_[{operation.node, operation.token}] = operations_.size() - 1;
-  }
+template <class Request>
+const Operation& SimCluster::ask(std::string_view name, Operation& operation, Request request) {
+  auto& target = node(name);
+  if (!target.running()) return operation;
+  const Promise<typename Request::Answer> answer;
+  answer.future().then([this, &target, &operation](const auto& result) {
+    if (operation.kind == OpKind::leave) target.stop();
+    operations_.complete(operation, result);
+  });
+  target.driver()->ingress().ask(operation.token, event::submitted(operation.token, std::move(request)),
+                                 answer);
   return operation;
 }
 
@@ -106,66 +49,54 @@ const Operation& SimCluster::start(std::string_view name, std::vector<ChildSpec>
                                    StartOptions options) {
   std::vector<std::string> ids;
   for (const auto& spec : specs) ids.push_back(spec.id);
-  auto& operation = new_operation(name, OpKind::start, std::move(ids), in_range(options.timeout), true);
+  auto& operation =
+      operations_.add(node(name), OpKind::start, std::move(ids), in_range(options.timeout), true);
   for (const auto& spec : specs) {
     if (is_durable(spec) && !options.ensure) operation.durable.insert(spec.id);
     operation.specs.push_back(protocol::spec_fingerprint(spec));
   }
-  node(name).submit(event::submitted(operation.token, request::Start{std::move(specs), std::move(options)}));
-  return operation;
+  return ask(name, operation, request::Start{std::move(specs), std::move(options)});
 }
 
 const Operation& SimCluster::stop(std::string_view name, event::Select select,
                                   std::vector<std::string> values, StopOptions options) {
-  auto& operation = new_operation(name, OpKind::stop, values, in_range(options.timeout), true);
+  auto& operation = operations_.add(node(name), OpKind::stop, values, in_range(options.timeout), true);
   operation.select = select;
-  node(name).submit(event::submitted(operation.token, request::Stop{select, std::move(values), options}));
-  return operation;
+  return ask(name, operation, request::Stop{select, std::move(values), options});
 }
 
 const Operation& SimCluster::join(std::string_view name, std::string_view host) {
   constexpr std::chrono::milliseconds kTimeout{10'000};
-  auto& operation = new_operation(name, OpKind::join, {std::string(host)}, kTimeout, true);
-  node(name).submit(event::submitted(operation.token, request::Join{router_endpoint(host), kTimeout}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::join, {std::string(host)}, kTimeout, true);
+  return ask(name, operation, request::Join{router_endpoint(host), kTimeout});
 }
 
 const Operation& SimCluster::metadata(std::string_view name, const std::string& id, Metadata metadata) {
-  auto& operation = new_operation(name, OpKind::metadata, {id}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::UpdateMetadata{id, std::move(metadata)}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::metadata, {id}, {}, true);
+  return ask(name, operation, request::UpdateMetadata{id, std::move(metadata)});
 }
 
 const Operation& SimCluster::restart_child(std::string_view name, const std::string& id) {
-  auto& operation = new_operation(name, OpKind::restart, {id}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Restart{id}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::restart, {id}, {}, true);
+  return ask(name, operation, request::Restart{id});
 }
 
 const Operation& SimCluster::migrate(std::string_view name, const std::string& id, const std::string& target,
                                      Duration timeout) {
-  auto& operation = new_operation(name, OpKind::migrate, {id}, timeout, true);
+  auto& operation = operations_.add(node(name), OpKind::migrate, {id}, timeout, true);
   const auto ms = std::chrono::duration_cast<std::chrono::milliseconds>(timeout);
-  node(name).submit(event::submitted(operation.token, request::Migrate{id, target, ms}));
-  return operation;
+  return ask(name, operation, request::Migrate{id, target, ms});
 }
 
 Operation& SimCluster::new_message(std::string_view from, OpKind kind, const std::string& id,
                                    Duration timeout, const Bytes& body) {
   const auto client = clients_.find(from);
   if (client != clients_.end()) {
-    auto& operation = operations_.emplace_back();
-    operation.number = operations_.size();
-    operation.kind = kind;
-    operation.node = client->second->id();
-    operation.ids = {id};
-    operation.issued = now();
-    operation.timeout = timeout;
+    auto& operation = operations_.add(client->second->id(), kind, {id}, timeout, kind == OpKind::call);
     operation.message = message_number(body);
-    if (kind == OpKind::call) operation.token = ++last_token_;
     return operation;
   }
-  auto& operation = new_operation(from, kind, {id}, timeout, kind == OpKind::call);
+  auto& operation = operations_.add(node(from), kind, {id}, timeout, kind == OpKind::call);
   operation.message = message_number(body);
   operation.known = node(from).registry().contains(id);
   operation.listed = listed_worker(node(from), id);
@@ -173,80 +104,51 @@ Operation& SimCluster::new_message(std::string_view from, OpKind kind, const std
 }
 
 const Operation& SimCluster::call(std::string_view name, const std::string& id, const std::string& message,
-                                  Bytes body, Duration timeout, bool retry, protocol::TargetPtr to) {
+                                  Bytes body, Duration timeout, bool retry, To to) {
   auto& operation = new_message(name, OpKind::call, id, timeout, body);
   if (body.starts_with('@')) operation.booking = body;
-  auto done = [this, number = operation.number](const Result<Bytes>& result) {
-    call_answered(number, result);
-  };
-  if (const auto client = clients_.find(name); client != clients_.end()) {
-    client->second->call(id, message, std::move(body), timeout, retry, std::move(to), done);
-    return operation;
-  }
-  event::CallChild call;
-  call.answer = std::make_shared<CallTo>(done);
-  call.id = id;
-  call.message = message;
-  call.body = std::move(body);
-  call.timeout = timeout;
-  call.retry = retry;
-  call.to = std::move(to);
-  node(name).call(std::move(call));
+  const auto answer = std::make_shared<CallTo>(
+      [this, &operation](const Result<Bytes>& result) { operations_.complete(operation, result); });
+  runtime::OutgoingMessage call{id, message, std::move(body), timeout, false, retry, to};
+  if (const auto client = clients_.find(name); client != clients_.end())
+    client->second->call(std::move(call), answer);
+  else if (auto* driver = node(name).driver())
+    driver->ingress().call(std::move(call), answer);
   return operation;
 }
 
-void SimCluster::call_answered(std::size_t number, const Result<Bytes>& result) {
-  auto& operation = operations_[number - 1];
-  if (++operation.completions > 1)
-    return report("I6", fmt::format("call #{} of {} was answered {} times", number, operation.node.str(),
-                                    operation.completions));
-  operation.completed = now();
-  if (has_node(operation.node.name())) operation.paused_after = node(operation.node.name()).paused_for();
-  if (result)
-    operation.answer = *result;
-  else
-    operation.error = result.error();
-  for (auto* observer : observers_) observer->on_completed(operation);
-}
-
 const Operation& SimCluster::cast(std::string_view name, const std::string& id, const std::string& message,
-                                  Bytes body, protocol::TargetPtr to) {
+                                  Bytes body, To to) {
   auto& operation = new_message(name, OpKind::cast, id, {}, body);
-  if (const auto client = clients_.find(name); client != clients_.end()) {
-    client->second->cast(id, message, std::move(body), std::move(to));
-    return operation;
-  }
-  event::CastChild cast;
-  cast.id = id;
-  cast.message = message;
-  cast.body = std::move(body);
-  cast.to = std::move(to);
-  node(name).cast(std::move(cast));
+  runtime::OutgoingMessage cast{.id = id, .message = message, .body = std::move(body), .to = to};
+  if (const auto client = clients_.find(name); client != clients_.end())
+    note_refusal(operation, client->second->cast(std::move(cast)));
+  else if (auto* driver = node(name).driver())
+    note_refusal(operation, driver->ingress().cast(std::move(cast)));
   return operation;
 }
 
 const Operation& SimCluster::broadcast(std::string_view name, const std::string& tag,
                                        const std::string& message, Bytes body) {
-  auto& operation = new_operation(name, OpKind::broadcast, {tag}, {}, false);
-  node(name).submit(event::Broadcast{tag, message, std::move(body)});
+  auto& operation = operations_.add(node(name), OpKind::broadcast, {tag}, {}, false);
+  if (auto* driver = node(name).driver())
+    note_refusal(operation, driver->ingress().broadcast(tag, message, std::move(body)));
   return operation;
 }
 
 const Operation& SimCluster::lock(std::string_view name, const std::string& reason, int level) {
-  auto& operation = new_operation(name, OpKind::lock, {}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Lock{reason, level}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::lock, {}, {}, true);
+  return ask(name, operation, request::Lock{reason, level});
 }
 
 const Operation& SimCluster::unlock(std::string_view name, std::uint64_t lock) {
-  auto& operation = new_operation(name, OpKind::unlock, {}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Unlock{lock}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::unlock, {}, {}, true);
+  return ask(name, operation, request::Unlock{lock});
 }
 
 const Operation& SimCluster::dispatch(std::string_view name, const std::string& event_name, Bytes body,
                                       Scope scope) {
-  auto& operation = new_operation(name, OpKind::dispatch, {event_name}, {}, false);
+  auto& operation = operations_.add(node(name), OpKind::dispatch, {event_name}, {}, false);
   event::DispatchEvent dispatch;
   dispatch.name = event_name;
   dispatch.body = std::move(body);
@@ -256,32 +158,27 @@ const Operation& SimCluster::dispatch(std::string_view name, const std::string& 
 }
 
 const Operation& SimCluster::reset_size(std::string_view name) {
-  auto& operation = new_operation(name, OpKind::reset_size, {}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::ResetClusterSize{}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::reset_size, {}, {}, true);
+  return ask(name, operation, request::ResetClusterSize{});
 }
 
 const Operation& SimCluster::forget(std::string_view name, const std::string& lost) {
-  auto& operation = new_operation(name, OpKind::forget, {lost}, {}, true);
-  node(name).submit(event::submitted(operation.token, request::Forget{lost}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::forget, {lost}, {}, true);
+  return ask(name, operation, request::Forget{lost});
 }
 
 const Operation& SimCluster::operate(std::string_view name, OperatorRequest what) {
-  auto& operation = new_operation(name, OpKind::operate, {}, {}, true);
+  auto& operation = operations_.add(node(name), OpKind::operate, {}, {}, true);
   if (const auto* action = std::get_if<event::OperatorAction>(&what))
-    node(name).submit(event::submitted(operation.token, request::Operate{*action}));
-  else
-    node(name).submit(event::submitted(operation.token, std::get<request::Unisolate>(what)));
-  return operation;
+    return ask(name, operation, request::Operate{*action});
+  return ask(name, operation, std::get<request::Unisolate>(what));
 }
 
 const Operation& SimCluster::leave(std::string_view name) {
   note("leave " + std::string(name));
   auto& target = node(name);
-  auto& operation = new_operation(name, OpKind::leave, {}, target.config().drain_timeout, true);
-  target.submit(event::submitted(operation.token, request::Leave{}));
-  return operation;
+  auto& operation = operations_.add(node(name), OpKind::leave, {}, target.config().drain_timeout, true);
+  return ask(name, operation, request::Leave{});
 }
 
 }  // namespace processhub::sim

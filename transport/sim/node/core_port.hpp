@@ -30,19 +30,9 @@ inline bool is_seat_of(const std::string& seat, NodeId node) {
 class CorePort {
  public:
   virtual ~CorePort() = default;
-  virtual void start(Time now, protocol::Effects& fx) = 0;
-  virtual void step(Time now, protocol::Event event, protocol::Effects& fx) = 0;
-  virtual bool run(Time now, protocol::Effects& fx) = 0;
-  virtual void flush(Time now, protocol::Effects& fx) = 0;
-  virtual Time next_deadline() const = 0;
-  /// No turn of a worker starts later, by the node's own clock.
-  virtual Time turns_until() const { return kNever; }
-  virtual std::vector<protocol::RegistryChange> take_registry_changes() = 0;
-  virtual std::optional<protocol::ClusterSnapshot> take_cluster_change() = 0;
-  /// Null: a stand-in, which gets every message as an event of the control path.
-  virtual protocol::DirectCalls* direct_calls() { return nullptr; }
-  virtual HubStats stats() const { return {}; }
-  virtual protocol::Meters meters() { return {}; }
+  virtual protocol::Core& core() = 0;
+  /// False: every message has to pass the core.
+  virtual bool allows_direct_path() const { return true; }
   virtual CoreView view() const { return {}; }
 };
 

@@ -13,23 +13,7 @@ class HubCorePort : public CorePort {
   HubCorePort(const protocol::Identity& identity, const HubConfig& config, StrategySet strategies)
       : core_(identity, config, std::move(strategies)) {}
 
-  void start(Time now, protocol::Effects& fx) override { core_.start(now, fx); }
-  void step(Time now, protocol::Event event, protocol::Effects& fx) override {
-    core_.step(now, std::move(event), fx);
-  }
-  bool run(Time now, protocol::Effects& fx) override { return core_.run(now, fx); }
-  void flush(Time now, protocol::Effects& fx) override { core_.flush(now, fx); }
-  Time next_deadline() const override { return core_.next_deadline(); }
-  Time turns_until() const override { return core_.turns_until(); }
-  std::vector<protocol::RegistryChange> take_registry_changes() override {
-    return core_.take_registry_changes();
-  }
-  std::optional<protocol::ClusterSnapshot> take_cluster_change() override {
-    return core_.take_cluster_change();
-  }
-  protocol::DirectCalls* direct_calls() override { return &core_.direct_calls(); }
-  HubStats stats() const override { return core_.stats(); }
-  protocol::Meters meters() override { return core_.meters(); }
+  protocol::Core& core() override { return core_; }
   CoreView view() const override {
     const auto& membership = core_.parts().membership;
     CoreView view{membership.up_peers(), membership.agreed(), core_.parts().quorum.counted(),

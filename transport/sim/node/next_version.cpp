@@ -72,48 +72,6 @@ Bytes next_hello(const Bytes& frame) {
   return frame.substr(0, kPreambleSize) + body;
 }
 
-class NextVersionPort : public CorePort {
- public:
-  explicit NextVersionPort(std::unique_ptr<CorePort> core) : core_(std::move(core)) {}
-
-  void start(Time now, Effects& fx) override {
-    core_->start(now, fx);
-    change(fx);
-  }
-  void step(Time now, Event event, Effects& fx) override {
-    core_->step(now, std::move(event), fx);
-    change(fx);
-  }
-  bool run(Time now, Effects& fx) override {
-    const bool more = core_->run(now, fx);
-    change(fx);
-    return more;
-  }
-  void flush(Time now, Effects& fx) override {
-    core_->flush(now, fx);
-    change(fx);
-  }
-  Time next_deadline() const override { return core_->next_deadline(); }
-  std::vector<RegistryChange> take_registry_changes() override { return core_->take_registry_changes(); }
-  std::optional<ClusterSnapshot> take_cluster_change() override { return core_->take_cluster_change(); }
-  Time turns_until() const override { return core_->turns_until(); }
-  HubStats stats() const override { return core_->stats(); }
-  protocol::Meters meters() override { return core_->meters(); }
-  DirectCalls* direct_calls() override { return core_->direct_calls(); }
-  CoreView view() const override { return core_->view(); }
-
- private:
-  static void change(Effects& fx) {
-    for (auto& effect : fx) {
-      if (auto* link = get_if<effect::SendLink>(&effect)) link->frame = next_version_frame(link->frame);
-      if (auto* route = get_if<effect::SendRoute>(&effect)) route->frame = next_version_frame(route->frame);
-      if (auto* news = get_if<effect::Publish>(&effect)) news->frame = next_version_frame(news->frame);
-    }
-  }
-
-  std::unique_ptr<CorePort> core_;
-};
-
 }  // namespace
 
 Bytes next_version_frame(const Bytes& frame) {
@@ -131,12 +89,6 @@ Bytes next_version_frame(const Bytes& frame) {
   }
   auto out = frame.substr(0, header);
   return append_parts(out, std::string_view(frame).substr(header)) && out.size() < kFrameTarget ? out : frame;
-}
-
-CoreFactory next_version_cores(CoreFactory make_core) {
-  return [make_core = std::move(make_core)](const Identity& identity, const HubConfig& config) {
-    return std::make_unique<NextVersionPort>(make_core(identity, config));
-  };
 }
 
 }  // namespace processhub::sim

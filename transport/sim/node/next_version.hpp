@@ -3,13 +3,11 @@
 // carry a message of a kind that nobody knows. Version N must not mind.
 #pragma once
 
-#include "transport/sim/node/core_port.hpp"
+#include "processhub/payload.hpp"
 
 namespace processhub::sim {
 
-CoreFactory next_version_cores(CoreFactory make_core);
-
-/// What version N+1 would send instead of this frame; for tests.
+/// What version N+1 would send instead of this frame.
 Bytes next_version_frame(const Bytes& frame);
 
 }  // namespace processhub::sim

@@ -46,12 +46,12 @@ Bytes members_for_client(const protocol::ClusterSnapshot& cluster) {
 
 SimClient::SimClient(Scheduler& scheduler, SimNetwork& network, const std::string& name,
                      const std::vector<std::string>& nodes, Rng rng, bool one_node)
-    : scheduler_(scheduler),
+    : ClientDriver(NodeId::of(name, 1 + static_cast<std::uint64_t>(scheduler.now().count())),
+                   {.nodes = endpoints(nodes), .one_node = one_node}),
+      scheduler_(scheduler),
       network_(network),
       rng_(rng),
-      host_(network.host(name)),
-      core_(NodeId::of(name, 1 + static_cast<std::uint64_t>(scheduler.now().count())), endpoints(nodes),
-            *this, one_node) {
+      host_(network.host(name)) {
   network_.attach(host_, [this](protocol::Event event) {
     inbox_.push_back(std::move(event));
     wake();
@@ -61,74 +61,44 @@ SimClient::SimClient(Scheduler& scheduler, SimNetwork& network, const std::strin
 
 SimClient::~SimClient() { network_.detach(host_, SimNetwork::Detach::closed); }
 
-void SimClient::call(std::string id, std::string message, Bytes body, Duration timeout, bool retry,
-                     protocol::TargetPtr to, Done done) {
-  protocol::ClientRequest request{protocol::ClientRequest::Kind::call,
-                                  std::move(id),
-                                  std::move(message),
-                                  std::move(body),
-                                  false,
-                                  scheduler_.now() + timeout,
-                                  std::make_shared<CallTo>(std::move(done))};
-  if (retry) request.retry.emplace();
-  request.to = std::move(to);
-  submit(std::move(request));
-}
-
-void SimClient::cast(std::string id, std::string message, Bytes body, protocol::TargetPtr to) {
-  protocol::ClientRequest request{
-      protocol::ClientRequest::Kind::cast, std::move(id), std::move(message), std::move(body), false,
-      scheduler_.now() + kCastPatience,    nullptr};
-  request.to = std::move(to);
-  submit(std::move(request));
-}
-
 void SimClient::publish(const protocol::PublishArgs& what) {
-  submit({.kind = protocol::ClientRequest::Kind::admin,
-          .name = "publish",
-          .body = encode(what),
-          .deadline = scheduler_.now() + kCastPatience});
+  static_cast<void>(tell({.kind = protocol::ClientRequest::Kind::admin,
+                          .name = "publish",
+                          .body = encode(what),
+                          .deadline = now() + kCastPatience}));
 }
 
 void SimClient::subscribe(std::vector<std::string> patterns) {
-  patterns_ = std::move(patterns);
-  submit({.kind = protocol::ClientRequest::Kind::subscribe, .deadline = scheduler_.now() + kCastPatience});
-}
-
-void SimClient::submit(protocol::ClientRequest request) {
-  using Kind = protocol::ClientRequest::Kind;
-  const protocol::CallView message{request.child, request.name, request.body, 0,
-                                   request.deadline - scheduler_.now()};
-  const bool is_usual =
-      (request.kind == Kind::call || request.kind == Kind::cast) && !request.retry && !request.to;
-  if (is_usual && protocol::MessageBatch::takes(message))
-    protocol::add_to_batch(fresh_, message, std::move(request.answer));
-  else
-    fresh_.push_back(std::move(request));
-  wake();
+  for (const auto id : std::exchange(subscriptions_, {})) topics().remove(id);
+  for (auto& pattern : patterns)
+    subscriptions_.push_back(
+        topics().add(std::move(pattern), [this](const TopicMessage& message) { heard_.push_back(message); }));
+  static_cast<void>(
+      tell({.kind = protocol::ClientRequest::Kind::subscribe, .deadline = now() + kCastPatience}));
 }
 
 void SimClient::wake() {
   if (std::exchange(turn_due_, true)) return;
-  scheduler_.after(Duration(0), [this] { turn(); });
+  scheduler_.after(Duration(0), [this] { run_turn(); });
 }
 
-void SimClient::turn() {
+void SimClient::run_turn() {
   turn_due_ = false;
+  if (has_ended()) return;
   for (auto& event : std::exchange(inbox_, {})) take(event);
-  core_.turn(scheduler_.now(), std::exchange(fresh_, {}));
-  arm();
+  turn();
+  has_ended() ? network_.detach(host_, SimNetwork::Detach::closed) : arm();
 }
 
 void SimClient::take(protocol::Event& event) {
   if (const auto* frame = get_if<protocol::event::LinkFrame>(&event))
-    core_.on_frame(scheduler_.now(), frame->link, frame->frame);
+    core().on_frame(scheduler_.now(), frame->link, frame->frame);
   if (const auto* down = get_if<protocol::event::LinkDown>(&event))
-    core_.on_down(scheduler_.now(), down->link, down->refused ? "refused" : "the connection broke");
+    core().on_down(scheduler_.now(), down->link, down->refused ? "refused" : "the connection broke");
 }
 
 void SimClient::arm() {
-  const auto due = core_.next_deadline();
+  const auto due = next_deadline();
   if (due == kNever || due == alarm_at_) return;
   alarm_at_ = due;
   scheduler_.at(std::max(due, scheduler_.now()), [this, alarm = ++alarm_] {
@@ -157,7 +127,5 @@ std::optional<std::map<NodeId, protocol::ClientMember>> SimClient::read_members(
     out[NodeId::of(line.name, line.incarnation)] = {line.endpoint, line.stays};
   return out;
 }
-
-void SimClient::finish(const CallAnswer& answer, Result<Bytes> result) { answer->finish(result, false); }
 
 }  // namespace processhub::sim

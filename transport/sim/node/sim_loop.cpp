@@ -3,27 +3,12 @@
 namespace processhub::sim {
 
 void SimLoop::boot() {
-  inbox_.clear();
   turn_due_ = false;
   ++alarm_;
   alarm_at_ = kNever;
 }
 
-void SimLoop::end() {
-  ++alarm_;
-  inbox_.clear();
-}
-
-void SimLoop::deliver(protocol::Event event) {
-  inbox_.push_back(std::move(event));
-  wake();
-}
-
-protocol::Event SimLoop::take() {
-  auto event = std::move(inbox_.front());
-  inbox_.pop_front();
-  return event;
-}
+void SimLoop::end() { ++alarm_; }
 
 void SimLoop::wake() {
   const auto& process = machine_.process;

@@ -1,12 +1,9 @@
-// The loop of a simulated node: events that wait for a turn, and when the next turn comes. An event wakes it,
-// and so does the deadline of its core.
+// SimLoop: when the next turn of a simulated node begins. It stands in for the sleep of the loop thread.
 #pragma once
 
 #include <cstdint>
-#include <deque>
 #include <functional>
 
-#include "core/protocol/event.hpp"
 #include "transport/sim/machine/sim_faults.hpp"
 #include "transport/sim/node/sim_process.hpp"
 
@@ -27,18 +24,6 @@ class SimLoop {
   void boot();
   void end();
 
-  void deliver(protocol::Event event);
-  const std::deque<protocol::Event>& inbox() const { return inbox_; }
-  /// The batch of the last event, or of a new one, for one more message.
-  template <class E>
-  auto& open_batch() {
-    const auto* last = inbox_.empty() ? nullptr : get_if<E>(&inbox_.back());
-    if (last == nullptr || last->batch.full()) deliver(E{});
-    return get<E>(inbox_.back()).batch;
-  }
-  /// The first event; there must be one.
-  protocol::Event take();
-
   /// A turn comes soon, if the process is up.
   void wake();
   /// A turn comes when the machine's clock shows this; the deadline before counts no more.
@@ -51,7 +36,6 @@ class SimLoop {
  private:
   Machine machine_;
   std::function<void()> turn_;
-  std::deque<protocol::Event> inbox_{};
   Duration slowness_{};
   bool turn_due_ = false;
   std::uint64_t alarm_ = 0;  ///< those with an earlier number do nothing

@@ -1,28 +1,17 @@
 #include "transport/sim/node/sim_node.hpp"
 
-#include <algorithm>
 #include <stdexcept>
 
-#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 
 namespace processhub::sim {
 namespace {
-
-/// Events one turn takes in before the core runs; the rest waits for the next turn, as in the real loop.
-constexpr std::size_t kTurnBatch = 256;
 
 void offer_types(const WorkerTypes& types, const HubConfig& config, protocol::Identity& identity) {
   auto entities = declared_entities(types, config);
   if (!entities) throw std::invalid_argument(entities.error().message);
   identity.entities = std::move(*entities);
   identity.types = protocol::offers_of(types, identity.entities, identity.store);
-}
-
-bool has_one_for(const std::string& id, const protocol::MessageBatch& batch) {
-  bool found = false;
-  batch.each_message([&](const protocol::CallView& message, std::string_view) { found |= message.id == id; });
-  return found;
 }
 
 }  // namespace
@@ -51,13 +40,22 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   clock_.boot(clock_offset, services_.faults.clock_drift, rng_);
   loop_.boot();
   views_.clear();
-  closed_.clear();
-  services_.network.attach(host_, [this](protocol::Event event) { deliver(std::move(event)); });
+  stops_ = false;
   open_stores();
+  const auto workers_rng = rng_.fork();
+  auto core = services_.make_core(identity(), config_);
+  driver_ = std::make_unique<SimDriver>(
+      site(), std::move(core),
+      std::make_unique<SimTransport>(services_.network, host_, loop_, services_.speaks_next_version));
   workers_ = std::make_unique<SimWorkers>(
-      WorkerSite{services_.scheduler, rng_.fork(), services_.faults, config_, id_, services_.log,
-                 [this](protocol::Event event) { from_worker(std::move(event)); },
-                 [this] { return clock_.now(); }, &views_, store_, services_.classes});
+      WorkerSite{services_.scheduler, workers_rng, services_.faults, config_, id_, services_.log,
+                 driver_->ingress(), [this] { return clock_.now(); }, &views_, store_, services_.classes});
+  services_.observer.on_life(*this);
+  driver_->start(*workers_);
+  loop_.wake();
+}
+
+protocol::Identity SimNode::identity() {
   protocol::Identity identity{id_,
                               config_.listen,
                               config_.pub_listen,
@@ -69,11 +67,23 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
                               read_notes()};
   if (const auto* types = user_types()) offer_types(*types, config_, identity);
   identity.started_at = services_.scheduler.now();
-  core_ = services_.make_core(identity, config_);
-  services_.observer.on_life(*this);
-  core_->start(clock_.now(), effects_);
-  perform();
-  loop_.wake();
+  return identity;
+}
+
+SimDriver::Site SimNode::site() {
+  return {
+      .config = config_,
+      .self = id_,
+      .process = process_,
+      .clock = clock_,
+      .load = load_,
+      .views = views_,
+      .is_lean = services_.lean,
+      .children = store_.get(),
+      .notes = (open_crash_file_ ? open_crash_file_ : store_).get(),
+      .rng = Rng(rng_).fork(),
+      .on_event = [this](const protocol::Event& event) { services_.observer.on_event(*this, event); },
+      .on_effect = [this](const protocol::Effect& effect) { services_.observer.on_effect(*this, effect); }};
 }
 
 void SimNode::open_stores() {
@@ -104,9 +114,8 @@ void SimNode::end_life(NodeLife life, SimNetwork::Detach how) {
   workers_->kill();
   each_store(&SimStore::close);
   loop_.end();
-  effects_.clear();
   services_.network.detach(host_, how);
-  core_.reset();
+  driver_.reset();
   services_.observer.on_life(*this);
 }
 
@@ -133,129 +142,22 @@ void SimNode::jump_clock(Duration ahead) {
 }
 
 void SimNode::submit(protocol::Event event) {
-  if (!running()) return;
-  if (const auto* leave = get_if<protocol::event::LeaveCluster>(&event)) process_.leaves_with(leave->token);
-  deliver(std::move(event));
-}
-
-/// What HubNode::direct_target() answers.
-std::uint64_t SimNode::direct_target(const std::string& id) const {
-  if (!process_.up() || closed_.contains(id)) return 0;
-  const auto* active = views_.active_instance(id);
-  if (!active || active->ref.node != id_ || !workers_->takes(active->ref.serial)) return 0;
-  const auto on_its_way = [&](const protocol::Event& event) {
-    if (const auto* cast = get_if<protocol::event::CastChild>(&event)) return cast->id == id;
-    if (const auto* call = get_if<protocol::event::CallChild>(&event)) return call->id == id;
-    if (const auto* messages = get_if<protocol::event::SendMessages>(&event))
-      return has_one_for(id, messages->batch);
-    return holds_alternative<protocol::event::Broadcast>(event);
-  };
-  const auto& inbox = loop_.inbox();
-  return std::any_of(inbox.begin(), inbox.end(), on_its_way) ? 0 : active->ref.serial;
-}
-
-void SimNode::cast(protocol::event::CastChild cast) {
-  const auto serial = cast.to ? 0 : direct_target(cast.id);
-  if (serial == 0) return submit(std::move(cast));
-  protocol::PostedMessage message;
-  message.message = std::move(cast.message);
-  message.body = std::move(cast.body);
-  post(serial, cast.id, std::move(message));
-}
-
-void SimNode::call(protocol::event::CallChild call) {
-  const auto serial = call.retry || call.to || call.message == kSendMessage ? 0 : direct_target(call.id);
-  if (serial == 0 || !registry().at(call.id)->spec->spec.kind->durable) return submit(std::move(call));
-  protocol::PostedMessage message{std::move(call.message), std::move(call.body), call.named_reply};
-  core_->direct_calls()->open({call.id, true, clock_.now(), call.timeout}, message, std::move(call.answer));
-  post(serial, call.id, std::move(message));
-  loop_.wake();  // for its deadline
-}
-
-/// As the threads of a HubNode do. False: no batch takes it.
-bool SimNode::write_into_batch(protocol::Event& event) {
-  if (!core_ || core_->direct_calls() == nullptr) return false;
-  if (auto* call = get_if<protocol::event::CallChild>(&event)) {
-    const protocol::CallView view{call->id, call->message, call->body, 0, call->timeout};
-    if (call->retry || call->to || call->trace || call->named_reply || !protocol::MessageBatch::takes(view))
-      return false;
-    loop_.open_batch<protocol::event::SendMessages>().add(view, std::move(call->answer));
-    return true;
-  }
-  if (const auto* cast = get_if<protocol::event::CastChild>(&event)) {
-    const protocol::CallView view{cast->id, cast->message, cast->body, 0, protocol::kCastPatience};
-    if (cast->to || cast->trace || !protocol::MessageBatch::takes(view)) return false;
-    loop_.open_batch<protocol::event::SendMessages>().add(view, nullptr);
-    return true;
-  }
-  const auto* said = get_if<protocol::event::WorkerAnswer>(&event);
-  if (said == nullptr || !protocol::AnswerBatch::takes(said->answer)) return false;
-  loop_.open_batch<protocol::event::SendAnswers>().add(said->to.origin, said->to.token, *said->answer);
-  return true;
-}
-
-void SimNode::post(std::uint64_t serial, const std::string& id, protocol::PostedMessage message) {
-  protocol::Effect post = protocol::effect::Post{serial, std::move(message), registry().at(id)->spec->uid};
-  services_.observer.on_effect(*this, post);
-  workers_->post(std::move(get<protocol::effect::Post>(post)));
-}
-
-void SimNode::carry_out(protocol::effect::PostMessages& e) {
-  for (; !e.empty(); e.pop()) {
-    protocol::Effect post = std::move(e.front());
-    services_.observer.on_effect(*this, post);
-    carry_out(get<protocol::effect::Post>(post));
-  }
-}
-
-void SimNode::from_worker(protocol::Event event) {
-  auto* said = get_if<protocol::event::WorkerAnswer>(&event);
-  auto* direct = said != nullptr && core_ ? core_->direct_calls() : nullptr;
-  const auto caller =
-      direct != nullptr ? direct->answered(said->to, said->answer, [this] { return clock_.now(); }) : nullptr;
-  if (!caller) return deliver(std::move(event));
-  services_.observer.on_event(*this, event);
-  caller->finish(said->answer, true);
-}
-
-void SimNode::step(protocol::Event event) {
-  services_.observer.on_event(*this, event);
-  core_->step(clock_.now(), std::move(event), effects_);
-  perform();
+  if (driver_) static_cast<void>(driver_->ingress().tell(std::move(event)));
 }
 
 void SimNode::turn() {
-  for (std::size_t taken = 0; taken < kTurnBatch && !loop_.inbox().empty(); ++taken) step(loop_.take());
-  const bool more = core_->run(clock_.now(), effects_);
-  perform();
-  core_->flush(clock_.now(), effects_);
-  perform();
-  take_changes();
-  workers_->engine().set_alive_until(core_->turns_until());
-  services_.observer.on_turn(*this);
-  if (const auto ending = process_.ending()) return end_life(*ending, SimNetwork::Detach::closed);
-  if (more || !loop_.inbox().empty()) loop_.wake();
-  loop_.arm(core_->next_deadline());
-}
-
-const protocol::ClusterSnapshot& SimNode::look() {
-  if (core_) views_.take(core_->take_cluster_change());
-  return cluster();
-}
-
-void SimNode::take_changes() {
-  if (services_.lean) return;
-  views_.take(core_->take_registry_changes(), *workers_);
-  look();
-}
-
-void SimNode::perform() {
-  // Carrying out an effect never calls back into the core: answers come as events of later turns.
-  for (auto& effect : effects_) {
-    services_.observer.on_effect(*this, effect);
-    visit([this](auto& e) { carry_out(e); }, effect);
+  auto& loop = driver_->loop();
+  driver_->turn();
+  if (!loop.is_shutting_down()) {
+    services_.observer.on_turn(*this);
+    if (stops_ || loop.is_terminated()) loop.shut_down(runtime::StopWorkers::gracefully);
   }
-  effects_.clear();
+  if (loop.has_ended()) {
+    if (loop.is_terminated()) why_terminated_ = loop.why_terminated();
+    return end_life(loop.is_terminated() ? NodeLife::terminated : NodeLife::left, SimNetwork::Detach::closed);
+  }
+  const auto idle = loop.prepare_to_sleep();
+  idle == Duration(0) ? loop_.wake() : loop_.arm(clock_.now() + idle);
 }
 
 }  // namespace processhub::sim

@@ -45,8 +45,6 @@ std::string_view to_string(NodeLife life) {
 void SimProcess::boot() {
   ++lives_;
   life_ = NodeLife::up;
-  leave_token_.reset();
-  ending_.reset();
   paused_total_ = {};
 }
 
@@ -68,15 +66,6 @@ void SimProcess::end(NodeLife life) {
 
 Duration SimProcess::paused_for() const {
   return life_ == NodeLife::paused ? paused_total_ + (scheduler_.now() - paused_since_) : paused_total_;
-}
-
-void SimProcess::answered(protocol::Token token) {
-  if (leave_token_ && *leave_token_ == token) ending_ = NodeLife::left;
-}
-
-void SimProcess::must_end(const std::string& why) {
-  why_terminated_ = why;
-  ending_ = NodeLife::terminated;
 }
 
 }  // namespace processhub::sim

@@ -2,11 +2,8 @@
 #pragma once
 
 #include <cstdint>
-#include <optional>
-#include <string>
 #include <string_view>
 
-#include "core/protocol/event.hpp"
 #include "transport/sim/machine/sim_rng.hpp"
 #include "transport/sim/machine/sim_scheduler.hpp"
 
@@ -61,24 +58,12 @@ class SimProcess {
   /// Virtual time this incarnation has spent paused so far.
   Duration paused_for() const;
 
-  /// The answer to this token is that the node has left.
-  void leaves_with(protocol::Token token) { leave_token_ = token; }
-  void answered(protocol::Token token);
-  void must_end(const std::string& why);
-  /// How it ends after this turn.
-  std::optional<NodeLife> ending() const { return ending_; }
-  /// Of the last incarnation that its core ended.
-  const std::string& why_terminated() const { return why_terminated_; }
-
  private:
   const Scheduler& scheduler_;
   NodeLife life_ = NodeLife::crashed;
   std::uint64_t lives_ = 0;
   Time paused_since_{};
   Duration paused_total_{};
-  std::optional<protocol::Token> leave_token_{};
-  std::optional<NodeLife> ending_{};
-  std::string why_terminated_{};
 };
 
 }  // namespace processhub::sim

@@ -131,6 +131,7 @@ void Cluster::Impl::set_faults(std::string_view settings) {
 // -- answers
 
 void Cluster::Impl::expect(const sim::Operation& operation, Done done) {
+  if (operation.done()) return done(&operation);  // it was refused, or an inline handler has answered
   open_.emplace(operation.number, std::move(done));
 }
 

@@ -132,9 +132,8 @@ Result<void> Cluster::leave(std::string_view node) {
 void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                              const CallOptions& options, Answer answer) {
   if (auto why = impl_->cannot_ask(node)) return answer(*why);
-  const auto& op =
-      impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
-                          in_range(options.timeout), options.retry, protocol::target_of(options.to));
+  const auto& op = impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
+                                       in_range(options.timeout), options.retry, options.to);
   impl_->expect(op, [answer = std::move(answer)](const Operation* answered) {
     if (answered == nullptr) return answer(node_lost());
     if (answered->error) return answer(*answered->error);
@@ -164,7 +163,7 @@ Result<Bytes> Cluster::call_raw(std::string_view node, std::string_view id, std:
 Result<void> Cluster::cast_raw(std::string_view node, std::string_view id, std::string_view message,
                                Bytes body, To to) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  impl_->cluster.cast(node, std::string(id), std::string(message), std::move(body), protocol::target_of(to));
+  impl_->cluster.cast(node, std::string(id), std::string(message), std::move(body), to);
   return {};
 }
 

@@ -4,7 +4,9 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/node/open_answers.hpp"
 #include "core/runtime/views/snapshot.hpp"
+#include "transport/sim/machine/sim_callbacks.hpp"
 #include "transport/sim/workers/test_workers.hpp"
 
 namespace processhub::sim {
@@ -25,14 +27,11 @@ protocol::SpecPtr with_passivation(const protocol::SpecRecord& record, Duration 
   return counted(std::move(copy));
 }
 
-TracePtr trace_of_sender() {
-  return present_trace() ? std::make_shared<const processhub::Trace>(present_trace().next()) : nullptr;
-}
-
 }  // namespace
 
 SimWorkers::SimWorkers(WorkerSite site)
-    : site_(std::move(site)),
+    : WorkerRelay(&site.node),
+      site_(std::move(site)),
       watch_({[this](const std::string& id) { return lookup(id); },
               [this](const std::string& parent) { return children_of(parent); }},
              [this](std::uint64_t serial, MonitorId monitor, ChildNews news) {
@@ -76,8 +75,7 @@ void SimWorkers::before_handler(const runtime::WorkerCell& cell, const protocol:
 
 // -- effects
 
-void SimWorkers::start(protocol::effect::StartWorker start) {
-  if (workers_.contains(start.serial)) return;  // a bug of the core, which SafetyChecks reports
+void SimWorkers::before_start(protocol::effect::StartWorker& start) {
   auto& entry = workers_[start.serial];
   entry.activation = site_.log.begin(site_.self, start, site_.scheduler.now());
   const auto& kind = *start.spec->spec.kind;
@@ -89,39 +87,37 @@ void SimWorkers::start(protocol::effect::StartWorker start) {
                          : is_rebuilt ? std::chrono::years(1)
                                       : Duration(0);
   if (after > Duration(0) && !kind.passivate_after) start.spec = with_passivation(*start.spec, after);
-  engine_->start(start);
-  entry.cell = engine_->find(start.serial);
 }
 
-void SimWorkers::stop(const protocol::effect::StopWorker& stop) {
-  engine_->stop(stop.serial, stop.reason, stop.teardown);
-  executor_->end_saving(stop.serial);
+const SimWorkers::Entry* SimWorkers::find(std::uint64_t serial) const {
+  const auto found = workers_.find(serial);
+  return found == workers_.end() ? nullptr : &found->second;
 }
 
-void SimWorkers::cancel_freeze(std::uint64_t serial) {
-  engine_->cancel_freeze(serial);
-  executor_->end_saving(serial);
+void SimWorkers::before_effect(protocol::Effect& effect) {
+  if (auto* start = get_if<protocol::effect::StartWorker>(&effect)) {
+    if (find(start->serial) == nullptr) return before_start(*start);
+    effect = protocol::effect::Discard{};  // a bug of the core, which SafetyChecks reports
+  } else if (const auto* change = get_if<protocol::effect::SetRole>(&effect)) {
+    if (const auto* worker = find(change->serial); worker != nullptr && !worker->cell->stopping)
+      site_.log.role(worker->activation, *change, false);
+  } else if (const auto* resume = get_if<protocol::effect::ResumeWorker>(&effect)) {
+    if (const auto* worker = find(resume->serial);
+        worker != nullptr && worker->cell->state == runtime::CellState::frozen)
+      site_.log.resume(worker->activation, resume->generation);
+  } else if (const auto* post = get_if<protocol::effect::Post>(&effect)) {
+    if (find(post->serial) != nullptr) copy_for_later(*post);
+  }
 }
 
-void SimWorkers::set_role(const protocol::effect::SetRole& change) {
-  if (const auto found = workers_.find(change.serial);
-      found != workers_.end() && !found->second.cell->stopping)
-    site_.log.role(found->second.activation, change, false);
-  engine_->set_role(change);
-}
-
-void SimWorkers::resume(const protocol::effect::ResumeWorker& resume) {
-  const auto found = workers_.find(resume.serial);
-  if (found != workers_.end() && found->second.cell->state == runtime::CellState::frozen)
-    site_.log.resume(found->second.activation, resume.generation);
-  engine_->resume(resume);
-}
-
-void SimWorkers::post(protocol::effect::Post post) {
-  if (workers_.contains(post.serial)) copy_for_later(post);
-  runtime::EffectsLeft none;
-  if (!engine_->post(post.serial, post.message, none))
-    site_.deliver(protocol::event::Undelivered{post.serial, post.child, std::move(post.message)});
+void SimWorkers::after_effect(const protocol::Effect& effect) {
+  if (const auto* start = get_if<protocol::effect::StartWorker>(&effect))
+    workers_.at(start->serial).cell = engine_->find(start->serial);
+  if (const auto* stop = get_if<protocol::effect::StopWorker>(&effect)) executor_->end_saving(stop->serial);
+  if (const auto* cancel = get_if<protocol::effect::CancelFreeze>(&effect))
+    executor_->end_saving(cancel->serial);
+  if (holds_alternative<protocol::effect::CloseGates>(effect)) gates_open_ = false;
+  if (holds_alternative<protocol::effect::OpenGates>(effect)) gates_open_ = true;
 }
 
 /// The copy is routed again much later, as if it had waited in a paused node. Nobody waits for its answer.
@@ -133,12 +129,7 @@ void SimWorkers::copy_for_later(const protocol::effect::Post& post) {
   protocol::event::Undelivered copy{0, post.child, post.message};
   copy.message.reply.token = protocol::Token{1} << 50U;
   executor_->tasks().after(site_.rng.between(Duration(0), std::chrono::seconds(10)),
-                           [this, copy] { site_.deliver(copy); });
-}
-
-void SimWorkers::set_gates_open(bool open) {
-  gates_open_ = open;
-  open ? engine_->open_gates() : engine_->close_gates();
+                           [this, copy] { site_.node.report(copy); });
 }
 
 void SimWorkers::kill() {
@@ -147,7 +138,6 @@ void SimWorkers::kill() {
     site_.log.activations[entry.activation].ended = site_.scheduler.now();
   executor_->kill();
   workers_.clear();
-  answers_.clear();
 }
 
 // -- for checkers
@@ -185,45 +175,18 @@ void SimWorkers::on_event(protocol::Event&& event) {
     log_of(down->serial).exit = down->exit;
     workers_.erase(down->serial);
   }
-  site_.deliver(std::move(event));
-}
-
-void SimWorkers::on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) {
-  site_.deliver(protocol::event::WorkerAnswer{to, std::move(answer)});
-}
-
-void SimWorkers::cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) {
-  site_.deliver(protocol::event::CastChild{std::string(id), std::string(message), std::move(body),
-                                           trace_of_sender(), protocol::target_of(to)});
-}
-
-void SimWorkers::broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
-                                       bool everyone) {
-  site_.deliver(
-      protocol::event::Broadcast{std::string(tag), std::string(message), std::move(body), everyone});
-}
-
-void SimWorkers::call_from_worker(std::string_view to, std::string_view message, Bytes body,
-                                  const CallOptions& options, std::function<void(Result<Bytes>)> done) {
-  site_.deliver(protocol::event::CallChild{
-      std::make_shared<CallTo>(std::move(done)), std::string(to), std::string(message), std::move(body),
-      in_range(options.timeout), false, trace_of_sender(), options.retry, protocol::target_of(options.to)});
+  WorkerRelay::on_event(std::move(event));
 }
 
 Result<void> SimWorkers::submit(request::Any request, runtime::Answer answer) {
-  auto valid = request::validate(request, site_.config.max_message_size);
+  if (auto valid = request::validate(request, site_.config.max_message_size); !valid) {
+    SimCallbacks callbacks;
+    runtime::OpenAnswers::end(callbacks, std::move(answer), valid.error());
+    return valid;
+  }
   const auto token = ++last_token_;
-  if (!std::holds_alternative<std::monostate>(answer)) answers_.emplace(token, std::move(answer));
-  if (valid)
-    site_.deliver(protocol::event_of(token, std::move(request)));
-  else
-    visit(
-        [&]<class R>(const R&) {
-          if constexpr (!std::is_same_v<typename R::Answer, request::NoAnswer>)
-            complete<typename R::Answer>(token, valid.error());
-        },
-        request);
-  return valid;
+  site_.node.ask(token, protocol::event_of(token, std::move(request)), std::move(answer));
+  return {};
 }
 
 std::vector<ChildInfo> SimWorkers::list(Scope scope) const {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "core/node/worker_relay.hpp"
 #include "core/protocol/published.hpp"
 #include "transport/sim/workers/sim_executor.hpp"
 #include "transport/sim/workers/worker_log.hpp"
@@ -51,36 +52,24 @@ struct WorkerSite {
   const HubConfig& config;
   NodeId self{};
   WorkerLog& log;
-  std::function<void(protocol::Event)> deliver{};
+  runtime::NodeIngress& node;  ///< not used after kill()
   std::function<Time()> clock{};
   const NodeReader* reader = nullptr;     ///< outlives them
   std::shared_ptr<store::Store> store{};  ///< null: the cluster has none
   const UserClasses* classes = nullptr;   ///< null: those of test_workers.hpp
 };
 
-class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort {
+class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort {
  public:
   explicit SimWorkers(WorkerSite site);
   ~SimWorkers() override { kill(); }
   SimWorkers(const SimWorkers&) = delete;
   SimWorkers& operator=(const SimWorkers&) = delete;
 
-  // -- effects that are logged or disturbed; the others go straight to the engine
   runtime::WorkerEngine& engine() { return *engine_; }
-  void start(protocol::effect::StartWorker start);
-  void stop(const protocol::effect::StopWorker& stop);
-  void set_role(const protocol::effect::SetRole& change);
-  void ask_to_move(std::uint64_t serial) { engine_->ask_to_move(serial); }
-  void cancel_freeze(std::uint64_t serial);
-  void resume(const protocol::effect::ResumeWorker& resume);
-  void post(protocol::effect::Post post);
-  void set_gates_open(bool open);
-  /// The answer to a request of a worker.
-  template <class T>
-  void complete(protocol::Token token, Result<T>&& result) {
-    auto open = answers_.extract(token);
-    if (open) std::get<Promise<T>>(open.mapped()).complete(std::move(result));
-  }
+  /// Logs or disturbs what the loop is about to do.
+  void before_effect(protocol::Effect& effect);
+  void after_effect(const protocol::Effect& effect);
   /// The registry shows a change of this child.
   void child_changed(const std::string& id) {
     if (watch_.any()) watch_.changed(id);
@@ -112,17 +101,13 @@ class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort
 
   runtime::WorkerEngine::Options engine_options();
   void before_handler(const runtime::WorkerCell& cell, const protocol::PostedMessage& message);
+  void before_start(protocol::effect::StartWorker& start);
+  const Entry* find(std::uint64_t serial) const;
   void copy_for_later(const protocol::effect::Post& post);
   Activation& log_of(std::uint64_t serial) { return site_.log.activations[workers_.at(serial).activation]; }
 
   // -- WorkerEvents
   void on_event(protocol::Event&& event) override;
-  void on_answer(protocol::ReplyRef to, Result<Bytes>&& answer) override;
-  void cast_from_worker(std::string_view id, std::string_view message, Bytes&& body, To to) override;
-  void broadcast_from_worker(std::string_view tag, std::string_view message, Bytes body,
-                             bool everyone) override;
-  void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
-                        std::function<void(Result<Bytes>)> done) override;
   runtime::HubPort& hub() override { return *this; }
   runtime::ChildWatch& watch() override { return watch_; }
   void on_dead_letter(std::string_view, std::string_view, std::string_view) override {}
@@ -146,7 +131,6 @@ class SimWorkers final : private runtime::WorkerEvents, private runtime::HubPort
   SimExecutor* executor_ = nullptr;  ///< the engine's
   std::shared_ptr<runtime::WorkerEngine> engine_{};
   std::map<std::uint64_t, Entry> workers_{};  ///< by serial
-  std::map<protocol::Token, runtime::Answer> answers_{};
   protocol::Token last_token_ = kWorkerRequest;
   bool gates_open_ = true;
 };
