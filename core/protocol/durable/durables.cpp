@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/api/store_id.hpp"
+#include "core/base/check.hpp"
 #include "core/protocol/children/stored_spec.hpp"
 
 namespace processhub::protocol {
@@ -150,6 +151,8 @@ Time Durables::next_deadline() const {
 
 /// Who runs nothing does not say that it lives: what it had is free.
 void Durables::look() {
+  // One poll at a time: Vacancies relies on the next answer being the answer to this poll.
+  PH_CHECK(asked_at_ == kNever);
   next_.look = kNever;  // until it is answered
   asked_at_ = ctx_.now;
   vacancies_.on_look();
@@ -229,6 +232,7 @@ void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
 }
 
 void Durables::on_looked(const store::Answer& news) {
+  PH_CHECK(asked_at_ != kNever);
   constexpr Duration kSlowIsShown = std::chrono::seconds(5);
   const Duration took = std::max(ctx_.now - asked_at_, news.slowest);
   if (took >= kSlow || ctx_.now - slowest_.at > kSlowIsShown) {
@@ -362,7 +366,7 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
     case store::Outcome::taken:
       ctx_.note(LogPart::children, LogLevel::warn, "is not started, another durable child of its id lives",
                 id);
-      next_.look = ctx_.now;  // and may not be known here
+      if (asked_at_ == kNever) next_.look = ctx_.now;  // that child may not be known here
       return registry_sync_.remove_spec(uid);
     case store::Outcome::outdated:
       if (auto* known = registry_.find(uid)) registry_.note_epoch(*known, down.latest.epoch);
