@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/base/check.hpp"
+
 namespace processhub::store {
 
 namespace {
@@ -27,6 +29,8 @@ std::optional<EntityRow> MemoryTables::entity(const std::string& id, bool with_r
 
 void MemoryTables::put_entity(const EntityRow& row) {
   auto& stored = entities_[row.id];
+  // A row passes to another lease only after its release, or after the end of the lease that held it.
+  PH_CHECK_COSTLY(row.lease == stored.lease || row.lease == 0 || !leases_.contains(stored.lease));
   auto record = row.record ? row.record : stored.record;
   stored = row;
   stored.record = std::move(record);

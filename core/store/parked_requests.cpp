@@ -4,6 +4,8 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.hpp"
+
 namespace processhub::store {
 
 namespace {
@@ -74,12 +76,14 @@ void ParkedRequests::pause(Clock::time_point now, Clock::duration took) {
 }
 
 void ParkedRequests::on_refused_again(std::string why, Clock::time_point now, Clock::duration took) {
+  PH_CHECK(!empty());
   lines_.front().why = std::move(why);
   lines_.splice(lines_.end(), lines_, lines_.begin());
   pause(now, took);
 }
 
 std::deque<Asked> ParkedRequests::release() {
+  PH_CHECK(!empty() && !lines_.front().requests.empty());
   lines_.front().requests.pop_front();
   std::deque<Asked> all;
   for (auto& line : std::exchange(lines_, {})) std::ranges::move(line.requests, std::back_inserter(all));

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/store/transactions.hpp"
 
 namespace processhub::store {
@@ -29,6 +30,10 @@ void Referee::touch(const Uid& uid, Held& row) {
   changes_.erase(row.changed);
   row.changed = ++last_change_;
   changes_[row.changed] = uid;
+  PH_CHECK(changes_.size() <= rows_.size());  // the change feed lists a row at most once
+  PH_CHECK(!row.erased || !row.record);
+  // An id leads to its one living row, and never to a tombstone.
+  PH_CHECK_COSTLY(row.erased != (living_.contains(row.id) && living_.at(row.id) == uid));
 }
 
 Answer Referee::judge(const Claim& claim) {
@@ -72,6 +77,7 @@ Answer Referee::judge(const Save& save) {
     answer.generation = row.generation;
     return answer;
   }
+  PH_CHECK(save.generation == row.generation && save.revision >= row.revision);
   row.revision = save.revision;
   row.record = save.record;
   return answer;
@@ -220,6 +226,7 @@ std::uint64_t Referee::purge_tombstones(std::uint64_t erased_by) {
     if (row.erased_at == 0 || row.erased_at > erased_by || change.first == last_change_ ||
         count == kPurgeSlice)
       return false;
+    PH_CHECK(row.erased);
     ++count;
     purged_[uid.origin] = std::max(purged_[uid.origin], uid.counter);
     rows_.erase(uid);

@@ -4,6 +4,7 @@
 #include <iterator>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/dying.hpp"
 
 namespace processhub::store {
@@ -118,6 +119,8 @@ bool StoreThread::wait_for_work(const Batch& batch) {
 
 void StoreThread::take(Batch& batch) {
   const LockGuard lock(mutex_);
+  PH_CHECK(under_way_ == batch.requests.size());  // no other batch is in flight
+  PH_CHECK(most_ >= 1 && most_ <= kBatch);
   std::size_t bytes = 0;
   for (const auto& request : batch.requests) bytes += bytes_of(request);
   for (; !waiting_.empty() && batch.requests.size() < most_; waiting_.pop_front()) {
@@ -155,6 +158,7 @@ bool StoreThread::wait_for(milliseconds pause) {
 
 /// Until it is done or refused. Nothing: the end. A node that cannot poll has no store, whatever the reason.
 std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Request>& batch) {
+  PH_CHECK(!batch.empty());
   const bool is_poll = batch.size() == 1 && std::holds_alternative<Look>(batch.front());
   for (auto pause = kPause;; pause = std::min(2 * pause, kLongestPause)) {
     halt_if_dying();
@@ -162,6 +166,7 @@ std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Re
     ++attempts_;
     for (auto& request : batch) stamp(request, attempts_);
     auto answers = backend_->carry_out(batch);
+    PH_CHECK(!answers || answers->size() == batch.size());
     if (answers) note({});
     if (answers || (answers.error().code == ErrorCode::refused && !is_poll)) return answers;
     note(answers.error().message);
@@ -181,6 +186,7 @@ void StoreThread::on_done(Batch& batch, std::vector<Answer>& answers, Clock::tim
     snapshots_.end_idle(now);
   }
   const LockGuard lock(mutex_);
+  PH_CHECK(under_way_ == answers.size() && batch.thens.size() == answers.size());
   under_way_ = 0;
   done_ += answers.size();
   since_ = began;  // what waits came while this was under way
@@ -223,6 +229,8 @@ void StoreThread::run() {
   Batch batch;
   Batch next;
   for (bool sent = false; wait_for_work(batch); std::swap(batch, next)) {
+    PH_CHECK(next.requests.empty());
+    PH_CHECK(!sent || !batch.requests.empty());  // no retry overtakes a batch that was sent ahead
     if (batch.requests.empty() && retry_is_due() && !retry_parked()) return;
     if (!std::exchange(sent, false)) take(batch);
     if (batch.requests.empty()) continue;

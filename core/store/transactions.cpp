@@ -4,6 +4,7 @@
 #include <map>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::store {
@@ -134,6 +135,7 @@ Answer Transactions::on(const Commit& commit) {
 }
 
 void Transactions::save_entity(EntityRow row, std::uint64_t revision, const Changes& changes) {
+  PH_CHECK(revision == row.revision + 1);
   if (const bool was_empty = row.empty_since != 0; was_empty != changes.empty)
     was_empty ? ++tables_.counter(Counter::entities) : --tables_.counter(Counter::entities);
   row.revision = revision;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/base/check.hpp"
 
 namespace processhub::protocol {
 
@@ -97,6 +98,7 @@ Result<void> Activations::check_limits() {
 
 Result<void> Activations::activate(const CallRequest& cause) {
   const auto& id = cause.id;
+  PH_CHECK(find(id) == nullptr);
   const auto& type = types_.find(entity_type_in(id))->second;
   if (auto good = check_stored_name("the id of an entity", id); !good) return good;
   if (type.spec.kind->durable && durables_.format() == 1)
@@ -117,6 +119,7 @@ Result<void> Activations::activate(const CallRequest& cause) {
   starting_.insert(uid);
   came_back_.erase(id);
   registry_sync_.add_spec(counted(std::move(record)));
+  PH_CHECK(!type.spec.kind->durable || leases_.lease() != 0);
   cause_ = &cause;
   supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
   cause_ = nullptr;
@@ -191,6 +194,7 @@ void Activations::note_no_progress(const std::string& id) {
 /// refused activation releases too: a late copy of its claim might get the row.
 void Activations::on_down(const LocalChild& child, const event::WorkerDown& down) {
   const auto& id = child.spec->spec.id;
+  PH_CHECK_COSTLY(find(id) == &child);  // a node has at most one activation of an entity
   active_.erase(id);
   const bool was_up = starting_.erase(child.uid) == 0;
   const bool is_displaced = down.exit == WorkerExit::displaced;

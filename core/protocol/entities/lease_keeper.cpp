@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -25,6 +26,7 @@ void LeaseKeeper::drop() {
 
 void LeaseKeeper::tick() {
   if (ctx_.now < due_) return;
+  PH_CHECK(started_);
   due_ = kNever;
   hurries_ = false;
   store::KeepLease keep{ctx_.self(), lease_, {to_end_.begin(), to_end_.end()}};
@@ -35,6 +37,9 @@ void LeaseKeeper::tick() {
 }
 
 bool LeaseKeeper::on(const store::KeepLease& asked, const store::Answer& answer) {
+  // Exactly one renewal is in flight. Meanwhile the lease can be dropped, but not replaced.
+  PH_CHECK(started_ && due_ == kNever);
+  PH_CHECK(lease_ == asked.lease || lease_ == 0);
   known_ = answer.leases;
   std::erase_if(to_end_, [this](std::uint64_t lease) {
     return std::ranges::find(known_, lease, &store::Lease::number) == known_.end();
@@ -65,6 +70,7 @@ void LeaseKeeper::end_leases_of_lost_nodes() {
   for (const auto& lease : known_) {
     if ((ended_.contains(lease.node) && !mutated(Mutation::ends_leases_again)) || !is_lost(lease.node))
       continue;
+    PH_CHECK(lease.node != ctx_.self());
     lost.insert(lease.node);
     to_end_.insert(lease.number);
   }

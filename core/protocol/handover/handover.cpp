@@ -5,6 +5,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -71,6 +72,7 @@ Handover::Giving Handover::give(const LocalChild& local, NodeId to) {
 }
 
 Handover::Outgoing& Handover::begin(const LocalChild& local, NodeId to) {
+  PH_CHECK(local.state == LocalState::running && !local.demoting);
   auto& fresh = outgoing_[local.uid] = {};
   fresh.to = to;
   fresh.serial = local.serial;
@@ -111,6 +113,7 @@ void Handover::on_frozen(const LocalChild& local, event::WorkerFrozen& frozen) {
   const bool wanted =
       out != nullptr && out->serial == local.serial && (out->merging || membership_.is_up(out->to));
   if (!wanted) return undo(local.uid, "its target is gone");
+  PH_CHECK(out->phase == Phase::freezing && out->sent == 0);  // an attempt has exactly one state
   if (frozen.state.size() > ctx_.config.max_message_size) {
     const auto size = std::to_string(frozen.state.size());
     return refuse(local, "its state has " + size + " bytes, more than max_message_size");
@@ -181,6 +184,9 @@ void Handover::put_aside(const Uid& uid, Outgoing& out) {
 void Handover::thaw(LocalChild& local, std::uint64_t epoch) {
   const auto uid = local.uid;
   auto* out = outgoing(uid);
+  // After the commit the target may have run the child, so the source needs a newly reserved epoch.
+  const bool committed = out != nullptr && out->serial == local.serial && out->phase == Phase::committed;
+  PH_CHECK(!committed || epoch != 0);
   const bool has_state = out != nullptr && out->phase == Phase::frozen && !out->merging;
   if (has_state && epoch == 0 && !events_.may_go_on(uid)) return put_aside(uid, *out);
   outgoing_.erase(uid);
@@ -196,6 +202,7 @@ void Handover::send_state(const Uid& uid, Outgoing& out) {
 
 /// False: the session is full.
 bool Handover::send_pieces(const Uid& uid, Outgoing& out, std::uint64_t& budget) {
+  PH_CHECK(out.phase == Phase::frozen && out.sent <= out.state.size());
   while (!out.all_sent) {
     const auto size = std::min<std::uint64_t>(kPiece, out.state.size() - out.sent);
     if (budget < size || links_.half_full(out.to)) return false;
@@ -257,6 +264,7 @@ void Handover::on(NodeId from, const HandoverReady& m) {
 }
 
 void Handover::commit(const Uid& uid, Outgoing& out) {
+  PH_CHECK(out.phase == Phase::committed && !out.merging);
   out.due = ctx_.now + kRepeat;
   const auto* local = supervisor_.find(uid);
   if (local == nullptr || !links_.has_session(out.to)) return;
@@ -267,6 +275,8 @@ void Handover::commit(const Uid& uid, Outgoing& out) {
 }
 
 void Handover::step_back(LocalChild& local) {
+  const auto* out = outgoing(local.uid);
+  PH_CHECK(out != nullptr && out->phase == Phase::committed);
   outgoing_.erase(local.uid);
   supervisor_.step_back(local);
 }
@@ -396,12 +406,14 @@ void Handover::tick() {
   look_due_ = kNever;
   std::vector<Uid> overdue;
   for (auto& [uid, out] : outgoing_) {
+    PH_CHECK(out.phase <= Phase::committed && (out.merging || !out.merged));
     if (out.phase == Phase::committed && ctx_.now >= out.kept_until) touch(uid);
     if (ctx_.now >= out.due) overdue.push_back(uid);
   }
   for (const auto& uid : overdue) on_overdue(uid, outgoing_.at(uid));
   overdue.clear();
   for (auto& [uid, in] : incoming_) {
+    PH_CHECK(in.phase >= Phase::arriving && (in.state == nullptr) == (in.phase == Phase::ready));
     if (ctx_.now >= in.due) say_ready(uid, in);
     if (is_given_up(in)) overdue.push_back(uid);
   }

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/handover/handover.hpp"
 
@@ -119,6 +120,7 @@ bool Handover::prepare(const Child& child, std::uint64_t epoch, Role role) {
     incoming_.erase(child.uid);  // it has ended there since
     return false;
   }
+  PH_CHECK(in->state != nullptr);
   in->phase = Phase::preparing;
   in->epoch = epoch;
   const bool with_state = in->has_state && !mutated(Mutation::activates_without_state);
@@ -128,6 +130,7 @@ bool Handover::prepare(const Child& child, std::uint64_t epoch, Role role) {
     supervisor_.prepare(child, epoch, role, std::move(state), !in->unread.empty());
     return true;
   }
+  PH_CHECK(local->role == Role::passive && local->state == LocalState::running);  // its state is replaced
   const bool ready = state == nullptr;
   supervisor_.succeed(*local, std::move(state), !in->unread.empty());
   if (ready) on_prepared(*local);
@@ -145,6 +148,7 @@ void Handover::on_prepared(const LocalChild& local) {
 }
 
 void Handover::say_ready(const Uid& uid, Incoming& in) {
+  PH_CHECK(in.phase == Phase::ready);
   in.due = ctx_.now + kRepeat;
   links_.send(in.from, Lane::control, HandoverReady{uid, in.attempt, in.epoch});
 }
@@ -233,10 +237,12 @@ bool Handover::is_heir(const Uid& uid) const {
 }
 
 void Handover::activate(LocalChild& local) {
-  const auto loser = incoming_.at(local.uid).source;
-  const auto epoch = incoming_.at(local.uid).epoch;
+  const auto* in = incoming(local.uid);
+  PH_CHECK(in != nullptr && in->phase == Phase::ready);
+  const auto loser = in->source;
+  const auto epoch = in->epoch;
   const auto from = loser.node;
-  if (const auto& why = incoming_.at(local.uid).unread; !why.empty()) {
+  if (const auto& why = in->unread; !why.empty()) {
     stuck_[local.uid] = {local.serial, true, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
               "waits: its state, from " + from.str() + ", cannot be read here (" + why +

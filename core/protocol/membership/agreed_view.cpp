@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/check.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -17,19 +19,24 @@ std::uint64_t share_of(const MemberRecord& r) {
 
 bool AgreedView::agreed() const {
   const auto same = views_.find(digest_);
-  return (same == views_.end() ? 0 : same->second) == up_;
+  const auto agreeing = same == views_.end() ? 0 : same->second;
+  PH_CHECK(agreeing <= up_);
+  return agreeing == up_;
 }
 
 void AgreedView::count(Member& m) {
+  PH_CHECK(m.share == 0 || up_ > 0);
   const bool up = is_up(m);
   const auto share = up ? share_of(m.record) : 0;
   up_ += (up ? 1 : 0) - (m.share != 0 ? 1 : 0);
   sum_ += share - std::exchange(m.share, share);
   const auto view = up && m.announced ? std::optional(m.last.view_digest) : std::nullopt;
   if (view == m.counted_view) return;
+  PH_CHECK(!m.counted_view || views_.contains(*m.counted_view));
   if (m.counted_view && --views_[*m.counted_view] == 0) views_.erase(*m.counted_view);
   if (view) ++views_[*view];
   m.counted_view = view;
+  PH_CHECK(views_.size() <= up_);
 }
 
 bool AgreedView::refresh(const MemberRecord& self, std::uint64_t options) {

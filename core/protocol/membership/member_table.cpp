@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -17,6 +18,7 @@ const Member* MemberTable::find(NodeId node) const {
 }
 
 Member& MemberTable::learn(const MemberRecord& record) {
+  PH_CHECK(record.id && record.id != ctx_.self());
   auto [it, fresh] = members_.try_emplace(record.id);
   auto& m = it->second;
   by_hash_[record.id.hash()] = record.id;
@@ -25,6 +27,9 @@ Member& MemberTable::learn(const MemberRecord& record) {
 }
 
 void MemberTable::forget(NodeId node) {
+  // AgreedView could never subtract a member that is forgotten while it is counted.
+  const auto* member = find(node);
+  PH_CHECK(member != nullptr && member->share == 0 && !member->counted_view);
   by_hash_.erase(node.hash());
   members_.erase(node);
 }

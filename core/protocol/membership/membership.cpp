@@ -4,10 +4,31 @@
 #include <utility>
 
 #include "core/api/store_id.hpp"
+#include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/cluster_options.hpp"
 
 namespace processhub::protocol {
+
+namespace {
+
+/// Whether the incremental counters of the view equal a count from scratch.
+bool view_matches_members(const AgreedView& view, const MemberTable& members) {
+  std::size_t size = 1;
+  bool agreed = true;
+  for (const auto& [id, member] : members.all()) {
+    if (!members.is_up(id)) continue;
+    ++size;
+    agreed = agreed && member.announced && member.last.view_digest == view.digest();
+  }
+  return size == view.size() && agreed == view.agreed();
+}
+
+bool has_unique_names(const std::vector<NodeId>& sorted) {
+  return std::ranges::adjacent_find(sorted, {}, &NodeId::name) == sorted.end();
+}
+
+}  // namespace
 
 Membership::Membership(Context& context, Links& links, MembershipEvents& events)
     : ctx_(context),
@@ -184,6 +205,7 @@ LinkEvents::Admission Membership::on_hello(const Hello& h) {
 
 /// The newcomer waits until its old life has proved itself, or is gone.
 LinkEvents::Admission Membership::challenge(const Member& old, const Hello& h) {
+  PH_CHECK(is_up(old) && old.record.id != h.self.id);
   LinkEvents::Admission out;
   const auto id = h.self.id;
   auto& challenge = challengers_[old.record.id];
@@ -254,6 +276,7 @@ void Membership::tell_members(NodeId peer) {
 }
 
 void Membership::make_up(Member& m) {
+  PH_CHECK(m.liveness != Liveness::up && m.record.id != ctx_.self());
   auto id = m.record.id;
   ++changes_;
   bool returning = m.liveness == Liveness::suspect;
@@ -315,6 +338,7 @@ void Membership::on_gone(Member& m, bool left, const std::string& why) {
 }
 
 void Membership::set_status(MemberStatus status) {
+  PH_CHECK(status != MemberStatus::joining);  // an incarnation joins only once
   if (self_.status == status) return;
   self_.status = status;
   ++self_.status_version;
@@ -362,6 +386,8 @@ void Membership::check_joined() {
 }
 
 void Membership::discover() {
+  PH_CHECK_COSTLY(view_matches_members(view_, members_));
+  PH_CHECK_COSTLY(has_unique_names(up_peers()));
   search_.try_seeds();
   for (const auto& [id, m] : members()) {
     if (!(m.liveness == Liveness::down || m.liveness == Liveness::known) || has_left(id)) continue;

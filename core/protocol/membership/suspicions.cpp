@@ -3,6 +3,8 @@
 #include <optional>
 #include <utility>
 
+#include "core/base/check.hpp"
+
 namespace processhub::protocol {
 
 /// The last frames of a killed node may be read after its address has refused. So they clear it only when no
@@ -32,6 +34,7 @@ void Suspicions::on_heard_through(NodeId node) {
 }
 
 void Suspicions::still_alive(Member& m) {
+  PH_CHECK(m.liveness == Liveness::suspect);
   m.suspect_until = ctx_.now + ctx_.config.probe_timeout + ctx_.config.suspect_after;
   m.refused = false;
   if (std::exchange(m.indirect, true)) return;
@@ -41,6 +44,7 @@ void Suspicions::still_alive(Member& m) {
 }
 
 void Suspicions::clear(Member& m) {
+  PH_CHECK(m.liveness == Liveness::suspect);  // a member that is down returns only with a new session
   if (m.indirect)
     ctx_.log(LogPart::membership, LogLevel::info, "node " + m.record.id.str() + " is within reach again");
   m.liveness = Liveness::up;
@@ -168,6 +172,7 @@ void Suspicions::check_silence() {
     auto& m = members_.all().at(id);
     if (m.liveness == Liveness::up && silent(m)) suspect(m, false);
     if (m.liveness != Liveness::suspect) continue;
+    PH_CHECK_COSTLY(watched_.contains(id));  // or find_due() would miss its deadline
     const bool heard_since_refusal = m.refused && m.last_heard + ctx_.config.probe_timeout > m.suspect_until;
     if (ctx_.now >= m.suspect_until && heard_since_refusal) {
       clear(m);
@@ -202,6 +207,7 @@ Time Suspicions::find_due() const {
   Time due = kNever;
   for (auto id : watched_) {
     const auto& m = members_.all().at(id);
+    PH_CHECK(is_up(m));
     if (m.liveness == Liveness::suspect) due = std::min({due, m.suspect_until, m.probe_due});
   }
   if (!ctx_.gossips()) {

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -44,6 +45,7 @@ void Quorum::use(const PartitionTolerance& strategy) {
 // -- members
 
 void Quorum::on_member_up(NodeId node) {
+  PH_CHECK(node != ctx_.self());  // this node would count twice
   if (!asked_for()) return;
   for (auto it = peers_.begin(); it != peers_.end(); ++it) {
     if (it->first == node || it->first.name() != node.name()) continue;
@@ -159,6 +161,7 @@ Quorum::Names Quorum::present() const {
 }
 
 QuorumView Quorum::view() const {
+  PH_CHECK(plan_.by_vote ? !seats_.formed() : !roll_.formed());  // both are added up below
   const auto names = present();
   QuorumView out;
   out.self = ctx_.self();
@@ -203,6 +206,8 @@ void Quorum::decide() {
   turns_until_ = lease_of(needed);
   if (mutated(Mutation::no_lease)) turns_until_ = kNever;
   if (!has) turns_until_ = Time::min();
+  // A lease that depends on peers begins when a probe was sent, which is in the past.
+  PH_CHECK_COSTLY(needed <= 1 || turns_until_ <= ctx_.now + plan_.lease);
   // Who was without one runs again when others have answered.
   if (has && (lost_ || !decided_) && turns_until_ <= ctx_.now) return;
   const bool news = lost_ == has;
@@ -243,6 +248,7 @@ bool Quorum::form() {
 }
 
 bool Quorum::admit() {
+  PH_CHECK(held() && !plan_.by_vote);
   bool changed = false;
   for (const auto& [node, peer] : peers_) {
     if (membership_.members().at(node).record.status != MemberStatus::synced) continue;
@@ -253,6 +259,7 @@ bool Quorum::admit() {
 }
 
 bool Quorum::forget_lost(const Names& here) {
+  PH_CHECK(held() && !plan_.by_vote);
   if (plan_.forget_after == kNever) return false;
   bool changed = false;
   for (const auto& name : seats_.names()) {
@@ -319,6 +326,12 @@ void Quorum::tell() {
 
 void Quorum::tick() {
   if (!asked_for() || ctx_.now < next_deadline()) return;
+  PH_CHECK(had_ || !held());
+  PH_CHECK_COSTLY(held() || turns_until_ <= ctx_.now);  // no lease without a quorum
+  PH_CHECK_COSTLY(peers_.size() + 1 == membership_.up_count());
+  PH_CHECK_COSTLY(std::ranges::all_of(peers_, [this](const auto& peer) {
+    return membership_.is_up(peer.first) && !out_of_reach_.contains(peer.first);
+  }));
   if (ctx_.now >= probe_due_) {
     probe_due_ = ctx_.now + plan_.lease / 4;
     for (const auto& [node, peer] : peers_) probe(node);

@@ -2,6 +2,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/protocol/quorum/quorum.hpp"
 
 namespace processhub::protocol {
@@ -159,12 +160,14 @@ void Quorum::adopt(Roll roll) {
   roll.note_left_of(remembered_);
   roll.note_left_of(roll_);
   roll_is_stored_ = roll_is_stored_ && roll.root == roll_.root;
+  PH_CHECK_COSTLY(!roll.formed() || roll.is_well_formed());
   roll_ = std::move(roll);
   vote_.follow(roll_);
   save_votes();
 }
 
 void Quorum::on_decided(const SeatChange& change) {
+  PH_CHECK(plan_.by_vote && roll_.formed());
   adopt(roll_.after(change));
   tell();
   decide();
@@ -201,6 +204,8 @@ void Quorum::on(NodeId from, const RollNews& m) {
   const bool known = peer != peers_.end() || membership_.said_leave(from);
   if (!asked_for() || !plan_.by_vote || !known || !m.roll.is_well_formed()) return;
   const auto before = roll_.digest();
+  const auto root_before = roll_.root;
+  const auto epoch_before = roll_.epoch;
   if (m.roll.key() != roll_.key() && (!roll_.formed() || counts_more(m))) {
     const bool outdated = m.stored && !roll_.formed() && remembered_.resets > m.roll.resets;
     const bool stored = m.stored && (roll_is_stored_ || m.roll.root != roll_.root);
@@ -210,6 +215,8 @@ void Quorum::on(NodeId from, const RollNews& m) {
     vote_.follow(roll_);
     save_votes();
   }
+  // Within one sequence, the voter configuration never goes back.
+  PH_CHECK(root_before == 0 || roll_.root != root_before || roll_.epoch >= epoch_before);
   if (m.roll.root == roll_.root && !m.stored) roll_is_stored_ = false;
   if (peer != peers_.end()) {
     peer->second.root = m.roll.root;

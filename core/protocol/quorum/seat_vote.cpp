@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
@@ -48,6 +49,7 @@ void SeatVote::find_seat() {
 }
 
 void SeatVote::inherit(const VoteRecord& record) {
+  PH_CHECK(predecessors_.empty() && !roll_.formed());
   const auto& all = record.incarnations;
   for (std::size_t i = 0; i < all.size(); ++i)
     if (record.roll.has(all[i]) || i + kMostPredecessors >= all.size()) predecessors_.push_back(all[i]);
@@ -59,7 +61,8 @@ void SeatVote::merge(const VoteRecord& record) {
   if (record.has_seat() && record.roll.root != roll_.root) abandoned_.insert(record.roll.root);
   find_seat();
   if (record.roll.key() != roll_.key() || mutated(Mutation::forgets_stored_votes)) return;
-  const auto promised = std::max(own_.promised, record.said.promised);
+  // An accepted ballot is a promise too, even if a damaged record has a lower one.
+  const auto promised = std::max({own_.promised, record.said.promised, record.said.accepted});
   if (own_.accepted < record.said.accepted) own_ = record.said;
   own_.promised = promised;
   highest_ = std::max(highest_, promised.count);
@@ -67,6 +70,7 @@ void SeatVote::merge(const VoteRecord& record) {
 
 /// A voter that has retired leaves no vote behind: others rely on its last state being final.
 VoteRecord SeatVote::record() const {
+  PH_CHECK(own_.accepted <= own_.promised);
   VoteRecord out{predecessors_, roll_, own_, {abandoned_.begin(), abandoned_.end()}};
   if (retired_)
     out.roll.note_left({self_, own_});
@@ -98,6 +102,8 @@ void SeatVote::ask_all(const M& m) {
 
 void SeatVote::propose(const SeatChange& change, Time now, Time late) {
   if (!votes() || (phase_ != Phase::none && since_ > late)) return;
+  PH_CHECK(seat_.name() == self_.name());
+  PH_CHECK_COSTLY(roll_.has(seat_) && !abandoned_.contains(roll_.root));
   since_ = now;
   prepare(change);
 }
@@ -118,6 +124,7 @@ void SeatVote::hear(const VoterState& said) {
 
 /// True: the ballot has enough votes.
 bool SeatVote::count_yes(NodeId from, NodeId voter) {
+  PH_CHECK(phase_ != Phase::none && ballot_.by == self_);
   if (!voter) yes_in_person_.insert(from);
   if (voter && voter.name() == from.name()) yes_inherited_.insert(voter);
   return decides(roll_, wanted_, yes_in_person_, yes_inherited_);
@@ -145,6 +152,7 @@ void SeatVote::on(NodeId from, const SeatPromise& m) {
 void SeatVote::on(NodeId from, const SeatAccept& m) {
   highest_ = std::max(highest_, m.ballot.count);
   if (m.roll != roll_.key() || !votes() || m.ballot < own_.promised) return;
+  PH_CHECK(own_.accepted <= m.ballot);
   own_ = {m.ballot, m.ballot, m.change};
   events_.answer_vote(from, SeatAccepted{m.roll, m.ballot, inherited_seat()});
 }

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {
@@ -20,6 +21,7 @@ std::optional<VoteRecord> VoteStorage::stored() const {
 }
 
 void VoteStorage::save(const VoteRecord& record) {
+  PH_CHECK(on());
   wanted_ = note_text(record);
   if (writing_since_ != kNever || wanted_ == stored_) return;
   writing_since_ = ctx_.now;
@@ -27,6 +29,8 @@ void VoteStorage::save(const VoteRecord& record) {
 }
 
 VoteStorage::Written VoteStorage::on_stored(const store::PutNote& put, const store::Answer& answer) {
+  PH_CHECK(writing_since_ != kNever);  // exactly one write is in flight
+  PH_CHECK_COSTLY(put.expected == stored_);
   last_write_took_ = waited();
   writing_since_ = kNever;
   if (answer.outcome == store::Outcome::done) {

@@ -9,6 +9,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/hex.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/batches.hpp"
@@ -131,6 +132,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   bool send_ahead(const std::vector<Request>& batch) override try {
+    PH_CHECK(!sent_);  // or the reply to the previous batch would confirm these saves
     sent_ = send_saves(batch);
     return sent_.has_value();
   } catch (const std::exception&) {  // carry_out() connects again, or says why not

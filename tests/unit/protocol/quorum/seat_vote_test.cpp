@@ -40,4 +40,19 @@ TEST_CASE("votes on seats: restarted nodes vote with what they have stored, and 
   CHECK(epochs > 2000);
 }
 
+TEST_CASE("votes on seats: a stored record that has accepted a ballot has also promised it") {
+  struct Silent final : protocol::SeatVoteEvents {
+    void send_vote(NodeId, const protocol::SeatMessage&) override {}
+    void answer_vote(NodeId, const protocol::SeatMessage&) override {}
+    void on_decided(const protocol::SeatChange&) override {}
+  } events;
+  const auto earlier = NodeId::of("a", 1);
+  const protocol::VoteRecord damaged{{earlier}, protocol::Roll::of({earlier}, 0), {.accepted = {7, earlier}}};
+  protocol::SeatVote vote(NodeId::of("a", 2), events);
+  vote.inherit(damaged);
+  vote.follow(damaged.roll);
+  vote.merge(damaged);
+  CHECK(vote.record().said.promised.count == 7);
+}
+
 }  // namespace seat_vote_test
