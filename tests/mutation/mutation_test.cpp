@@ -5,30 +5,53 @@
 
 #include <cstdint>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
 #include <fstream>
 #include <sstream>
+#include <stdexcept>
 #include <string>
 #include <vector>
 
+#include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
+#include "tests/mutation/forked_search.hpp"
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
+#include "transport/sim/engine/checker_switch.hpp"
 
 namespace mutation_test {
 
 using namespace processhub;
 using namespace processhub::sim;
+using test::announce_step;
+using test::Finding;
+using test::search_in_child;
 
 namespace {
+
+std::string violation_of(const SwarmResult& result) {
+  return result.violation ? result.violation->invariant + ": " + result.violation->what : "";
+}
+
+/// Plays one seed, and returns the violation; empty: there is none.
+using Play = std::string (*)(std::uint64_t seed);
+
+std::string play_swarm(std::uint64_t seed) { return violation_of(run_swarm(seed, {}, {})); }
+std::string play_bank(std::uint64_t seed) { return violation_of(run_bank(seed, {}, {})); }
+std::string play_votes(std::uint64_t seed) { return test::SeatModel(seed, 1 + seed % 6, true).run(300); }
+std::string play_stored_votes(std::uint64_t seed) {
+  return test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
+}
 
 struct Mutant {
   Mutation mutation;
   const char* name;
   std::uint64_t within;            ///< seeds
   const char* scenario = nullptr;  ///< of tests/cases, which gives something else with the bug in
+  Play play = play_swarm;
 };
 
 const std::vector<Mutant> kMutants{
@@ -77,30 +100,42 @@ const std::vector<Mutant> kMutants{
     {Mutation::activates_without_state, "activates_without_state", 0, "hot_swap_join"},
     {Mutation::parent_crashes_alone, "parent_crashes_alone", 0, "family_crashes"},
     {Mutation::orphans_live_on, "orphans_live_on", 0, "family_and_a_cut"},
+    {Mutation::late_batches_count, "late_batches_count", 400, nullptr, play_bank},
+    {Mutation::ignores_leases, "ignores_leases", 400, nullptr, play_bank},
+    {Mutation::ends_leases_again, "ends_leases_again", 400, nullptr, play_bank},
+    {Mutation::never_polls, "never_polls", 400, nullptr, play_bank},
+    {Mutation::keeps_taken_messages, "keeps_taken_messages", 400, nullptr, play_bank},
+    {Mutation::sends_twice, "sends_twice", 400, nullptr, play_bank},
+    {Mutation::commits_failed_transactions, "commits_failed_transactions", 400, nullptr, play_bank},
+    {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
+    {Mutation::mailbox_goes_first, "mailbox_goes_first", 400, nullptr, play_bank},
+    {Mutation::effects_before_saves, "effects_before_saves", 400, nullptr, play_bank},
+    {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
+    {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
+    {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},
 };
 
+std::string read_file(const std::filesystem::path& path) {
+  const std::ifstream in(path);
+  if (!in) throw std::runtime_error("cannot read " + path.string());
+  return (std::ostringstream() << in.rdbuf()).str();
+}
+
 /// The plans of bugs that were found before find some of these again, too.
-std::string broken_plan(std::string& what) {
+std::string play_plans() {
   for (const auto& entry : std::filesystem::directory_iterator(PH_SOURCE_DIR "/tests/sim/plans")) {
-    std::ifstream in(entry.path());
-    const auto plan = Plan::parse((std::ostringstream() << in.rdbuf()).str());
-    REQUIRE(plan.ok());
-    const auto result = run_plan(*plan, {});
-    if (!result.violation) continue;
-    what = result.violation->invariant + ": " + result.violation->what;
-    return entry.path().filename().string();
+    announce_step(entry.path().filename().string());
+    auto what = violation_of(run_plan(Plan::parse(read_file(entry.path())).value(), {}));
+    if (!what.empty()) return what;
   }
   return {};
 }
 
-/// What the scenario should give, and does not; empty: it gives it.
-std::string difference(const char* scenario, Mutation mutation) {
-  std::ifstream in(PH_SOURCE_DIR "/tests/cases/" + std::string(scenario) + ".txt");
-  REQUIRE(in.good());
-  const auto text = split_scenario((std::ostringstream() << in.rdbuf()).str());
-  active_mutation = mutation;
+/// The first difference from the scenario's golden output; empty: there is none.
+std::string play_scenario(const std::string& scenario) {
+  announce_step(scenario);
+  const auto text = split_scenario(read_file(PH_SOURCE_DIR "/tests/cases/" + scenario + ".txt"));
   std::istringstream given(Scenario().run(text.commands));
-  active_mutation = Mutation::none;
   std::istringstream wanted(text.expected);
   std::string is;
   std::string should;
@@ -110,94 +145,95 @@ std::string difference(const char* scenario, Mutation mutation) {
   return std::getline(given, is) ? "'" + is + "' more" : "";
 }
 
-/// The first seed that breaks an invariant; 0: none does.
-std::uint64_t first_broken(Mutation mutation, std::uint64_t seeds, std::string& what,
-                           decltype(&run_swarm) play = run_swarm) {
-  active_mutation = mutation;
-  std::uint64_t found = 0;
-  for (std::uint64_t seed = 1; seed <= seeds && found == 0; ++seed) {
-    const auto result = play(seed, {}, {});
-    if (!result.violation) continue;
-    what = result.violation->invariant + ": " + result.violation->what;
-    found = seed;
+std::string play_seeds(Play play, std::uint64_t seeds) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    announce_step("seed " + std::to_string(seed));
+    if (auto what = play(seed); !what.empty() && checkers_enabled) return what;
   }
-  active_mutation = Mutation::none;
-  return found;
+  return {};
 }
 
-void find_all(std::size_t part, std::size_t parts) {
+Finding search_with_checkers(const Mutant& mutant) {
+  return search_in_child([&] {
+    active_mutation = mutant.mutation;
+    if (mutant.scenario != nullptr) return play_scenario(mutant.scenario);
+    const auto what = play_seeds(mutant.play, mutant.within);
+    return what.empty() && mutant.play == play_swarm ? play_plans() : what;
+  });
+}
+
+/// Most mutants play all seeds here, so there are few. Without checkers nothing ends a run that has gone
+/// astray, hence the time limit.
+Finding search_without_checkers(const Mutant& mutant) {
+  constexpr std::uint64_t kSeeds = 20;
+  constexpr unsigned kCpuSeconds = 10;
+  const auto search = [&] {
+    active_mutation = mutant.mutation;
+    checkers_enabled = false;
+    if (mutant.scenario != nullptr) play_scenario(mutant.scenario);
+    return play_seeds(mutant.play, kSeeds);
+  };
+  return search_in_child(search, kCpuSeconds);
+}
+
+void print(const Mutant& mutant, const Finding& finding) {
+  std::printf("%-28s %-18s %.150s\n", mutant.name, finding.step.c_str(),
+              finding.kind == Finding::nothing ? "not found" : finding.what.c_str());
+}
+
+void check_clean(const Finding& finding) {
+  CHECK_MESSAGE(finding.kind == Finding::nothing, finding.step << ": " << finding.what);
+}
+
+void find_all(Play play, std::size_t part = 0, std::size_t parts = 1) {
   for (std::size_t i = part; i < kMutants.size(); i += parts) {
     const auto& mutant = kMutants[i];
-    std::string what;
-    if (mutant.scenario != nullptr) {
-      what = difference(mutant.scenario, mutant.mutation);
-      CHECK_MESSAGE(!what.empty(), std::string(mutant.name) << " changes nothing in " << mutant.scenario);
-      CHECK(difference(mutant.scenario, Mutation::none).empty());
-      std::printf("%-28s %-18s %s\n", mutant.name, mutant.scenario, what.substr(0, 110).c_str());
-      continue;
-    }
-    const auto seed = first_broken(mutant.mutation, mutant.within, what);
-    std::string found = "seed " + std::to_string(seed);
-    if (seed == 0) {
-      active_mutation = mutant.mutation;
-      found = broken_plan(what);
-      active_mutation = Mutation::none;
-    }
-    std::printf("%-28s %-18s %s\n", mutant.name, found.c_str(), what.substr(0, 110).c_str());
-    CHECK_MESSAGE(!found.empty(), std::string(mutant.name)
-                                      << " is not found within " << mutant.within << " seeds, nor by a plan");
+    if (mutant.play != play) continue;
+    const auto finding = search_with_checkers(mutant);
+    print(mutant, finding);
+    const bool found = finding.kind == Finding::violation || finding.kind == Finding::assertion;
+    CHECK_MESSAGE(found, std::string(mutant.name) << " is found by no checker and no assertion");
+    if (mutant.scenario != nullptr)
+      check_clean(search_in_child([&] { return play_scenario(mutant.scenario); }));
   }
 }
 
 }  // namespace
 
 TEST_CASE("without a mutation this build is the product") {
-  std::string what;
-  CHECK_MESSAGE(first_broken(Mutation::none, 30, what) == 0, what);
+  check_clean(search_in_child([] { return play_seeds(play_swarm, 30); }));
+  check_clean(search_in_child([] { return play_seeds(play_votes, 100); }));
 }
 
-TEST_CASE("the swarm finds every bug that is put in, part 1 of 2") { find_all(0, 2); }
-TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(1, 2); }
-
-TEST_CASE("the bank finds every bug that is put into entities and sent messages") {
-  for (const auto mutation :
-       {Mutation::late_batches_count, Mutation::ignores_leases, Mutation::ends_leases_again,
-        Mutation::never_polls, Mutation::keeps_taken_messages, Mutation::sends_twice,
-        Mutation::commits_failed_transactions, Mutation::doorbells_begin_entities,
-        Mutation::mailbox_goes_first, Mutation::effects_before_saves}) {
-    std::string what;
-    const auto seed = first_broken(mutation, 400, what, run_bank);
-    std::printf("%-28d seed %-13llu %s\n", static_cast<int>(mutation), static_cast<unsigned long long>(seed),
-                what.substr(0, 110).c_str());
-    CHECK(seed != 0);
-  }
+TEST_CASE("a failed assertion is told apart from other crashes") {
+  CHECK(search_in_child([]() -> std::string { check_failed("false"); }).kind == Finding::assertion);
+  CHECK(search_in_child([]() -> std::string { std::abort(); }).kind == Finding::crash);
+  CHECK(search_in_child([]() -> std::string { throw std::runtime_error("thrown"); }).kind == Finding::crash);
+  CHECK(search_in_child([] { return "I1"; }).kind == Finding::violation);
 }
 
-TEST_CASE("the model of votes finds who proposes without asking for earlier ones") {
-  const auto wrong = [] {
-    std::string what;
-    for (std::uint64_t seed = 1; seed <= 100 && what.empty(); ++seed)
-      what = test::SeatModel(seed, 1 + seed % 6, true).run(300);
-    return what;
-  };
-  CHECK(wrong().empty());
-  active_mutation = Mutation::forgets_votes;
-  const auto what = wrong();
-  active_mutation = Mutation::none;
-  std::printf("%-28s %-18s %s\n", "forgets_votes", "votes", what.c_str());
-  CHECK_FALSE(what.empty());
-}
+TEST_CASE("the swarm finds every bug that is put in, part 1 of 2") { find_all(play_swarm, 0, 2); }
+TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(play_swarm, 1, 2); }
+
+TEST_CASE("the bank finds every bug that is put into entities and sent messages") { find_all(play_bank); }
+
+TEST_CASE("the model of votes finds who proposes without asking for earlier ones") { find_all(play_votes); }
 
 TEST_CASE("the model of votes finds restarted nodes that forget their promises or count for too much") {
-  for (const auto mutation : {Mutation::forgets_stored_votes, Mutation::counts_half_of_successors}) {
-    active_mutation = mutation;
-    std::string what;
-    for (std::uint64_t seed = 1; seed <= 3000 && what.empty(); ++seed)
-      what = test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
-    active_mutation = Mutation::none;
-    CAPTURE(static_cast<int>(mutation));
-    CHECK_FALSE(what.empty());
+  find_all(play_stored_votes);
+}
+
+// A measurement, run by: mutation_tests --no-skip -tc='assertions alone*'
+TEST_CASE("assertions alone: how many planted bugs they stop" * doctest::skip()) {
+  for (const auto play : {play_swarm, play_bank, play_votes, play_stored_votes})
+    check_clean(search_without_checkers({Mutation::none, "none", 0, nullptr, play}));
+  std::size_t stopped = 0;
+  for (const auto& mutant : kMutants) {
+    const auto finding = search_without_checkers(mutant);
+    print(mutant, finding);
+    if (finding.kind == Finding::assertion) ++stopped;
   }
+  std::printf("without checkers, assertions stop %zu of %zu planted bugs\n", stopped, kMutants.size());
 }
 
 }  // namespace mutation_test

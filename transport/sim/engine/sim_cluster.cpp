@@ -6,6 +6,7 @@
 #include "core/base/check.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
+#include "transport/sim/engine/checker_switch.hpp"
 
 namespace processhub::sim {
 
@@ -187,6 +188,7 @@ void SimCluster::heal_all() {
 // -- what happened
 
 void SimCluster::report(std::string invariant, std::string what) {
+  if (!checkers_enabled) return;
   note(fmt::format("VIOLATION of {}: {}", invariant, what));
   violations_.push_back({now(), std::move(invariant), std::move(what)});
 }
