@@ -8,8 +8,8 @@
 #include <vector>
 
 #include "core/base/hex.hpp"
-#include "core/runtime/hosts/host_command.hpp"
 #include "core/runtime/hosts/host_frames.hpp"
+#include "core/runtime/hosts/os/host_command.hpp"
 #include "processhub/host.hpp"
 #include "processhub/message.hpp"
 #include "tools/hubd/preparation.hpp"

@@ -5,7 +5,7 @@
 
 #include "core/base/text/strings.hpp"
 #include "core/config/plugin_options.hpp"
-#include "core/runtime/hosts/hosted_types.hpp"
+#include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/operate/plugin_loader.hpp"
 #include "processhub/plugin.hpp"
 #include "tools/hubd/host_mode.hpp"

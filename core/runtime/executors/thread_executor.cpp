@@ -8,6 +8,7 @@
 
 #include "core/base/spin.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
+#include "core/runtime/hosts/os/linux_host_system.hpp"
 #include "core/worker/transitions.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -79,7 +80,7 @@ ThreadExecutor::ThreadExecutor(const HubConfig& config)
     : pool_(config.pool_threads > 0 ? config.pool_threads
                                     : std::max(2U, std::thread::hardware_concurrency())),
       blocking_(config.blocking_threads),
-      hosts_(config, roster_),
+      hosts_(config, linux_host_system(roster_)),
       lanes_(pool_.threads()) {}
 
 void ThreadExecutor::run(WorkerEngine& engine) {
@@ -142,7 +143,7 @@ void ThreadExecutor::run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread
   pool_.adopt(run_queue);
   while (auto cell = pool_.take(run_queue)) {
     if (cell->setup().dedicated && hand_to_own_thread(cell, runner)) continue;
-    if (cell->setup().hosted && hand_to_host(cell, runner)) continue;
+    if (cell->setup().hosted && hosts_.schedule(cell, runner)) continue;
     if (WorkerTurn(*engine_, std::move(cell), &runner).run() == TurnEnd::given_up) return;
   }
 }
@@ -165,25 +166,6 @@ bool ThreadExecutor::hand_to_own_thread(const CellPtr& cell, const Runner& runne
     WorkerTurn(*engine_, cell, &runner)
         .fail_start(std::string("no thread for a dedicated worker: ") + e.what());
   }
-  return true;
-}
-
-/// False: it ends without having started.
-bool ThreadExecutor::hand_to_host(const CellPtr& cell, const Runner& runner) {
-  auto& setup = cell->setup();
-  if (!setup.has_thread.load(std::memory_order_acquire)) {
-    auto seat = hosts_.seat(*cell);
-    auto shard = engine_->table().lock(cell->serial());
-    if (engine_->closing() || cell->gone()) return true;
-    if (!setup.executor_data && cell->stopping) return false;
-    if (!setup.executor_data && !seat) {
-      shard.unlock();
-      return WorkerTurn(*engine_, cell, &runner).fail_start(seat.error().message), true;
-    }
-    if (!setup.executor_data) setup.executor_data = std::move(*seat);
-    setup.has_thread.store(true, std::memory_order_release);
-  }
-  setup.executor_data->schedule(cell);
   return true;
 }
 

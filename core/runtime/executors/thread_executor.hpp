@@ -78,7 +78,6 @@ class ThreadExecutor final : public WorkerExecutor {
   bool spawn_missing_threads();
   void run_pool_thread(std::uint32_t lane, ThreadRoster::Id thread);
   bool hand_to_own_thread(const CellPtr& cell, const Runner& runner);
-  bool hand_to_host(const CellPtr& cell, const Runner& runner);
   void run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id thread);
   void leave_stuck_behind();
 

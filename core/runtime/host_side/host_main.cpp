@@ -12,7 +12,8 @@
 #include "core/base/clock.hpp"
 #include "core/runtime/host_side/host_crash.hpp"
 #include "core/runtime/host_side/host_object.hpp"
-#include "core/runtime/hosts/host_command.hpp"
+#include "core/runtime/hosts/os/host_command.hpp"
+#include "core/runtime/hosts/os/socket_stream.hpp"
 #include "processhub/host.hpp"
 
 namespace processhub::runtime {
@@ -132,7 +133,8 @@ class HostLoop {
 [[noreturn]] void serve_as_host(const WorkerTypes& types) {
   ::prctl(PR_SET_NAME, "processhub-host");
   for (const int fd : {host::kSocketFd, host::kSharedFd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
-  NodeConnection node{UniqueFd(host::kSocketFd)};
+  host::SocketStream socket{UniqueFd(host::kSocketFd)};
+  NodeConnection node(socket);
   prepare_host_for_crashes(node);
   node.write("hello", host::kVersion, describe(types));
   try {

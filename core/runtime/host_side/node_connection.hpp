@@ -15,7 +15,7 @@ namespace processhub::runtime {
 
 class NodeConnection {
  public:
-  explicit NodeConnection(UniqueFd socket) : socket_(std::move(socket), UINT32_MAX) {}
+  explicit NodeConnection(host::ByteStream& socket) : socket_(socket, UINT32_MAX) {}
 
   /// Leaves with the next read().
   template <class... Fields>

@@ -1,10 +1,8 @@
 #include "core/runtime/hosts/frame_socket.hpp"
 
-#include <sys/socket.h>
-
 #include <algorithm>
-#include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "core/runtime/hosts/host_frames.hpp"
 
@@ -31,15 +29,9 @@ bool FrameSocket::receive() {
   end_ -= std::exchange(begin_, 0);
   if (end_ == 0 && buffer_.size() > kUsualBuffer) Bytes().swap(buffer_);
   if (end_ == buffer_.size()) buffer_.resize(std::max(kUsualBuffer, 2 * end_));
-  const auto count = ::recv(fd(), buffer_.data() + end_, buffer_.size() - end_, 0);
-  if (count > 0) end_ += static_cast<std::size_t>(count);
-  return count > 0 || (count < 0 && (errno == EAGAIN || errno == EINTR));
-}
-
-bool FrameSocket::send(std::string_view& bytes) const {
-  const auto count = ::send(fd(), bytes.data(), bytes.size(), MSG_NOSIGNAL);
-  if (count > 0) bytes.remove_prefix(static_cast<std::size_t>(count));
-  return count >= 0 || errno == EAGAIN || errno == EINTR;
+  const auto count = stream_.receive(std::span(buffer_).subspan(end_));
+  end_ += count.value_or(0);
+  return count.has_value();
 }
 
 }  // namespace processhub::runtime::host

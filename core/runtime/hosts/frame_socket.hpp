@@ -3,30 +3,35 @@
 
 #include <cstddef>
 #include <optional>
+#include <span>
 #include <string_view>
-#include <utility>
 
-#include "core/base/unique_fd.hpp"
 #include "processhub/payload.hpp"
 
 namespace processhub::runtime::host {
 
+/// One end of a socket, or of the simulator's pipe. Both functions block, at most for the socket's timeout.
+class ByteStream {
+ public:
+  virtual ~ByteStream() = default;
+  /// The number of bytes received, which is 0 after a timeout. None: the stream has ended.
+  virtual std::optional<std::size_t> receive(std::span<char> into) = 0;
+  /// Removes from `bytes` what was sent. False: the stream has ended.
+  virtual bool send(std::string_view& bytes) = 0;
+};
+
 class FrameSocket {
  public:
-  FrameSocket(UniqueFd socket, std::size_t longest_frame)
-      : socket_(std::move(socket)), longest_(longest_frame) {}
+  FrameSocket(ByteStream& stream, std::size_t longest_frame) : stream_(stream), longest_(longest_frame) {}
 
-  int fd() const { return socket_.get(); }
   /// The next frame that has been received, valid until receive(). Throws Broken if it is too long.
   std::optional<std::string_view> take_frame();
   /// Waits for more bytes, at most for the socket's timeout. False: the stream has ended.
   bool receive();
-  /// Removes from `bytes` what the socket takes within its timeout. False: the stream has ended.
-  bool send(std::string_view& bytes) const;
-  void close() { socket_.reset(); }
+  bool send(std::string_view& bytes) const { return stream_.send(bytes); }
 
  private:
-  UniqueFd socket_;
+  ByteStream& stream_;
   const std::size_t longest_;
   Bytes buffer_{};
   std::size_t begin_ = 0;  ///< of what has been received and not taken

@@ -1,13 +1,7 @@
 #include "core/runtime/hosts/host.hpp"
 
-#include <poll.h>
-#include <sys/eventfd.h>
-
 #include <algorithm>
-#include <array>
 #include <stdexcept>
-#include <system_error>
-#include <thread>
 #include <utility>
 
 #include "core/base/cpu_clock.hpp"
@@ -22,11 +16,7 @@ constexpr std::chrono::milliseconds kUnusedFor{30'000};
 }  // namespace
 
 Host::Host(Setup setup)
-    : setup_(std::move(setup)),
-      wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)),
-      info_{setup_.type, setup_.child} {
-  if (!wake_) throw std::system_error(errno, std::generic_category(), "eventfd");
-}
+    : setup_(std::move(setup)), poller_(setup_.system.make_poller()), info_{setup_.type, setup_.child} {}
 
 std::string Host::name() const {
   return setup_.child.empty() ? "the host of type '" + setup_.type + "'"
@@ -39,15 +29,15 @@ void Host::schedule(CellPtr cell) {
   queue_.push_back(std::move(cell));
   if (!std::exchange(is_asleep_, false)) return;
   lock.unlock();
-  ::eventfd_write(wake_.get(), 1);
+  poller_->wake();
 }
 
 void Host::close() {
   std::deque<CellPtr> waiting;  // released outside the lock; they own this object
   const LockGuard lock(mutex_);
-  closed_at_ = std::min(closed_at_, std::chrono::steady_clock::now());
+  closed_at_ = std::min(closed_at_, setup_.system.now());
   waiting.swap(queue_);
-  ::eventfd_write(wake_.get(), 1);
+  poller_->wake();
 }
 
 HostInfo Host::info() const {
@@ -56,7 +46,7 @@ HostInfo Host::info() const {
   lock.unlock();
   info.workers = seats;
   info.memory_limit = setup_.config.host_memory;
-  if (info.pid != 0) info.memory = resident_memory(info.pid);
+  if (info.pid != 0) info.memory = setup_.system.resident_memory(info.pid);
   return info;
 }
 
@@ -87,22 +77,18 @@ CellPtr Host::next_cell() {
 }
 
 void Host::wait() {
-  std::array<pollfd, 3> sources{{{wake_.get(), POLLIN, 0}, {-1, POLLIN, 0}, {-1, POLLIN, 0}}};
-  if (session_) {
-    sources[1].fd = session_->connection().fd();
-    sources[2].fd = session_->connection().process().exit_fd();
-  }
   const bool is_unused = !session_ || session_->objects() == 0;
-  if (::poll(sources.data(), sources.size(), is_unused ? static_cast<int>(kUnusedFor.count()) : -1) == 0) {
+  const auto events = poller_->wait(session_ ? &session_->connection().process() : nullptr,
+                                    is_unused ? std::optional(kUnusedFor) : std::nullopt);
+  if (events.timed_out) {
     if (session_) std::exchange(session_, nullptr)->close();
     setup_.retire();
     const LockGuard lock(mutex_);
     info_.pid = 0;
     return;
   }
-  if (eventfd_t count = 0; sources[0].revents != 0) ::eventfd_read(wake_.get(), &count);
-  if (sources[1].revents == 0 && sources[2].revents == 0) return;
-  session_->serve_unasked(sources[1].revents != 0, sources[2].revents != 0);
+  if (!events.is_readable && !events.has_exited) return;
+  session_->serve_unasked(events.is_readable, events.has_exited);
   check_session();
 }
 
@@ -111,7 +97,7 @@ void Host::check_session() {
   if (!session_ || !session_->death()) return;
   const auto death = *std::exchange(session_, nullptr)->death();
   const auto& config = setup_.config;
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = setup_.system.now();
   if (now - started_at_ > config.max_seconds) unexplained_deaths_ = 0;
   if (constexpr std::uint32_t kMostDoublings = 20; death.suspect == 0 && !death.from_outside) {
     const auto pause = config.restart_backoff * ((1 << std::min(unexplained_deaths_++, kMostDoublings)) - 1);
@@ -125,28 +111,28 @@ void Host::count_death(const std::string& cause) {
   info_.pid = 0;
   ++info_.restarts;
   info_.last_death = cause;
-  info_.died_at = std::chrono::steady_clock::now();
+  info_.died_at = setup_.system.now();
 }
 
 std::shared_ptr<HostSession> Host::session() {
   check_session();
   if (session_) return session_;
-  if (start_error_.empty() || std::chrono::steady_clock::now() >= next_start_) start_session();
+  if (start_error_.empty() || setup_.system.now() >= next_start_) start_session();
   if (!session_) throw std::runtime_error(start_error_);
   return session_;
 }
 
 void Host::start_session() {
-  while (std::chrono::steady_clock::now() < next_start_) {
+  while (setup_.system.now() < next_start_) {
     check_step();
-    std::this_thread::sleep_until(
-        std::min(next_start_, std::chrono::steady_clock::now() + HostProcess::kPollInterval));
+    setup_.system.sleep_until(std::min(next_start_, setup_.system.now() + HostProcess::kPollInterval));
   }
-  started_at_ = std::chrono::steady_clock::now();
-  auto connection = HostConnection::open(setup_.command, setup_.config, [this] { check_step(); });
+  started_at_ = setup_.system.now();
+  auto connection =
+      HostConnection::open(setup_.system, setup_.command, setup_.config, [this] { check_step(); });
   start_error_ = connection ? "" : connection.error().message;
   if (!connection) {  // the other children of the type need not each wait for the same failure
-    const auto now = std::chrono::steady_clock::now();
+    const auto now = setup_.system.now();
     next_start_ = now + std::max<SteadyTime::duration>(now - started_at_, HostProcess::kPollInterval);
     return;
   }
@@ -163,7 +149,7 @@ void Host::start_session() {
 void Host::check_step() const {
   if (interrupted_ == running_) throw HostStalled("did not stop a worker within its shutdown_timeout");
   const LockGuard lock(mutex_);
-  if (std::chrono::steady_clock::now() - setup_.config.shutdown_timeout / 2 > closed_at_)
+  if (setup_.system.now() - setup_.config.shutdown_timeout / 2 > closed_at_)
     throw HostStalled("did not return while its hub was being destroyed");
 }
 

@@ -11,7 +11,6 @@
 #include <string>
 
 #include "core/base/mutex.hpp"
-#include "core/base/unique_fd.hpp"
 #include "core/runtime/hosts/host_session.hpp"
 #include "core/worker/worker_counters.hpp"
 
@@ -20,6 +19,7 @@ namespace processhub::runtime {
 class Host {
  public:
   struct Setup {
+    HostSystem& system;
     WorkerEngine& engine;
     const HubConfig& config;
     HostCommand command{};
@@ -64,7 +64,7 @@ class Host {
   std::string name() const;
 
   const Setup setup_;
-  const UniqueFd wake_;
+  const std::unique_ptr<HostPoller> poller_;
   std::atomic<std::uint64_t> interrupted_{0};
 
   mutable Mutex mutex_{};

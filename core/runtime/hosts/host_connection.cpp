@@ -27,17 +27,19 @@ std::string last_words(std::string_view stack) {
 
 }  // namespace
 
-HostConnection::HostConnection(const HostCommand& command, const HubConfig& config, Watch watch)
-    : process_(command, config.host_memory),
-      socket_(process_.take_socket(), std::max(config.max_message_size, config.max_state) + kFrameOverhead),
+HostConnection::HostConnection(HostSystem& system, const HostCommand& command, const HubConfig& config,
+                               Watch watch)
+    : system_(system),
+      process_(system.start_process(command, config.host_memory)),
+      socket_(process_->socket(), std::max(config.max_message_size, config.max_state) + kFrameOverhead),
       watch_(std::move(watch)),
       deadline_(std::max(config.handler_deadline, kShortestStart)) {}
 
-Result<std::unique_ptr<HostConnection>> HostConnection::open(const HostCommand& command,
+Result<std::unique_ptr<HostConnection>> HostConnection::open(HostSystem& system, const HostCommand& command,
                                                              const HubConfig& config, Watch watch) {
   std::unique_ptr<HostConnection> connection;
   try {
-    connection = std::make_unique<HostConnection>(command, config, std::move(watch));
+    connection = std::make_unique<HostConnection>(system, command, config, std::move(watch));
     connection->read_hello();
     connection->deadline_ = config.handler_deadline;
     return connection;
@@ -69,11 +71,11 @@ void HostConnection::begin_step() {
 /// A pause of the whole machine is not the host's fault, so no single wait counts for much more than its
 /// timeout.
 void HostConnection::check_wait() {
-  const auto now = std::chrono::steady_clock::now();
+  const auto now = system_.now();
   if (const auto last = std::exchange(checked_at_, now); last != SteadyTime{})
     waited_ += std::min<SteadyTime::duration>(now - last, 2 * HostProcess::kPollInterval);
   if (waited_ < HostProcess::kPollInterval) return;
-  if (process_.has_ended()) throw HostGone();  // a process that it has started holds the socket open
+  if (process_->has_ended()) throw HostGone();  // a process that it has started holds the socket open
   if (waited_ >= deadline_)
     throw HostStalled("did not answer within " + std::to_string(deadline_.count()) +
                       " ms (handler_deadline)");
@@ -108,8 +110,8 @@ std::optional<host::Frame> HostConnection::read_unasked(bool is_readable) {
 }
 
 HostProcess::Remains HostConnection::end(std::chrono::milliseconds patience) {
-  socket_.close();
-  return process_.end(patience);
+  process_->close_socket();
+  return process_->end(patience);
 }
 
 }  // namespace processhub::runtime

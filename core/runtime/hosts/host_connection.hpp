@@ -10,7 +10,7 @@
 
 #include "core/base/clock.hpp"
 #include "core/runtime/hosts/frame_socket.hpp"
-#include "core/runtime/hosts/host_process.hpp"
+#include "core/runtime/hosts/host_system.hpp"
 #include "processhub/config.hpp"
 
 namespace processhub::runtime {
@@ -32,13 +32,13 @@ class HostConnection {
   using Watch = std::function<void()>;
 
   /// Starts the process, and waits for its hello.
-  static Result<std::unique_ptr<HostConnection>> open(const HostCommand& command, const HubConfig& config,
-                                                      Watch watch);
-  HostConnection(const HostCommand& command, const HubConfig& config, Watch watch);  ///< use open()
+  static Result<std::unique_ptr<HostConnection>> open(HostSystem& system, const HostCommand& command,
+                                                      const HubConfig& config, Watch watch);
+  /// Use open().
+  HostConnection(HostSystem& system, const HostCommand& command, const HubConfig& config, Watch watch);
 
   const std::vector<host::TypeInfo>& types() const { return types_; }
-  HostProcess& process() { return process_; }
-  int fd() const { return socket_.fd(); }
+  HostProcess& process() { return *process_; }
 
   /// Frames that leave with the next read().
   Bytes& out() { return out_; }
@@ -57,7 +57,8 @@ class HostConnection {
   void flush();
   void check_wait();
 
-  HostProcess process_;
+  const HostSystem& system_;
+  const std::unique_ptr<HostProcess> process_;
   host::FrameSocket socket_;
   const Watch watch_;
   std::chrono::milliseconds deadline_;

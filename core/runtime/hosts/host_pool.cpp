@@ -4,6 +4,7 @@
 #include <system_error>
 
 #include "core/runtime/hosts/hosted_types.hpp"
+#include "core/worker/worker_turn.hpp"
 
 namespace processhub::runtime {
 
@@ -14,14 +15,33 @@ const WorkerClass* HostPool::proxy_of(const WorkerClass& real) {
   return &at->second;
 }
 
+bool HostPool::schedule(const CellPtr& cell, const Runner& runner) {
+  auto& engine = cell->engine();
+  auto& setup = cell->setup();
+  if (!setup.has_thread.load(std::memory_order_acquire)) {
+    auto place = seat(*cell);
+    auto shard = engine.table().lock(cell->serial());
+    if (engine.closing() || cell->gone()) return true;
+    if (!setup.executor_data && cell->stopping) return false;
+    if (!setup.executor_data && !place) {
+      shard.unlock();
+      return WorkerTurn(engine, cell, &runner).fail_start(place.error().message), true;
+    }
+    if (!setup.executor_data) setup.executor_data = std::move(*place);
+    setup.has_thread.store(true, std::memory_order_release);
+  }
+  setup.executor_data->schedule(cell);
+  return true;
+}
+
 Result<std::unique_ptr<HostSeat>> HostPool::seat(const WorkerCell& cell) {
   const auto& type = *cell.worker_class();
   const LockGuard lock(mutex_);
   for (const auto& key : {Key{type.type, cell.id()}, Key{type.type, {}}})
     if (const auto found = hosts_.find(key); found != hosts_.end())
       return std::make_unique<HostSeat>(found->second);
-  const auto command = type.needs_host ? shell_command(config_.host_command) : own_program_as_host();
-  if (!command) return {ErrorCode::start_failed, kNeedsRunIfHost};
+  const auto command = system_->command(config_, type.needs_host);
+  if (!command) return command.error();
   auto host = add({type.type, {}}, cell.engine(), *command);
   if (!host) return host.error();
   return std::make_unique<HostSeat>(std::move(*host));
@@ -58,10 +78,10 @@ Result<std::shared_ptr<Host>> HostPool::add(const Key& key, WorkerEngine& engine
     return isolate({type, id}, engine, command);
   };
   auto host =
-      std::make_shared<Host>(Host::Setup{engine, config_, command, key.first, key.second,
+      std::make_shared<Host>(Host::Setup{*system_, engine, config_, command, key.first, key.second,
                                          std::move(isolate_child), [this, key] { retire(key); }, deaths_});
   // The engine owns this pool.
-  roster_.spawn([host, owner = engine.shared_from_this()](ThreadRoster::Id) { host->run(); });
+  system_->start_thread([host, owner = engine.shared_from_this()] { host->run(); });
   return hosts_[key] = host;
 } catch (const std::system_error& e) {
   return {ErrorCode::system, std::string("no thread for a host: ") + e.what()};

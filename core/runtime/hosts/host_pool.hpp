@@ -10,7 +10,6 @@
 #include <vector>
 
 #include "core/base/mutex.hpp"
-#include "core/base/thread_roster.hpp"
 #include "core/runtime/hosts/host.hpp"
 
 namespace processhub::runtime {
@@ -36,12 +35,14 @@ class HostSeat final : public ExecutorData {
 
 class HostPool {
  public:
-  /// The threads are in `roster`.
-  HostPool(HubConfig config, ThreadRoster& roster) : config_(std::move(config)), roster_(roster) {}
+  HostPool(HubConfig config, std::unique_ptr<HostSystem> system)
+      : config_(std::move(config)), system_(std::move(system)) {}
 
   /// The class that stands in for `real` in this node. Loop thread.
   const WorkerClass* proxy_of(const WorkerClass& real);
-  Result<std::unique_ptr<HostSeat>> seat(const WorkerCell& cell);
+  /// Queues the turn of a hosted worker at its host, which the first call chooses. False: the worker stops
+  /// before it has a host, and the caller runs that turn.
+  bool schedule(const CellPtr& cell, const Runner& runner);
   void close();
 
   std::vector<HostInfo> list() const;
@@ -50,6 +51,7 @@ class HostPool {
  private:
   using Key = std::pair<std::string, std::string>;  ///< a type, and a child or nothing
 
+  Result<std::unique_ptr<HostSeat>> seat(const WorkerCell& cell);
   Result<std::shared_ptr<Host>> add(const Key& key, WorkerEngine& engine, const HostCommand& command)
       PH_REQUIRES(mutex_);
   bool make_room(bool for_child) PH_REQUIRES(mutex_);
@@ -57,7 +59,7 @@ class HostPool {
   void retire(const Key& key);
 
   const HubConfig config_;
-  ThreadRoster& roster_;
+  const std::unique_ptr<HostSystem> system_;
   std::map<std::string, WorkerClass> proxies_{};  ///< by type; loop thread
   std::atomic<std::uint64_t> deaths_{0};
   mutable Mutex mutex_{};

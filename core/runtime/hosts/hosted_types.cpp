@@ -60,12 +60,12 @@ WorkerClass proxy_class(const WorkerClass& real) {
   return with_proxy_functions(real, real.save != nullptr, real.merge != nullptr, real.raw != nullptr);
 }
 
-Result<void> add_types_of_host_command(WorkerTypes& types, const HubConfig& config) {
-  if (config.host_command.empty()) return {};
+Result<void> add_offered_types(WorkerTypes& types, HostSystem& system, const HostCommand& command,
+                               const HubConfig& config) {
   const auto refuse = [](const std::string& why) {
     return Error{ErrorCode::invalid, "host_command: " + why};
   };
-  const auto connection = HostConnection::open(shell_command(config.host_command), config, nullptr);
+  const auto connection = HostConnection::open(system, command, config, nullptr);
   if (!connection) return refuse(connection.error().message);
   (*connection)->end(std::chrono::seconds(1));
   if ((*connection)->types().empty()) return refuse("the host offers no worker type");

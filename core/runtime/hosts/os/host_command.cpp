@@ -1,4 +1,4 @@
-#include "core/runtime/hosts/host_command.hpp"
+#include "core/runtime/hosts/os/host_command.hpp"
 
 #include <sys/stat.h>
 
@@ -7,6 +7,8 @@
 
 #include "core/base/mutex.hpp"
 #include "core/runtime/hosts/host_frames.hpp"
+#include "core/runtime/hosts/hosted_types.hpp"
+#include "core/runtime/hosts/os/linux_host_system.hpp"
 
 namespace processhub::runtime {
 
@@ -50,6 +52,12 @@ bool is_started_as_host() {
   return std::getenv(host::kHostVariable) != nullptr && ::fstat(host::kSocketFd, &socket) == 0 &&
          S_ISSOCK(socket.st_mode) && ::fstat(host::kSharedFd, &shared) == 0 &&
          shared.st_size == host::Progress::kFileSize;
+}
+
+Result<void> add_types_of_host_command(WorkerTypes& types, const HubConfig& config) {
+  if (config.host_command.empty()) return {};
+  ThreadRoster unused;
+  return add_offered_types(types, *linux_host_system(unused), shell_command(config.host_command), config);
 }
 
 }  // namespace processhub::runtime

@@ -1,4 +1,4 @@
-#include "core/runtime/hosts/host_process.hpp"
+#include "core/runtime/hosts/os/child_process.hpp"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -14,7 +14,6 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
-#include <fstream>
 #include <system_error>
 #include <vector>
 
@@ -110,14 +109,14 @@ std::string name_of(int signal) {
 
 }  // namespace
 
-HostProcess::HostProcess(const HostCommand& command, std::uint64_t memory) : shared_(make_shared_file()) {
+ChildProcess::ChildProcess(const HostCommand& command, std::uint64_t memory) : shared_(make_shared_file()) {
   std::array<int, 2> ends{};
   checked(::socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), "socketpair");
-  socket_.reset(ends[0]);
+  socket_ = host::SocketStream(UniqueFd(ends[0]));
   const auto of_host = above_those_of_a_host(UniqueFd(ends[1]));
   const timeval timeout{0, std::chrono::microseconds(kPollInterval).count()};
   for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
-    checked(::setsockopt(socket_.get(), SOL_SOCKET, option, &timeout, sizeof timeout), "setsockopt");
+    checked(::setsockopt(socket_.fd(), SOL_SOCKET, option, &timeout, sizeof timeout), "setsockopt");
 
   Launch launch{
       .path = command.path.c_str(), .socket = of_host.get(), .shared = shared_.get(), .memory = memory};
@@ -142,17 +141,17 @@ HostProcess::HostProcess(const HostCommand& command, std::uint64_t memory) : sha
 }
 
 /// If the program ignores SIGCHLD, the kernel reaps the process and waitid() fails.
-bool HostProcess::has_ended() const {
+bool ChildProcess::has_ended() const {
   siginfo_t info{};
   return ::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
          info.si_pid != 0;
 }
 
-void HostProcess::abort() const {
+void ChildProcess::abort() {
   if (!has_ended()) ::kill(pid_, SIGABRT);
 }
 
-HostProcess::Remains HostProcess::end(std::chrono::milliseconds patience) {
+ChildProcess::Remains ChildProcess::end(std::chrono::milliseconds patience) {
   Remains remains;
   if (pid_ == 0) return remains;
   const auto deadline = std::chrono::steady_clock::now() + patience;
@@ -175,7 +174,7 @@ HostProcess::Remains HostProcess::end(std::chrono::milliseconds patience) {
   return remains;
 }
 
-void HostProcess::reap(Remains& remains) {
+void ChildProcess::reap(Remains& remains) {
   siginfo_t info{};
   while (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED) != 0 && errno == EINTR) {
   }
@@ -189,13 +188,6 @@ void HostProcess::reap(Remains& remains) {
     remains.cause = "died of " + name_of(status);
     remains.from_outside = status == SIGKILL || status == SIGTERM || status == SIGINT || status == SIGHUP;
   }
-}
-
-std::uint64_t resident_memory(pid_t process) {
-  std::uint64_t size = 0;
-  std::uint64_t resident = 0;
-  std::ifstream("/proc/" + std::to_string(process) + "/statm") >> size >> resident;
-  return resident * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
 }
 
 }  // namespace processhub::runtime
