@@ -5,15 +5,16 @@
 #include <cstdint>
 #include <string>
 
-#include "core/runtime/executors/blocking_pool.hpp"
+#include "core/runtime/host_side/host_platform.hpp"
 #include "core/runtime/host_side/node_connection.hpp"
 
 namespace processhub::runtime {
 
 struct HostFacilities {
   /// From the frame `welcome`.
-  HostFacilities(NodeConnection& connection, host::Frame& welcome)
+  HostFacilities(NodeConnection& connection, HostPlatform& process, host::Frame& welcome)
       : node(connection),
+        platform(process),
         hub_id(welcome.text()),
         self(read_node(welcome)),
         mailbox_limit(welcome.next<std::uint32_t>()),
@@ -21,12 +22,12 @@ struct HostFacilities {
         blocking_queue(welcome.next<std::uint32_t>()) {}
 
   NodeConnection& node;
+  HostPlatform& platform;
   const std::string hub_id;
   const NodeId self;
   const std::uint32_t mailbox_limit;
   const std::uint32_t blocking_threads;
   const std::uint32_t blocking_queue;
-  BlockingPool blocking{blocking_threads};
   std::atomic<std::uint64_t> blocking_jobs{0};
 
  private:

@@ -28,6 +28,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   Generation generation() const override;
   Role role() const override;
   const Metadata& metadata() const override;
+  std::chrono::system_clock::time_point now() const override { return host_.platform.wall_now(); }
   bool recovered() const override { return facts().recovered; }
   std::string call_id() const override { return facts().call_id; }
   const TopicMessage* topic() const override;

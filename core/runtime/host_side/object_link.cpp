@@ -2,7 +2,6 @@
 
 #include <utility>
 
-#include "core/runtime/host_side/host_crash.hpp"
 #include "core/worker/running_code.hpp"
 
 namespace processhub::runtime {
@@ -64,7 +63,7 @@ class ObjectLink::BlockingJob {
     ran ? wait->finish() : wait->abandon();
   }
   void run() {
-    const BlamedObject blamed(link_->object_);
+    const BlamedObject blamed(link_->host_.platform, link_->object_);
     const TraceScope scope(trace_);
     if (!link_->ended()) work_();
     work_ = nullptr;  // it may refer to the object
@@ -82,7 +81,7 @@ Result<ObjectLink::WaitPtr> ObjectLink::run_blocking(std::function<void()> work)
   if (host_.blocking_jobs >= std::uint64_t{host_.blocking_threads} + host_.blocking_queue)
     return blocking_pool_is_full(host_.blocking_threads, host_.blocking_queue);
   const auto job = std::make_shared<BlockingJob>(*this, std::move(work));
-  const auto start = [this, job] { return host_.blocking.post([job] { job->run(); }, nullptr); };
+  const auto start = [this, job] { return host_.platform.run_blocking([job] { job->run(); }); };
   const auto start_later = [start, job] {
     if (!start()) job->run();  // it is too late to refuse it
   };
@@ -104,7 +103,7 @@ void ObjectLink::release_object() {
   UniqueLock lock(mutex_);
   auto object = std::move(kept_);
   lock.unlock();
-  host_.blocking.post([object = std::move(object)] {}, nullptr);
+  host_.platform.run_blocking([object = std::move(object)] {});
 }
 
 }  // namespace processhub::runtime

@@ -1,4 +1,4 @@
-#include "core/runtime/host_side/host_crash.hpp"
+#include "core/runtime/host_side/os/host_crash.hpp"
 
 #include <sys/mman.h>
 #include <sys/resource.h>
@@ -108,9 +108,9 @@ void note_step_begun(std::uint64_t step) {
   std::atomic_signal_fence(std::memory_order_seq_cst);
 }
 
-BlamedObject::BlamedObject(std::uint64_t object) : outer_(std::exchange(blamed_object, object)) {
+std::uint64_t exchange_blamed_object(std::uint64_t object) {
   if (!thread_is_prepared_for_crashes) prepare_thread_for_crashes();
+  return std::exchange(blamed_object, object);
 }
-BlamedObject::~BlamedObject() { blamed_object = outer_; }
 
 }  // namespace processhub::runtime

@@ -13,16 +13,7 @@ void prepare_host_for_crashes(NodeConnection& node);
 /// Main thread.
 void note_step_begun(std::uint64_t step);
 
-/// While it lives, a crash of the calling thread is blamed on this object.
-class BlamedObject {
- public:
-  explicit BlamedObject(std::uint64_t object);
-  ~BlamedObject();
-  BlamedObject(const BlamedObject&) = delete;
-  BlamedObject& operator=(const BlamedObject&) = delete;
-
- private:
-  const std::uint64_t outer_;
-};
+/// As HostPlatform::exchange_blamed().
+std::uint64_t exchange_blamed_object(std::uint64_t object);
 
 }  // namespace processhub::runtime

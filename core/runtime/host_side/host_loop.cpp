@@ -1,20 +1,10 @@
-// The main thread of a host: says hello, and then runs one step after the other until the node is gone.
-#include <fcntl.h>
-#include <sys/prctl.h>
-#include <unistd.h>
+#include "core/runtime/host_side/host_loop.hpp"
 
 #include <chrono>
-#include <cstdio>
-#include <cstdlib>
 #include <map>
 #include <memory>
 
-#include "core/base/clock.hpp"
-#include "core/runtime/host_side/host_crash.hpp"
 #include "core/runtime/host_side/host_object.hpp"
-#include "core/runtime/hosts/os/host_command.hpp"
-#include "core/runtime/hosts/os/socket_stream.hpp"
-#include "processhub/host.hpp"
 
 namespace processhub::runtime {
 namespace {
@@ -83,13 +73,12 @@ class HostLoop {
   /// The node checks its gates and its other workers only between two lists.
   void handle(std::uint64_t step, HostObject& object, const std::vector<host::Message>& messages) {
     constexpr std::chrono::milliseconds kLongest{1};
-    const auto until = messages.size() > 1 ? std::chrono::steady_clock::now() + kLongest : SteadyTime::max();
+    const auto until = messages.size() > 1 ? host_.platform.steady_now() + kLongest : SteadyTime::max();
     for (const auto& message : messages) {
       const auto number = step++;
       const bool goes_on = run_step(number, object, [&] {
         object.handle(number, message);
-        return object.is_ending() ||
-               (&message != &messages.back() && std::chrono::steady_clock::now() > until);
+        return object.is_ending() || (&message != &messages.back() && host_.platform.steady_now() > until);
       });
       if (!goes_on) return;
     }
@@ -98,8 +87,8 @@ class HostLoop {
   /// `code` returns whether the rest of a list is skipped. False: it is, or the code has thrown.
   template <class Code>
   bool run_step(std::uint64_t step, HostObject& object, Code code) {
-    note_step_begun(step);
-    const BlamedObject blamed(object.object());
+    host_.platform.begin_step(step);
+    const BlamedObject blamed(host_.platform, object.object());
     host_.node.begin_step(trace_);
     hosted_turn = &object;
     running_code.handler = 0;
@@ -124,34 +113,21 @@ class HostLoop {
   Trace trace_{};  ///< of the next step
 };
 
-[[noreturn]] void leave() {
-  std::fflush(nullptr);
-  ::_exit(EXIT_SUCCESS);
-}
+}  // namespace
 
-/// Nothing of this is ever destroyed, because other threads of the workers may run until the process ends.
-[[noreturn]] void serve_as_host(const WorkerTypes& types) {
-  ::prctl(PR_SET_NAME, "processhub-host");
-  for (const int fd : {host::kSocketFd, host::kSharedFd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
-  host::SocketStream socket{UniqueFd(host::kSocketFd)};
-  NodeConnection node(socket);
-  prepare_host_for_crashes(node);
+void run_host(const WorkerTypes& types, NodeConnection& node, HostPlatform& platform,
+              const std::function<void()>& exit) {
   node.write("hello", host::kVersion, describe(types));
   try {
     host::Frame welcome(node.read());
-    HostFacilities host(node, welcome);
+    HostFacilities host(node, platform, welcome);
+    platform.open_blocking_pool(host.blocking_threads);
     HostLoop loop(types, host);
     loop.run();
-    leave();
+    exit();
   } catch (const host::Broken&) {
-    leave();  // the node has only asked for the types
+    exit();  // the node has only asked for the types
   }
 }
 
-}  // namespace
 }  // namespace processhub::runtime
-
-void processhub::run_if_host(int argc, const char* const* argv, const WorkerTypes& types) {
-  if (runtime::is_started_as_host()) runtime::serve_as_host(types);
-  runtime::allow_hosts({argv, argv + argc});
-}
