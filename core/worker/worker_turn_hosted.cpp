@@ -2,6 +2,7 @@
 // that a dead host has left unhandled.
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/worker/hosted_object.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -36,13 +37,16 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   if (ahead.empty()) return fine;
   auto& object = *cell_->hosted_object();
   for (; fine && object.has_run_ahead(); ++items_) {
+    PH_CHECK(!ahead.empty());
     auto item = ahead.pop_front();
     fine = run_item(*item);
     MailStock::empty(*item);
     used_.push_back(std::move(item));
   }
   // A message is handled at most once, so these must not reach the next activation.
-  for (auto begun = object.end_batch(); begun > 0; --begun)
+  auto begun = object.end_batch();
+  PH_CHECK(begun <= ahead.size() && (begun == 0 || !fine));
+  for (; begun > 0; --begun)
     engine_.discard(*cell_, std::get<protocol::PostedMessage>(ahead.pop_front()->work),
                     {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   cell_->turn().put_back(std::move(ahead));
@@ -55,6 +59,7 @@ bool WorkerTurn::give_back(protocol::PostedMessage& message, CallerReply* answer
   auto* const durable = cell_->durable();
   if (!loss || loss->is_own_exception() || (loss->had_begun && durable == nullptr)) return false;
   if (answer != nullptr && answer->done()) return false;
+  PH_CHECK(!unhandled_);
   if (answer != nullptr) answer->abandon();
   if (durable != nullptr)
     durable->messages.keep_unhandled(std::move(message));

@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/cpu_clock.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/runtime/hosts/hosted_worker.hpp"
@@ -55,6 +56,7 @@ void Host::run() {
   Runner runner{std::min(setup_.engine.limits().turn_batch, UINT32_MAX / kLongerTurns) * kLongerTurns};
   runner.cpu_clock = own_cpu_clock();
   while (auto cell = next_cell()) {
+    PH_CHECK(cell->setup().hosted && seats > 0);
     running_ = cell->serial();
     WorkerTurn(setup_.engine, std::move(cell), &runner).run();
     if (session_ && !session_->death()) session_->serve_unasked(false, false);
@@ -123,6 +125,7 @@ std::shared_ptr<HostSession> Host::session() {
 }
 
 void Host::start_session() {
+  PH_CHECK(!session_);
   while (setup_.system.now() < next_start_) {
     check_step();
     setup_.system.sleep_until(std::min(next_start_, setup_.system.now() + HostProcess::kPollInterval));

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <system_error>
 
+#include "core/base/check.hpp"
 #include "core/runtime/hosts/hosted_types.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -74,6 +75,8 @@ Result<std::shared_ptr<Host>> HostPool::add(const Key& key, WorkerEngine& engine
   if (!make_room(!key.second.empty()))
     return {ErrorCode::overloaded,
             "this node has " + std::to_string(config_.max_hosts) + " hosts in use (max_hosts)"};
+  PH_CHECK(hosts_.size() < config_.max_hosts);
+  PH_CHECK_COSTLY(!hosts_.contains(key));
   auto isolate_child = [this, &engine, command, type = key.first](const std::string& id) {
     return isolate({type, id}, engine, command);
   };

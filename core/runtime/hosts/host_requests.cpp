@@ -5,6 +5,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/hosts/host_values.hpp"
@@ -169,6 +170,7 @@ Bytes HostedWorker::Requests::saved(Frame& frame) {
   if (frame.flag() && cell_.durable() != nullptr && cell_.durable()->starts_blocking_at_once())
     return encode_body(false);
   const bool waits = cell_.when_saved([&worker = worker_, callback] {
+    PH_CHECK(worker.open_calls_ > 0);
     --worker.open_calls_;
     worker.step("answer", callback, host::MaybeError(), host::Binary());
   });
@@ -226,6 +228,7 @@ std::uint64_t HostedWorker::Requests::new_callback(Frame& frame) const {
 std::function<void(Result<Bytes>)> HostedWorker::Requests::continuation(std::uint64_t callback) {
   ++worker_.open_calls_;
   return [&worker = worker_, callback](const Result<Bytes>& result) {
+    PH_CHECK(worker.open_calls_ > 0);
     --worker.open_calls_;
     worker.step("answer", callback, host::error_of(result), host::body_of(result));
   };

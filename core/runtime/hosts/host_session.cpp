@@ -4,6 +4,7 @@
 #include <sstream>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -33,6 +34,7 @@ HostSession::HostSession(Owner owner, std::unique_ptr<HostConnection> connection
 }
 
 std::uint64_t HostSession::add_object(std::uint64_t serial) {
+  PH_CHECK(is_usable());
   const auto object = new_object_number();
   objects_.emplace_hint(objects_.end(), object, Object{serial});
   return object;
@@ -77,6 +79,8 @@ void HostSession::notify(std::uint64_t object, std::uint64_t serial) {
 }
 
 void HostSession::fail(const std::exception& fault, std::uint64_t step, std::uint64_t object) {
+  PH_CHECK(is_usable() && !death_);
+  PH_CHECK(step < next_step_ && (step == 0) == (object == 0));
   const bool is_gone = dynamic_cast<const HostGone*>(&fault) != nullptr;
   const bool is_stalled = dynamic_cast<const HostStalled*>(&fault) != nullptr;
   const auto pid = connection_->process().pid();

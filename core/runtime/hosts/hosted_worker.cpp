@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/base/check.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/hosts/host_requests.hpp"
 #include "core/worker/exclusive_handlers.hpp"
@@ -84,6 +85,7 @@ bool HostedWorker::has_background_work() const {
 // -- messages
 
 void HostedWorker::send_ahead(const protocol::PostedMessage& message) {
+  PH_CHECK(cell_.durable() == nullptr && !has_run_ahead());
   if (batch_.messages.empty()) batch_.messages.emplace_back();
   const bool is_call = !message.topic && wants_answer(message);
   const auto* handler = is_call ? nullptr : cell_.worker_class()->find(message.message);
@@ -93,6 +95,7 @@ void HostedWorker::send_ahead(const protocol::PostedMessage& message) {
 }
 
 std::uint32_t HostedWorker::end_batch() {
+  PH_CHECK(batch_.next <= batch_.end);
   const auto& death = session_->death();
   const auto end =
       death ? std::clamp(std::min(death->last_step, batch_.end) + 1, batch_.next, batch_.end) : batch_.next;
@@ -132,6 +135,7 @@ void HostedWorker::handle(Delivery& delivery) {
 
 std::uint64_t HostedWorker::begin_steps(std::uint64_t count) {
   if (!session_->is_usable()) lose(host::Progress::kNobody);
+  PH_CHECK(!has_run_ahead());  // the host's next frames belong to the rest of the batch
   if (const auto& trace = present_trace()) host::append_trace(session_->connection().out(), trace);
   return session_->number_steps(count);
 }
@@ -173,6 +177,7 @@ std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, D
 }
 
 void HostedWorker::lose(std::uint64_t step) {
+  PH_CHECK(session_->death());
   const auto& death = *session_->death();
   const bool is_suspect = death.suspect == object_;
   const bool had_begun = step != host::Progress::kNobody && death.last_step >= step;
