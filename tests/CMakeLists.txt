@@ -124,7 +124,7 @@ endif()
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
-       "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
+       "${PROJECT_SOURCE_DIR}/core/node/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT EXCLUDE_FROM_ALL ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE -O1 -g0)
   block()

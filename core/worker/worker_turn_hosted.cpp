@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/base/mutation.hpp"
 #include "core/worker/hosted_object.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -46,6 +47,7 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   // A message is handled at most once, so these must not reach the next activation.
   auto begun = object.end_batch();
   PH_CHECK(begun <= ahead.size() && (begun == 0 || !fine));
+  if (mutated(Mutation::repeats_host_step)) begun = 0;
   for (; begun > 0; --begun)
     engine_.discard(*cell_, std::get<protocol::PostedMessage>(ahead.pop_front()->work),
                     {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
@@ -57,7 +59,8 @@ bool WorkerTurn::run_hosted(MailItem& first) {
 bool WorkerTurn::give_back(protocol::PostedMessage& message, CallerReply* answer) {
   const auto& loss = cell_->setup().host_loss;
   auto* const durable = cell_->durable();
-  if (!loss || loss->is_own_exception() || (loss->had_begun && durable == nullptr)) return false;
+  if (!loss || loss->is_own_exception()) return false;
+  if (loss->had_begun && durable == nullptr && !mutated(Mutation::repeats_host_step)) return false;
   if (answer != nullptr && answer->done()) return false;
   PH_CHECK(!unhandled_);
   if (answer != nullptr) answer->abandon();
