@@ -12,20 +12,17 @@
 
 namespace processhub::runtime {
 
-namespace {
-
 struct OwnProgram {
   Mutex mutex{};
   std::optional<HostCommand> command PH_GUARDED_BY(mutex){};
 };
 
-/// Never destroyed: a hub may start a host while the program exits.
-OwnProgram& own_program() {
+/// Never destroyed: a hub may start a host while the program exits. Exported, so that a program has only one:
+/// the test kit's library may contain a second copy of this file.
+PROCESSHUB_API inline OwnProgram& own_program() {
   static auto& program = *new OwnProgram;
   return program;
 }
-
-}  // namespace
 
 /// /proc/self/exe is still this version after its file has been replaced.
 void allow_hosts(std::vector<std::string> arguments, std::vector<std::string> variables) {
