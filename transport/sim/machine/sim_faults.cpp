@@ -40,6 +40,12 @@ void each_option(Options& faults, Visit visit) {
   visit("worker_blocking_min", faults.worker.blocking_min);
   visit("worker_blocking_max", faults.worker.blocking_max);
   visit("worker_passivate_after", faults.worker.passivate_after);
+  visit("hosts", faults.worker.host.enabled);
+  visit("host_pipe_break", faults.worker.host.pipe_break);
+  visit("host_break_at", faults.worker.host.break_at);
+  visit("host_crash", faults.worker.host.crash);
+  visit("host_hang", faults.worker.host.hang);
+  visit("host_garbage", faults.worker.host.garbage);
   visit("clock_drift", faults.clock_drift);
   visit("store_delay_max", faults.store.delay_max);
   visit("store_loss", faults.store.loss);
@@ -101,6 +107,7 @@ std::string Faults::value(std::string_view name) const {
 void Faults::end() {
   loss = duplicate = reorder = reset = pub_loss = delay_tail = 0;
   worker.start_failure = worker.crash = worker.hang = store.loss = store.repeat = store.late_copy = 0;
+  worker.host = {.enabled = worker.host.enabled};
   bandwidth = 0;
   link_queue = pub_queue = 100'000;
 }

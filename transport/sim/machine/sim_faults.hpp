@@ -12,6 +12,16 @@
 
 namespace processhub::sim {
 
+/// Of the processes that run hosted workers.
+struct HostFaults {
+  bool enabled = false;        ///< false: hosted workers run in their node, like any other
+  double pipe_break = 0;       ///< the host is killed at a frame; with the same chance, soon after a frame
+  std::uint64_t break_at = 0;  ///< the host is killed at this frame, counted from 1 on each node; 0: never
+  double crash = 0;            ///< a step or a blocking function segfaults
+  double hang = 0;             ///< a step never returns
+  double garbage = 0;          ///< a step sends a frame that breaks the protocol
+};
+
 struct WorkerFaults {
   Duration start_max{500};   ///< from StartWorker to WorkerUp
   Duration stop_max{500};    ///< from StopWorker to WorkerDown
@@ -23,6 +33,7 @@ struct WorkerFaults {
   Duration blocking_min{1'000};  ///< one function of ctx().blocking
   Duration blocking_max{10'000};
   Duration passivate_after{};  ///< of the simulator's own counters; zero: never
+  HostFaults host{};
 };
 
 /// Of durable children.
