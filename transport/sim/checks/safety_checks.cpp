@@ -5,6 +5,7 @@
 #include <fmt/format.h>
 #include <fmt/ranges.h>
 
+#include "transport/sim/checks/host_checks.hpp"
 #include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
@@ -14,6 +15,12 @@ using namespace protocol;
 SafetyChecks::SafetyChecks(SimCluster& cluster)
     : cluster_(cluster), oracle_(cluster.config(), cluster.strategies()), hooks_(cluster), quorum_(cluster) {
   cluster.observe(*this);
+}
+
+void SafetyChecks::on_event(const SimNode& node, const Event& event) {
+  const auto* down = get_if<event::WorkerDown>(&event);
+  if (down != nullptr && cluster_.faults().worker.host.enabled)
+    check_hosted_worker_down(cluster_, node.id(), *down);
 }
 
 void SafetyChecks::on_effect(const SimNode& node, const Effect& effect) {

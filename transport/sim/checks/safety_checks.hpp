@@ -6,6 +6,7 @@
 //   I6  every request is answered once, within its timeout
 //   I8  hooks come in order (hook_checks.hpp)
 //   I10 no turn starts later than the lease after the loss of quorum (quorum_checks.hpp)
+//   I26, I27 the death of a host harms no unbegun message and no neighbour (host_checks.hpp)
 //   I3  (kept for the quiet check) what was acknowledged, and who knew it then
 #pragma once
 
@@ -43,6 +44,7 @@ class SafetyChecks : public ClusterObserver {
 
   explicit SafetyChecks(SimCluster& cluster);
 
+  void on_event(const SimNode& node, const protocol::Event& event) override;
   void on_effect(const SimNode& node, const protocol::Effect& effect) override;
   void on_turn(const SimNode& node) override;
   void on_life(const SimNode& node) override;

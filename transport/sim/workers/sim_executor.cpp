@@ -5,6 +5,8 @@
 
 #include "core/worker/cell_link.hpp"
 #include "core/worker/transitions.hpp"
+#include "transport/sim/hosts/sim_hosts.hpp"
+#include "transport/sim/workers/host_log.hpp"
 
 namespace processhub::sim {
 
@@ -33,6 +35,9 @@ void rebuild(WorkerCell& cell) {
 }
 
 }  // namespace
+
+SimExecutor::SimExecutor(Options options) : options_(std::move(options)) {}
+SimExecutor::~SimExecutor() = default;
 
 bool SimExecutor::is(const WorkerCell& cell, std::string_view type) const {
   return options_.has_test_types && cell.spec_record().spec.kind->type == type;
@@ -65,9 +70,24 @@ bool SimExecutor::run_blocking(std::function<void()> work) {
   return true;
 }
 
+const WorkerClass* SimExecutor::hosted_class(const WorkerClass& real) {
+  if (!options_.faults.host.enabled || !options_.has_test_types) return nullptr;
+  if (!hosts_) {
+    const auto make_log = [this] { return std::make_unique<HostLog>(*options_.log, options_.scheduler); };
+    hosts_ = std::make_unique<SimHosts>(
+        *options_.config, HostMachine{options_.scheduler, tasks_, options_.rng, options_.faults, make_log});
+  }
+  return hosts_->proxy_of(real);
+}
+
+void SimExecutor::interrupt(const WorkerCell& hosted) {
+  runtime::HostSeat::host_of(hosted).interrupt(hosted.serial());
+}
+
 void SimExecutor::take_turn(std::uint64_t serial) {
   const auto cell = engine_->find(serial);
   if (!cell || cell->state != CellState::queued) return;
+  if (cell->setup().hosted && hosts_->pool().schedule(cell, runner_)) return;
   // Mostly one item, so that messages take time and other events fall between them.
   constexpr std::uint32_t kLongBatch = 4;
   const bool takes_several = !options_.rebuilds_durable && options_.rng.chance(0.1);
@@ -130,6 +150,7 @@ void SimExecutor::kill() {
   const bool all_dropped = engine_->drop_all();
   PH_CHECK(all_dropped);
   for (auto& [serial, turn] : std::exchange(suspended_, {})) turn.resume();
+  if (hosts_) hosts_->kill();
   std::exchange(blocking_, {}).clear();
   tasks_.clear();
   timers_.clear();

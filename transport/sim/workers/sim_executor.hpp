@@ -1,5 +1,6 @@
 // SimExecutor: runs the turns and timers of a WorkerEngine in virtual time, on the simulator's one thread.
 // User code takes no virtual time, so a turn that is to take long is suspended at its beginning instead.
+// With the fault option `hosts`, SimHosts runs the turns of hosted workers.
 //
 // In the simulator's own tests some types misbehave here: "broken" never starts, "picky" cannot be prepared,
 // "slow" takes 400 ms to start and to stop, "stuck" never returns from on_stop, and "endless" stays in
@@ -17,6 +18,9 @@
 
 namespace processhub::sim {
 
+class SimHosts;
+struct WorkerLog;
+
 class SimExecutor final : public runtime::WorkerExecutor {
  public:
   struct Options {
@@ -26,9 +30,13 @@ class SimExecutor final : public runtime::WorkerExecutor {
     std::function<Time()> clock{};  ///< the node's
     bool has_test_types = false;    ///< the types above misbehave
     bool rebuilds_durable = false;  ///< a durable worker is recreated from its record before each turn
+    // Hosts need both.
+    const HubConfig* config = nullptr;
+    WorkerLog* log = nullptr;
   };
 
-  explicit SimExecutor(Options options) : options_(std::move(options)) {}
+  explicit SimExecutor(Options options);
+  ~SimExecutor() override;
 
   /// `engine` owns this executor.
   void run(runtime::WorkerEngine& engine) { engine_ = &engine; }
@@ -48,6 +56,8 @@ class SimExecutor final : public runtime::WorkerExecutor {
   void arm(const runtime::WorkerTimer& timer) override;
   void disarm(const runtime::WorkerTimer& timer) override { timers_.erase(timer); }
   bool run_blocking(std::function<void()> work) override;
+  const WorkerClass* hosted_class(const WorkerClass& real) override;
+  void interrupt(const runtime::WorkerCell& hosted) override;
 
  private:
   bool is(const runtime::WorkerCell& cell, std::string_view type) const;
@@ -64,6 +74,7 @@ class SimExecutor final : public runtime::WorkerExecutor {
   std::map<std::uint64_t, runtime::WorkerTurn> suspended_{};   ///< by serial
   std::map<std::uint64_t, std::function<void()>> blocking_{};  ///< work that has not run, by number
   std::uint64_t last_blocking_ = 0;
+  std::unique_ptr<SimHosts> hosts_;  ///< null until a worker needs a host
 };
 
 }  // namespace processhub::sim

@@ -7,6 +7,7 @@
 #include "core/node/open_answers.hpp"
 #include "core/runtime/views/snapshot.hpp"
 #include "transport/sim/machine/sim_callbacks.hpp"
+#include "transport/sim/workers/explorer.hpp"
 #include "transport/sim/workers/test_workers.hpp"
 
 namespace processhub::sim {
@@ -38,9 +39,9 @@ SimWorkers::SimWorkers(WorkerSite site)
                engine_->child_news(serial, monitor, std::move(news));
              }) {
   const auto* classes = site_.classes;
-  auto executor = std::make_unique<SimExecutor>(
-      SimExecutor::Options{site_.scheduler, site_.rng.fork(), site_.faults.worker, site_.clock,
-                           classes == nullptr, classes != nullptr && classes->rebuild});
+  auto executor = std::make_unique<SimExecutor>(SimExecutor::Options{
+      site_.scheduler, site_.rng.fork(), site_.faults.worker, site_.clock, classes == nullptr,
+      classes != nullptr && classes->rebuild, &site_.config, &site_.log});
   executor_ = executor.get();
   runtime::WorkerEvents& events = *this;
   engine_ =
@@ -58,6 +59,7 @@ runtime::WorkerEngine::Options SimWorkers::engine_options() {
     auto counter = counter_class([this](std::uint64_t serial) -> Activation& { return log_of(serial); });
     options.find_class = [ledger = WorkerTypes().add<Ledger>("ledger").find("ledger"),
                           counter = std::move(counter)](const std::string& type) {
+      if (type == "explorer") return &explorer_class();
       return type == "ledger" ? ledger.get() : &counter;
     };
   }
@@ -68,6 +70,7 @@ runtime::WorkerEngine::Options SimWorkers::engine_options() {
 }
 
 void SimWorkers::before_handler(const runtime::WorkerCell& cell, const protocol::PostedMessage& message) {
+  if (cell.setup().hosted) return;  // HostLog records what a host begins
   if (const auto number = site_.classes == nullptr ? message_number(message.body) : 0; number != 0)
     site_.log.handled.push_back({number, workers_.at(cell.serial()).activation, site_.scheduler.now()});
   if (site_.rng.chance(site_.faults.worker.crash)) throw std::runtime_error("fault worker_crash");

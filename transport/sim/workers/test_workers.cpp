@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/worker/worker_cell.hpp"
+#include "transport/sim/hosts/sim_host_process.hpp"
 
 namespace processhub::sim {
 
@@ -53,10 +54,20 @@ class Counter final : public Worker {
   }
 
   const runtime::CellContext& cell() const { return static_cast<const runtime::CellContext&>(ctx()); }
-  const std::string& type() const { return cell().spec_record().spec.kind->type; }
-  Activation& log() const { return log_of_(cell().serial()); }
+  std::string_view type() const {
+    if (host_ != nullptr) return "counter";
+    return cell().spec_record().spec.kind->type;
+  }
+  /// In a host that has died, the counter must not change the log.
+  Activation& log() {
+    if (host_ == nullptr) return log_of_(cell().serial());
+    if (!host_->has_ended()) return log_of_(host_->serial());
+    static thread_local Activation ignored;
+    return ignored;
+  }
 
-  const LogOf& log_of_;  ///< the class's
+  const LogOf& log_of_;                                           ///< the class's
+  const SimHostProcess* const host_ = SimHostProcess::current();  ///< null: it runs in its node
   std::int64_t total_;
 };
 

@@ -28,6 +28,12 @@ std::size_t WorkerLog::begin(NodeId node, const protocol::effect::StartWorker& s
   return activations.size() - 1;
 }
 
+std::size_t WorkerLog::find(NodeId node, std::uint64_t serial) const {
+  auto at = activations.size() - 1;
+  while (activations.at(at).node != node || activations[at].serial != serial) --at;
+  return at;
+}
+
 void WorkerLog::role(std::size_t activation, const protocol::effect::SetRole& change, bool taken) {
   auto& a = activations[activation];
   a.generation = change.generation;

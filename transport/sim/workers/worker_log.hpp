@@ -12,6 +12,13 @@
 
 namespace processhub::sim {
 
+/// What has happened to the host of a worker's latest object.
+enum class HostFate : std::uint8_t {
+  alive,      ///< or the worker is not hosted
+  bystander,  ///< a shared host has died, and this worker has not caused that
+  unjudged,   ///< the host has died, and the node may blame this worker
+};
+
 /// One start of a worker.
 struct Activation {
   NodeId node{};
@@ -30,6 +37,8 @@ struct Activation {
   std::int64_t total = 0;        ///< of a counter: what it holds …
   std::int64_t added = 0;        ///< … and what it has added itself
   std::int64_t lost_asleep = 0;  ///< what it held before its passivations and not after them
+  HostFate host = HostFate::alive;
+  std::vector<std::uint64_t> unbegun{};  ///< messages of its last batch that its host has not begun
 
   bool live() const { return !ended; }
 };
@@ -48,9 +57,12 @@ std::uint64_t message_number(std::string_view body);
 struct WorkerLog {
   std::vector<Activation> activations{};
   std::vector<Handled> handled{};
+  std::uint64_t host_deaths = 0;
 
   /// A start on `node` begins; its number.
   std::size_t begin(NodeId node, const protocol::effect::StartWorker& start, Time now);
+  /// The number of an activation that has begun.
+  std::size_t find(NodeId node, std::uint64_t serial) const;
   /// Active from the order on, passive when the worker has taken the role.
   void role(std::size_t activation, const protocol::effect::SetRole& change, bool taken);
   void freeze(std::size_t activation, Time now);
