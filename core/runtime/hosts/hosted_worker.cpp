@@ -14,6 +14,7 @@ namespace processhub::runtime {
 
 HostedWorker::HostedWorker(WorkerCell& cell, std::shared_ptr<HostSession> session, const Bytes& args)
     : cell_(cell), session_(std::move(session)), object_(session_->add_object(cell.serial())) {
+  cell.setup().host_loss.reset();  // a worker that is being passivated outlives the death of its host
   try {
     step("create", cell.id(), cell.worker_class()->type, host::Binary{args}, cell.recovered(),
          cell.durable() != nullptr);
