@@ -28,7 +28,7 @@ const std::vector<PlanPlayer::Verb>& PlanPlayer::verbs() {
       {"broadcast", &PlanPlayer::broadcast}, {"crash_child", &PlanPlayer::crash_child},
       {"segv", &PlanPlayer::segv},           {"restart_child", &PlanPlayer::restart_child},
       {"migrate", &PlanPlayer::migrate},     {"lock", &PlanPlayer::lock},
-      {"dispatch", &PlanPlayer::dispatch}};
+      {"dispatch", &PlanPlayer::dispatch},   {"explore", &PlanPlayer::explore}};
   return all;
 }
 

@@ -6,6 +6,7 @@
 
 #include "core/base/hash.hpp"
 #include "tools/hub-sim/swarm/plan_player.hpp"
+#include "transport/sim/workers/explorer.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -65,6 +66,7 @@ void guide(const SimCluster& cluster, std::vector<ChildSpec>& specs) {
 
 void PlanPlayer::start(Words& words) {
   const auto name = take_word(words);
+  const bool hosted = take_flag(words, "hosted");
   StartOptions options;
   options.ensure = take_flag(words, "ensure");
   options.timeout = take_timeout(words, options.timeout);
@@ -72,6 +74,8 @@ void PlanPlayer::start(Words& words) {
   if (take_flag(words, "unchecked")) options.check_existing = false;
   std::vector<ChildSpec> specs;
   for (const auto& word : words) read_children(word, specs);
+  for (auto& spec : specs)  // the other types misbehave only in a node
+    spec.hosted = hosted && (spec.type == "counter" || spec.type == "ledger" || spec.type == "explorer");
   guide(cluster_, specs);
   if (running(name) != nullptr) cluster_.start(name, std::move(specs), options);
 }
@@ -125,6 +129,15 @@ void PlanPlayer::call_ledger(Words& words, const std::string& message) {
   const auto booking = take_word(words);
   const auto timeout = take_duration(words);
   if (speaks(name)) cluster_.call(name, id, message, booking, timeout);
+}
+
+void PlanPlayer::explore(Words& words) {
+  const auto name = take_word(words);
+  const auto id = take_word(words);
+  const auto action = take_word(words);
+  const auto peer = take_word(words);
+  const auto message = explorer_message(action, peer, std::stoull(take_word(words)));
+  if (speaks(name)) cluster_.call(name, id, message.name, message.body, std::chrono::seconds(3));
 }
 
 void PlanPlayer::cast(Words& words) {

@@ -201,7 +201,17 @@ bool go_unnoticed(Faults faults) {
   faults.loss = faults.duplicate = faults.reorder = faults.pub_loss = 0;
   faults.delay_max = Faults().delay_max;
   faults.worker.start_max = Faults().worker.start_max;
+  faults.worker.host.enabled = false;
   return faults.str().empty();
+}
+
+/// Errors that the product documents as lasting effects of these faults.
+bool is_expected_at_rest(const Faults& faults, const Error& error) {
+  const auto contains = [&](const char* text) { return error.message.find(text) != std::string::npos; };
+  // Simulated clocks are far apart, so a child that remembers few callers cannot trust those that lag.
+  if (faults.store.call_memory != 0 && contains("has forgotten callers")) return true;
+  // A worker that crashes its host in load_state has refused the state of a node that leaves.
+  return faults.worker.host.enabled && contains("its state cannot be read");
 }
 
 }  // namespace
@@ -275,9 +285,7 @@ std::optional<Violation> probe_at_rest(SimCluster& cluster) {
   const auto count = handled(cluster);
   for (const auto* op : sent) {
     const bool well = (count.contains(op->message) || !op->booking.empty()) && (op->token == 0 || op->ok());
-    // Simulated clocks are far apart, so a child that remembers few callers cannot trust those that lag.
-    const bool forgotten = op->error && op->error->message.find("has forgotten callers") != std::string::npos;
-    if (well || (forgotten && cluster.faults().store.call_memory != 0)) continue;
+    if (well || (op->error && is_expected_at_rest(cluster.faults(), *op->error))) continue;
     return Violation{cluster.now(), op->token == 0 ? "I7" : "I6",
                      fmt::format("at rest, {} to {} from {} {}", to_string(op->kind), op->ids.front(),
                                  op->node.str(), op->error ? "ended " + describe(*op->error) : "was lost")};

@@ -9,6 +9,7 @@
 #include "tools/hub-sim/swarm/swarm_durables.hpp"
 #include "tools/hub-sim/swarm/swarm_faults.hpp"
 #include "tools/hub-sim/swarm/swarm_features.hpp"
+#include "tools/hub-sim/swarm/swarm_hosts.hpp"
 #include "tools/hub-sim/swarm/swarm_more.hpp"
 #include "tools/hub-sim/swarm/swarm_users.hpp"
 
@@ -37,6 +38,8 @@ class Swarm {
         durables_(Rng(seed * 0x9FB21C651E98DF25ULL + 0x8EBC6AF09C88C6E3ULL),
                   more_.planned_only() ? 0 : options.stores),
         crashes_(Rng(seed * 0xE7037ED1A0B428DBULL + 0x1D8E4E27C47D124FULL), more_.planned_only()),
+        hosts_(Rng(seed * 0xBF58476D1CE4E5B9ULL + 0x94D049BB133111EBULL), more_.planned_only(),
+               std::ranges::count(options.faults, Options::value_type("hosts", "true")) != 0),
         plan_(draw_plan(options)),
         nodes_(static_cast<std::uint32_t>(rng_.between(options.nodes_min, options.nodes_max))),
         active_(rng_.between(options.active_min, options.active_max)),
@@ -74,6 +77,7 @@ class Swarm {
     more_.change(plan);
     durables_.change(plan);
     crashes_.change(plan);
+    hosts_.change(plan);
     for (const auto& [name, value] : options.faults) {
       if (auto set = plan.faults.set(name, value); !set) throw std::invalid_argument(set.error().message);
     }
@@ -90,9 +94,10 @@ class Swarm {
     }
     if (more_.planned_only() && !keep_to_plan(words)) return;
     const bool starts = words.front() == "start" && !words.back().ends_with("/durable") &&
-                        !words.back().starts_with("fragile-");
+                        !words.back().starts_with("fragile-") && !words.back().starts_with("explorer-");
     if (starts) more_.change_start(words);
     if (starts) families_.change_start(words, users_);
+    if (words.front() == "start" && !words.back().starts_with("fragile-")) hosts_.change_start(words);
     plan_.actions.push_back({at, words});
     life_.act(at, std::move(words));
   }
@@ -144,6 +149,7 @@ class Swarm {
     for (auto& words : clients_.draw(users_, faults_.seeds())) act(at, std::move(words));
     for (auto& words : durables_.draw(life_.cluster())) act(at, std::move(words));
     for (auto& words : crashes_.draw(life_.cluster(), users_)) act(at, std::move(words));
+    for (auto& words : hosts_.draw(life_.cluster(), users_)) act(at, std::move(words));
     if (rng_.chance(0.75)) {
       for (auto& words : users_.draw()) act(at, std::move(words));
     }
@@ -179,6 +185,7 @@ class Swarm {
   SwarmMore more_;
   SwarmDurables durables_;
   SwarmCrashes crashes_;
+  SwarmHosts hosts_;
   Plan plan_;
   std::uint32_t nodes_;
   Duration active_;
