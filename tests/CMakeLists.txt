@@ -145,6 +145,32 @@ if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
   target_link_options(mutation_tests PRIVATE -Wl,--allow-multiple-definition)
 endif()
 
+# For `tools/dev coverage`: hub-sim with gcov's counters in these folders and files. As in the mutation tests, their
+# objects replace the library's. transport/sim/node is compiled again because it uses their inline functions.
+file(GLOB measured RELATIVE "${PROJECT_SOURCE_DIR}" CONFIGURE_DEPENDS
+     "${PROJECT_SOURCE_DIR}/core/node"
+     "${PROJECT_SOURCE_DIR}/core/runtime/hosts"
+     "${PROJECT_SOURCE_DIR}/core/runtime/host_side"
+     "${PROJECT_SOURCE_DIR}/core/worker/worker_turn_hosted.cpp")
+if(CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  list(JOIN measured "|" measured_pattern)
+  file(GLOB_RECURSE measured_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/*.cpp")
+  list(FILTER measured_sources INCLUDE REGEX "/(${measured_pattern}|transport/sim/node)(/|$)")
+  add_library(ph_measured OBJECT EXCLUDE_FROM_ALL ${measured_sources})
+  # An object contains the path of its counters, so clones cannot share it through ccache.
+  set_target_properties(ph_measured PROPERTIES CXX_COMPILER_LAUNCHER "")
+  target_compile_options(ph_measured PRIVATE -O0 -g0 --coverage -fprofile-update=atomic "-fprofile-filter-files=${measured_pattern}")
+  target_include_directories(ph_measured PRIVATE "${PROJECT_SOURCE_DIR}")
+  target_link_libraries(ph_measured PRIVATE ph_build_options ph_core fmt::fmt absl::flat_hash_map absl::flat_hash_set)
+  ph_executable(hub-sim-coverage SOURCES "${PROJECT_SOURCE_DIR}/tools/hub-sim/main.cpp" $<TARGET_OBJECTS:ph_measured> LIBS hub-sim_parts)
+  set_target_properties(hub-sim-coverage PROPERTIES EXCLUDE_FROM_ALL ON)
+  target_compile_definitions(hub-sim-coverage PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
+  target_link_options(hub-sim-coverage PRIVATE --coverage -Wl,--allow-multiple-definition)
+  add_custom_target(swarm_coverage USES_TERMINAL VERBATIM
+    COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/checks/swarm_coverage.py" $<TARGET_FILE:hub-sim-coverage>
+            "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/ph_measured.dir" ${measured})
+endif()
+
 # What `tools/dev test --asan` builds.
 add_custom_target(fast_tests)
 foreach(label unit fuzz sim live)
