@@ -16,6 +16,8 @@
 //   start a hosted …                             its counters, ledgers and explorers run in hosts
 //   explore a ID ACTION PEER 17                  a call to an explorer; see explorer.hpp
 //   lock a [2s] / dispatch a global
+//   burst a ID 17 ckb-K                          see swarm_races.hpp
+//   publish a TOPIC / subscribe k PATTERN… / close k
 #pragma once
 
 #include <string>
@@ -89,6 +91,10 @@ class PlanPlayer {
   void migrate(Words& words);
   void lock(Words& words);
   void dispatch(Words& words);
+  void burst(Words& words);
+  void publish(Words& words);
+  void subscribe(Words& words);
+  void close(Words& words);
 
   /// A node that was booted in this plan, running or not; null if there is none.
   const SimNode* known(const std::string& name) const;

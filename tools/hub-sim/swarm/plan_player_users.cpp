@@ -6,6 +6,7 @@
 
 #include "core/base/hash.hpp"
 #include "tools/hub-sim/swarm/plan_player.hpp"
+#include "tools/hub-sim/swarm/swarm_races.hpp"
 #include "transport/sim/workers/explorer.hpp"
 
 namespace processhub::sim {
@@ -193,6 +194,29 @@ void PlanPlayer::dispatch(Words& words) {
   const auto name = take_word(words);
   const auto scope = take_word(words) == "global" ? Scope::global : Scope::local;
   if (running(name) != nullptr) cluster_.dispatch(name, "news", "hello", scope);
+}
+
+void PlanPlayer::burst(Words& words) {
+  const auto* node = running(take_word(words));
+  const auto id = take_word(words);
+  const auto first = std::stoull(take_word(words));
+  if (node != nullptr) play_burst(cluster_, {node->id(), id, first, take_word(words)});
+}
+
+void PlanPlayer::publish(Words& words) {
+  const auto name = take_word(words);
+  if (running(name) != nullptr)
+    cluster_.node(name).submit(protocol::event::PublishTopic{take_word(words), "news", {}, true});
+}
+
+void PlanPlayer::subscribe(Words& words) {
+  const auto name = take_word(words);
+  if (cluster_.has_client(name)) cluster_.client(name).subscribe(words);
+}
+
+void PlanPlayer::close(Words& words) {
+  const auto name = take_word(words);
+  if (cluster_.has_client(name)) cluster_.client(name).begin_close();
 }
 
 }  // namespace processhub::sim

@@ -57,7 +57,7 @@ std::optional<std::string> lost(const SimCluster& cluster, const Operation& op, 
   const auto name =
       fmt::format("{} #{} to {} from {}", to_string(op.kind), op.number, op.ids.front(), op.node.str());
   const auto found = count.find(op.message);
-  if (op.kind == OpKind::cast) {
+  if (op.kind != OpKind::call) {
     if (cluster.now() < op.issued + kPatience || found != count.end()) return {};
     return name + " was lost";
   }
@@ -220,9 +220,12 @@ bool only_planned(const Plan& plan) {
   if (!go_unnoticed(plan.faults)) return false;
   const std::set<std::string> allowed{"boot",        "leave",    "restart",  "start",     "stop",
                                       "stop_prefix", "stop_tag", "metadata", "broadcast", "call",
-                                      "cast",        "dispatch", "client",   "migrate"};
-  return std::all_of(plan.actions.begin(), plan.actions.end(),
-                     [&](const PlannedAction& action) { return allowed.contains(action.words.front()); });
+                                      "cast",        "dispatch", "client",   "migrate",   "burst"};
+  return std::all_of(plan.actions.begin(), plan.actions.end(), [&](const PlannedAction& action) {
+    const bool crashes =
+        action.words.front() == "burst" && action.words.back().find('x') != std::string::npos;
+    return allowed.contains(action.words.front()) && !crashes;
+  });
 }
 
 std::optional<Violation> planned_problem(const SimCluster& cluster, const Plan& played) {

@@ -11,6 +11,7 @@
 #include "tools/hub-sim/swarm/swarm_features.hpp"
 #include "tools/hub-sim/swarm/swarm_hosts.hpp"
 #include "tools/hub-sim/swarm/swarm_more.hpp"
+#include "tools/hub-sim/swarm/swarm_races.hpp"
 #include "tools/hub-sim/swarm/swarm_users.hpp"
 
 namespace processhub::sim {
@@ -40,6 +41,7 @@ class Swarm {
         crashes_(Rng(seed * 0xE7037ED1A0B428DBULL + 0x1D8E4E27C47D124FULL), more_.planned_only()),
         hosts_(Rng(seed * 0xBF58476D1CE4E5B9ULL + 0x94D049BB133111EBULL), more_.planned_only(),
                std::ranges::count(options.faults, Options::value_type("hosts", "true")) != 0),
+        races_(Rng(seed * 0xFF51AFD7ED558CCDULL + 0xC4CEB9FE1A85EC53ULL), more_.planned_only()),
         plan_(draw_plan(options)),
         nodes_(static_cast<std::uint32_t>(rng_.between(options.nodes_min, options.nodes_max))),
         active_(rng_.between(options.active_min, options.active_max)),
@@ -94,7 +96,8 @@ class Swarm {
     }
     if (more_.planned_only() && !keep_to_plan(words)) return;
     const bool starts = words.front() == "start" && !words.back().ends_with("/durable") &&
-                        !words.back().starts_with("fragile-") && !words.back().starts_with("explorer-");
+                        !words.back().starts_with("fragile-") && !words.back().starts_with("explorer-") &&
+                        !words.back().starts_with("raced-");
     if (starts) more_.change_start(words);
     if (starts) families_.change_start(words, users_);
     if (words.front() == "start" && !words.back().starts_with("fragile-")) hosts_.change_start(words);
@@ -125,9 +128,9 @@ class Swarm {
       return true;
     }
     if (verb == "restart") return life_.cluster().node(words[1]).life() == NodeLife::left;
-    const std::vector<std::string> allowed{"boot",     "start",    "stop",      "stop_prefix",
-                                           "stop_tag", "metadata", "broadcast", "call",
-                                           "cast",     "migrate",  "dispatch",  "client"};
+    const std::vector<std::string> allowed{"boot",     "start",     "stop", "stop_prefix", "stop_tag",
+                                           "metadata", "broadcast", "call", "cast",        "migrate",
+                                           "dispatch", "client",    "burst"};
     return std::find(allowed.begin(), allowed.end(), verb) != allowed.end();
   }
 
@@ -150,6 +153,7 @@ class Swarm {
     for (auto& words : durables_.draw(life_.cluster())) act(at, std::move(words));
     for (auto& words : crashes_.draw(life_.cluster(), users_)) act(at, std::move(words));
     for (auto& words : hosts_.draw(life_.cluster(), users_)) act(at, std::move(words));
+    for (auto& words : races_.draw(life_.cluster(), users_)) act(at, std::move(words));
     if (rng_.chance(0.75)) {
       for (auto& words : users_.draw()) act(at, std::move(words));
     }
@@ -186,6 +190,7 @@ class Swarm {
   SwarmDurables durables_;
   SwarmCrashes crashes_;
   SwarmHosts hosts_;
+  SwarmRaces races_;
   Plan plan_;
   std::uint32_t nodes_;
   Duration active_;

@@ -75,6 +75,7 @@ class SimCluster : private NodeObserver {
   /// node's.
   SimClient& add_client(const std::string& name, const std::vector<std::string>& nodes,
                         bool one_node = false);
+  SimClient& client(const std::string& name) { return *clients_.at(name); }
   bool has_client(std::string_view name) const { return clients_.contains(name); }
   const SimNode* find(NodeId id) const;  ///< null unless that very incarnation runs
 

@@ -130,7 +130,8 @@ const Operation& SimCluster::cast(std::string_view name, const std::string& id, 
 
 const Operation& SimCluster::broadcast(std::string_view name, const std::string& tag,
                                        const std::string& message, Bytes body) {
-  auto& operation = operations_.add(node(name), OpKind::broadcast, {tag}, {}, false);
+  // The checkers take a numbered broadcast for a cast to the child whose id is the tag.
+  auto& operation = new_message(name, OpKind::broadcast, tag, {}, body);
   if (auto* driver = node(name).driver())
     note_refusal(operation, driver->ingress().broadcast(tag, message, std::move(body)));
   return operation;

@@ -29,7 +29,7 @@ struct Postcard {
 /// Begins as Entries does.
 struct ExplorerState {
   std::vector<std::uint64_t> numbers{};
-  Table<std::uint64_t, std::string> postcards{};
+  processhub::Table<std::uint64_t, std::string> postcards{};
   PROCESSHUB_FIELDS(numbers, postcards)
 };
 
