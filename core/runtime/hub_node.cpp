@@ -192,6 +192,7 @@ LoopMeters HubNode::meters() const {
 }
 
 NodeProcess::LocalWorker HubNode::find_local(std::string_view id, std::uint64_t hash) const {
+  if (!registry_.may_be_local(hash)) return {};
   const auto active = registry_.direct_to(id, hash);
   return {active.ref.node == id_ ? active.ref.serial : 0, active.durable};
 }

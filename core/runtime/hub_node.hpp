@@ -123,7 +123,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   const std::string endpoint_;
   const NodeStorage storage_;
   const std::shared_ptr<CrashSite> crash_site_;  ///< null: `crash_handler` is off
-  RegistryView registry_;
+  RegistryView registry_{id_};
   const ListPages pages_{registry_};
   ChildWatch watch_;
   ClusterView cluster_;

@@ -167,7 +167,7 @@ std::string dump_lines(const ChildInfo& child) {
   return out;
 }
 
-RegistryView::RegistryView() : memory_(std::make_unique<PooledMemory>()) {
+RegistryView::RegistryView(NodeId self) : self_(self), memory_(std::make_unique<PooledMemory>()) {
   for (auto& table : tables_) table.store(std::make_unique<Table>(kSmallest).release());
 }
 
@@ -222,7 +222,9 @@ void RegistryView::put(const std::string& id, std::uint64_t hash, protocol::Chil
   static const std::string kNone;
   note_parent(id, before != nullptr ? before->spec->spec.kind->parent : kNone, parent);
   auto entry = Entry::make(id, std::move(record), free_);
+  if (entry->active().node == self_) local_.add(hash);
   if (auto* slot = known) {
+    if (before->active().node == self_) local_.remove(hash);
     retired_entries_.add(EntryPtr(slot->entry.exchange(entry.release()), free_));
     return;
   }
@@ -235,6 +237,7 @@ void RegistryView::erase(const std::string& id, std::uint64_t hash) {
   const auto [slot, before] = table.find(id, hash);
   if (slot == nullptr) return;
   --table.live;
+  if (before->active().node == self_) local_.remove(hash);
   note_parent(id, before->spec->spec.kind->parent, {});
   retired_entries_.add(EntryPtr(slot->entry.exchange(nullptr), free_));
   size_.store(size() - 1, std::memory_order_relaxed);

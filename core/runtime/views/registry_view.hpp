@@ -19,6 +19,7 @@
 #include "core/api/rights.hpp"
 #include "core/base/indexes.hpp"
 #include "core/protocol/hub/hub_core.hpp"
+#include "core/runtime/views/id_filter.hpp"
 #include "core/runtime/views/published_state.hpp"
 #include "core/runtime/views/read_section.hpp"
 #include "processhub/child.hpp"
@@ -58,7 +59,7 @@ struct ListFilter {
 
 class RegistryView {
  public:
-  RegistryView();
+  explicit RegistryView(NodeId self = {});
   ~RegistryView();  ///< no reader may be left
   RegistryView(const RegistryView&) = delete;
   RegistryView& operator=(const RegistryView&) = delete;
@@ -77,6 +78,8 @@ class RegistryView {
   };
   /// The same for who hands it a message.
   Active direct_to(std::string_view id, std::uint64_t hash) const;
+  /// False: the active instance is not on this node. Much cheaper than a lookup.
+  bool may_be_local(std::uint64_t hash) const { return local_.may_contain(hash); }
   static std::uint64_t hash_of(std::string_view id);  ///< never 0
   std::optional<ChildInfo> lookup(std::string_view id) const;
   std::vector<Instance> instances(std::string_view id) const;
@@ -119,6 +122,8 @@ class RegistryView {
   template <class Keep>
   std::vector<protocol::ChildRecord> collect(Keep keep) const;
 
+  const NodeId self_;
+  IdFilter local_{};
   const std::unique_ptr<std::pmr::memory_resource> memory_;
   const FreeEntry free_{memory_.get()};
   /// By the first bits of the hash, and owned. Each grows by itself: one table of a million ids would hold up
