@@ -11,6 +11,8 @@ namespace processhub::runtime {
 
 class MessageWriter {
  public:
+  static constexpr bool kMayGather = false;
+
   /// It moves from `answer` only if the queue takes the message.
   MessageWriter(const protocol::CallView& message, CallAnswer& answer, LoopTraffic& traffic,
                 LoopTraffic::Bucket bucket)
@@ -44,6 +46,8 @@ class MessageWriter {
 };
 
 struct AnswerWriter {
+  static constexpr bool kMayGather = true;
+
   protocol::ReplyRef to;
   std::string_view answer;
 

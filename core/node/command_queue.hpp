@@ -25,6 +25,12 @@ enum class Pushed : unsigned char {
   closed,  ///< the reader is gone; the item is untouched
 };
 
+enum class Sleep : unsigned char {
+  no,               ///< items wait
+  while_gathering,  ///< some writes will not wake the reader, so it needs a timeout
+  until_woken,
+};
+
 /// Which earlier items an item may pass.
 enum class Place : unsigned char {
   line,     ///< none
@@ -84,7 +90,9 @@ class CommandQueue {
       PH_CHECK(added);
     }
     count_in(to, cost);
-    return end_sleep();
+    if (!Writer::kMayGather || expected_ == 0 || --expected_ == 0) return end_sleep();
+    ++to.gathered;
+    return Pushed::ok;
   }
 
   // Reader only.
@@ -112,12 +120,19 @@ class CommandQueue {
   void passed_fence() { fences_.fetch_sub(1, std::memory_order_acq_rel); }
   /// When the first command of the last batch was pushed: it waited longest.
   Time waiting_since() const { return taken_since_; }
-  /// True if the queue is empty: then the next push answers `wake`.
-  bool prepare_to_sleep() {
+  /// Of the next `count` writes with Writer::kMayGather, only the last one wakes the reader.
+  void expect(std::size_t count) {
+    const LockGuard lock(mutex_);
+    expected_ += count;
+  }
+  /// Unless it returns `no`, a push will answer `wake`. Without `may_gather`, it cancels expect().
+  Sleep prepare_to_sleep(bool may_gather = false) {
     const LockGuard lock(mutex_);
     admit_unlocked();
-    sleeping_ = line_.items.empty() && express_.items.empty();
-    return sleeping_;
+    if (!may_gather) expected_ = 0;
+    sleeping_ = line_.count + express_.count == (expected_ > 0 ? express_.gathered : 0);
+    if (!sleeping_) return Sleep::no;
+    return expected_ > 0 ? Sleep::while_gathering : Sleep::until_woken;
   }
   /// Any thread. Each message of a batch counts.
   std::size_t size() const { return load_.count.load() + unlocked_load_.count.load(); }
@@ -137,6 +152,7 @@ class CommandQueue {
     CommandBatch<T> items{};
     std::size_t count = 0;
     std::size_t bytes = 0;
+    std::size_t gathered = 0;  ///< of `count`: the writes that woke nobody
     Time first{};
 
     T* last() { return items.empty() ? nullptr : &items.back(); }
@@ -144,7 +160,7 @@ class CommandQueue {
     void give(CommandBatch<T>& batch) {
       batch.keep(std::max(kKept, kKeptForEach * items.size()));
       items.swap(batch);
-      count = bytes = 0;
+      count = bytes = gathered = 0;
     }
   };
 
@@ -210,6 +226,7 @@ class CommandQueue {
   Waiting line_ PH_GUARDED_BY(mutex_){};
   Waiting express_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::uint32_t> fences_{0};  ///< pushed and not passed
+  std::size_t expected_ PH_GUARDED_BY(mutex_) = 0;
   bool sleeping_ PH_GUARDED_BY(mutex_) = false;
   bool closed_ PH_GUARDED_BY(mutex_) = false;
   Time taken_since_{};  // reader's own

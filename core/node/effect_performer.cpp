@@ -106,16 +106,29 @@ void EffectPerformer::perform_with_probe(std::span<protocol::Effect> effects) {
 }
 
 void EffectPerformer::perform_all(std::span<protocol::Effect> effects) {
-  for (left_ = EffectsLeft(effects, LoopTenure::current); !left_.empty();) {
+  for (left_ = EffectsLeft(effects, LoopTenure::current, &ready_); !left_.empty();) {
     if (auto* post = left_.next_post()) {
       left_.pop_post();
       if (!node_.workers->post(post->serial, post->message, left_))
         results_.emplace_back(
             protocol::event::Undelivered{post->serial, post->child, std::move(post->message)});
-    } else if (auto& e = left_.take(); !visit(Now{*this}, e)) {
-      later_.push_back(std::move(e));
+      continue;
     }
+    ready_.schedule();
+    if (auto& e = left_.take(); !visit(Now{*this}, e)) later_.push_back(std::move(e));
   }
+  ready_.schedule();
+}
+
+/// If each answer of a large group woke the loop, they would leave in many small frames.
+void EffectPerformer::schedule(std::span<CellPtr> workers, std::size_t answers) {
+  constexpr std::size_t kLargeGroup = 16;
+  constexpr Duration kLongestGathering = std::chrono::microseconds(200);
+  if (answers >= kLargeGroup) {
+    node_.commands.expect(answers);
+    gathers_until_ = node_.process.now() + kLongestGathering;
+  }
+  node_.workers->executor().schedule_all(workers);
 }
 
 void EffectPerformer::settle() {

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <span>
 #include <string>
 #include <utility>
@@ -56,6 +57,9 @@ class EffectPerformer {
   std::vector<protocol::Event> take_results() { return std::exchange(results_, {}); }
   bool has_results() const { return !results_.empty(); }
 
+  /// Until then, the loop may let the answers of the last group of workers gather in its queue.
+  Time gathers_until() const { return gathers_until_; }
+
   void worker_is_down(std::uint64_t serial) { running_.erase(serial); }
   const SerialSet& running() const { return running_; }
   bool terminated() const { return terminated_; }
@@ -67,12 +71,15 @@ class EffectPerformer {
   struct Later;
   /// Of routes and publications. The core counts the refusals of links.
   void count(SendStatus status) { send_refusals_ += status == SendStatus::full ? 1 : 0; }
+  void schedule(std::span<CellPtr> workers, std::size_t answers);
   void perform_all(std::span<protocol::Effect> effects);
   void perform_with_probe(std::span<protocol::Effect> effects);
 
   NodeContext& node_;
   LoopOutput& output_;
   OpenAnswers& answers_;
+  ReadyWorkers ready_{std::bind_front(&EffectPerformer::schedule, this)};
+  Time gathers_until_{};
   EffectsLeft left_{};
   protocol::Effects later_{};
   std::vector<protocol::Event> results_{};

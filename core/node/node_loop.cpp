@@ -41,10 +41,12 @@ void NodeLoop::take_over(LoopTenure& interrupted) {
 /// or its caller sees `sleeps_until`.
 Duration NodeLoop::prepare_to_sleep() {
   const bool is_idle = shutdown_ || (!has_work_ && taken_.done() && !has_results());
-  if (!is_idle || !node_.commands.prepare_to_sleep()) return {};
+  const auto sleep = is_idle ? node_.commands.prepare_to_sleep(now_ < performer_.gathers_until()) : Sleep::no;
+  if (sleep == Sleep::no) return {};
   read_clock();
   const auto due = shutdown_ ? shutdown_->deadline() : node_.core.next_deadline();
   auto until = std::min(due, now_ + Duration(node_.config.stall_limit) / 4);
+  if (sleep == Sleep::while_gathering) until = std::min(until, performer_.gathers_until());
   node_.sleeps_until.store(until);
   if (!shutdown_) until = std::min(until, node_.core.direct_deadline());
   return std::max(until - now_, Duration(0));

@@ -159,10 +159,12 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
       cell->state = CellState::running;
       WorkerTurn turn(engine_, cell, nullptr);
       shard.unlock();
+      if (left.ready() != nullptr) left.ready()->schedule();  // the handler may take long
       if (!turn.run_inline(message, *handler, now, left)) throw LoopTenure::Revoked();
       return;
     }
   }
+  const bool will_answer = wants_answer(message) && cell->durable() == nullptr;
   inbox.push_back(item_of(shard, message, engine_));
   if (mutated(Mutation::mail_jumps_the_queue)) reverse(inbox);
   for (auto taken = 1U; taken < engine_.limits().turn_batch && !left.empty(); ++taken, left.pop_post()) {
@@ -171,9 +173,18 @@ void Admission::admit(WorkerTable::Locked& shard, const CellPtr& cell, protocol:
     inbox.push_back(item_of(shard, *next, engine_));
   }
   shard->note_mail(*cell);
-  if (cell->state == CellState::idle) return engine_.queue(shard, cell);
-  const bool piles_up = cell->state == CellState::queued && inbox.size() == kPilingUp;
+  if (cell->state == CellState::idle) {
+    if (left.ready() == nullptr || inbox.size() >= kPilingUp) return engine_.queue(shard, cell);
+    cell->state = CellState::queued;
+    CellPtr ready = cell;
+    shard.unlock();
+    return left.ready()->add(std::move(ready), will_answer);
+  }
+  const bool is_queued = cell->state == CellState::queued;
+  const bool piles_up = is_queued && inbox.size() == kPilingUp;
   shard.unlock();
+  // A worker with several messages must not wait while the rest of the frame fills its mailbox.
+  if (left.ready() != nullptr && is_queued) left.ready()->schedule();
   if (piles_up) engine_.executor().on_mail_piling_up();
 }
 

@@ -7,6 +7,7 @@
 #include <span>
 
 #include "core/protocol/effect.hpp"
+#include "core/worker/ready_workers.hpp"
 
 namespace processhub::runtime {
 
@@ -53,11 +54,14 @@ class LoopTenure {
 class EffectsLeft {
  public:
   EffectsLeft() = default;
-  explicit EffectsLeft(std::span<protocol::Effect> effects, LoopTenure* tenure = nullptr)
-      : left_(effects), tenure_(tenure) {}
+  explicit EffectsLeft(std::span<protocol::Effect> effects, LoopTenure* tenure = nullptr,
+                       ReadyWorkers* ready = nullptr)
+      : left_(effects), tenure_(tenure), ready_(ready) {}
 
   /// Of the loop thread that carries them out; null on the direct path.
   LoopTenure* tenure() const { return tenure_; }
+  /// Null: a worker is scheduled as soon as it has mail.
+  ReadyWorkers* ready() const { return ready_; }
 
   bool empty() const { return left_.empty(); }
   /// The first one, if it is a message; else null. It stays valid until another message is asked for.
@@ -103,6 +107,7 @@ class EffectsLeft {
 
   std::span<protocol::Effect> left_{};
   LoopTenure* tenure_ = nullptr;
+  ReadyWorkers* ready_ = nullptr;
 };
 
 }  // namespace processhub::runtime

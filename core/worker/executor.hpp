@@ -7,6 +7,8 @@
 #include <compare>
 #include <cstdint>
 #include <functional>
+#include <memory>
+#include <span>
 #include <utility>
 
 #include "core/base/clock.hpp"
@@ -20,6 +22,7 @@ struct WorkerClass;
 
 namespace processhub::runtime {
 
+class CallerReply;
 class WorkerCell;
 void intrusive_ptr_add_ref(const WorkerCell* cell);
 void intrusive_ptr_release(const WorkerCell* cell);
@@ -51,6 +54,8 @@ struct Runner {
   std::uint32_t lane = kNoLane;
   std::uint64_t thread = 0;
   int cpu_clock = 0;  ///< of that thread
+
+  mutable std::shared_ptr<CallerReply> spare_reply{};  ///< its turns reuse it, so a call allocates none
 };
 
 class WorkerClock {
@@ -76,6 +81,10 @@ class WorkerExecutor : public WorkerClock {
 
   // The rest concerns threads, and is optional.
 
+  /// Like schedule() for each. It moves from them.
+  virtual void schedule_all(std::span<CellPtr> cells) {
+    for (auto& cell : cells) schedule(std::move(cell));
+  }
   /// Like schedule(), at the end of a turn on this runner: other workers go first.
   virtual void schedule_again(CellPtr cell, const Runner&) { schedule(std::move(cell)); }
   /// The batch of a turn is done. Waits briefly while messages keep arriving; false: they have stopped.

@@ -357,7 +357,8 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
 
 inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& delivery,
                                     const HandlerEntry* handler, const Measured& measured) {
-  auto answer = std::move(spare_reply_);
+  auto& spare = runner_ != nullptr ? runner_->spare_reply : spare_reply_;
+  auto answer = std::move(spare);
   if (answer)
     answer->reopen(cell_, message.reply);
   else
@@ -374,7 +375,7 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
   if (delivery.reply) delivery.reply->finish({ErrorCode::no_reply, "the handler did not answer"});
   cell_->turn().end_call();
   const bool may_be_kept = handler == nullptr || handler->answers_later || cell_->given_up();
-  if (!may_be_kept && answer.use_count() == 1) spare_reply_ = std::move(answer);
+  if (!may_be_kept && answer.use_count() == 1) spare = std::move(answer);
   return returned;
 }
 

@@ -100,6 +100,17 @@ void ThreadExecutor::schedule(CellPtr cell) {
   pool_.push(std::move(cell));
 }
 
+void ThreadExecutor::schedule_all(std::span<CellPtr> cells) {
+  std::size_t pooled = 0;
+  for (auto& cell : cells) {
+    if (cell->setup().has_thread.load(std::memory_order_acquire))
+      schedule(std::move(cell));
+    else
+      cells[pooled++].swap(cell);
+  }
+  if (pooled > 0) pool_.push_shared(cells.first(pooled));
+}
+
 void ThreadExecutor::schedule_again(CellPtr cell, const Runner& runner) {
   if (runner.lane == Runner::kNoLane) return schedule(std::move(cell));
   pool_.push_last(pool_.run_queue(runner.lane), std::move(cell));

@@ -46,6 +46,7 @@ class ThreadExecutor final : public WorkerExecutor {
   SteadyTime steady_now() const override { return std::chrono::steady_clock::now(); }
   std::chrono::system_clock::time_point wall_now() const override { return std::chrono::system_clock::now(); }
   void schedule(CellPtr cell) override;
+  void schedule_all(std::span<CellPtr> cells) override;
   void schedule_again(CellPtr cell, const Runner& runner) override;
   void arm(const WorkerTimer& timer) override { timers_.arm(timer); }
   void disarm(const WorkerTimer& timer) override { timers_.disarm(timer); }

@@ -38,9 +38,14 @@ void WorkerPool::push(CellPtr cell) {
     if (cell) wake_one();
     return;
   }
+  push_shared({&cell, 1});
+}
+
+/// One wake-up is enough: a thread that leaves work behind wakes the next.
+void WorkerPool::push_shared(std::span<CellPtr> cells) {
   {
     const LockGuard lock(shared_mutex_);
-    shared_.push_back(std::move(cell));
+    for (auto& cell : cells) shared_.push_back(std::move(cell));
     shared_waiting_.store(static_cast<std::uint32_t>(shared_.size()));
   }
   wake_one();
@@ -114,6 +119,9 @@ CellPtr WorkerPool::take(RunQueue& run_queue) {
       wake_one();  // for what this thread has pushed, or was woken for
       break;
     }
+    // In a long run of turns, the next one is at hand, and no other thread needs to know.
+    if (run_queue.waiting_.load(std::memory_order_relaxed) > 0)
+      if (auto cell = find(run_queue)) return share_surplus(), cell;
     run_queue.looking_.store(true);
     auto cell = find(run_queue);
     if (!cell) cell = search(run_queue);
@@ -122,7 +130,7 @@ CellPtr WorkerPool::take(RunQueue& run_queue) {
       sleep();
       continue;
     }
-    if (looks_busy()) wake_one();  // pushes made while it looked woke nobody
+    share_surplus();  // pushes made while it looked woke nobody
     return cell;
   }
   return nullptr;
@@ -148,7 +156,7 @@ CellPtr WorkerPool::take_own(RunQueue& run_queue) {
   if (run_queue.queue_.empty()) return nullptr;
   auto cell = std::move(run_queue.queue_.front());
   run_queue.queue_.pop_front();
-  run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()));
+  run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()), std::memory_order_relaxed);
   return cell;
 }
 
@@ -204,7 +212,7 @@ void WorkerPool::sleep() {
   UniqueLock lock(sleep_mutex_);
   idle_.fetch_add(1);
   if (!closed_.load() && !anything_waits()) {
-    wake_.wait(lock, [this]() PH_REQUIRES(sleep_mutex_) { return wakeups_ > 0 || closed_.load(); });
+    wake_.wait(lock, [this] { return wakeups_ > 0 || closed_.load(); });
     if (wakeups_ > 0) --wakeups_;
   }
   idle_.fetch_sub(1);
@@ -233,7 +241,8 @@ bool WorkerPool::somebody_looks() const {
 }
 
 void WorkerPool::wake_one() {
-  if (idle_.load() == 0 || somebody_looks()) return;
+  // A thread that was woken can wait long for a core. Meanwhile, nobody needs the lock.
+  if (idle_.load() <= wakeups_.load() || somebody_looks()) return;
   const LockGuard lock(sleep_mutex_);
   if (idle_.load() <= wakeups_) return;
   ++wakeups_;

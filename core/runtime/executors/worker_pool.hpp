@@ -12,6 +12,7 @@
 #include <cstdint>
 #include <deque>
 #include <memory>
+#include <span>
 #include <vector>
 
 #include "core/base/mutex.hpp"
@@ -45,6 +46,8 @@ class WorkerPool {
   CellPtr take(RunQueue& run_queue);
   /// Any thread.
   void push(CellPtr cell);
+  /// Moves them to the shared queue. Any thread.
+  void push_shared(std::span<CellPtr> cells);
   /// Behind everything that waits at this run queue: a worker that used up its batch. The run queue's owner.
   void push_last(RunQueue& run_queue, CellPtr cell);
   /// Makes what the run queue's owner would run next available to the other threads: the owner is busy with
@@ -69,6 +72,9 @@ class WorkerPool {
   bool looks_busy() const;
   bool somebody_looks() const;
   void wake_one();
+  void share_surplus() {
+    if (looks_busy()) wake_one();
+  }
 
   std::vector<std::unique_ptr<RunQueue>> run_queues_{};
   Mutex shared_mutex_{};
@@ -78,7 +84,7 @@ class WorkerPool {
   Mutex sleep_mutex_{};
   std::condition_variable wake_{};
   std::atomic<std::uint32_t> idle_{0};
-  std::uint32_t wakeups_ PH_GUARDED_BY(sleep_mutex_) = 0;
+  std::atomic<std::uint32_t> wakeups_{0};  ///< changed only under sleep_mutex_
   std::atomic<bool> closed_{false};
 };
 

@@ -7,7 +7,7 @@
 #include <string>
 #include <thread>
 
-#include "core/node/loop_traffic.hpp"
+#include "core/node/batch_writers.hpp"
 
 namespace processhub::runtime::command_queue_test {
 namespace {
@@ -56,10 +56,10 @@ TEST_CASE("command batch: it grows without moving what it has, and lets go of al
 
 TEST_CASE("command queue: only the first push after the reader went to sleep wakes it") {
   Queue queue(kClock, 10);
-  REQUIRE(queue.prepare_to_sleep());
+  REQUIRE(queue.prepare_to_sleep() == Sleep::until_woken);
   CHECK(queue.push(std::make_unique<int>(1)) == Pushed::wake);
   CHECK(queue.push(std::make_unique<int>(2)) == Pushed::ok);
-  CHECK_FALSE(queue.prepare_to_sleep());
+  CHECK(queue.prepare_to_sleep() == Sleep::no);
   Batch batch;
   Batch express;
   REQUIRE(queue.take(batch, express));
@@ -123,7 +123,7 @@ TEST_CASE("command queue: what has to do with nothing that waits passes it, but 
   REQUIRE(queue.take(line, express));
   CHECK(values(line) == std::vector<int>{6});
   CHECK(express.empty());
-  CHECK(queue.prepare_to_sleep());
+  CHECK(queue.prepare_to_sleep() == Sleep::until_woken);
 }
 
 TEST_CASE("command queue: after close it refuses everything and still gives what it has") {
@@ -162,6 +162,24 @@ TEST_CASE("command queue: a push without the lock obeys the order, the fences, t
   CHECK(queue.size() == 0);
 }
 
+TEST_CASE("command queue: expected answers wake the reader together, and delay nothing else") {
+  Commands queue(kClock, 10);
+  const auto answer = [&] {
+    AnswerWriter writer{{NodeId::of("a", 1), 7}, "42"};
+    return queue.write(writer, kUnlimited);
+  };
+  queue.expect(3);
+  CHECK(answer() == Pushed::ok);
+  REQUIRE(queue.prepare_to_sleep(true) == Sleep::while_gathering);
+  CHECK(answer() == Pushed::ok);
+  SUBCASE("the last one wakes it") { CHECK(answer() == Pushed::wake); }
+  SUBCASE("so does a command") { CHECK(queue.push({}, Place::express) == Pushed::wake); }
+  SUBCASE("after the timeout, it takes what has gathered") {
+    CHECK(queue.prepare_to_sleep(false) == Sleep::no);
+  }
+  CHECK(queue.prepare_to_sleep(true) == Sleep::no);
+}
+
 /// A reader that sleeps as the loop does: on something that only `wake` answers ring.
 struct Sleeper {
   std::mutex mutex{};
@@ -197,7 +215,7 @@ TEST_CASE("command queue: no wake-up is lost and each writer's commands keep the
   std::uint64_t next[2] = {0, 0};
   int out_of_order = 0;
   while (next[0] + next[1] < 2 * kEach) {
-    if (queue.prepare_to_sleep()) sleeper.wait();
+    if (queue.prepare_to_sleep() == Sleep::until_woken) sleeper.wait();
     queue.take(batch, express);
     for (std::size_t i = 0; i < batch.size(); ++i) {
       const auto item = batch[i];
