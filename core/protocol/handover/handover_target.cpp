@@ -180,7 +180,8 @@ const Entry* Handover::third_instance(const LocalChild& local, const Incoming& i
   if (child == nullptr || !one_active_ || stays_passive) return nullptr;
   return child->latest([&](const Entry& e) {
     const bool steps_back = several_ && e.state == InstanceState::moving;
-    const bool is_up = e.runs() || e.state == InstanceState::stopping || steps_back;
+    const bool is_up =
+        e.runs() || e.state == InstanceState::restarting || e.state == InstanceState::stopping || steps_back;
     return is_up && e.role == Role::active && e.node != ctx_.self() && e.node != in.from &&
            membership_.is_up(e.node);
   });
