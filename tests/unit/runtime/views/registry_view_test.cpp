@@ -75,6 +75,20 @@ TEST_CASE("registry view: who hands a child a message learns whether it is durab
   CHECK(view.active_of("a"));
 }
 
+TEST_CASE("registry view: the filter follows the active instance to and from this node") {
+  RegistryView view(kHere);
+  const auto is_local_after = [&](protocol::RegistryChange next) {
+    put(view, std::move(next));
+    return view.may_be_local(RegistryView::hash_of("a"));
+  };
+  CHECK_FALSE(is_local_after(change("a", {instance(kThere, 1)})));
+  CHECK(is_local_after(change("a", {instance(kHere, 2)})));
+  CHECK(is_local_after(change("a", {instance(kHere, 3)})));
+  CHECK_FALSE(is_local_after(change("a", {instance(kHere, 3), instance(kThere, 4)})));
+  CHECK(is_local_after(change("a", {instance(kHere, 5)})));
+  CHECK_FALSE(is_local_after({"a", std::nullopt}));
+}
+
 TEST_CASE("registry view: a child without a running active instance is known and has no active one") {
   RegistryView view;
   put(view, change("a", {instance(kHere, 1, Role::active, InstanceState::restarting)}));
