@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "core/base/check.hpp"
+#include "core/base/prefetch.hpp"
 #include "core/base/spin.hpp"
 #include "core/worker/caller_reply.hpp"
 #include "core/worker/executor.hpp"
@@ -212,6 +213,7 @@ class ActivityStock {
     if (spare_.empty()) return std::make_unique<Activity>();
     auto last = std::move(spare_.back());
     spare_.pop_back();
+    if (!spare_.empty()) prefetch(&spare_.back()->inbox);
     return last;
   }
   void put(std::unique_ptr<Activity> over) {

@@ -60,6 +60,10 @@ bool claim_turn(const CellPtr& cell, const Runner& runner) {
   auto& engine = cell->engine();
   auto shard = lock_shard_of(*cell);
   if (cell->state != CellState::queued || engine.closing()) return false;
+  // The sender has written both on another core. They arrive while the gate reads the clock.
+  prefetch(cell->activity());
+  if (cell->activity() != nullptr && !cell->activity()->inbox.empty())
+    prefetch(&cell->activity()->inbox.front());
   const bool stopping = cell->stopping;
   if (!engine.gate().lets_pass(stopping)) {
     shard.unlock();

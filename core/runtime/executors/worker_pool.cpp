@@ -4,7 +4,9 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/prefetch.hpp"
 #include "core/base/spin.hpp"
+#include "core/worker/worker_cell.hpp"
 
 namespace processhub::runtime {
 namespace {
@@ -156,6 +158,7 @@ CellPtr WorkerPool::take_own(RunQueue& run_queue) {
   if (run_queue.queue_.empty()) return nullptr;
   auto cell = std::move(run_queue.queue_.front());
   run_queue.queue_.pop_front();
+  if (!run_queue.queue_.empty()) prefetch(run_queue.queue_.front().get());
   run_queue.waiting_.store(static_cast<std::uint32_t>(run_queue.queue_.size()), std::memory_order_relaxed);
   return cell;
 }
