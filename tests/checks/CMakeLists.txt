@@ -29,6 +29,7 @@ endif()
 # The limits are those of optimised code; `tools/dev costs` runs this check alone.
 if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PROCESSHUB_SANITIZE)
   add_executable(call_costs costs.cpp)
+  target_include_directories(call_costs PRIVATE "${PROJECT_SOURCE_DIR}")
   target_link_libraries(call_costs PRIVATE ph_build_options processhub::processhub)
   add_test(NAME checks/costs
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/costs.py" "$<TARGET_FILE:call_costs>")

@@ -7,6 +7,7 @@
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
+#include <filesystem>
 #include <functional>
 #include <map>
 #include <new>
@@ -16,6 +17,7 @@
 
 #include "processhub/client.hpp"
 #include "processhub/processhub.hpp"
+#include "transport/zmq/security/curve_keys.hpp"
 
 namespace {
 
@@ -66,9 +68,12 @@ struct Add   { std::int64_t by = 1;     PROCESSHUB_FIELDS(by) };
 struct Total { std::int64_t value = 0;  PROCESSHUB_FIELDS(value) };
 // clang-format on
 
+template <bool kInline>
 class Counter : public ph::Worker {
  public:
-  static void handlers(ph::Handlers<Counter>& h) { h.on<&Counter::add>(ph::run_inline); }
+  static void handlers(ph::Handlers<Counter>& h) {
+    kInline ? h.template on<&Counter::add>(ph::run_inline) : h.template on<&Counter::add>();
+  }
 
  private:
   Total add(const Add& add) {
@@ -85,8 +90,10 @@ auto good(R result) {
   std::exit(1);
 }
 
-ph::Hub start(const std::string& name, double weight) {
+ph::Hub start(const std::string& name, double weight, const std::string& key_file = {}) {
   ph::HubConfig config{.hub_id = "costs", .name = name, .listen = "tcp://127.0.0.1:0", .weight = weight};
+  config.security.secret_key_file = key_file;
+  if (!key_file.empty()) config.pool_threads = 2;  // each idle thread spins
   config.log_level = "warn";
   // Slow under valgrind, and it must not be taken for dead.
   config.suspect_after = config.stall_limit = config.probe_timeout = std::chrono::minutes(1);
@@ -94,7 +101,8 @@ ph::Hub start(const std::string& name, double weight) {
   config.inline_limit = std::chrono::minutes(1);
   // Heartbeats are counted, too: the more, the busier the machine is.
   config.heartbeat_interval = std::chrono::seconds(1);
-  return good(ph::Hub::start(config, ph::WorkerTypes{}.add<Counter>("counter")));
+  return good(
+      ph::Hub::start(config, ph::WorkerTypes{}.add<Counter<true>>("counter").add<Counter<false>>("pooled")));
 }
 
 void call_one_by_one(ph::Hub& hub, int count) {
@@ -112,6 +120,31 @@ void call_many_at_once(ph::Hub& hub, int count) {
     }
     for (; !open.empty(); open.pop_back()) good(open.back().get());  // the last first: one wait for all
   }
+}
+
+/// As in production: pooled workers, and each call in flight goes to another one.
+void call_many_workers(ph::Hub& hub, int count) {
+  constexpr int kWorkers = 1'000;
+  std::vector<ph::ChildSpec> specs(kWorkers, {.type = "pooled"});
+  for (std::size_t i = 0; i < specs.size(); ++i) specs[i].id = "p-" + std::to_string(i);
+  good(hub.start_children(specs, {.timeout = std::chrono::minutes(1)}).get());
+  std::vector<ph::Future<Total>> open;
+  for (int done = 0; done < count; done += kWorkers) {
+    {
+      const OneWakeUp together;
+      for (const auto& spec : specs) open.push_back(hub.call<Total>(spec.id, Add{}, std::chrono::minutes(1)));
+    }
+    for (; !open.empty(); open.pop_back()) good(open.back().get());
+  }
+}
+
+/// Returns the file of the secret key, in a new folder.
+std::filesystem::path write_keys() {
+  auto folder = (std::filesystem::temp_directory_path() / "costs-XXXXXX").string();
+  if (::mkdtemp(folder.data()) == nullptr ||
+      !ph::write_key_pair(folder + "/nodes", good(ph::generate_key_pair())))
+    std::abort();
+  return folder + "/nodes.key";
 }
 
 void cast(ph::Hub& hub, int count) {
@@ -154,14 +187,18 @@ void read_sections(ph::Hub& /*hub*/, int count) {
 int main(int argc, char** argv) {
   const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
       {"call", call_one_by_one},    {"calls", call_many_at_once}, {"cast", cast},
-      {"client", call_as_a_client}, {"start", start_children},    {"section", read_sections}};
+      {"client", call_as_a_client}, {"start", start_children},    {"section", read_sections},
+      {"spread", call_many_workers}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode))
-    return std::fputs("call_costs local|remote call|calls|cast|client|start|section COUNT\n", stderr), 2;
-  auto owner = start("owner", 1);
-  auto other = start("other", 0);  // children run there only if it is alone
+    return std::fputs("call_costs local|remote call|calls|spread|cast|client|start|section COUNT\n", stderr),
+           2;
+  const auto key_file = mode == "spread" ? write_keys() : std::filesystem::path();
+  auto owner = start("owner", 1, key_file);
+  auto other = start("other", 0, key_file);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)
     return std::fprintf(stderr, "%s\n", met.error().c_str()), 1;
+  if (!key_file.empty()) std::filesystem::remove_all(key_file.parent_path());
   good(owner.ensure_child({.id = "c", .type = "counter"}).get());
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());

@@ -17,6 +17,8 @@ LIMITS = {
     # The slower valgrind runs, the more calls share their turn with housekeeping, which costs more.
     ("remote", "call"): (14, 42_000, 80),
     ("remote", "calls"): (2, 5_800, 2),
+    # To 1,000 pooled workers, with CURVE.
+    ("remote", "spread"): (2.4, 11_500, 0.6),
     ("remote", "cast"): (0.5, 2_900, 1),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
     ("local", "client"): (40, 66_000, 120),
@@ -26,7 +28,7 @@ LIMITS = {
 }
 # What costs little is done more often: nodes also have things of their own to do.
 TIMES = {("local", "call"): (2_000, 52_000), ("remote", "call"): (1_000, 3_000),
-         ("remote", "calls"): (2_000, 32_000),
+         ("remote", "calls"): (2_000, 32_000), ("remote", "spread"): (2_000, 42_000),
          ("local", "client"): (1_000, 3_000), ("local", "start"): (1_000, 11_000)}
 VALGRIND = ["valgrind", "--tool=cachegrind", "--cache-sim=no", "--cachegrind-out-file=/dev/null"]
 STRACE = ["strace", "-f", "-c", "-U", "calls"]
