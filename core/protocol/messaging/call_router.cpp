@@ -264,7 +264,9 @@ void CallRouter::close_direct_way(const Child& child) {
   if (!some_wait && !drains_.knows_way(child)) return;  // most
   const auto* own = child.entry_of(ctx_.self());
   if (own == nullptr || !recipients_.serves(*own)) return;
-  if ((!some_wait && keeps_order(child, ctx_.self())) || mutated(Mutation::direct_at_once)) return;
+  // Also if messages wait: they may all have been forwarded, and then none of them starts the drain.
+  const bool is_drained = keeps_order(child, ctx_.self());
+  if ((is_drained && !some_wait) || mutated(Mutation::direct_at_once)) return;
   if (closed_.insert(id).second) ctx_.emit(effect::DirectWay{id, false});
 }
 
