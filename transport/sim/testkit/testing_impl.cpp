@@ -131,7 +131,12 @@ void Cluster::Impl::set_faults(std::string_view settings) {
 // -- answers
 
 void Cluster::Impl::expect(const sim::Operation& operation, Done done) {
-  if (operation.done()) return done(&operation);  // it was refused, or an inline handler has answered
+  // It was refused, or an inline handler has answered. Time must pass all the same, or a test that polls
+  // would never end.
+  constexpr Duration kLocalAnswer{50};
+  if (operation.done())
+    return cluster.scheduler().after(kLocalAnswer,
+                                     [done = std::move(done), &operation] { done(&operation); });
   open_.emplace(operation.number, std::move(done));
 }
 

@@ -163,15 +163,15 @@ Result<Bytes> Cluster::call_raw(std::string_view node, std::string_view id, std:
 Result<void> Cluster::cast_raw(std::string_view node, std::string_view id, std::string_view message,
                                Bytes body, To to) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  impl_->cluster.cast(node, std::string(id), std::string(message), std::move(body), to);
-  return {};
+  const auto& sent = impl_->cluster.cast(node, std::string(id), std::string(message), std::move(body), to);
+  return sent.error ? Result<void>(*sent.error) : Result<void>();
 }
 
 Result<void> Cluster::broadcast_raw(std::string_view node, std::string_view tag, std::string_view message,
                                     Bytes body) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  impl_->cluster.broadcast(node, std::string(tag), std::string(message), std::move(body));
-  return {};
+  const auto& sent = impl_->cluster.broadcast(node, std::string(tag), std::string(message), std::move(body));
+  return sent.error ? Result<void>(*sent.error) : Result<void>();
 }
 
 }  // namespace processhub::testing
