@@ -22,18 +22,24 @@ class LockFreeInbox {
 
   /// False, and `item` is untouched: the inbox is closed.
   bool add(T& item) {
-    destroy(used_.exchange(nullptr));
+    free_used();
     auto* const node = new Node{std::move(item)};
     if (link(newest_, node)) return true;
     item = std::move(*std::unique_ptr<Node>(node)->item);
     return false;
   }
 
+  /// Any thread. Frees the memory of the items that have been taken.
+  void free_used() { destroy(used_.exchange(nullptr)); }
+  bool empty() const {
+    const auto* const newest = newest_.load(std::memory_order_acquire);
+    return newest == nullptr || newest == &closed_;
+  }
+
   /// Calls visit(item) for each, the oldest first.
   template <class Visit>
   void take(Visit visit) {
-    const auto* const newest = newest_.load(std::memory_order_acquire);
-    if (newest != nullptr && newest != &closed_) [[unlikely]]
+    if (!empty()) [[unlikely]]
       consume(newest_.exchange(nullptr), visit);
   }
   /// The last take().
@@ -69,7 +75,7 @@ class LockFreeInbox {
   }
 
   std::atomic<Node*> newest_{nullptr};
-  /// The next add() frees them. If the taker did, it could wait for the lock of the adding thread's heap.
+  /// If the taker freed them, it could wait for the lock of the adding thread's heap.
   std::atomic<Node*> used_{nullptr};
   Node closed_{};  ///< only its address is used
 };

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <mutex>
+#include <shared_mutex>
 
 #if defined(__clang__)
 #define PH_THREAD_ANNOTATION(annotation) __attribute__((annotation))
@@ -16,6 +17,7 @@
 /// On a function or a lambda: its caller holds the mutex.
 #define PH_REQUIRES(...) PH_THREAD_ANNOTATION(requires_capability(__VA_ARGS__))
 #define PH_ACQUIRE(...) PH_THREAD_ANNOTATION(acquire_capability(__VA_ARGS__))
+#define PH_ACQUIRE_SHARED(...) PH_THREAD_ANNOTATION(acquire_shared_capability(__VA_ARGS__))
 #define PH_TRY_ACQUIRE(...) PH_THREAD_ANNOTATION(try_acquire_capability(__VA_ARGS__))
 #define PH_RELEASE(...) PH_THREAD_ANNOTATION(release_capability(__VA_ARGS__))
 /// For a function whose locking the analysis cannot follow. Say why.
@@ -26,6 +28,11 @@ namespace processhub {
 class PH_CAPABILITY Mutex : public std::mutex {
  public:
   bool try_lock() PH_TRY_ACQUIRE(true) { return std::mutex::try_lock(); }
+};
+
+class PH_CAPABILITY SharedMutex : public std::shared_mutex {
+ public:
+  bool try_lock() PH_TRY_ACQUIRE(true) { return std::shared_mutex::try_lock(); }
 };
 
 /// Like std::lock_guard.
@@ -57,6 +64,15 @@ class PH_SCOPED_CAPABILITY PairLock {
 
  private:
   const std::scoped_lock<std::mutex, std::mutex> lock_;
+};
+
+class PH_SCOPED_CAPABILITY SharedLock {
+ public:
+  explicit SharedLock(SharedMutex& mutex) PH_ACQUIRE_SHARED(mutex) : lock_(mutex) {}
+  ~SharedLock() PH_RELEASE() {}  // NOLINT(modernize-use-equals-default): it carries the annotation
+
+ private:
+  const std::shared_lock<std::shared_mutex> lock_;
 };
 
 }  // namespace processhub

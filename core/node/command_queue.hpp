@@ -116,6 +116,13 @@ class CommandQueue {
     express_.give(express);
     publish_load();
   }
+  /// True once after each burst of push_unlocked(). Then another thread should call free_unused_memory().
+  bool take_burst() {
+    constexpr std::size_t kBurst = 1'024;
+    return admitted_.load(std::memory_order_relaxed) >= kBurst && admitted_.exchange(0) != 0;
+  }
+  /// Any thread.
+  void free_unused_memory() { unlocked_.free_used(); }
   /// The reader has executed a fence.
   void passed_fence() { fences_.fetch_sub(1, std::memory_order_acq_rel); }
   /// When the first command of the last batch was pushed: it waited longest.
@@ -184,6 +191,7 @@ class CommandQueue {
   void admit(Unlocked& entry) PH_REQUIRES(mutex_) {
     append(std::move(entry.item), entry.place, entry.cost);
     unlocked_load_.remove(entry.cost.bytes);
+    ++admitted_;
   }
   void append(T&& item, Place place, QueueCost cost) PH_REQUIRES(mutex_) {
     if (place == Place::fence) fences_.fetch_add(1, std::memory_order_acq_rel);
@@ -231,6 +239,7 @@ class CommandQueue {
   bool closed_ PH_GUARDED_BY(mutex_) = false;
   Time taken_since_{};  // reader's own
   Load unlocked_load_{};
+  std::atomic<std::size_t> admitted_{0};  ///< from `unlocked_`, since the last burst
   LockFreeInbox<Unlocked> unlocked_{};
 };
 

@@ -102,6 +102,8 @@ void NodeLoop::take_arrivals() {
 
 void NodeLoop::take_commands() {
   if (taken_.refill()) lag_.note_queue_wait(now_ - node_.commands.waiting_since());
+  if (node_.commands.take_burst())
+    node_.callbacks.post([&queue = node_.commands] { queue.free_unused_memory(); });
   const auto limit = now_ + kCommandTime;
   for (bool has_time = true; has_time && !taken_.done(); has_time = has_time_until(limit)) {
     auto& batch = taken_.first();

@@ -13,11 +13,11 @@ void ClusterView::publish(protocol::ClusterSnapshot snapshot) {
 }
 
 void ClusterView::publish(const HubStats& stats, const LoopMeters& meters) {
-  const auto apply = [](State& state, const HubStats& new_stats, const LoopMeters& new_meters) {
+  const auto apply = [](Counters& state, const HubStats& new_stats, const LoopMeters& new_meters) {
     state.stats = new_stats;
     state.meters = new_meters;
   };
-  state_.change(apply, stats, meters);
+  counters_.change(apply, stats, meters);
 }
 
 void ClusterView::end(std::string why) {
@@ -31,8 +31,8 @@ void ClusterView::end(std::string why) {
 std::shared_ptr<const protocol::ClusterSnapshot> ClusterView::get() const {
   return state_.read(&State::snapshot);
 }
-HubStats ClusterView::stats() const { return state_.read(&State::stats); }
-LoopMeters ClusterView::meters() const { return state_.read(&State::meters); }
+HubStats ClusterView::stats() const { return counters_.read(&Counters::stats); }
+LoopMeters ClusterView::meters() const { return counters_.read(&Counters::meters); }
 bool ClusterView::ended() const { return state_.read(&State::ended); }
 std::string ClusterView::why_ended() const { return state_.read(&State::why_ended); }
 

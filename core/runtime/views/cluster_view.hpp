@@ -34,13 +34,16 @@ class ClusterView {
  private:
   struct State {
     std::shared_ptr<const protocol::ClusterSnapshot> snapshot = std::make_shared<protocol::ClusterSnapshot>();
-    HubStats stats{};
-    LoopMeters meters{};
     bool ended = false;
     std::string why_ended{};
   };
+  struct Counters {
+    HubStats stats{};
+    LoopMeters meters{};
+  };
 
   PublishedState<State> state_{};
+  PublishedState<Counters> counters_{};  ///< apart, because they change in most turns
   mutable processhub::detail::FutureState<void> joined_or_ended_{};
   std::atomic<bool> locked_{false};
   std::atomic<bool> partitioned_{false};

@@ -24,11 +24,15 @@ class PublishedState {
     pending_.add(later);
   }
 
-  /// Returns a copy of what look(state) returns.
+  /// Returns a copy of what look(state) returns. It waits for other readers only if a change is pending.
   template <class Look>
   auto read(Look look) const {
-    const LockGuard lock(mutex_);
-    return std::invoke(look, std::as_const(current()));
+    if (!pending_.empty()) {
+      const LockGuard lock(mutex_);
+      current();
+    }
+    const SharedLock lock(mutex_);
+    return std::invoke(look, std::as_const(state_));
   }
 
  private:
@@ -39,7 +43,7 @@ class PublishedState {
     return state_;
   }
 
-  mutable Mutex mutex_{};
+  mutable SharedMutex mutex_{};
   mutable State state_ PH_GUARDED_BY(mutex_){};
   mutable LockFreeInbox<Change> pending_{};
 };

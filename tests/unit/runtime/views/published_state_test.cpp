@@ -28,5 +28,15 @@ TEST_CASE("published state: the writer does not wait for a reader, and its chang
   CHECK(read_during("") == "abcdef");
 }
 
+TEST_CASE("published state: readers do not wait for each other") {
+  PublishedState<int> state;
+  state.change([](int& value) { value = 7; });
+  int inner = 0;
+  state.read([&](int /*value*/) {
+    std::thread([&] { inner = state.read([](int value) { return value; }); }).join();
+  });
+  CHECK(inner == 7);
+}
+
 }  // namespace
 }  // namespace processhub::runtime::published_state_test
