@@ -85,7 +85,11 @@ class FutureState {
   static constexpr std::uint32_t kHasCallbacks = 8;
 
   void publish(Result<T>& answer) {
-    value_.emplace(std::move(answer));
+    try {
+      value_.emplace(std::move(answer));
+    } catch (...) {  // the future is claimed, so nobody else can complete it
+      value_.emplace(Error{ErrorCode::unknown, "moving the answer into its future threw an exception"});
+    }
     if ((flags_.fetch_add(kReady) & kHasSleepers) != 0) wake_sleepers(flags_);
   }
 

@@ -34,6 +34,22 @@ TEST_CASE("future: a quiet completion runs no callback") {
   CHECK(seen == 5);
 }
 
+TEST_CASE("future: an answer whose move throws ends as an error") {
+  struct Fragile {
+    explicit Fragile(const bool& flag) : throws(&flag) {}
+    Fragile(const Fragile& other) : throws(other.throws) {
+      if (*throws) throw std::bad_alloc();
+    }
+    const bool* throws;
+  };
+  bool throws = false;
+  Result<Fragile> answer = Fragile(throws);
+  throws = true;
+  const Promise<Fragile> promise;
+  CHECK(promise.complete_quietly(answer));
+  CHECK(promise.future().get().error().code == ErrorCode::unknown);
+}
+
 TEST_CASE("future: racing writers, callbacks and readers all see one answer") {
   const std::vector<Promise<int>> promises(5'000);
   std::atomic<std::size_t> turn{0};
