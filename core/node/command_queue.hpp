@@ -146,7 +146,7 @@ class CommandQueue {
   /// Every later push is refused; the caller takes what is left.
   void close() {
     const LockGuard lock(mutex_);
-    unlocked_.close([this](Unlocked& entry) PH_REQUIRES(mutex_) { admit(entry); });
+    unlocked_.close(Admit{*this});
     closed_ = true;
   }
 
@@ -176,6 +176,11 @@ class CommandQueue {
     Place place;
     QueueCost cost;
   };
+  struct Admit {
+    CommandQueue& queue;
+    /// The analysis cannot follow the lock through the inbox.
+    void operator()(Unlocked& entry) const PH_UNCHECKED_LOCKING { queue.admit(entry); }
+  };
   struct Load {
     std::atomic<std::size_t> count{0};
     std::atomic<std::size_t> bytes{0};
@@ -185,9 +190,7 @@ class CommandQueue {
   };
 
   /// Each holder of the lock does this first, so those items keep their place in the order.
-  void admit_unlocked() PH_REQUIRES(mutex_) {
-    unlocked_.take([this](Unlocked& entry) PH_REQUIRES(mutex_) { admit(entry); });
-  }
+  void admit_unlocked() PH_REQUIRES(mutex_) { unlocked_.take(Admit{*this}); }
   void admit(Unlocked& entry) PH_REQUIRES(mutex_) {
     append(std::move(entry.item), entry.place, entry.cost);
     unlocked_load_.remove(entry.cost.bytes);

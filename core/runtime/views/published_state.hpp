@@ -39,7 +39,8 @@ class PublishedState {
   using Change = std::function<void(State&)>;
 
   State& current() const PH_REQUIRES(mutex_) {
-    pending_.take([&state = state_](const Change& apply) { apply(state); });
+    auto* const state = &state_;
+    pending_.take([state](const Change& apply) { apply(*state); });
     return state_;
   }
 
