@@ -48,7 +48,7 @@ Duration NodeLoop::prepare_to_sleep() {
   auto until = std::min(due, now_ + Duration(node_.config.stall_limit) / 4);
   if (sleep == Sleep::while_gathering) until = std::min(until, performer_.gathers_until());
   node_.sleeps_until.store(until);
-  if (!shutdown_) until = std::min(until, node_.core.direct_deadline());
+  until = std::min(until, node_.core.direct_deadline());
   return std::max(until - now_, Duration(0));
 }
 

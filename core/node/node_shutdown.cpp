@@ -18,6 +18,7 @@ NodeShutdown::NodeShutdown(Parts parts, StopWorkers how, const std::vector<Child
     node_.stopped.message = "the hub ended: " + performer_.why_terminated();
     node_.process.log({LogPart::hub, LogLevel::error, "this node ends: " + performer_.why_terminated()});
   }
+  answers_.end_all(in_flight());  // only the core could answer them
   if (how == StopWorkers::with_state)
     save_workers(children);
   else if (how == StopWorkers::gracefully || performer_.terminated())
@@ -28,12 +29,22 @@ NodeShutdown::NodeShutdown(Parts parts, StopWorkers how, const std::vector<Child
 
 void NodeShutdown::advance(Time now) {
   drop_commands();
+  expire_calls(now);
   if (phase_ == Phase::saving && (legacy_.all_saved() || now >= deadline_)) {
     for (const auto& id : legacy_.unsaved())
       node_.process.log({LogPart::workers, LogLevel::warn, "'" + id + "' did not save its state in time"});
     stop_workers();
   }
   if (phase_ == Phase::stopping && (performer_.running().empty() || now >= deadline_)) close();
+}
+
+/// The node sends nothing any more, so only callers in this process are notified.
+void NodeShutdown::expire_calls(Time now) {
+  next_timeout_ = node_.core.expire_calls(now, effects_);
+  for (auto& effect : effects_)
+    if (auto* call = get_if<protocol::effect::CompleteCall>(&effect))
+      OpenAnswers::end_call(node_.callbacks, call->answer, std::move(call->result));
+  effects_.clear();
 }
 
 /// The extra second lets the executor give up a hanging worker first, and report it.
@@ -64,10 +75,8 @@ void NodeShutdown::close() {
   node_.workers->close_gates();
   node_.commands.close();
   drop_commands();
-  const Error in_flight{ErrorCode::unknown, node_.stopped.message + " with the request in flight"};
-  answers_.end_all(in_flight);
   for (const auto& answer : node_.core.abandon_calls())
-    OpenAnswers::end_call(node_.callbacks, answer, in_flight);
+    OpenAnswers::end_call(node_.callbacks, answer, in_flight());
   node_.transport.close();
   phase_ = Phase::done;
 }

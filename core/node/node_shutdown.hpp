@@ -3,6 +3,7 @@
 // arrived or the deadline has passed. Loop thread.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <vector>
 
@@ -25,8 +26,8 @@ class NodeShutdown {
   NodeShutdown(Parts parts, StopWorkers how, const std::vector<ChildInfo>& children);
 
   void advance(Time now);
-  /// When it stops waiting for the workers.
-  Time deadline() const { return deadline_; }
+  /// When it stops waiting for the workers, or a call times out.
+  Time deadline() const { return std::min(deadline_, next_timeout_); }
   bool is_done() const { return phase_ == Phase::done; }
   /// When it is done.
   Legacy take_legacy() { return legacy_.take(); }
@@ -37,6 +38,10 @@ class NodeShutdown {
   void enter(Phase phase);
   void save_workers(const std::vector<ChildInfo>& children);
   void stop_workers();
+  void expire_calls(Time now);
+  Error in_flight() const {
+    return {ErrorCode::unknown, node_.stopped.message + " with the request in flight"};
+  }
   void close();
   void drop_commands();
   void drop(Command& command);
@@ -50,6 +55,8 @@ class NodeShutdown {
   const StopWorkers how_;
   Phase phase_ = Phase::saving;
   Time deadline_{};
+  Time next_timeout_ = kNever;
+  protocol::Effects effects_{};
   LegacyKeeper legacy_{};
 };
 

@@ -95,13 +95,19 @@ TEST_CASE("node driver: a stop gives up a stuck worker, and answers every reques
   world.cluster.start("b", {{.id = "stuck", .type = "stuck"}});
   world.cluster.run_for(1s);
   auto& node = world.cluster.node("b");
+  world.cluster.faults().worker.hang = 1;
+  world.cluster.faults().worker.hang_max = 24h;
+  const auto& open = world.cluster.call("b", "stuck", "add", "1", 50ms);
+  world.cluster.run_for(5ms);
   node.stop();
+  world.cluster.dispatch("b", "wakes the loop", {}, Scope::local);
   REQUIRE(world.cluster.run_until([&] { return node.driver()->loop().is_shutting_down(); }, 1s));
   const auto& call = world.call("b", 0);
   const auto& restart = world.cluster.restart_child("b", "x1");
   world.cluster.run_for(100ms);
   CHECK(call.error.value().code == ErrorCode::stopped);
   CHECK(restart.error.value().code == ErrorCode::stopped);
+  CHECK(open.error.value().code == ErrorCode::timeout);
   CHECK(node.workers().count() == 1);
   CHECK(world.cluster.run_until([&] { return !node.running(); }, node.config().shutdown_timeout + 1s));
 }

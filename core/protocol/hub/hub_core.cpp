@@ -176,6 +176,13 @@ DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); 
 Time HubCore::direct_deadline() const { return hub_.calls.open_calls().direct_deadline(); }
 std::vector<CallAnswer> HubCore::abandon_calls() { return hub_.calls.open_calls().abandon_all(); }
 
+Time HubCore::expire_calls(Time now, Effects& fx) {
+  hub_.ctx.fx = &fx;
+  hub_.ctx.now = now;
+  hub_.calls.open_calls().expire({});
+  return hub_.calls.open_calls().next_timeout();
+}
+
 HubStats HubCore::stats() const { return hub_.ctx.stats; }
 
 const Meters& HubCore::meters() {

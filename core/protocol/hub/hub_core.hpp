@@ -61,6 +61,9 @@ class Core {
   virtual DirectCalls& direct_calls() = 0;
   /// The part of next_deadline() that other threads lower.
   virtual Time direct_deadline() const = 0;
+  /// For a node that shuts down, instead of run(): ends the calls that have timed out. Returns the next
+  /// timeout.
+  virtual Time expire_calls(Time now, Effects& fx) = 0;
   /// At the node's end: who in this process still waits for an answer.
   virtual std::vector<CallAnswer> abandon_calls() = 0;
 };
@@ -84,6 +87,7 @@ class HubCore final : public Core {
   void set_tap(TapSink* tap) override;
   DirectCalls& direct_calls() override;
   Time direct_deadline() const override;
+  Time expire_calls(Time now, Effects& fx) override;
   std::vector<CallAnswer> abandon_calls() override;
 
   bool run(Time now, Effects& fx) { return run(now, fx, kSlice); }

@@ -244,7 +244,7 @@ void OpenCalls::expire(const std::string& silence) {
 }
 
 Time OpenCalls::next_deadline() const {
-  const Time due = std::min(deadlines_.earliest(), table_.earliest_shared());
+  const Time due = next_timeout();
   return again_.empty() ? due : std::min(due, again_.begin()->first);
 }
 

@@ -74,6 +74,8 @@ class OpenCalls {
     }
   }
   Time next_deadline() const;
+  /// The same without retries.
+  Time next_timeout() const { return std::min(deadlines_.earliest(), table_.earliest_shared()); }
   /// Not later than the first deadline of a direct call. Any thread.
   Time direct_deadline() const { return table_.earliest_shared(); }
   /// None is sent again any more.
