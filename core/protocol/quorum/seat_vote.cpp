@@ -33,7 +33,11 @@ bool decides(const Roll& roll, const SeatChange& change, const std::set<NodeId>&
 void SeatVote::follow(const Roll& roll) {
   const bool same = roll.key() == roll_.key();
   if (same && roll.left.size() == roll_.left.size()) return;
-  if (roll_.formed() && roll.root != roll_.root) abandoned_.insert(roll_.root);
+  // While a cluster forms, a node can switch between two sequences and back. It keeps its vote if it has
+  // certainly promised nothing that it could now forget.
+  const auto holder = roll_.holder(self_.name());
+  const bool has_never_voted = roll_.epoch == 0 && !own_.promised && (!holder || holder == self_);
+  if (roll_.formed() && roll.root != roll_.root && !has_never_voted) abandoned_.insert(roll_.root);
   roll_ = roll;
   phase_ = Phase::none;  // others are asked now
   if (same) return;
