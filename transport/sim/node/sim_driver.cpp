@@ -1,5 +1,6 @@
 #include "transport/sim/node/sim_driver.hpp"
 
+#include <stdexcept>
 #include <utility>
 
 #include "core/base/hash.hpp"
@@ -100,6 +101,8 @@ runtime::NodeProcess::LocalWorker SimDriver::find_local(std::string_view id, std
 
 void SimDriver::ask_store(store::Request&& request) {
   auto* const to = store::is_about_notes(request) ? site_.notes : site_.children;
+  // A real node refuses such a configuration at its start. A shrunk plan can have one.
+  if (to == nullptr) throw std::invalid_argument("a durable static child needs a store");
   to->ask(request, [this, request](store::Answer answer) {
     ingress_.report(protocol::event::StoreAnswered{request, std::move(answer)});
   });
