@@ -122,6 +122,7 @@ nav:
       - Messaging: internals/messaging.md
       - Durable children: internals/durable.md
       - Entities: internals/entities.md
+      - Node driver: internals/node.md
       - Runtime: internals/runtime.md
       - Crashes: internals/crashes.md
       - Hosts: internals/hosts.md
