@@ -41,6 +41,10 @@ using Play = std::string (*)(std::uint64_t seed);
 
 std::string play_swarm(std::uint64_t seed) { return violation_of(run_swarm(seed, {}, {})); }
 std::string play_bank(std::uint64_t seed) { return violation_of(run_bank(seed, {}, {})); }
+/// For a bug that repeats messages without end: with a fast store, one seed takes minutes.
+std::string play_slow_bank(std::uint64_t seed) {
+  return violation_of(run_bank(seed, {.faults = {{"store_delay_max", "100ms"}}}, {}));
+}
 std::string play_votes(std::uint64_t seed) { return test::SeatModel(seed, 1 + seed % 6, true).run(300); }
 std::string play_stored_votes(std::uint64_t seed) {
   return test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
@@ -108,7 +112,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::ignores_leases, "ignores_leases", 400, nullptr, play_bank},
     {Mutation::ends_leases_again, "ends_leases_again", 400, nullptr, play_bank},
     {Mutation::never_polls, "never_polls", 400, nullptr, play_bank},
-    {Mutation::keeps_taken_messages, "keeps_taken_messages", 400, nullptr, play_bank},
+    {Mutation::keeps_taken_messages, "keeps_taken_messages", 400, nullptr, play_slow_bank},
     {Mutation::sends_twice, "sends_twice", 400, nullptr, play_bank},
     {Mutation::commits_failed_transactions, "commits_failed_transactions", 400, nullptr, play_bank},
     {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
@@ -206,6 +210,7 @@ void find_all(Play play, std::size_t part = 0, std::size_t parts = 1) {
 
 TEST_CASE("without a mutation this build is the product") {
   check_clean(search_in_child([] { return play_seeds(play_swarm, 30); }));
+  check_clean(search_in_child([] { return play_seeds(play_slow_bank, 4); }));
   check_clean(search_in_child([] { return play_seeds(play_votes, 100); }));
 }
 
@@ -219,7 +224,10 @@ TEST_CASE("a failed assertion is told apart from other crashes") {
 TEST_CASE("the swarm finds every bug that is put in, part 1 of 2") { find_all(play_swarm, 0, 2); }
 TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(play_swarm, 1, 2); }
 
-TEST_CASE("the bank finds every bug that is put into entities and sent messages") { find_all(play_bank); }
+TEST_CASE("the bank finds every bug that is put into entities and sent messages") {
+  find_all(play_bank);
+  find_all(play_slow_bank);
+}
 
 TEST_CASE("the model of votes finds who proposes without asking for earlier ones") { find_all(play_votes); }
 
