@@ -13,6 +13,7 @@
 #include "core/base/hash.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
+#include "processhub/time.hpp"
 
 namespace processhub::store {
 
@@ -38,6 +39,8 @@ inline constexpr std::uint64_t kWakeAhead = 1'500'000;
 inline constexpr std::uint32_t kInboxPage = 128;
 inline constexpr std::uint64_t kPageBytes = 4U << 20;  ///< a page ends with the row that exceeds them
 inline constexpr std::uint32_t kMostCounted = 100'000;
+/// Of work that has no deadline.
+inline constexpr Duration kEndlessPatience = std::chrono::hours(24 * 365);
 
 /// A node's right to hold entities.
 struct Lease {
@@ -114,6 +117,14 @@ struct Commit {
 /// previous holder was lost.
 struct Activate {
   Writer by{};
+  /// How long the message that causes the activation can wait. None: the entity is active already.
+  std::optional<Duration> patience{};
+};
+
+/// The revision of an entity's row; 0: it has no row.
+struct ReadRevision {
+  std::string id{};
+  std::uint64_t confirmed = 0;  ///< for who asks
 };
 
 /// Frees the entity's row, and deletes one that was never saved. `more`: messages wait.
@@ -150,7 +161,8 @@ struct Send {
   std::uint64_t settled = 0;  ///< the caller no longer waits for lower numbers
   std::shared_ptr<const Message> message{};
   std::uint64_t inbox_limit = 0;
-  std::uint64_t token = 0;  ///< for who asks
+  std::uint64_t token = 0;               ///< for who asks
+  Duration patience = kEndlessPatience;  ///< how long the sender waits
 };
 
 /// Records a failed attempt, unless the message is gone or has more attempts.

@@ -114,7 +114,7 @@ using Request =
     std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote,  // format 1
                  Commit, Activate, Release, KeepLease, ReadInbox, ReadEntries, Send, Postpone, FindReceivers,
                  FindDue, Purge, KeepTombstone, ListEntities, ListMessages, ListEntries, Resolve, Import,
-                 Upgrade>;
+                 Upgrade, ReadRevision>;
 
 /// A store of format 1 answers it with `conflict`.
 inline bool needs_format_2(const Request& request) {
@@ -145,6 +145,10 @@ enum class Outcome : std::uint8_t {
   unknown,   ///< of a reset: there is none of that id
   conflict,  ///< the store has lost what the request builds on
   full,
+  /// From a backend to the queue: another session has locked the row. `ids` may name that session. Later
+  /// writes of the batch for the same child are not carried out either.
+  locked,
+  overloaded,  ///< from the queue: the store has not seen the request, whose patience has run out
 };
 
 struct Row {
@@ -164,6 +168,13 @@ struct Refused {
   Uid uid{};
   std::string id{};  ///< empty: the request does not name it
   std::string why{};
+};
+
+/// A warning for `doctor`.
+struct Finding {
+  std::string code{};
+  std::string text{};
+  std::string advice{};
 };
 
 struct Answer {
@@ -190,6 +201,7 @@ struct Answer {
   std::vector<Message> messages{};
   std::vector<TableEntry> entries{};
   std::shared_ptr<const EntrySet> entry_set{};  ///< null: there is no further one
+  std::vector<Finding> findings{};              ///< of a look
 };
 
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.
@@ -203,6 +215,13 @@ struct StoreLoad {
   std::uint64_t waiting = 0;            ///< requests without an answer
   std::uint64_t done = 0;               ///< those with one, since it was opened
   std::chrono::microseconds oldest{0};  ///< how long the first of those that wait does so
+  std::uint64_t shed = 0;               ///< work that was refused or dropped because of overload
+};
+
+/// What a caller is about to ask of the store.
+enum class Work : std::uint8_t {
+  save,      ///< of an active worker
+  deferred,  ///< an activation or a program's send, which saves may overtake
 };
 
 class Store {
@@ -212,6 +231,8 @@ class Store {
   /// Any thread. `then` is called once, on a thread of the store, or never. Requests about one child are
   /// carried out in order.
   virtual void ask(Request request, Then then) = 0;
+  /// `overloaded` if such work would not be done within `patience`. Any thread; it takes no lock.
+  virtual Result<void> admit(Work /*work*/, Duration /*patience*/) { return {}; }
   /// Nodes with different ones use different stores, and cannot be one cluster.
   virtual std::string id() const = 0;
   /// False: ReadNotes and PutNote must not be asked, for example because the database role may not write

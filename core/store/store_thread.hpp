@@ -70,6 +70,8 @@ class Backend {
   virtual Result<std::unique_ptr<Snapshot>> open_snapshot() const {
     return {ErrorCode::invalid, "this store has no snapshots"};
   }
+  /// A backend with a connection of its own, which gets only KeepLease. Null: the store has a single writer.
+  virtual std::unique_ptr<Backend> open_for_leases() const { return nullptr; }
   /// Any thread: carry_out() returns soon, with an error, from now on.
   virtual void interrupt() {}
 };

@@ -96,6 +96,11 @@ Answer Transactions::on(const Release& release) {
   return {.more = tables_.inbox_has(release.by.id, 1)};
 }
 
+Answer Transactions::on(const ReadRevision& read) {
+  const auto row = tables_.entity(read.id, false);
+  return {.revision = row ? row->revision : 0};
+}
+
 // -- saves
 
 /// As for a Save. The answer has the row's revision.

@@ -21,6 +21,7 @@ class Transactions {
   Answer on(const Commit& commit);
   Answer on(const Activate& activate);
   Answer on(const Release& release);
+  Answer on(const ReadRevision& read);
   Answer on(const KeepLease& keep);
   Answer on(const ReadInbox& read);
   Answer on(const ReadEntries& read);

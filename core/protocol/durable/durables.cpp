@@ -58,6 +58,7 @@ void Durables::list(std::vector<Concern>& out) const {
     out.push_back({"store_unsafe", false,
                    std::string("the store can lose what durable children have answered: ") + risk_,
                    "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
+  for (const auto& [code, text, advice] : findings_) out.push_back({code, false, text, advice});
   const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
   if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
   if (!unreadable_.empty())
@@ -243,6 +244,7 @@ void Durables::on_looked(const store::Answer& news) {
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
   asked_at_ = kNever;
   risk_ = news.risk;
+  findings_ = news.findings;
   if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
     ctx_.log(LogPart::children, LogLevel::warn,
              "the store has restarted, failed over or been restored: durable children save again");
@@ -376,6 +378,8 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
     case store::Outcome::done:
     case store::Outcome::unknown:
     case store::Outcome::full:
+    case store::Outcome::locked:
+    case store::Outcome::overloaded:
       return;
   }
 }
