@@ -1,13 +1,10 @@
-// StoreThread: a store whose requests one thread carries out. All that waits becomes one batch, so that a
-// slow disk makes batches larger and not the queue longer. While the store is unavailable a batch is
-// retried whole. A batch that the store refuses is halved until the request at fault is found, which is then
-// parked.
+// StoreThread: a store whose requests one thread carries out, in the batches that a RequestQueue forms. While
+// the store is unavailable a batch is retried whole. A server gets a second StoreThread for the lease.
 #pragma once
 
 #include <chrono>
 #include <condition_variable>
 #include <cstdint>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <optional>
@@ -17,7 +14,7 @@
 #include <vector>
 
 #include "core/base/mutex.hpp"
-#include "core/store/parked_requests.hpp"
+#include "core/store/queue/request_queue.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/snapshots.hpp"
 #include "core/store/store.hpp"
@@ -87,6 +84,7 @@ class StoreThread final : public Store {
   StoreThread& operator=(const StoreThread&) = delete;
 
   void ask(Request request, Then then) override;
+  Result<void> admit(Work work, Duration patience) override { return gates_.admit(work, patience); }
   void close() override;
   std::string id() const override { return id_; }
   bool keeps_notes() const override { return backend_->keeps_notes(); }
@@ -97,43 +95,27 @@ class StoreThread final : public Store {
   StoreLoad load() const override;
 
  private:
-  static constexpr std::size_t kBatch = 1'000;
-  static constexpr std::size_t kBatchBytes = 16U << 20;  ///< a larger request goes alone
-  using Clock = std::chrono::steady_clock;
-  struct Batch {
-    std::vector<Request> requests{};
-    std::vector<Then> thens{};
-  };
   void run();
-  bool wait_for_work(const Batch& batch);
-  void take(Batch& batch);
+  bool wait_for_work(Batch& batch, bool is_sent);
   std::optional<Result<std::vector<Answer>>> carry_out(std::vector<Request>& batch);
-  void on_done(Batch& batch, std::vector<Answer>& answers, Clock::time_point began);
-  void on_refused(Batch& batch, std::string why);
-  bool retry_parked();
-  void put_back(std::deque<Asked> first);
   void note(const std::string& trouble);
   bool wait_for(std::chrono::milliseconds pause);
 
   const std::unique_ptr<Backend> backend_;
   const std::string id_ = backend_->id();
   const Report report_;
+  const std::unique_ptr<StoreThread> leases_;  ///< null: the lease shares this connection
+  RequestQueue::Gates gates_{};
   mutable Mutex mutex_{};
   std::condition_variable changed_{};
-  std::deque<Asked> waiting_ PH_GUARDED_BY(mutex_){};
+  RequestQueue queue_ PH_GUARDED_BY(mutex_){gates_};
   std::string trouble_ PH_GUARDED_BY(mutex_){};
-  std::size_t under_way_ PH_GUARDED_BY(mutex_) = 0;  ///< requests that were taken, and have no answer
-  std::uint64_t done_ PH_GUARDED_BY(mutex_) = 0;
-  /// About when the first of those without an answer came.
-  std::chrono::steady_clock::time_point since_ PH_GUARDED_BY(mutex_){};
+  bool is_idle_ PH_GUARDED_BY(mutex_) = false;
   bool closing_ PH_GUARDED_BY(mutex_) = false;
   OpenSnapshots snapshots_{};
   // Of the thread alone.
   std::uint64_t attempts_ = 0;
-  ParkedRequests parked_{};
-  std::size_t most_ = kBatch;  ///< requests in the next batch
-  Clock::time_point began_{};  ///< of the last attempt
-  Clock::duration slowest_{};  ///< batch, since the last look
+  Time began_{};  ///< of the last attempt
   std::thread thread_{};
 };
 

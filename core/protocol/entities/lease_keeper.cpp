@@ -27,10 +27,13 @@ void LeaseKeeper::drop() {
 void LeaseKeeper::tick() {
   if (ctx_.now < due_) return;
   PH_CHECK(started_);
+  const auto without_store = membership_.without_store();
+  // Only the connection for leases may still work. The other nodes must get the entities then.
+  if (std::ranges::count(without_store, ctx_.self()) != 0)
+    return static_cast<void>(due_ = ctx_.now + kRenewEvery / 10);
   due_ = kNever;
   hurries_ = false;
   store::KeepLease keep{ctx_.self(), lease_, {to_end_.begin(), to_end_.end()}};
-  const auto without_store = membership_.without_store();
   for (const auto peer : membership_.up_peers())
     if (std::ranges::count(without_store, peer) == 0) keep.vouched.push_back(peer);
   ctx_.emit(effect::AskStore{std::move(keep)});

@@ -50,6 +50,10 @@ void each_option(Options& faults, Visit visit) {
   visit("store_delay_max", faults.store.delay_max);
   visit("store_loss", faults.store.loss);
   visit("store_repeat", faults.store.repeat);
+  visit("store_write_cost", faults.store.write_cost);
+  visit("store_lock", faults.store.lock);
+  visit("store_refusal", faults.store.refusal);
+  visit("store_lease_connection", faults.store.lease_connection);
   visit("late_copy", faults.store.late_copy);
   visit("call_memory", faults.store.call_memory);
 }
@@ -107,6 +111,7 @@ std::string Faults::value(std::string_view name) const {
 void Faults::end() {
   loss = duplicate = reorder = reset = pub_loss = delay_tail = 0;
   worker.start_failure = worker.crash = worker.hang = store.loss = store.repeat = store.late_copy = 0;
+  store.lock = store.refusal = 0;
   worker.host = {.enabled = worker.host.enabled};
   bandwidth = 0;
   link_queue = pub_queue = 100'000;

@@ -43,6 +43,10 @@ struct StoreFaults {
   double repeat = 0;              ///< it arrives again, up to two seconds later
   double late_copy = 0;           ///< a call to a durable child arrives again, up to ten seconds later
   std::uint64_t call_memory = 0;  ///< callers that a durable child remembers; 0: as in the product
+  Duration write_cost{};          ///< of each request that changes a worker's row or an inbox
+  double lock = 0;                ///< another session locks an entity's row for up to 300 ms
+  double refusal = 0;             ///< a batch fails, and nothing of it is done
+  bool lease_connection = false;  ///< as with PostgreSQL
 };
 
 struct Faults {

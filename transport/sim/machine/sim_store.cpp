@@ -9,24 +9,63 @@ namespace processhub::sim {
 
 namespace {
 constexpr Duration kAgain = std::chrono::milliseconds(100);  // between two attempts
+
+/// Null: it changes no row of an entity.
+const std::string* entity_written_by(const store::Request& request) {
+  if (const auto* commit = std::get_if<store::Commit>(&request))
+    return commit->by.is_entity() ? &commit->by.id : nullptr;
+  if (const auto* activate = std::get_if<store::Activate>(&request)) return &activate->by.id;
+  if (const auto* release = std::get_if<store::Release>(&request)) return &release->by.id;
+  if (const auto* postpone = std::get_if<store::Postpone>(&request)) return &postpone->id;
+  return nullptr;
+}
+
+bool is_costly(const store::Request& request) {
+  return entity_written_by(request) != nullptr || std::holds_alternative<store::Save>(request) ||
+         std::holds_alternative<store::Commit>(request) || std::holds_alternative<store::Send>(request);
+}
 }  // namespace
 
 void SimStore::ask(store::Request request, Then then) {
-  waiting_.push_back({std::move(request), std::move(then)});
-  if (!std::exchange(under_way_, true)) tasks_.after(Duration(0), [this] { send(); });
+  auto& connection =
+      faults_.store.lease_connection && std::holds_alternative<store::KeepLease>(request) ? leases_ : main_;
+  connection.queue.push(std::move(request), std::move(then), scheduler_.now());
+  wake(connection);
 }
 
-void SimStore::send() {
-  under_way_ = !waiting_.empty();
-  if (under_way_) send(std::make_shared<std::vector<Asked>>(std::exchange(waiting_, {})));
+void SimStore::wake(Connection& connection) {
+  if (!std::exchange(connection.is_busy, true))
+    tasks_.after(Duration(0), [this, &connection] { begin(connection); });
 }
 
-/// Each attempt is a copy with a number of its own.
-void SimStore::send(const Batch& asked) {
-  const auto batch = std::make_shared<std::vector<Asked>>(*asked);
+void SimStore::begin(Connection& connection) {
+  const auto now = scheduler_.now();
+  connection.queue.fill(connection.batch, now);
+  if (!connection.batch.requests.empty()) return send(connection);
+  if (!connection.batch.dropped.empty()) return finish(connection, std::vector<store::Answer>());
+  connection.is_busy = false;
+  const auto due = connection.queue.next_due();
+  if (std::exchange(connection.wake_at, due) != due && due != kNever)
+    tasks_.after(due - now, [this, &connection] { wake(connection); });
+}
+
+void SimStore::send(Connection& connection) {
+  auto& requests = connection.batch.requests;
+  connection.began = scheduler_.now();
   ++attempts_;
-  for (auto& one : *batch) store::stamp(one.request, attempts_);
-  tasks_.after(delay(), [this, batch] { arrive(batch); });
+  for (auto& request : requests) store::stamp(request, attempts_);
+  const auto cost = faults_.store.write_cost * std::ranges::count_if(requests, is_costly);
+  tasks_.after(delay() + cost, [this, &connection] { arrive(connection); });
+}
+
+bool SimStore::is_locked(const store::Request& request) {
+  const auto* id = entity_written_by(request);
+  if (id == nullptr) return false;
+  auto& locks = shared_->locked_until;
+  if (const auto lock = locks.find(*id); lock != locks.end() && scheduler_.now() < lock->second) return true;
+  if (faults_.store.lock == 0 || !rng_.chance(faults_.store.lock)) return false;
+  locks[*id] = scheduler_.now() + rng_.between(Duration(1), Duration(300'000));
+  return true;
 }
 
 store::Answer SimStore::judge(store::Request request) {
@@ -44,29 +83,36 @@ store::Answer SimStore::judge(store::Request request) {
   return answer;
 }
 
-std::vector<store::Answer> SimStore::judge(const std::vector<Asked>& batch) {
-  std::vector<store::Answer> answers;
-  answers.reserve(batch.size());
-  for (const auto& asked : batch) answers.push_back(judge(asked.request));
-  return answers;
-}
-
-/// Whoever does not hear what became of it says the same again.
-void SimStore::arrive(const Batch& batch) {
-  if (!shared_->reached_by(self_.name())) return tasks_.after(kAgain, [this, batch] { send(batch); });
-  auto answers = std::make_shared<std::vector<store::Answer>>(judge(*batch));
+/// A batch without an answer is sent again.
+void SimStore::arrive(Connection& connection) {
+  const auto retry = [this, &connection] { send(connection); };
+  if (!shared_->reached_by(self_.name())) return tasks_.after(kAgain, retry);
+  ++shared_->batches;
+  if (faults_.store.refusal != 0 && rng_.chance(faults_.store.refusal))
+    return tasks_.after(delay(), [this, &connection] {
+      finish(connection, Error{ErrorCode::refused, "a deadlock"});
+    });
+  const auto& requests = connection.batch.requests;
+  auto answers = std::make_shared<std::vector<store::Answer>>();
+  for (const auto& request : requests)
+    answers->push_back(is_locked(request) ? store::Answer{.outcome = store::Outcome::locked}
+                                          : judge(request));
   if (rng_.chance(faults_.store.repeat)) {
-    // It lay about somewhere; its node may be gone by then.
+    // A late copy; its node may be gone by then.
     scheduler_.after(rng_.between(Duration(0), Duration(2'000'000)),
-                     [shared = shared_, batch, &scheduler = scheduler_] {
-                       for (const auto& asked : *batch) shared->referee.judge(asked.request, scheduler.now());
+                     [shared = shared_, copy = requests, &scheduler = scheduler_] {
+                       for (const auto& request : copy) shared->referee.judge(request, scheduler.now());
                      });
   }
-  if (rng_.chance(faults_.store.loss)) return tasks_.after(kAgain, [this, batch] { send(batch); });
-  tasks_.after(delay(), [this, batch, answers] {
-    for (std::size_t i = 0; i < batch->size(); ++i) (*batch)[i].then(std::move((*answers)[i]));
-    send();
-  });
+  if (rng_.chance(faults_.store.loss)) return tasks_.after(kAgain, retry);
+  tasks_.after(delay(), [this, &connection, answers] { finish(connection, std::move(*answers)); });
+}
+
+void SimStore::finish(Connection& connection, Result<std::vector<store::Answer>> answers) {
+  const auto now = scheduler_.now();
+  connection.queue.finish(connection.batch, std::move(answers), now - connection.began, now);
+  connection.batch.reply();
+  begin(connection);
 }
 
 }  // namespace processhub::sim

@@ -3,11 +3,13 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
+#include "core/store/queue/request_queue.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/store.hpp"
 #include "transport/sim/machine/sim_faults.hpp"
@@ -25,15 +27,21 @@ struct SharedStore {
   std::uint64_t server = 0;  ///< counts failovers
   bool away = false;
   std::set<std::string, std::less<>> cut_off{};  ///< nodes that do not reach it
+  std::map<std::string, Time> locked_until{};    ///< the rows of entities, by id
+  std::uint64_t batches = 0;
 };
 
-/// Of one life of a node. What waits goes there together.
+/// Of one incarnation of a node. It drives the real RequestQueue, as StoreThread does.
 class SimStore final : public store::Store {
  public:
   SimStore(std::shared_ptr<SharedStore> shared, Scheduler& scheduler, const Faults& faults, NodeId self)
       : shared_(std::move(shared)), scheduler_(scheduler), faults_(faults), self_(self) {}
 
   void ask(store::Request request, Then then) override;
+  Result<void> admit(store::Work work, Duration patience) override {
+    return main_.gates.admit(work, patience);
+  }
+  store::StoreLoad load() const override { return main_.queue.load(scheduler_.now()); }
   std::string id() const override { return "simulated"; }
   bool keeps_notes() const override { return true; }
   std::uint32_t format() const override { return shared_->referee.format(); }
@@ -42,16 +50,21 @@ class SimStore final : public store::Store {
   void wake() { tasks_.resume(); }
 
  private:
-  struct Asked {
-    store::Request request{};
-    Then then{};
+  struct Connection {
+    store::RequestQueue::Gates gates{};
+    store::RequestQueue queue{gates};
+    store::Batch batch{};
+    Time began{};  ///< of the last attempt
+    Time wake_at = kNever;
+    bool is_busy = false;
   };
-  using Batch = std::shared_ptr<std::vector<Asked>>;
-  void send();
-  void send(const Batch& asked);
-  void arrive(const Batch& batch);
+  void wake(Connection& connection);
+  void begin(Connection& connection);
+  void send(Connection& connection);
+  void arrive(Connection& connection);
+  void finish(Connection& connection, Result<std::vector<store::Answer>> answers);
+  bool is_locked(const store::Request& request);
   store::Answer judge(store::Request request);
-  std::vector<store::Answer> judge(const std::vector<Asked>& batch);
   Duration delay() { return shared_->rng.between(Duration(10), faults_.store.delay_max); }
 
   std::shared_ptr<SharedStore> shared_;
@@ -60,9 +73,9 @@ class SimStore final : public store::Store {
   const NodeId self_;
   Rng rng_{shared_->rng.fork()};
   ProcessTasks tasks_{scheduler_, rng_};
-  std::vector<Asked> waiting_{};
+  Connection main_{};
+  Connection leases_{};
   std::uint64_t attempts_ = 0;
-  bool under_way_ = false;
 };
 
 }  // namespace processhub::sim

@@ -1,0 +1,23 @@
+// Asked: a request in the queue of a store, with what the queue knows about it.
+#pragma once
+
+#include <cstdint>
+
+#include "core/store/store.hpp"
+
+namespace processhub::store {
+
+struct Ticket {
+  Store::Then then{};
+  std::uint64_t number = 0;  ///< in the order of arrival
+  Time asked{};
+  Time refused_since = kNever;
+  bool is_probe = false;  ///< it is retried in a batch of its own
+};
+
+struct Asked {
+  Request request{};
+  Ticket ticket{};
+};
+
+}  // namespace processhub::store

@@ -1,0 +1,228 @@
+#include "core/store/queue/request_queue.hpp"
+
+#include <algorithm>
+#include <utility>
+
+#include "core/base/check.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+constexpr std::size_t kBatchBytes = 16U << 20;  // a larger request goes alone
+constexpr std::size_t kDeferredShare = 8;       // of each batch, so that saves cannot starve that lane
+constexpr Duration kOutage = std::chrono::seconds(2);
+constexpr Duration kOverloadIsShown = std::chrono::seconds(10);
+
+std::size_t bytes_of(const Changes& changes) {
+  auto bytes = changes.record->size();
+  for (const auto& entry : changes.entries)
+    bytes += entry.key.size() + (entry.value ? entry.value->size() : 0);
+  for (const auto& message : changes.sent) bytes += message.receiver.size() + message.body.size();
+  return bytes;
+}
+
+std::size_t bytes_of(const Request& request) {
+  return std::visit(
+      [](const auto& r) -> std::size_t {
+        if constexpr (requires { r.record; }) return r.record ? r.record->size() : 0;
+        if constexpr (requires { r.spec; }) return r.spec ? r.spec->size() : 0;
+        if constexpr (requires { r.changes; }) return bytes_of(*r.changes);
+        if constexpr (requires { r.message->body; }) return r.message->body.size();
+        return 0;
+      },
+      request);
+}
+
+}  // namespace
+
+/// The dropped requests come last, because a client's flush waits only for its latest send.
+void Batch::reply() {
+  for (std::size_t i = 0; i < answers.size(); ++i)
+    if (answers[i].outcome != Outcome::locked) tickets[i].then(std::move(answers[i]));
+  for (const auto& then : dropped) then({.outcome = Outcome::overloaded});
+  requests.clear();
+  tickets.clear();
+  answers.clear();
+  dropped.clear();
+}
+
+void RequestQueue::push(Request&& request, Store::Then&& then, Time now) {
+  lanes_.push({std::move(request), {std::move(then), ++pushed_, now}});
+  publish();
+}
+
+Time RequestQueue::next_due() const {
+  return retries_.empty() ? std::min(lanes_.oldest(), parked_.next_retry()) : retries_.front().ticket.asked;
+}
+
+// -- filling a batch
+
+void RequestQueue::fill(Batch& batch, Time now) {
+  PH_CHECK(batch.answers.empty() && (filling_.oldest == kNever) == batch.requests.empty());
+  if (batch.requests.empty()) {
+    filling_ = {.began = now};
+    // Alone, so that nothing can delay it or make it fail.
+    if (take(Lane::lease, batch, 1, now) != 0) filling_.is_closed = true;
+    if (!filling_.is_closed) parked_.release_due(now, retries_);
+  }
+  const auto limit = std::min(limit_.requests(), limit_after_refusal_);
+  take_retries(batch, limit);
+  if (filling_.is_closed || !retries_.empty()) return;
+  active_rate_.expire(now);
+  deferred_rate_.expire(now);
+  const auto reserved = std::min(lanes_.size(Lane::deferred), limit / kDeferredShare);
+  take(Lane::control, batch, limit, now);
+  filling_.active += take(Lane::active, batch, limit - reserved, now);
+  take(Lane::control, batch, limit, now);
+  filling_.deferred += take(Lane::deferred, batch, limit, now);
+  filling_.leaves_deferred = lanes_.ready(Lane::deferred, now) != nullptr;
+  filling_.active += take(Lane::active, batch, limit, now);
+  filling_.leaves_active = lanes_.size(Lane::active) != 0;
+  if (lanes_.size(Lane::deferred) == 0) dropped_activations_.clear();
+  publish();
+}
+
+bool RequestQueue::has_room(const Batch& batch, const Asked& next, std::size_t limit) const {
+  if (batch.requests.empty()) return true;
+  return !filling_.is_closed && batch.requests.size() < limit && !next.ticket.is_probe &&
+         filling_.bytes + bytes_of(next.request) <= kBatchBytes;
+}
+
+void RequestQueue::add(Batch& batch, Asked&& asked) {
+  if (parked_.hold_if_behind(asked.request, asked.ticket)) return;
+  filling_.bytes += bytes_of(asked.request);
+  filling_.oldest = std::min(filling_.oldest, asked.ticket.asked);
+  filling_.is_closed = asked.ticket.is_probe;
+  batch.requests.push_back(std::move(asked.request));
+  batch.tickets.push_back(std::move(asked.ticket));
+}
+
+void RequestQueue::take_retries(Batch& batch, std::size_t limit) {
+  for (; !retries_.empty() && has_room(batch, retries_.front(), limit); retries_.pop_front())
+    add(batch, std::move(retries_.front()));
+}
+
+/// Returns how many it has added.
+std::int64_t RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
+  const auto before = std::ssize(batch.requests);
+  while (const auto* next = lanes_.ready(lane, now)) {
+    if (!has_room(batch, *next, limit)) break;
+    if (lane == Lane::deferred && drops(*next, now))
+      batch.dropped.push_back(lanes_.pop(lane).ticket.then);
+    else
+      add(batch, lanes_.pop(lane));
+  }
+  return std::ssize(batch.requests) - before;
+}
+
+/// In a backlog, work that would end just too late is dropped too: otherwise all that is done would be such
+/// work. A send is dropped only in a backlog, because a sender need not wait for its result.
+bool RequestQueue::drops(const Asked& asked, Time now) {
+  const bool is_backlog = delay_of(Lane::deferred) != Duration(0);
+  const auto waited = now - asked.ticket.asked;
+  bool is_late = false;
+  if (const auto* send = std::get_if<Send>(&asked.request)) {
+    is_late = is_backlog && asked.ticket.number > spared_ && waited + 2 * limit_.target() > send->patience;
+  } else if (const auto* activate = std::get_if<Activate>(&asked.request)) {
+    const auto needed = waited + (is_backlog ? time_after_deferral() : Duration(0));
+    is_late = activate->patience && needed > *activate->patience;
+    if (is_late) dropped_activations_.insert(activate->by.id);
+    if (!is_late && !dropped_activations_.empty()) dropped_activations_.erase(activate->by.id);
+  } else if (const auto* read = std::get_if<ReadInbox>(&asked.request)) {
+    return !dropped_activations_.empty() && dropped_activations_.erase(read->id) != 0;
+  }
+  if (is_late && is_backlog) ++shed_;
+  return is_late;
+}
+
+// -- its outcome
+
+void RequestQueue::finish(Batch& batch, Result<std::vector<Answer>> answers, Duration took, Time now) {
+  if (now - filling_.began >= std::max(kOutage, 4 * limit_.target())) spared_ = pushed_;
+  dropped_ += batch.dropped.size();
+  if (!answers) {
+    on_refused(batch, answers.error().message, took, now);
+  } else if (!batch.requests.empty()) {
+    batch.answers = std::move(*answers);
+    on_done(batch, took, now);
+  }
+  filling_ = {};
+  publish();
+}
+
+void RequestQueue::on_refused(Batch& batch, std::string why, Duration took, Time now) {
+  const auto size = batch.requests.size();
+  const auto asked = [&](std::size_t i) {
+    return Asked{std::move(batch.requests[i]), std::move(batch.tickets[i])};
+  };
+  if (!filling_.is_closed) limit_after_refusal_ = std::max<std::size_t>(size / 2, 1);
+  if (size == 1) return parked_.park_refused(asked(0), std::move(why), now, took);
+  for (auto i = size; i-- > 0;) retries_.push_front(asked(i));
+}
+
+void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
+  PH_CHECK(batch.answers.size() == batch.requests.size());
+  slowest_ = std::max(slowest_, took);
+  if (limit_after_refusal_ >= limit_.requests()) {
+    if (filling_.leaves_active) active_rate_.on_batch(filling_.active, took, now);
+    if (filling_.leaves_deferred) deferred_rate_.on_batch(filling_.deferred, took, now);
+  }
+  limit_.on_batch(std::ssize(batch.requests), took);
+  limit_after_refusal_ = std::min<std::size_t>(2 * limit_after_refusal_, BatchLimit::kLargest);
+  if (batch.tickets.front().is_probe) parked_.release_refused(retries_);
+  for (std::size_t i = 0; i < batch.requests.size(); ++i) {
+    auto& answer = batch.answers[i];
+    auto& request = batch.requests[i];
+    // A read behind a locked write has seen the row without that write, so it is repeated.
+    if (parked_.hold_if_behind(request, batch.tickets[i])) {
+      answer.outcome = Outcome::locked;
+    } else if (answer.outcome == Outcome::locked) {
+      parked_.park_locked({std::move(request), std::move(batch.tickets[i])},
+                          answer.ids.empty() ? "it waits for a lock" : answer.ids.front(), now);
+    } else {
+      ++answered_;
+      if (std::holds_alternative<Look>(request)) describe(answer, now);
+    }
+  }
+}
+
+void RequestQueue::describe(Answer& look, Time now) {
+  look.slowest = std::max(std::exchange(slowest_, {}), now - std::min(lanes_.oldest(Lane::active), now));
+  look.refused = parked_.lasting(now);
+  if (const auto shed = load(now).shed; std::exchange(shed_at_last_look_, shed) != shed)
+    overload_shown_until_ = now + kOverloadIsShown;
+  if (now >= overload_shown_until_) return;
+  look.findings.push_back(
+      {"store_overloaded",
+       "the store gets more work than it can do: this node refuses the excess with `overloaded`",
+       "reduce the load, or give the store a faster disk or server; more nodes do not help"});
+}
+
+// -- the expected delay
+
+/// What fits into the next batch is no backlog.
+Duration RequestQueue::delay_of(Lane lane) const {
+  const auto size = lanes_.size(lane);
+  if (size <= limit_.requests()) return {};
+  return (lane == Lane::active ? active_rate_ : deferred_rate_).time_for(size);
+}
+
+/// The batch of an activation, the one that is under way while its handler runs, that of its save, and one to
+/// spare.
+Duration RequestQueue::time_after_deferral() const { return delay_of(Lane::active) + 4 * limit_.target(); }
+
+void RequestQueue::publish() {
+  const auto active = delay_of(Lane::active);
+  gates_.saves.publish(active, 3 * limit_.target());
+  gates_.deferred.publish(std::max(active, delay_of(Lane::deferred)), time_after_deferral());
+}
+
+StoreLoad RequestQueue::load(Time now) const {
+  const auto oldest = std::min(
+      {now, filling_.oldest, lanes_.oldest(), retries_.empty() ? now : retries_.front().ticket.asked});
+  return {pushed_ - answered_ - dropped_, answered_, now - oldest,
+          shed_ + gates_.saves.refused() + gates_.deferred.refused()};
+}
+
+}  // namespace processhub::store
