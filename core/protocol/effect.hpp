@@ -73,6 +73,7 @@ struct StartWorker {
   struct Cause {
     std::string message{};
     CallNumberPtr call{};
+    Duration patience = store::kEndlessPatience;
   };
   std::shared_ptr<const Cause> cause{};
 };

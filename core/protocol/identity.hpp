@@ -33,6 +33,8 @@ struct Identity {
   EntityDeclarations entities{};
   /// Call numbers follow the wall clock. This is the time of the start, if the incarnation is not.
   Duration started_at{};
+  /// As Store::admit(); none: all work is admitted.
+  std::function<Result<void>(store::Work, Duration)> store_admits{};
 };
 
 }  // namespace processhub::protocol

@@ -135,16 +135,18 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
 protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
   const auto store_id = store() != nullptr ? store()->id() : std::string();
   const auto entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
-  return {id_,
-          advertised.router,
-          advertised.publisher,
-          random_number(),
-          protocol::offers_of(*shared_.types, entities, store_id),
-          store_id,
-          {},
-          shared_.parts.make_strategies,
-          storage_.notes_at_start,
-          entities};
+  protocol::Identity identity{id_,
+                              advertised.router,
+                              advertised.publisher,
+                              random_number(),
+                              protocol::offers_of(*shared_.types, entities, store_id),
+                              store_id,
+                              {},
+                              shared_.parts.make_strategies,
+                              storage_.notes_at_start,
+                              entities};
+  if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());
+  return identity;
 }
 
 HubLoop::World HubNode::world() {

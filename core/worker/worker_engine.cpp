@@ -89,7 +89,8 @@ void WorkerEngine::begin_altered(const CellPtr& cell, Result<ChildSpec> altered)
 
 /// A durable worker begins when the store has returned its state.
 void WorkerEngine::first_turn(const CellPtr& cell) {
-  if (auto* durable = cell->durable()) return durable->claim();
+  if (auto* durable = cell->durable())
+    return durable->claim(durable->cause ? durable->cause->patience : store::kEndlessPatience);
   executor_->schedule(cell);
 }
 

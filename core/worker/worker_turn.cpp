@@ -7,6 +7,7 @@
 #include "core/api/trace_mark.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
+#include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/transitions.hpp"
@@ -72,6 +73,24 @@ void handle_stop(Worker& /*worker*/, Delivery& delivery) {
       cell, message,
       {ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
                                cell.describe() + " is not durable"});
+}
+
+/// Of a call that may change a durable worker. True, and it is answered: its save would come too late. A call
+/// that shares a save adds no load, and the first call of an entity was admitted with the activation.
+bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
+  auto& durable = *cell.durable();
+  if (durable.saves.has_changes() || durable.saves.is_passive() || call.until == Time() || is_stop(call))
+    return false;
+  if (cell.setup().entity && cell.handled.load(std::memory_order_relaxed) == 0) return false;
+  auto& engine = cell.engine();
+  const auto admitted =
+      engine.options().store->admit(store::Work::save, call.until - engine.executor().now());
+  if (admitted) return false;
+  const auto& number = call.number;
+  if (number && (number->of_a_life || durable.messages.memory.look_up(*number) != CallMemory::Seen::never))
+    return false;  // it may have been handled
+  answer_now(engine.port(), call, protocol::error_after_retry(number, admitted.error()));
+  return true;
 }
 
 /// Of a durable worker. True, and the item is taken: it waits for a save, or for the end of a transaction.
@@ -328,7 +347,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
     run.reads =
         handler != nullptr && handler->reads && !(cell_->follows() && cell_->worker_class()->has_table);
-    return run_handler(run);
+    return (is_call && !run.reads && sheds(*cell_, message)) || run_handler(run);
   }
   if (handler != nullptr && handler->transactional) [[unlikely]]
     return refuse_transaction(*cell_, message), true;

@@ -13,6 +13,7 @@ constexpr Duration kRetryEvery = std::chrono::milliseconds(40);
 constexpr Duration kLongestBackoff = std::chrono::milliseconds(640);
 constexpr Duration kAfterFailedStart = std::chrono::seconds(1);
 constexpr Duration kRegistryIsCurrent = std::chrono::seconds(1);
+constexpr Duration kDoorbellPatience = std::chrono::seconds(3);
 constexpr Duration kObsolete = std::chrono::seconds(3);
 }  // namespace
 
@@ -96,7 +97,7 @@ Result<void> Activations::check_limits() {
   return {};
 }
 
-Result<void> Activations::activate(const CallRequest& cause) {
+Result<void> Activations::activate(const CallRequest& cause, Time until) {
   const auto& id = cause.id;
   PH_CHECK(find(id) == nullptr);
   const auto& type = types_.find(entity_type_in(id))->second;
@@ -109,6 +110,13 @@ Result<void> Activations::activate(const CallRequest& cause) {
       !why.empty())
     return {ErrorCode::start_failed, "entity '" + id + "' failed: " + why};
   if (backs_off || !may_activate(type)) return retry_later(id), Result<void>();
+  // A cast has no caller that could give up or retry. A doorbell is repeated by the poll.
+  const auto patience = cause.token != 0 ? until - ctx_.now : store::kEndlessPatience;
+  if (patience <= Duration(0)) return {ErrorCode::timeout, "entity '" + id + "' was not activated in time"};
+  if (type.spec.kind->durable)
+    if (auto admitted = ctx_.admit_to_store(cause.message == kDoorbell ? kDoorbellPatience : patience);
+        !admitted)
+      return admitted;
   if (auto within = check_limits(); !within) return within;
 
   // Their nodes are down. One that comes back must not go on beside this one.
@@ -120,7 +128,10 @@ Result<void> Activations::activate(const CallRequest& cause) {
   came_back_.erase(id);
   registry_sync_.add_spec(counted(std::move(record)));
   PH_CHECK(!type.spec.kind->durable || leases_.lease() != 0);
-  cause_ = &cause;
+  using Cause = effect::StartWorker::Cause;
+  if (type.spec.kind->durable)
+    cause_ = std::make_shared<const Cause>(
+        Cause{cause.message, cause.token != 0 ? cause.number : nullptr, patience});
   supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
   cause_ = nullptr;
   return {};
@@ -154,10 +165,7 @@ void Activations::on_activating(effect::StartWorker& start) const {
   start.reentrant = types_.at(kind.type).reentrant;
   if (!kind.durable) return;
   start.lease = leases_.lease();
-  using Cause = effect::StartWorker::Cause;
-  if (cause_ != nullptr)
-    start.cause =
-        std::make_shared<const Cause>(Cause{cause_->message, cause_->token != 0 ? cause_->number : nullptr});
+  start.cause = cause_;
 }
 
 void Activations::on_running(const LocalChild& child) {
@@ -198,7 +206,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   active_.erase(id);
   const bool was_up = starting_.erase(child.uid) == 0;
   const bool is_displaced = down.exit == WorkerExit::displaced;
-  if (child.durable() && leases_.lease() != 0)
+  if (child.durable() && leases_.lease() != 0 && down.outcome != store::Outcome::overloaded)
     ctx_.emit(effect::AskStore{store::Release{{child.uid, id, {}, leases_.lease()}}});
   if (down.exit == WorkerExit::start_failed) {
     ctx_.note(LogPart::children, LogLevel::error, "did not start (" + down.why + ")", id);
@@ -208,7 +216,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
     ctx_.note(LogPart::children, LogLevel::warn, "crashed (" + down.why + ")", id);
   } else if (is_displaced && down.outcome == store::Outcome::conflict) {
     if (!down.undone) durables_.note_conflict(id);
-  } else if (is_displaced && !was_up) {
+  } else if (is_displaced && !was_up && down.outcome != store::Outcome::overloaded) {
     back_off(id, {});
   }
   if (down.made_no_progress)

@@ -38,7 +38,7 @@ class Activations {
   /// `serves`: whether an instance takes messages.
   EntityHop route(const std::string& id, std::uint32_t hops, const std::function<bool(const Entry&)>& serves);
   /// After EntityHop::activate. Without an error it has begun, or will be tried again.
-  Result<void> activate(const CallRequest& cause);
+  Result<void> activate(const CallRequest& cause, Time until);
   /// on_entity_ready() follows soon.
   void retry_later(const std::string& id);
   /// It is quarantined, or its last start here has failed.
@@ -101,7 +101,7 @@ class Activations {
   std::map<std::string, Backoff> backoffs_{};
   std::map<std::string, Time> came_back_{};  ///< since when messages wait; see comes_back()
   std::map<std::string, Fruitless> fruitless_{};
-  const CallRequest* cause_ = nullptr;  ///< during activate()
+  std::shared_ptr<const effect::StartWorker::Cause> cause_{};  ///< during activate()
   std::set<std::string> to_retry_{};
   Time retry_due_ = kNever;
   Time second_began_{};

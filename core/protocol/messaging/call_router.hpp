@@ -104,7 +104,7 @@ class CallRouter {
   void route(CallRequest&& request, Time until);
   bool try_route(CallRequest& request, Time until);
   Route route_to_child(const Child& child, std::uint32_t hops);
-  bool route_own_message(CallRequest& request);
+  bool route_own_message(CallRequest& request, Time until);
   void route_doorbell(CallRequest&& doorbell);
   EntityHop route_of_entity(const std::string& id, std::uint32_t hops);
   Route route_to_activation(const std::string& id, std::uint32_t hops);

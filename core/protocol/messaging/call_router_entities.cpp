@@ -6,11 +6,11 @@
 namespace processhub::protocol {
 
 /// False: it is an ordinary message.
-bool CallRouter::route_own_message(CallRequest& request) {
+bool CallRouter::route_own_message(CallRequest& request, Time until) {
   if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
   if (request.message != kSendMessage) return false;
   calls_.give_up_retries(CallToken(request.token));
-  sends_.store(request);
+  sends_.store(request, until);
   return true;
 }
 
@@ -32,7 +32,7 @@ void CallRouter::route_doorbell(CallRequest&& doorbell) {
   } else if (activations_.kind_of(doorbell.id) == EntityKind::durable) {
     local = activations_.find(doorbell.id);
     const auto hop = route_of_entity(doorbell.id, doorbell.hops);
-    if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell));
+    if (hop.kind == EntityHop::activate) static_cast<void>(activations_.activate(doorbell, until));
     to = hop.to;
   }
   if (local != nullptr && local->saves()) deliver(doorbell, *local, until);
@@ -71,7 +71,7 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
     ends_.end({request.origin, request.token}, Bytes{});
   } else if (request.token == 0 && request.message == kCycleProbe) {
     return true;  // a dormant entity is in no cycle
-  } else if (const auto begun = activations_.activate(request); !begun) {
+  } else if (const auto begun = activations_.activate(request, until); !begun) {
     ends_.fail(request, begun.error().code, begun.error().message);
   } else {
     return false;

@@ -13,7 +13,7 @@ constexpr std::size_t kMostOpenSends = 100'000;
 constexpr std::uint64_t kMostOpenSendBytes = 256ULL << 20;
 }  // namespace
 
-void Sends::store(const CallRequest& request) {
+void Sends::store(const CallRequest& request, Time until) {
   if (ctx_.identity.store.empty()) return ends_.fail(request, ErrorCode::refused, kSendNeedsStore);
   auto envelope = decode<SendEnvelope>(request.body);
   const auto& number = request.number;
@@ -25,15 +25,17 @@ void Sends::store(const CallRequest& request) {
   if (open_.size() >= kMostOpenSends || bytes_ >= kMostOpenSendBytes)
     return ends_.fail(request, ErrorCode::overloaded,
                       "too many sends wait for the store (100,000, or 256 MiB)");
+  if (const auto admitted = ctx_.admit_to_store(until - ctx_.now); !admitted)
+    return ends_.fail(request, admitted.error().code, admitted.error().message);
   bytes_ += envelope->body.size();
-  open_[++last_].call = request.token;
+  open_[++last_] = {request.token, number};
   auto tag = tag_with_trace(call_id_of(*number), request.trace ? *request.trace : Trace());
   auto message = std::make_shared<const store::Message>(
       store::Message{request.id, 0, std::move(tag), std::move(envelope->message), std::move(envelope->body),
                      envelope->after_us});
   ctx_.emit(
       effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),
-                                   std::move(message), ctx_.config.inbox_limit, last_}});
+                                   std::move(message), ctx_.config.inbox_limit, last_, until - ctx_.now}});
 }
 
 bool Sends::holds_flush(CallRequest& flush, Time until) {
@@ -52,6 +54,10 @@ Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome)
     result = Error{ErrorCode::overloaded, "the inbox of '" + send.message->receiver +
                                               "' is full (inbox_limit is " +
                                               std::to_string(send.inbox_limit) + ")"};
+  if (outcome == store::Outcome::overloaded)
+    result = error_after_retry(
+        open.number,
+        {ErrorCode::overloaded, "the store is overloaded: it would not have stored the message in time"});
   if (outcome == store::Outcome::unknown)
     result = Error{ErrorCode::unknown,
                    "the message may have been stored: the store has forgotten sends that came later. If this "

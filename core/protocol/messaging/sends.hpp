@@ -16,7 +16,7 @@ class Sends {
  public:
   Sends(Context& context, CallEnds& ends) : ctx_(context), ends_(ends) {}
 
-  void store(const CallRequest& request);
+  void store(const CallRequest& request, Time until);
   /// A client's question whether its earlier messages have arrived. True: it has to wait, and is taken.
   bool holds_flush(CallRequest& flush, Time until);
   using Flushes = std::vector<std::pair<CallRequest, Time>>;
@@ -26,6 +26,7 @@ class Sends {
  private:
   struct Open {
     Token call = 0;
+    CallNumberPtr number{};
     Flushes flushes{};
   };
 

@@ -293,6 +293,9 @@ void add_store(Builder& b, const MetricSources& from) {
   b.gauge("store_wait_seconds", "Age of the oldest request that the store has not answered",
           seconds(from.store->oldest));
   b.counter("store_requests_total", "Requests that the store has answered", from.store->done);
+  b.counter("store_shed_total",
+            "Calls, sends and activations that were refused because the store was overloaded",
+            from.store->shed);
   b.counter("children_displaced_total",
             "Durable children that stopped here because another node has claimed them",
             from.meters.core.displaced);

@@ -43,7 +43,7 @@ DurableTransactions& DurableLife::transactions() {
 
 /// The first answer may give the worker a turn on another thread, so nothing is changed after it is asked
 /// for.
-void DurableLife::claim() {
+void DurableLife::claim(Duration patience) {
   if (saves.is_passive())
     return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Answer& answer) {
       for (const auto& row : answer.rows)
@@ -58,7 +58,8 @@ void DurableLife::claim() {
   inbox.ring();
   inbox.begin_read();
   is_claiming_ = true;
-  saves.is_entity() ? saves.ask(store::Activate{saves.writer()}, then) : saves.ask(saves.claim, then);
+  saves.is_entity() ? saves.ask(store::Activate{saves.writer(), patience}, then)
+                    : saves.ask(saves.claim, then);
   inbox.read_page();
 }
 

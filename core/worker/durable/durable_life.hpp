@@ -70,8 +70,8 @@ class DurableLife {
 
   // -- its start
   /// Claims the child in the store, or asks for the record that a passive one begins with; the worker is
-  /// woken by the answer.
-  void claim();
+  /// woken by the answer. `patience`: see store::Activate.
+  void claim(Duration patience);
   /// The answers that claim() has asked for are not all there. Only before the worker has started.
   bool awaits_claim() const { return is_claiming_ || (transactions_ && transactions_->inbox.is_reading()); }
   /// Of a passive one. Records come in any order.

@@ -67,6 +67,7 @@ protocol::Identity SimNode::identity() {
                               read_notes()};
   if (const auto* types = user_types()) offer_types(*types, config_, identity);
   identity.started_at = services_.scheduler.now();
+  if (store_) identity.store_admits = std::bind_front(&SimStore::admit, store_.get());
   return identity;
 }
 
