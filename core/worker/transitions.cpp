@@ -411,6 +411,10 @@ void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::Posted
   }
   const auto* durable = cell.durable();
   if (durable != nullptr) durable->describe_crash(down);
+  // The row of an entity without a state may be purged.
+  if (durable != nullptr && !durable->has_ended_child() &&
+      (durable->recovered() || durable->saves.has_saved()))
+    down.revision = durable->saves.done();
   down.undone = down.undone || ending.is_routine;
   down.made_no_progress = cell.setup().entity && cell.begun.up && !cell.stopping && !ending.is_routine &&
                           !down.is_bystander && ending.exit != protocol::WorkerExit::displaced &&

@@ -206,6 +206,8 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   active_.erase(id);
   const bool was_up = starting_.erase(child.uid) == 0;
   const bool is_displaced = down.exit == WorkerExit::displaced;
+  const bool has_lost_row = without_lease_.erase(child.uid) != 0 || is_displaced;
+  if (down.outcome != store::Outcome::conflict) confirmed_.on_ended(id, down.revision, has_lost_row);
   if (child.durable() && leases_.lease() != 0 && down.outcome != store::Outcome::overloaded)
     ctx_.emit(effect::AskStore{store::Release{{child.uid, id, {}, leases_.lease()}}});
   if (down.exit == WorkerExit::start_failed) {
@@ -237,6 +239,7 @@ void Activations::on_store_counted() {
 
 void Activations::on_store_rewound() {
   leases_.drop();
+  confirmed_.on_store_rewound();
   end_durable_ones();
 }
 
@@ -249,10 +252,17 @@ void Activations::on(const store::KeepLease& asked, const store::Answer& answer)
   if (retry_due_ != kNever) retry_due_ = ctx_.now;
 }
 
+void Activations::on(const store::ReadRevision& read, const store::Answer& answer) {
+  if (answer.outcome == store::Outcome::done && answer.revision < read.confirmed)
+    durables_.note_conflict(read.id);
+}
+
 void Activations::end_durable_ones() {
   for (const auto& uid : supervisor_.all())
-    if (const auto* local = supervisor_.find(uid); local->is_entity() && local->durable())
+    if (const auto* local = supervisor_.find(uid); local->is_entity() && local->durable()) {
+      without_lease_.insert(uid);
       supervisor_.stop(uid, StopReason::conflict);
+    }
 }
 
 void Activations::tick() {

@@ -12,6 +12,7 @@
 #include "core/base/containers.hpp"
 #include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/durable/durables.hpp"
+#include "core/protocol/entities/confirmed_revisions.hpp"
 #include "core/protocol/entities/lease_keeper.hpp"
 #include "core/protocol/entities/next_hop.hpp"
 #include "core/protocol/placement/placement.hpp"
@@ -55,6 +56,7 @@ class Activations {
   void on_store_counted();
   void on_store_rewound();
   void on(const store::KeepLease& asked, const store::Answer& answer);
+  void on(const store::ReadRevision& read, const store::Answer& answer);
   LeaseKeeper& leases() { return leases_; }
   void tick();
   Time next_deadline() const { return std::min(retry_due_, leases_.next_deadline()); }
@@ -95,6 +97,8 @@ class Activations {
   Durables& durables_;
   ActivationEvents& events_;
   LeaseKeeper leases_;
+  ConfirmedRevisions confirmed_{ctx_};
+  HashSet<Uid> without_lease_{};  ///< activations that are being stopped for that reason
   std::map<std::string, Type, std::less<>> types_{};
   HashMap<std::string, Uid> active_{};
   HashSet<Uid> starting_{};

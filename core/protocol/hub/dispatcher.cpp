@@ -68,6 +68,8 @@ void Dispatcher::on(event::StoreAnswered& e) {
     return hub_.calls.on_stored(*send, e.answer.outcome);
   if (const auto* keep = std::get_if<store::KeepLease>(&e.request))
     return hub_.activations.on(*keep, e.answer);
+  if (const auto* read = std::get_if<store::ReadRevision>(&e.request))
+    return hub_.activations.on(*read, e.answer);
   if (const auto* release = std::get_if<store::Release>(&e.request))
     return e.answer.more ? hub_.calls.ring(release->by.id) : void();
   if (const auto* find = std::get_if<store::FindReceivers>(&e.request))

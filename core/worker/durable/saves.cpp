@@ -59,6 +59,7 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
 void Saves::on_stored() {
   PH_CHECK(under_way_ && done_ < begun_);
   done_ = begun_;
+  has_saved_ = true;
   if (report) report({claim.uid, claim.generation, done_, std::move(unreported_)});
   end();
 }

@@ -57,6 +57,8 @@ class Saves {
   bool is_saved() const { return !has_changes() && !under_way_; }
   /// The store has a record, or will have one.
   bool has_record() const { return has_record_; }
+  /// A save of this activation has been stored.
+  bool has_saved() const { return has_saved_; }
   /// The revisions of the last save that is stored, of the last that has begun, and of the one that covers
   /// what the worker does now.
   std::uint64_t done() const { return done_; }
@@ -93,6 +95,7 @@ class Saves {
   const bool is_passive_;
   Change change_ = Change::none;
   bool has_record_ = false;
+  bool has_saved_ = false;
   bool under_way_ = false;
   bool is_transaction_ = false;  ///< the save under way
   bool takes_messages_ = false;  ///< the save under way
