@@ -1,4 +1,5 @@
 #include "core/node/effect_performer.hpp"
+#include "core/worker/transitions.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -33,6 +34,7 @@ struct EffectPerformer::Now {
   }
   bool operator()(effect::SetRole& e) const { return to.node_.workers->set_role(e), true; }
   bool operator()(effect::FreezeWorker& e) const { return to.node_.workers->freeze(e), true; }
+  bool operator()(effect::EvictIdle& e) const { return evict_idle(*to.node_.workers, e), true; }
   bool operator()(effect::AskToMove& e) const { return to.node_.workers->ask_to_move(e.serial), true; }
   bool operator()(effect::MergeState& e) const { return to.node_.workers->merge(e), true; }
   bool operator()(effect::CancelFreeze& e) const { return to.node_.workers->cancel_freeze(e.serial), true; }

@@ -38,6 +38,7 @@ template void Context::emit(effect::SetRole&&);
 template void Context::emit(effect::FreezeWorker&&);
 template void Context::emit(effect::CancelFreeze&&);
 template void Context::emit(effect::AskToMove&&);
+template void Context::emit(effect::EvictIdle&&);
 template void Context::emit(effect::MergeState&&);
 template void Context::emit(effect::ResumeWorker&&);
 template void Context::emit(effect::Post&&);

@@ -65,10 +65,11 @@ struct StartWorker {
   std::shared_ptr<const Bytes> state{};  ///< null: none
   bool keep_state = false;  ///< which its class cannot read here: it waits with it, and does nothing
   std::shared_ptr<const Bytes> stored_spec{};  ///< of a durable one: to be claimed with
-  bool tells_saves = false;  ///< of a durable one, by event::StoreAnswered: it may have passive instances
-  bool reentrant = true;     ///< false: all its handlers are exclusive
-  std::uint64_t lease = 0;   ///< of a durable entity
-  bool hosted = false;       ///< its spec says so, or its type is isolated
+  bool tells_saves = false;   ///< of a durable one, by event::StoreAnswered: it may have passive instances
+  bool reentrant = true;      ///< false: all its handlers are exclusive
+  std::uint64_t lease = 0;    ///< of a durable entity
+  bool hosted = false;        ///< its spec says so, or its type is isolated
+  bool reports_size = false;  ///< by event::EntityResized
   /// The message that activates a durable entity.
   struct Cause {
     std::string message{};
@@ -103,6 +104,11 @@ struct FreezeWorker {
   bool save = true;
   bool hold = false;       ///< meanwhile it takes answers to calls of its own, but no messages
   bool may_defer = false;  ///< it is frozen only if its may_move() is true
+};
+/// Of these entities, the `count` that have been idle longest become dormant now.
+struct EvictIdle {
+  std::vector<std::uint64_t> serials{};
+  std::size_t count = 0;
 };
 /// Answered by event::MoveConsent at the end of a turn. A freeze replaces the question.
 struct AskToMove {
@@ -269,7 +275,8 @@ using Effect =
           effect::CompleteStart, effect::CompleteStop, effect::CompleteCall, effect::CompleteVoid,
           effect::CompleteLock, effect::RunHook, effect::ChildrenArrived, effect::UserEvent,
           effect::TopicDelivery, effect::Log, effect::AdminQuery, effect::Terminate, effect::Discard,
-          effect::AskToMove, effect::PostMessages, effect::CompleteCalls, effect::MemberOffers>;
+          effect::AskToMove, effect::PostMessages, effect::CompleteCalls, effect::MemberOffers,
+          effect::EvictIdle>;
 
 /// Reused between steps; the driver performs and clears it.
 using Effects = std::vector<Effect>;

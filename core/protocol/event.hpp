@@ -220,6 +220,11 @@ struct WorkerFrozen {
   std::vector<PostedMessage> leftovers{};  ///< what it had not begun
   bool deferred = false;                   ///< it goes on because its may_move() is false
 };
+/// The stored size of a durable entity has changed notably. Only with max_active_bytes.
+struct EntityResized {
+  std::uint64_t serial = 0;
+  std::uint64_t bytes = 0;
+};
 /// The answer to AskToMove.
 struct MoveConsent {
   std::uint64_t serial = 0;
@@ -311,7 +316,7 @@ using EventWith =
           event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
           event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
           event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange,
-          event::CrashReported, event::MoveConsent, event::Submitted<Requests>...>;
+          event::CrashReported, event::MoveConsent, event::EntityResized, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

@@ -248,6 +248,29 @@ void check_idle(const CellPtr& cell, SteadyTime due) {
   cell->engine().queue(shard, cell);
 }
 
+/// An entity that has only just started may not have got its first message yet.
+void evict_idle(WorkerEngine& engine, const protocol::effect::EvictIdle& order) {
+  const auto started_by = engine.executor().steady_now() - std::chrono::milliseconds(100);
+  std::vector<std::pair<SteadyTime, std::uint64_t>> idle;
+  for (const auto serial : order.serials) {
+    const auto shard = engine.table().lock(serial);
+    const auto* found = shard->find(serial);
+    if (found == nullptr || (*found)->state != CellState::idle || (*found)->passivation() == nullptr)
+      continue;
+    const auto used = (*found)->passivation()->last_used;
+    if ((*found)->handled != 0 || used <= started_by) idle.emplace_back(used, serial);
+  }
+  std::ranges::sort(idle);
+  idle.resize(std::min(idle.size(), order.count));
+  for (const auto& [used, serial] : idle) {
+    auto shard = engine.table().lock(serial);
+    const auto* found = shard->find(serial);
+    if (found == nullptr || (*found)->state != CellState::idle) continue;
+    (*found)->passivation()->due = true;
+    engine.queue(shard, *found);
+  }
+}
+
 bool take_passivation_order(WorkerCell& cell) {
   if (cell.passivation() == nullptr) return false;
   const auto shard = lock_shard_of(cell);

@@ -57,6 +57,7 @@ std::vector<Inspector> take_inspectors(WorkerCell& cell);
 void check_idle(const CellPtr& cell, SteadyTime due);
 /// True once after check_idle() has found the worker idle, unless mail has arrived.
 bool take_passivation_order(WorkerCell& cell);
+void evict_idle(WorkerEngine& engine, const protocol::effect::EvictIdle& order);
 void mark_passivated(WorkerCell& cell);
 void mark_activated(WorkerCell& cell);
 

@@ -53,6 +53,9 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(Durable& durable, bool stopp
     if (step == Step::given_up) return come_back_late();
     if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
     saves = step == Step::done;
+    if (const auto bytes =
+            durable.saves.stored_size ? durable.saves.stored_size->take_change() : std::nullopt)
+      engine_.notify(protocol::event::EntityResized{cell_->serial(), *bytes});
   }
   if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
   const auto& loss = cell_->setup().host_loss;

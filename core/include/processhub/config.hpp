@@ -154,6 +154,8 @@ struct HubConfig {
   std::string otlp_endpoint{};  ///< URL of an OpenTelemetry collector; empty: no spans are recorded
   double trace_sample = 0.01;   ///< share of the requests without a trace that start one
 
+  std::uint64_t max_active_bytes = 0;  ///< stored size of the active entities on this node; 0: no limit
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

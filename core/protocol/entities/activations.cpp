@@ -80,23 +80,6 @@ bool Activations::may_activate(const Type& type) const {
   return type.spec.kind->durable ? leases_.lease() != 0 && !quorum_.must_wait() : placement_.settled();
 }
 
-Result<void> Activations::check_limits() {
-  if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
-    second_began_ = ctx_.now;
-    in_this_second_ = 0;
-  }
-  const auto refusal = [this](const char* what, const char* option, std::uint32_t limit) {
-    return Error{ErrorCode::overloaded, std::string(ctx_.self().name()) + what + " (" + option + " is " +
-                                            std::to_string(limit) + ")"};
-  };
-  if (active_.size() >= ctx_.config.max_active_entities)
-    return refusal(" has too many active entities", "max_active_entities", ctx_.config.max_active_entities);
-  if (in_this_second_ >= ctx_.config.activation_rate)
-    return refusal(" activates too many entities a second", "activation_rate", ctx_.config.activation_rate);
-  ++in_this_second_;
-  return {};
-}
-
 Result<void> Activations::activate(const CallRequest& cause, Time until) {
   const auto& id = cause.id;
   PH_CHECK(find(id) == nullptr);
@@ -117,7 +100,9 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
     if (auto admitted = ctx_.admit_to_store(cause.message == kDoorbell ? kDoorbellPatience : patience);
         !admitted)
       return admitted;
-  if (auto within = check_limits(); !within) return within;
+  const auto fits = limits_.admit(id, active_.size());
+  if (!fits) return fits.error();
+  if (!*fits) return retry_later(id), Result<void>();
 
   // Their nodes are down. One that comes back must not go on beside this one.
   for (const auto slot : registry_.all_of(id)) registry_sync_.remove_spec(Uid(registry_.at(slot)->uid));
@@ -166,10 +151,12 @@ void Activations::on_activating(effect::StartWorker& start) const {
   if (!kind.durable) return;
   start.lease = leases_.lease();
   start.cause = cause_;
+  start.reports_size = ctx_.config.max_active_bytes != 0;
 }
 
 void Activations::on_running(const LocalChild& child) {
   ++ctx_.meters.activations;
+  if (child.durable()) limits_.on_durable_running(child.serial);
   starting_.erase(child.uid);
   if (!backoffs_.empty()) backoffs_.erase(child.spec->spec.id);
   events_.on_entity_ready(child.spec->spec.id);
@@ -228,6 +215,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   if (const auto* known = registry_.find(child.uid); known != nullptr && known->spec)
     registry_sync_.remove_spec(child.uid);
   events_.on_entity_ready(id);
+  if (const auto next = limits_.on_down(down.serial)) events_.on_entity_ready(*next);
 }
 
 // -- the lease
@@ -267,12 +255,14 @@ void Activations::end_durable_ones() {
 
 void Activations::tick() {
   leases_.tick();
+  limits_.tick();
   if (ctx_.now < retry_due_) return;
   std::erase_if(backoffs_, [this](const auto& one) { return ctx_.now - one.second.until > kObsolete; });
   std::erase_if(fruitless_,
                 [this](const auto& one) { return ctx_.now - one.second.last > std::chrono::minutes(1); });
   std::erase_if(came_back_, [this](const auto& one) { return ctx_.now - one.second > kObsolete; });
   retry_due_ = kNever;
+  limits_.forget_waiting();
   for (const auto& id : std::exchange(to_retry_, {})) events_.on_entity_ready(id);
 }
 

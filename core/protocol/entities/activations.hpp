@@ -12,6 +12,7 @@
 #include "core/base/containers.hpp"
 #include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/durable/durables.hpp"
+#include "core/protocol/entities/activation_limits.hpp"
 #include "core/protocol/entities/confirmed_revisions.hpp"
 #include "core/protocol/entities/lease_keeper.hpp"
 #include "core/protocol/entities/next_hop.hpp"
@@ -58,8 +59,11 @@ class Activations {
   void on(const store::KeepLease& asked, const store::Answer& answer);
   void on(const store::ReadRevision& read, const store::Answer& answer);
   LeaseKeeper& leases() { return leases_; }
+  ActivationLimits& limits() { return limits_; }
   void tick();
-  Time next_deadline() const { return std::min(retry_due_, leases_.next_deadline()); }
+  Time next_deadline() const {
+    return std::min({retry_due_, leases_.next_deadline(), limits_.next_deadline()});
+  }
 
  private:
   static constexpr std::size_t kMostStartingForPolls = 2'000;
@@ -82,7 +86,6 @@ class Activations {
 
   void note_no_progress(const std::string& id);
   bool may_activate(const Type& type) const;
-  Result<void> check_limits();
   void back_off(const std::string& id, std::string failure);
   void end_durable_ones();
 
@@ -97,6 +100,7 @@ class Activations {
   Durables& durables_;
   ActivationEvents& events_;
   LeaseKeeper leases_;
+  ActivationLimits limits_{ctx_};
   ConfirmedRevisions confirmed_{ctx_};
   HashSet<Uid> without_lease_{};  ///< activations that are being stopped for that reason
   std::map<std::string, Type, std::less<>> types_{};
@@ -108,8 +112,6 @@ class Activations {
   std::shared_ptr<const effect::StartWorker::Cause> cause_{};  ///< during activate()
   std::set<std::string> to_retry_{};
   Time retry_due_ = kNever;
-  Time second_began_{};
-  std::uint32_t in_this_second_ = 0;
 };
 
 }  // namespace processhub::protocol

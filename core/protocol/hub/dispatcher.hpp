@@ -69,6 +69,7 @@ class Dispatcher {
     hub_.supervisor.on(e);
   }
   void on(event::MoveConsent& e) { hub_.placement.on(e); }
+  void on(event::EntityResized& e) { hub_.activations.limits().on(e); }
   void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
   void on(event::WorkerDown& e) {
     hub_.topics.on_worker_down(e.serial, e.leftovers);

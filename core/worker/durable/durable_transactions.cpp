@@ -33,6 +33,7 @@ void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
     is_loading_ = false;
     if (answer.outcome != store::Outcome::done) return saves_.refuse(answer);
     tables.add_page(answer.entries);
+    if (saves_.stored_size) saves_.stored_size->on_entries(answer.entries);
     if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
   });
 }

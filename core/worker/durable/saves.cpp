@@ -9,6 +9,7 @@ Saves::Saves(const protocol::effect::StartWorker& start, std::shared_ptr<store::
              std::function<void()> wake, std::function<void()> on_end)
     : claim{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
       tasks(std::make_shared<TurnTasks>(std::move(wake))),
+      stored_size(start.reports_size ? std::make_unique<StoredSize>() : nullptr),
       store_(std::move(store)),
       on_end_(std::move(on_end)),
       lease_(start.lease),
@@ -18,6 +19,7 @@ void Saves::on_claimed(const store::Answer& answer) {
   begun_ = done_ = answer.revision;
   bookmark_ = answer.bookmark;
   has_record_ = answer.record != nullptr;
+  if (stored_size && answer.record) stored_size->on_record(*answer.record);
 }
 
 bool Saves::follow(std::uint64_t revision) {
@@ -47,6 +49,7 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
   takes_messages_ = !changes.taken.empty();
   if (const auto size = changes.record->size(); size > kNeedsNoPause)
     pause_ends_ = time + std::chrono::duration_cast<SteadyTime::duration>(kPausePerByte * size);
+  if (stored_size) stored_size->on_save(changes);
   unreported_ = report ? changes.record : nullptr;
   store_->ask(request(++begun_, std::move(changes), is_transaction),
               [this, queue = tasks](store::Answer answer) {

@@ -13,6 +13,7 @@
 #include "core/protocol/effect.hpp"
 #include "core/store/store.hpp"
 #include "core/worker/durable/record.hpp"
+#include "core/worker/durable/stored_size.hpp"
 #include "core/worker/durable/turn_tasks.hpp"
 
 namespace processhub::runtime {
@@ -25,8 +26,9 @@ class Saves {
 
   const store::Claim claim;
   const std::shared_ptr<TurnTasks> tasks;
-  std::uint64_t now = 0;                      ///< the wall clock in µs, as of this turn
-  std::function<void(store::Save)> report{};  ///< if set, it gets each record that has been stored
+  std::uint64_t now = 0;                          ///< the wall clock in µs, as of this turn
+  std::function<void(store::Save)> report{};      ///< if set, it gets each record that has been stored
+  const std::unique_ptr<StoredSize> stored_size;  ///< null: nobody needs it
 
   /// A passive instance never claims or saves.
   bool is_passive() const { return is_passive_; }

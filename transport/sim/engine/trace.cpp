@@ -198,6 +198,9 @@ struct EventText {
     return fmt::format("worker {} frozen with {} bytes, left {}", e.serial, e.state.size(),
                        e.leftovers.size());
   }
+  std::string operator()(const event::EntityResized& e) {
+    return fmt::format("worker {} has {} bytes", e.serial, e.bytes);
+  }
   std::string operator()(const event::MoveConsent& e) {
     return fmt::format("worker {} {}", e.serial, e.given ? "may move" : "defers its move");
   }
@@ -265,6 +268,9 @@ struct EffectText {
   std::string operator()(const effect::MergeState& e) {
     if (e.revision != 0) return fmt::format("worker {} follows revision {}", e.serial, e.revision);
     return fmt::format("merge into worker {} the {} bytes of {}", e.serial, e.state->size(), e.loser.str());
+  }
+  std::string operator()(const effect::EvictIdle& e) {
+    return fmt::format("evict {} of {} entities", e.count, e.serials.size());
   }
   std::string operator()(const effect::AskToMove& e) {
     return fmt::format("ask worker {} to move", e.serial);
