@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
+#include "core/store/backend.hpp"
 #include "core/store/referee.hpp"
-#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

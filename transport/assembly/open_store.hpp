@@ -4,7 +4,7 @@
 #include <memory>
 #include <string>
 
-#include "core/store/store_thread.hpp"
+#include "core/store/queue/store_thread.hpp"
 #include "processhub/export.hpp"
 #include "processhub/result.hpp"
 

@@ -24,6 +24,15 @@ Concern concern_of(NodeId stranger, bool member) {
       "or give each a store of its own"};
 }
 
+std::vector<store::Finding> findings_of(const store::Answer& look) {
+  auto findings = look.findings;
+  if (look.risk != nullptr)
+    findings.push_back(
+        {"store_unsafe", std::string("the store can lose what durable children have answered: ") + look.risk,
+         "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
+  return findings;
+}
+
 /// With the metadata that the child has now.
 std::shared_ptr<const Bytes> current_spec(const Child& child) {
   if (!child.value->noted.metadata) return stored_spec(*child.spec);
@@ -54,10 +63,6 @@ void Durables::list(std::vector<Concern>& out) const {
              conflicts_.last + "': they have restarted from what it has",
          "after a restore or a failover to a standby that lagged, answered changes are lost: check them "
          "against your own records"});
-  if (risk_ != nullptr)
-    out.push_back({"store_unsafe", false,
-                   std::string("the store can lose what durable children have answered: ") + risk_,
-                   "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
   for (const auto& [code, text, advice] : findings_) out.push_back({code, false, text, advice});
   const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
   if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
@@ -243,8 +248,7 @@ void Durables::on_looked(const store::Answer& news) {
   note_refused(news.refused);
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
   asked_at_ = kNever;
-  risk_ = news.risk;
-  findings_ = news.findings;
+  findings_ = findings_of(news);
   if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
     ctx_.log(LogPart::children, LogLevel::warn,
              "the store has restarted, failed over or been restored: durable children save again");

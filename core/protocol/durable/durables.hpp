@@ -142,7 +142,6 @@ class Durables {
   };
   Conflicts conflicts_{};
   std::uint32_t to_save_again_ = kNoNumber;  ///< where the supervisor goes on with that
-  const char* risk_ = nullptr;
   std::vector<store::Finding> findings_{};
   struct Due {
     Time look{};

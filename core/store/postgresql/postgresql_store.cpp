@@ -11,6 +11,7 @@
 
 #include "core/base/check.hpp"
 #include "core/base/hex.hpp"
+#include "core/store/backend.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/connection.hpp"
@@ -20,7 +21,6 @@
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
 #include "core/store/row_text.hpp"
-#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

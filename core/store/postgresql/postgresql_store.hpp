@@ -6,7 +6,7 @@
 #include <memory>
 #include <string>
 
-#include "core/store/store_thread.hpp"
+#include "core/store/backend.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub::store {

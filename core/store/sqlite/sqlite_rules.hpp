@@ -4,9 +4,9 @@
 
 #include <cstdint>
 
+#include "core/store/backend.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/sqlite/sqlite_tables.hpp"
-#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

@@ -11,10 +11,10 @@
 #include <system_error>
 #include <utility>
 
+#include "core/store/backend.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
 #include "core/store/sqlite/store_file.hpp"
-#include "core/store/store_thread.hpp"
 
 namespace processhub::store {
 

@@ -14,8 +14,8 @@
 
 #include "core/api/store_id.hpp"
 #include "core/protocol/wire/type_offers.hpp"
+#include "core/store/backend.hpp"
 #include "core/store/sqlite/sqlite_store.hpp"
-#include "core/store/store_thread.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 

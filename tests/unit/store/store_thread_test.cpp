@@ -1,5 +1,5 @@
 // The order in which the store's thread writes and answers.
-#include "core/store/store_thread.hpp"
+#include "core/store/queue/store_thread.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/store/store_thread.hpp"
+#include "core/store/queue/store_thread.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -124,15 +124,19 @@ bool StoreThread::wait_for(milliseconds pause) {
   return !changed_.wait_for(lock, pause, [this]() PH_REQUIRES(mutex_) { return closing_; });
 }
 
+void StoreThread::begin_attempt(std::vector<Request>& batch) {
+  halt_if_dying();
+  disarm_late_resets(batch);
+  ++attempts_;
+  for (auto& request : batch) stamp(request, attempts_);
+}
+
 /// Until it is done or refused. Nothing: the end. A node that cannot poll has no store, whatever the reason.
-std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Request>& batch) {
+std::optional<Result<std::vector<Answer>>> StoreThread::carry_out(std::vector<Request>& batch, bool is_sent) {
   if (batch.empty()) return std::vector<Answer>();
   const bool is_poll = batch.size() == 1 && std::holds_alternative<Look>(batch.front());
   for (auto pause = kPause;; pause = std::min(2 * pause, kLongestPause)) {
-    halt_if_dying();
-    disarm_late_resets(batch);
-    ++attempts_;
-    for (auto& request : batch) stamp(request, attempts_);
+    if (!std::exchange(is_sent, false)) begin_attempt(batch);
     auto answers = backend_->carry_out(batch);
     PH_CHECK(!answers || answers->size() == batch.size());
     if (answers) note({});
@@ -151,7 +155,7 @@ void StoreThread::run() {
   for (bool is_sent = false; wait_for_work(batch, is_sent); std::swap(batch, next)) {
     // In a backlog, giving the answers is a part of what each batch costs.
     if (previous_end != Time()) began_ = previous_end;
-    auto answers = carry_out(batch.requests);
+    auto answers = carry_out(batch.requests, is_sent);
     if (!answers) return;
     const auto now = boot_now();
     {
@@ -160,7 +164,7 @@ void StoreThread::run() {
       queue_.fill(next, now);
     }
     previous_end = next.requests.empty() ? Time() : now;
-    halt_if_dying();
+    begin_attempt(next.requests);
     is_sent = backend_->send_ahead(next.requests);
     batch.reply();
     snapshots_.end_idle(steady_clock::now());
