@@ -5,6 +5,7 @@
 #include <memory>
 
 #include "core/api/sending.hpp"
+#include "core/api/store_overload.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
@@ -116,7 +117,9 @@ bool OpenCalls::may_be_durable(const std::string& id) const {
 /// A call that failed is sent again, if it may be and there is time.
 bool OpenCalls::goes_on(CallToken token, OpenCall& call, const Error& error) {
   auto& retry = call.again->retry;
-  // The limits on entities refuse at once.
+  // An overloaded store and the limits on entities refuse at once, unless the caller has asked for retries.
+  const auto& number = call.again->request.number;
+  if (is_store_overload(error) && number && !number->idempotent) return false;
   const auto is_repeated =
       error.code == ErrorCode::overloaded ? &OpenCalls::is_durable_child : &OpenCalls::is_durable;
   if (!call.again->surely && !(this->*is_repeated)(call.id)) return false;

@@ -4,6 +4,7 @@
 #include <limits>
 
 #include "core/api/sending.hpp"
+#include "core/api/store_overload.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -55,9 +56,7 @@ Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome)
                                               "' is full (inbox_limit is " +
                                               std::to_string(send.inbox_limit) + ")"};
   if (outcome == store::Outcome::overloaded)
-    result = error_after_retry(
-        open.number,
-        {ErrorCode::overloaded, "the store is overloaded: it would not have stored the message in time"});
+    result = error_after_retry(open.number, store_overload("it would not have stored the message in time"));
   if (outcome == store::Outcome::unknown)
     result = Error{ErrorCode::unknown,
                    "the message may have been stored: the store has forgotten sends that came later. If this "

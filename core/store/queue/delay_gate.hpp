@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/api/store_overload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/time.hpp"
 
@@ -32,9 +33,8 @@ class DelayGate {
     if (needed <= patience && (!is_overload || waiting <= kStandingDelay)) return {};
     if (needed > patience && patience > outlasted) outlasted_.store(patience, kRelaxed);
     refused_.fetch_add(1, kRelaxed);
-    return {ErrorCode::overloaded, "the store is overloaded: it would take about " +
-                                       std::to_string(needed / std::chrono::milliseconds(1)) +
-                                       " ms to answer"};
+    return store_overload("it would take about " + std::to_string(needed / std::chrono::milliseconds(1)) +
+                          " ms to answer");
   }
 
   std::uint64_t refused() const { return refused_.load(kRelaxed); }

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
+#include <span>
 #include <vector>
 
 #include "processhub/time.hpp"
@@ -26,9 +27,9 @@ class BatchLimit {
   }
   void on_batch(std::int64_t size, Duration took) {
     if (size <= kSmallest) fixed_costs_ = {took, fixed_costs_[0], fixed_costs_[1]};
-    if (2 * size < limit_) return;
+    if (2 * size < limit_ && (size <= kSmallest || 2 * took < target())) return;
     const auto fitting = size * target() / std::max(took, Duration(1));
-    limit_ = std::clamp(fitting, std::max(limit_ / 4, kSmallest), std::min(2 * limit_, kLargest));
+    limit_ = std::clamp(fitting, kSmallest, kLargest);
   }
 
  private:
@@ -36,20 +37,20 @@ class BatchLimit {
   std::array<Duration, 3> fixed_costs_{};  ///< the latest
 };
 
-/// How much longer a backlog takes for each request in it. Only batches that had no room for all of it count.
+/// How much longer a backlog takes for each request in it. Only full batches count.
 class DrainRate {
  public:
-  void on_batch(std::int64_t taken, Duration took, Time now) {
+  /// `taken`: how many of the batch's `size` requests came from this backlog.
+  void on_batch(std::int64_t taken, std::int64_t size, Duration took, Time now) {
     expire(now - took);
     if (samples_.size() == kMostSamples) samples_.erase(samples_.begin());
-    samples_.push_back({taken, took});
+    samples_.push_back({taken, took, took / size});
     last_ = now;
     if (samples_.size() < kFewestSamples) return;
-    // The longest batch may have met an outage, which says nothing about capacity.
-    const auto longest = std::ranges::max(samples_, {}, &Sample::took);
-    Sample sum{-longest.taken, -longest.took};
-    for (const auto& sample : samples_) sum = {sum.taken + sample.taken, sum.took + sample.took};
-    for_each_ = std::chrono::nanoseconds(sum.took) / std::max<std::int64_t>(sum.taken, 1);
+    // Work can fall into other batches than its cause. Too low an estimate is the lesser harm, because late
+    // work is dropped.
+    const std::span all(samples_);
+    for_each_ = std::min(average(all), average(all.last(std::min(all.size(), kMostSamples / 3))));
   }
   void expire(Time now) {
     if (!samples_.empty() && now - last_ > kValid) *this = {};
@@ -61,12 +62,21 @@ class DrainRate {
 
  private:
   static constexpr std::size_t kFewestSamples = 3;
-  static constexpr std::size_t kMostSamples = 12;
+  static constexpr std::size_t kMostSamples = 36;
   static constexpr Duration kValid = std::chrono::seconds(5);
   struct Sample {
     std::int64_t taken = 0;
     Duration took{};
+    Duration for_each{};
   };
+
+  /// The slowest batch may have met an outage, which says nothing about capacity.
+  static std::chrono::nanoseconds average(std::span<const Sample> samples) {
+    const auto slowest = std::ranges::max(samples, {}, &Sample::for_each);
+    Sample sum{-slowest.taken, -slowest.took};
+    for (const auto& sample : samples) sum = {sum.taken + sample.taken, sum.took + sample.took};
+    return std::chrono::nanoseconds(sum.took) / std::max<std::int64_t>(sum.taken, 1);
+  }
 
   std::vector<Sample> samples_{};
   std::chrono::nanoseconds for_each_{};

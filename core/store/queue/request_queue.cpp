@@ -164,11 +164,14 @@ void RequestQueue::on_refused(Batch& batch, std::string why, Duration took, Time
 void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
   PH_CHECK(batch.answers.size() == batch.requests.size());
   slowest_ = std::max(slowest_, took);
-  if (limit_after_refusal_ >= limit_.requests()) {
-    if (filling_.leaves_active) active_rate_.on_batch(filling_.active, took, now);
-    if (filling_.leaves_deferred) deferred_rate_.on_batch(filling_.deferred, took, now);
+  const auto size = std::ssize(batch.requests);
+  limit_.on_batch(size, took);
+  if (const auto full = limit_.requests(); limit_after_refusal_ >= full) {
+    if (filling_.leaves_active || std::cmp_greater_equal(filling_.active, full))
+      active_rate_.on_batch(filling_.active, size, took, now);
+    if (filling_.leaves_deferred || std::cmp_greater_equal(filling_.deferred, full))
+      deferred_rate_.on_batch(filling_.deferred, size, took, now);
   }
-  limit_.on_batch(std::ssize(batch.requests), took);
   limit_after_refusal_ = std::min<std::size_t>(2 * limit_after_refusal_, BatchLimit::kLargest);
   if (batch.tickets.front().is_probe) parked_.release_refused(retries_);
   for (std::size_t i = 0; i < batch.requests.size(); ++i) {

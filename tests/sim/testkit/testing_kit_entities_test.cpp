@@ -156,11 +156,11 @@ TEST_CASE("entities: keys, the number of active ones and the rate of activations
   CHECK(refusal("pad/" + std::string(252, 'k')).code == ph::ErrorCode::invalid);
   CHECK(refusal("pad/two words").code == ph::ErrorCode::invalid);
   CHECK(refusal("pad/").code == ph::ErrorCode::no_such_child);
-  for (const auto& id : {"pad/" + std::string(251, 'k'), std::string("pad/2")})
+  for (const auto& id : {"scrap/" + std::string(249, 'k'), std::string("scrap/2")})
     REQUIRE(desk.cluster.call("a", id, Read{}));
   CHECK(refusal("pad/3").message.ends_with("(activation_rate is 2)"));
   desk.cluster.run_for(1s);
-  REQUIRE(desk.cluster.call("a", "pad/3", Read{}));
+  REQUIRE(desk.cluster.call("a", "scrap/3", Read{}));  // only durable ones make room
   CHECK(refusal("pad/4").message.ends_with("(max_active_entities is 3)"));
 }
 

@@ -1,0 +1,273 @@
+// A store that is slow, has locked rows or loses commits, and a node that is full of entities.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "core/api/sending.hpp"
+#include "processhub/table.hpp"
+#include "transport/sim/engine/sim_cluster.hpp"
+
+namespace store_load_test {
+
+using namespace processhub;
+using namespace processhub::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct Add {
+  std::uint32_t bytes = 0;
+  PROCESSHUB_FIELDS(bytes)
+};
+struct Get {
+  PROCESSHUB_FIELDS()
+};
+struct Wait {
+  PROCESSHUB_FIELDS()
+};
+
+class Tally : public Worker {
+ public:
+  static void handlers(Handlers<Tally>& h) { h.on<&Tally::add>().on<&Tally::get>().on<&Tally::wait>(); }
+  struct State {
+    int count = 0;
+    processhub::Table<int, std::string> pages{};
+    PROCESSHUB_FIELDS(count, pages)
+  };
+  State& state() { return state_; }
+
+ private:
+  void add(const Add& m) {
+    ++state_.count;
+    if (m.bytes != 0) state_.pages.put(0, std::string(m.bytes, static_cast<char>('a' + state_.count % 26)));
+  }
+  int get(const Get& /*unused*/) const { return state_.count; }
+  processhub::Task<> wait(Wait /*unused*/) { co_await ctx().sleep(3s); }
+
+  State state_{};
+};
+
+using Calls = std::vector<const Operation*>;
+constexpr int kWrites = 400;  // a second, of the slow store
+
+std::string tally(int number) { return "tally/" + std::to_string(number); }
+int good(const Calls& calls) { return static_cast<int>(std::ranges::count_if(calls, &Operation::ok)); }
+Duration latency(const Operation* call) { return call->completed - call->issued; }
+int refused_at_once(const Calls& calls) {
+  return static_cast<int>(std::ranges::count_if(calls, [](const Operation* call) {
+    return call->error && call->error->code == ErrorCode::overloaded && latency(call) < 50ms;
+  }));
+}
+
+ClusterOptions options_with(HubConfig config) {
+  ClusterOptions options{
+      .config = std::move(config), .classes = std::make_shared<UserClasses>(), .store = true};
+  options.classes->types.entity<Tally>("tally", {.durable = true, .idle = 10min}).entity<Tally>("scrap", {});
+  return options;
+}
+
+struct Site : ClusterObserver {
+  explicit Site(HubConfig config = {}) : cluster(options_with(std::move(config))) {
+    cluster.observe(*this);
+    cluster.add_node("a", {});
+    cluster.run_for(3s);
+  }
+  void on_effect(const SimNode& /*node*/, const protocol::Effect& effect) override {
+    if (const auto* line = get_if<protocol::effect::Log>(&effect)) log += line->text + '\n';
+  }
+  void slow_down() { cluster.faults().store.write_cost = Duration(1s) / kWrites; }
+  const Operation* add(int number, Duration timeout = 2s, std::uint32_t bytes = 0) {
+    return &cluster.call("a", tally(number), "add", encode(Add{bytes}), timeout);
+  }
+  const Operation* await(const Operation* call) {
+    REQUIRE(cluster.run_until([&] { return call->done(); }, 2min));
+    return call;
+  }
+  Calls add_to_each(int count, Duration timeout = 1min) {
+    Calls calls;
+    for (int number = 0; number < count; ++number) calls.push_back(add(number, timeout));
+    for (const auto* call : calls) await(call);
+    return calls;
+  }
+  int count_of(const std::string& id) {
+    return decode<int>(await(&cluster.call("a", id, "get", encode(Get{}), 1min))->answer).value();
+  }
+  /// At a fixed rate, whether or not the calls are answered.
+  Calls offer(int rate, int seconds, const std::function<const Operation*(int)>& call) {
+    Calls calls;
+    for (int tick = 1; tick <= seconds * 50; ++tick) {
+      while (std::ssize(calls) < rate * tick / 50) calls.push_back(call(static_cast<int>(calls.size())));
+      cluster.run_for(20ms);
+    }
+    return calls;
+  }
+  bool is_active(int number) { return cluster.node("a").registry().contains(tally(number)); }
+  bool has_logged(const char* text) const { return log.find(text) != std::string::npos; }
+
+  std::string log{};
+  SimCluster cluster;
+};
+
+}  // namespace
+
+TEST_CASE(
+    "overload: new entities get the store's capacity, active ones go first, and the excess is refused") {
+  constexpr int kCapacity = kWrites / 2;
+  for (const int factor : {1, 2, 10}) {
+    CAPTURE(factor);
+    Site site;
+    site.add_to_each(1);
+    site.slow_down();
+    Calls to_active;
+    const auto calls = site.offer(factor * kCapacity, 10, [&](int number) {
+      if (number % (factor * 50) == 0) to_active.push_back(site.add(0));
+      return site.add(1 + number, 3s);
+    });
+    CHECK(good(calls) >= 8 * kCapacity);
+    CHECK(refused_at_once(calls) >= (factor - 1) * kCapacity * 7);
+    site.cluster.run_for(2s);
+    CHECK(latency(site.await(site.add(1'000'000))) < 50ms);
+    CHECK(good(to_active) == std::ssize(to_active));
+    const auto& rows = site.cluster.store()->referee.all_entities();
+    CHECK(std::ssize(rows) < good(calls) * 11 / 10);
+    CHECK(std::ranges::none_of(calls, [&](const Operation* call) {
+      return call->error && call->error->code == ErrorCode::overloaded && rows.contains(call->ids.front());
+    }));
+  }
+}
+
+TEST_CASE(
+    "overload: calls to many active entities get the store's capacity, and a refused one changes nothing") {
+  constexpr int kActive = 3'000;
+  Site site;
+  site.add_to_each(kActive);
+  site.slow_down();
+  const auto calls = site.offer(4 * kWrites, 10, [&](int number) { return site.add(number % kActive, 3s); });
+  CHECK(good(calls) >= 7 * kWrites);
+  site.cluster.run_for(2s);
+  CHECK(latency(site.await(site.add(1))) < 50ms);
+  for (int number = 0; number < kActive; number += 100) {
+    Calls own;
+    for (auto at = static_cast<std::size_t>(number); at < calls.size(); at += kActive)
+      own.push_back(calls[at]);
+    CHECK(site.count_of(tally(number)) == 1 + std::ssize(own) - refused_at_once(own));
+  }
+}
+
+TEST_CASE("overload: sends get the store's capacity, and exactly the confirmed ones arrive") {
+  Site site;
+  site.slow_down();
+  const auto envelope = encode(SendEnvelope{"add", encode(Add{})});
+  const auto sends = site.offer(4 * kWrites, 10, [&](int) {
+    return &site.cluster.call("a", tally(0), std::string(kSendMessage), envelope, 3s);
+  });
+  CHECK(good(sends) >= 8 * kWrites);
+  site.cluster.run_for(10s);
+  CHECK(site.count_of(tally(0)) == good(sends));
+}
+
+TEST_CASE("overload: a burst that fits within its timeouts is served, and costs no lease") {
+  for (const bool lease_connection : {false, true}) {
+    Site site({.store_wait = 4s});
+    site.cluster.faults().store.lease_connection = lease_connection;
+    site.cluster.add_node("b", {"a"}, {}, [](HubConfig& config) { config.weight = 0; });
+    site.cluster.run_for(10s);
+    site.slow_down();
+    constexpr int kCalls = 8 * kWrites;
+    const auto gradual = site.offer(kCalls / 2, 2, [&](int number) { return site.add(number, 18s); });
+    for (const auto* call : gradual) site.await(call);
+    CHECK(good(gradual) == kCalls);
+    CHECK(good(site.add_to_each(kCalls, 10s)) == kCalls);
+    CHECK_FALSE(site.has_logged("lease in the store has ended"));
+    CHECK_FALSE(site.has_logged("has not answered"));
+  }
+}
+
+TEST_CASE("overload: the saves that follow a large first batch do not make a burst look like overload") {
+  Site site;
+  site.slow_down();
+  Calls calls;
+  for (int number = 0; number < kWrites; ++number) calls.push_back(site.add(number, 8s));
+  for (const auto* call : site.offer(kWrites, 4, [&](int number) { return site.add(kWrites + number, 8s); }))
+    calls.push_back(call);
+  site.cluster.run_for(8s);
+  CHECK(good(calls) == std::ssize(calls));
+}
+
+TEST_CASE("locked rows delay only their own entities, and are retried together") {
+  Site site;
+  site.add_to_each(101);
+  auto& store = *site.cluster.store();
+  Calls locked;
+  for (int number = 0; number < 100; ++number) {
+    store.locked_until[tally(number)] = site.cluster.now() + 5s;
+    locked.push_back(site.add(number, 10s));
+  }
+  const auto before = store.batches;
+  for (const auto* call : site.offer(2, 4, [&](int) { return site.await(site.add(100)); }))
+    CHECK(latency(call) < 50ms);
+  CHECK(good(locked) == 0);
+  site.cluster.run_for(3s);
+  CHECK(good(locked) == 100);
+  CHECK(store.batches - before < 70);
+}
+
+TEST_CASE("a failover in a quiet moment is reported if it has lost commits, also of dormant entities") {
+  for (const bool loses : {false, true})
+    for (const std::chrono::milliseconds idle : {100ms, 60'000ms}) {
+      Site site({.entities = {{.type = "tally", .idle = idle}}});
+      auto& store = *site.cluster.store();
+      site.add_to_each(3);
+      const auto standby = store.referee;
+      site.add_to_each(3);
+      site.cluster.run_for(2s);
+      if (loses) store.referee = standby;
+      ++store.server;
+      site.cluster.run_for(10s);
+      CHECK(site.has_logged("has lost its last save") == loses);
+    }
+}
+
+TEST_CASE("at max_active_entities, the entity that has been idle longest becomes dormant") {
+  Site site({.max_active_entities = 4});
+  REQUIRE(site.await(&site.cluster.call("a", "scrap/1", "add", encode(Add{}), 1s))->ok());
+  for (const int number : {1, 2, 3, 1, 4}) {
+    CHECK(site.await(site.add(number, 100ms))->ok());
+    site.cluster.run_for(10ms);
+  }
+  CHECK_FALSE(site.is_active(2));
+  CHECK((site.is_active(1) && site.is_active(3)));
+  CHECK(good(site.add_to_each(20)) == 20);
+  CHECK(site.count_of(tally(2)) == 2);
+  CHECK(site.count_of("scrap/1") == 1);
+}
+
+TEST_CASE("at max_active_entities, a new entity is refused only while all are busy") {
+  Site site({.max_active_entities = 2});
+  for (const int number : {1, 2}) site.cluster.call("a", tally(number), "wait", encode(Wait{}), 5s);
+  site.cluster.run_for(200ms);
+  CHECK(site.await(site.add(3))->error.value_or(Error{}).message.ends_with("(max_active_entities is 2)"));
+  CHECK(refused_at_once({site.await(site.add(4))}) == 1);
+  site.cluster.run_for(3s);
+  CHECK(site.await(site.add(3))->ok());
+}
+
+TEST_CASE("max_active_bytes counts each table entry once, whether it is written or loaded") {
+  Site site({.max_active_bytes = 35'000});
+  const auto active = [&] {
+    site.cluster.run_for(1s);
+    return site.cluster.node("a").registry().size();
+  };
+  for (int round = 0; round < 30; ++round) CHECK(site.await(site.add(round % 3, 2s, 10'000))->ok());
+  CHECK(active() == 3);
+  for (int number = 3; number < 10; ++number) CHECK(site.await(site.add(number, 2s, 10'000))->ok());
+  CHECK(active() <= 3);
+  for (int number = 0; number < 10; ++number) CHECK(site.count_of(tally(number)) == (number < 3 ? 10 : 1));
+  CHECK(active() <= 3);
+}
+
+}  // namespace store_load_test
