@@ -65,6 +65,7 @@ std::vector<Case> all_cases() {
   add_growth_cases(cases);
   add_durable_cases(cases);
   add_entity_cases(cases);
+  add_overload_cases(cases);
   add_host_cases(cases);
   add_curve_cases(cases);
   add_watch_cases(cases);

@@ -60,6 +60,7 @@ void add_entity_cases(std::vector<Case>& cases);
 void add_growth_cases(std::vector<Case>& cases);
 void add_host_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);
+void add_overload_cases(std::vector<Case>& cases);
 void add_watch_cases(std::vector<Case>& cases);
 
 /// What this program runs when it is started as a host.

@@ -5,7 +5,9 @@
 #include <array>
 
 #include "tools/hub-bench/cases/cases.hpp"
+#include "tools/hub-bench/floors/distant_server.hpp"
 #include "tools/hub-bench/floors/plain_database.hpp"
+#include "tools/hub-bench/floors/sql_connections.hpp"
 #include "tools/hub-bench/measure/bench_entities.hpp"
 #include "tools/hub-bench/measure/pipeline.hpp"
 #include "tools/hub-bench/nodes/cluster.hpp"
@@ -164,6 +166,34 @@ void measure_active(Bench& bench, const std::string& name, const MakePlace& make
                         "us", Better::lower, costs.at(step), 2 * floor, floor, "floor: the first size"});
 }
 
+void measure_waking(Bench& bench, const std::string& name, const MakePlace& make) {
+  const auto place = make();
+  const auto milliseconds = [&](std::uint64_t entries) {
+    Cluster cluster(1, {}, place->store(), "shelves");
+    const double ms = cluster.node(0).ask({{"do", "shelves"}, {"count", 600}, {"entries", entries}}).at("ms");
+    cluster.node(0).ask({{"do", "leave"}});
+    return ms;
+  };
+  milliseconds(1);
+  std::vector<double> samples(bench.options().runs);
+  for (auto& sample : samples) sample = milliseconds(0);
+  bench.report().add({"waking 600 entities that have a table, " + name, "ms", Better::lower, samples});
+}
+
+void measure_distant(Bench& bench) {
+  const auto& database = bench.options().postgresql;
+  if (database.empty()) return;
+  const DistantServer server(Connection(database).socket(), std::chrono::milliseconds(5));
+  const auto make = [&] {
+    return postgresql_place(fmt::format("{}{}host=127.0.0.1&port={}", database,
+                                        database.find('?') == std::string::npos ? '?' : '&', server.port()));
+  };
+  const std::string name = "PostgreSQL at 5 ms";
+  measure_transfers(bench, name, make, bench.amount(100'000));
+  measure_activations(bench, name, make);
+  measure_waking(bench, name, make);
+}
+
 void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool in_quick,
                         void (*measure)(Bench&, const std::string&, const MakePlace&)) {
   cases.push_back(
@@ -179,6 +209,7 @@ void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool 
 
 void add_entity_cases(std::vector<Case>& cases) {
   add_for_each_store(cases, "entities", true, measure_rates);
+  cases.push_back({"distant", true, measure_distant});
   add_for_each_store(cases, "dormant", false, measure_stored);
   add_for_each_store(cases, "active", false, measure_active);
 }

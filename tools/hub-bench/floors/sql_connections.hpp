@@ -49,6 +49,7 @@ class Connection {
   explicit Connection(const std::string& where) : db_(PQconnectdb(where.c_str())) {
     if (PQstatus(db_.get()) != CONNECTION_OK) fail();
   }
+  int socket() const { return PQsocket(db_.get()); }
   /// `values` are binary, as those of the store: hexadecimal text would slow down the floor alone.
   std::string run(const char* sql, const std::vector<std::string>& values = {}) {
     std::vector<const char*> bytes;

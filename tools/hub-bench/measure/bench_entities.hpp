@@ -15,6 +15,9 @@ struct Transfer {
   std::string to{};
   PROCESSHUB_FIELDS(to)
 };
+struct Refill {
+  PROCESSHUB_FIELDS()
+};
 /// Writes `count` entries from `first` on.
 struct Stock {
   std::uint64_t first = 0;
@@ -25,7 +28,7 @@ struct Stock {
 class Purse : public Worker {
  public:
   static void handlers(Handlers<Purse>& h) {
-    h.on<&Purse::transfer>().on<&Purse::credit>().on<&Purse::look>();
+    h.on<&Purse::transfer>().on<&Purse::credit>().on<&Purse::look>().on<&Purse::refill>();
   }
   std::int64_t& state() { return cents_; }
 
@@ -38,6 +41,10 @@ class Purse : public Worker {
   void credit(const Credit& /*unused*/) {
     ++cents_;
     count_handled();
+  }
+  Echoed refill(const Refill& /*unused*/) {
+    ++cents_;
+    return {};
   }
   Echoed look(const Look& /*unused*/) const { return {std::to_string(cents_)}; }
   std::int64_t cents_ = 0;

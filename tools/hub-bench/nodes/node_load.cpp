@@ -164,6 +164,48 @@ Json NodeProgram::stock(const Json& command) {
            })}};
 }
 
+/// {count, entries}: calls so many shelves at once, and each writes so many entries.
+Json NodeProgram::shelves(const Json& command) {
+  const std::uint64_t count = command.at("count");
+  std::uint64_t next = 0;
+  const auto call = [&] {
+    return hub_->call<Echoed>("shelf/" + std::to_string(next++), Stock{0, command.at("entries")},
+                              std::chrono::minutes(1));
+  };
+  pipeline(1, 1, call);  // the first one waits for the node's lease
+  return {{"ms", 1e3 * static_cast<double>(count) / pipeline(count, count, call)}};
+}
+
+/// {factor, seconds}: each call goes to a new entity. They come at a fixed rate, whether or not they are
+/// answered, and only the answers within that time count.
+Json NodeProgram::overload(const Json& command) {
+  std::uint64_t next = 0;
+  const auto call = [&] { return hub_->call<Echoed>(purse_id(next++), Refill{}, std::chrono::seconds(5)); };
+  const auto seconds_since = [](std::int64_t since) { return static_cast<double>(now_ns() - since) / 1e9; };
+  pipeline(1, 1, call);
+  const auto normal_latency = 1 / pipeline(100, 1, call);
+  const auto capacity = pipeline(5'000, kEntityCalls, call);
+  const double rate = capacity * command.at("factor").get<double>();
+  const double seconds = command.at("seconds");
+  const auto answered = std::make_shared<std::atomic<std::uint64_t>>(0);
+  auto peak = anonymous_memory();
+  const auto first = next;
+  for (const auto since = now_ns(); seconds_since(since) < seconds;) {
+    for (const auto due = first + static_cast<std::uint64_t>(rate * seconds_since(since)); next < due;)
+      call().then([answered](const Result<Echoed>& result) { *answered += result ? 1 : 0; });
+    peak = std::max(peak, anonymous_memory());
+    std::this_thread::sleep_for(std::chrono::milliseconds(5));
+  }
+  const auto in_time = static_cast<double>(answered->load());
+  const auto ended = now_ns();
+  for (auto began = ended; !call().get() || seconds_since(began) > 2 * normal_latency; began = now_ns())
+    if (seconds_since(ended) > 60) throw std::runtime_error("the latency is not normal after a minute");
+  return {{"capacity", capacity},
+          {"rate", in_time / seconds},
+          {"recovery_ms", 1e3 * seconds_since(ended)},
+          {"mib", static_cast<double>(peak) / (1U << 20)}};
+}
+
 void NodeProgram::wait_handled(const NodeSlot& slot, std::uint64_t goal) const {
   const auto deadline = now_ns() + 60'000'000'000LL;
   while (slot.handled.load(std::memory_order_relaxed) < goal) {

@@ -65,6 +65,8 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"transfers", &NodeProgram::transfers},
       {"activations", &NodeProgram::activations},
       {"stock", &NodeProgram::stock},
+      {"shelves", &NodeProgram::shelves},
+      {"overload", &NodeProgram::overload},
       {"casts", &NodeProgram::casts},
       {"worker_casts", &NodeProgram::worker_casts},
       {"ping_pong", &NodeProgram::ping_pong},

@@ -43,6 +43,8 @@ class NodeProgram {
   Json transfers(const Json& command);
   Json activations(const Json& command);
   Json stock(const Json& command);
+  Json shelves(const Json& command);
+  Json overload(const Json& command);
   Json casts(const Json& command);
   Json worker_casts(const Json& command);
   Json ping_pong(const Json& command);

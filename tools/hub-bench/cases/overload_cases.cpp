@@ -1,0 +1,56 @@
+// Calls to new entities at multiples of the store's capacity.
+#include <fmt/format.h>
+
+#include <map>
+
+#include "tools/hub-bench/cases/cases.hpp"
+#include "tools/hub-bench/floors/plain_database.hpp"
+#include "tools/hub-bench/floors/sql_connections.hpp"
+#include "tools/hub-bench/nodes/cluster.hpp"
+
+namespace processhub::hub_bench {
+namespace {
+
+/// So that the database is the limit on any machine, and the callers can outrun it tenfold.
+void slow_down(Connection& db) {
+  db.run(
+      "CREATE FUNCTION slowly() RETURNS trigger LANGUAGE plpgsql AS "
+      "'BEGIN IF random() < 0.25 THEN PERFORM pg_sleep(0.001); END IF; RETURN NULL; END'");
+  db.run(
+      "CREATE TRIGGER slowly AFTER INSERT OR UPDATE ON processhub_entities FOR EACH ROW EXECUTE FUNCTION "
+      "slowly()");
+}
+
+void measure_overload(Bench& bench, int factor) {
+  std::map<std::string, std::vector<double>> samples;
+  for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
+    const auto place = postgresql_place(bench.options().postgresql);
+    Cluster cluster(1, {}, place->store());
+    Connection db(place->store());
+    slow_down(db);
+    const auto figures = cluster.node(0).ask({{"do", "overload"}, {"factor", factor}, {"seconds", 15}});
+    for (const auto& [name, figure] : figures.items()) samples[name].push_back(figure);
+    samples["lost"].push_back(
+        std::stod(db.run("SELECT coalesce(max(number) - 1, 1) FROM processhub_leases")));
+  }
+  const auto named = [&](const char* what) { return fmt::format("{} at {} times capacity", what, factor); };
+  const auto capacity = median(samples["capacity"]);
+  auto& report = bench.report();
+  report.add({named("answers"), "1/s", Better::higher, samples["rate"], 0.7 * capacity, capacity,
+              "floor: 1,000 in flight"});
+  report.add(
+      {named("time to normal latency after the load"), "ms", Better::lower, samples["recovery_ms"], 2'000});
+  report.add({named("peak memory"), "MiB", Better::lower, samples["mib"]});
+  report.add({named("lost leases"), "", Better::lower, samples["lost"]});
+}
+
+}  // namespace
+
+void add_overload_cases(std::vector<Case>& cases) {
+  for (const int factor : {1, 2, 4, 10})
+    cases.push_back({"overload-" + std::to_string(factor), false, [factor](Bench& bench) {
+                       if (!bench.options().postgresql.empty()) measure_overload(bench, factor);
+                     }});
+}
+
+}  // namespace processhub::hub_bench
