@@ -112,6 +112,13 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: the store of {{ $labels.node }} takes over a second, and so do calls to durable children"
           action: "look at the load of its disk or server"
+      - alert: ProcessHubStoreOverloaded
+        expr: rate(processhub_store_shed_total[2m]) > 0
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} refuses work because its store is overloaded"
+          action: "reduce the load, or give the store a faster disk or server"
       - alert: ProcessHubMessagesWait
         expr: max by (hub) (processhub_sent_messages_oldest_seconds) > 300
         for: 1m

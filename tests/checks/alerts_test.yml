@@ -200,6 +200,15 @@ tests:
       - {expr: *firing, eval_time: 16m, exp_samples: [{labels: '{alertname="ProcessHubStoreSlow"}', value: 1}]}
       - {expr: *firing, eval_time: 26m}
 
+  - name: a store is overloaded from 0m to 10m
+    interval: 30s
+    input_series:
+      - {series: 'processhub_store_shed_total{hub="shop",node="a"}', values: '0+100x20 2000x10'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 3m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubStoreOverloaded"}', value: 1}]}
+      - {expr: *firing, eval_time: 14m}
+
   - name: a sent message waits from 0m to 10m, and is a dead letter from then until 15m
     interval: 1m
     input_series:
