@@ -32,6 +32,8 @@ class NodeProcess : public NodeClock {
   virtual void log(protocol::effect::Log&& line) = 0;
   /// The calling thread has a lower priority than the loop thread.
   virtual bool caller_has_low_priority() const = 0;
+  /// Spreads the direct calls of different threads over the shards of the CallTable. Their tokens contain it.
+  virtual std::uint32_t caller_stripe() const = 0;
   /// Chooses the child's bucket in LoopTraffic.
   virtual std::uint64_t hash_of(std::string_view id) const = 0;
   struct LocalWorker {

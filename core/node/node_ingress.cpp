@@ -61,8 +61,9 @@ std::size_t body_size(const protocol::Event& event) {
   protocol::PostedMessage posted{
       std::string(message.message), std::move(message.body), message.named_reply, {}, {}, trace};
   if (is_call)
-    direct_calls_.open({message.id, worker.is_durable, node_.process.now(), message.timeout, thread_stripe()},
-                       posted, std::move(answer));
+    direct_calls_.open(
+        {message.id, worker.is_durable, node_.process.now(), message.timeout, node_.process.caller_stripe()},
+        posted, std::move(answer));
   const auto deadline = posted.until;
   if (node_.probe != nullptr) node_.probe->before_direct(message.id, worker.serial, posted);
   if (node_.workers->deliver(worker.serial, std::move(posted))) {

@@ -99,6 +99,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   Time now() const override { return boot_now(); }
   void log(protocol::effect::Log&& line) override;
   bool caller_has_low_priority() const override { return thread_niceness() > loop_.niceness(); }
+  std::uint32_t caller_stripe() const override { return thread_stripe(); }
   std::uint64_t hash_of(std::string_view id) const override { return RegistryView::hash_of(id); }
   LocalWorker find_local(std::string_view id, std::uint64_t hash) const override;
   void observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& answer) override;

@@ -58,6 +58,8 @@ class SimDriver final : private runtime::NodeProcess,
   Time now() const override { return site_.clock.now(); }
   void log(protocol::effect::Log&& /*line*/) override {}  // observers see the core's lines as effects
   bool caller_has_low_priority() const override { return has_low_priority_; }
+  /// Not that of the real thread, which depends on what ran earlier in the process.
+  std::uint32_t caller_stripe() const override { return 0; }
   std::uint64_t hash_of(std::string_view id) const override;
   LocalWorker find_local(std::string_view id, std::uint64_t hash) const override;
   void observe(const runtime::OutgoingMessage& /*message*/, TracePtr& /*trace*/,
