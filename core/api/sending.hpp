@@ -13,7 +13,7 @@
 namespace processhub {
 
 /// A call with a SendEnvelope: the node that gets it stores the message. Also the message of the reminder
-/// that a delayed message becomes.
+/// that a delayed message becomes in a store of format 2.
 inline constexpr std::string_view kSendMessage = "ph.send";
 /// A cast: the receiver's inbox has new messages. It may be lost or repeated.
 inline constexpr std::string_view kDoorbell = "ph.inbox";
@@ -28,8 +28,8 @@ inline constexpr std::string_view kStopEntity = "ph.stop";
 struct SendEnvelope {
   std::string message{};
   Bytes body{};
-  std::uint64_t after_us = 0;
-  std::string tag{};  ///< only in a reminder
+  std::uint64_t after_us = 0;  ///< in a reminder: the due time by the store's clock, or 0
+  std::string tag{};           ///< only in a reminder
   PROCESSHUB_FIELDS(message, body, after_us, tag)
 };
 

@@ -149,8 +149,8 @@ struct EntityReport {
   std::uint32_t store_format = 0;
   std::optional<store::Totals> stored{};
   // The members that have a store.
-  std::vector<NodeId> know_format_2{};
-  std::vector<NodeId> lack_format_2{};
+  std::vector<NodeId> know_latest_format{};
+  std::vector<NodeId> lack_latest_format{};
 };
 
 struct Report {

@@ -1,6 +1,6 @@
 // The requests that need store format 2: saves as transactions, entities with their leases, sent messages,
-// and the entries of tables. A part of store.hpp; docs/internals/entities.md has the rules. Times are those
-// of the store's wall clock, in µs.
+// and the entries of tables. A part of store.hpp; docs/internals/entities.md has the rules. Times are in
+// µs: by the node's wall clock for reminders, retries and call numbers, otherwise by the store's.
 #pragma once
 
 #include <cstdint>
@@ -17,7 +17,7 @@
 
 namespace processhub::store {
 
-inline constexpr std::uint32_t kLatestFormat = 2;
+inline constexpr std::uint32_t kLatestFormat = 3;
 inline constexpr const char* kNeedsFormat2 = "the store has format 1; run `hubctl store upgrade`";
 
 /// Part of the format.
@@ -39,6 +39,9 @@ inline constexpr std::uint64_t kWakeAhead = 1'500'000;
 inline constexpr std::uint32_t kInboxPage = 128;
 inline constexpr std::uint64_t kPageBytes = 4U << 20;  ///< a page ends with the row that exceeds them
 inline constexpr std::uint32_t kMostCounted = 100'000;
+inline constexpr std::uint32_t kEntriesPage = 10'000;
+/// Above every number that a store draws.
+inline constexpr std::uint64_t kLastNumber = INT64_MAX;
 /// Of work that has no deadline.
 inline constexpr Duration kEndlessPatience = std::chrono::hours(24 * 365);
 
@@ -90,6 +93,7 @@ struct EntrySet {
   std::uint64_t number = 0;
   std::string owner{};
   bool of_entity = false;
+  std::uint32_t entries = 0;  ///< in an answer: how many of its entries belong to this set
 };
 
 /// What one save changes.
@@ -103,6 +107,8 @@ struct Changes {
   std::vector<TableEntry> entries{};  ///< each key once
   std::vector<Message> sent{};
   std::vector<TakenMessage> taken{};
+  /// Format 3: the delayed messages for the writer with lower numbers are deleted, before `sent` applies.
+  std::uint64_t drops_delayed_below = 0;
 };
 
 /// A save as a transaction. `conflict`: the row lacks the previous revision, or a taken message is gone.
@@ -180,6 +186,7 @@ struct FindReceivers {
   Partitions partitions{};
   std::string after{};
   std::uint32_t most = 0;
+  bool strays = false;  ///< those that MarkStrays has marked, instead of the others
 };
 
 /// Entities whose next reminder is due soon, by its time and their id. `upto` is the time of the last one.
@@ -212,7 +219,7 @@ struct ListEntities {
   bool with_records = false;
 };
 
-/// By partition, receiver and number.
+/// Dead letters, or waiting and delayed messages, by partition, receiver and number.
 struct ListMessages {
   bool dead = false;
   std::string after_receiver{};
@@ -220,15 +227,16 @@ struct ListMessages {
   std::uint32_t most = 0;
 };
 
-/// A page of the first set from `set` on. `table` and `key` are the position within that very set.
+/// The entries of all sets after this position, by set, table and key.
 struct ListEntries {
   std::uint64_t set = 0;
   std::uint32_t table = 0;
   Bytes key{};
+  std::uint32_t most = kEntriesPage;
 };
 
 /// Drops a message or a dead letter, or puts a dead letter at the end of its inbox. A waiting message that is
-/// retried is due at once. `unknown`: none has this tag.
+/// retried is due at once, and a delayed one keeps its time. `unknown`: none has this tag.
 struct Resolve {
   std::string tag{};
   bool retry = false;
@@ -268,6 +276,8 @@ struct Totals {
   std::uint64_t oldest_age = 0;    ///< of these
   std::uint64_t dead_letters = 0;  ///< up to kMostCounted
   bool reminders_due = false;
+  std::uint64_t delayed = 0;  ///< up to kMostCounted; they are not among `messages`
+  bool delayed_due = false;   ///< within kWakeAhead
 };
 
 }  // namespace processhub::store

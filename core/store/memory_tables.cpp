@@ -9,8 +9,6 @@ namespace processhub::store {
 
 namespace {
 
-constexpr std::uint64_t kLast = ~std::uint64_t{0};
-
 MemoryTables::MessageKey key_of(const std::string& receiver, std::uint64_t number) {
   return {receiver.empty() ? 0 : partition_of(receiver), receiver, number};
 }
@@ -76,60 +74,88 @@ bool MemoryTables::has_entities() {
 
 // -- messages
 
-std::vector<Message> MemoryTables::messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) {
+std::vector<Message> MemoryTables::messages(Box box, const std::string& receiver, std::uint64_t number,
+                                            bool of_one_receiver, PageLimit& page) {
   std::vector<Message> found;
-  const auto& all = table(list.dead);
-  for (auto at = all.upper_bound(key_of(list.after_receiver, list.after_number)); at != all.end(); ++at) {
+  const auto& all = table(box);
+  for (auto at = all.upper_bound(key_of(receiver, number)); at != all.end(); ++at) {
     const auto& message = at->second;
-    if ((of_one_receiver && message.receiver != list.after_receiver) || !page.takes(message.body.size()))
-      break;
+    if ((of_one_receiver && message.receiver != receiver) || !page.takes(message.body.size())) break;
     found.push_back(message);
   }
   return found;
 }
 
 bool MemoryTables::has_message(const std::string& receiver, const TakenMessage& which) {
-  const auto found = messages_.find(key_of(receiver, which.number));
-  return found != messages_.end() && found->second.tag == which.tag;
+  const auto found = table(Box::waiting).find(key_of(receiver, which.number));
+  return found != table(Box::waiting).end() && found->second.tag == which.tag;
 }
 
-std::optional<Message> MemoryTables::find_message(bool dead, const std::string& tag) {
-  for (const auto& [key, message] : table(dead))
+std::optional<Message> MemoryTables::find_message(Box box, const std::string& tag) {
+  for (const auto& [key, message] : table(box))
     if (message.tag == tag) return message;
   return std::nullopt;
 }
 
-void MemoryTables::put_message(bool dead, const Message& message) {
-  table(dead)[key_of(message.receiver, message.number)] = message;
+void MemoryTables::put_message(Box box, const Message& message) {
+  table(box)[key_of(message.receiver, message.number)] = message;
+  if (box == Box::delayed) due_.insert({message.sent + message.delay, message.number, message.receiver});
 }
 
-void MemoryTables::erase_message(bool dead, const std::string& receiver, std::uint64_t number) {
-  table(dead).erase(key_of(receiver, number));
+void MemoryTables::erase_message(Box box, const std::string& receiver, std::uint64_t number) {
+  const auto erased = table(box).extract(key_of(receiver, number));
+  if (!erased) return;
+  if (box == Box::waiting) strays_.erase(receiver);
+  if (box == Box::delayed) due_.erase({erased.mapped().sent + erased.mapped().delay, number, receiver});
 }
 
-std::optional<Tables::Place> MemoryTables::next_receiver(const Place& after) {
-  const auto next = messages_.upper_bound({after.first, after.second, kLast});
-  if (next == messages_.end()) return std::nullopt;
-  return Place{std::get<0>(next->first), next->second.receiver};
+std::optional<Tables::Place> MemoryTables::next_receiver(const Place& after, bool strays) {
+  const auto& all = table(Box::waiting);
+  for (auto at = all.upper_bound({after.first, after.second, kLastNumber}); at != all.end(); ++at)
+    if (strays_.contains(at->second.receiver) == strays)
+      return Place{std::get<0>(at->first), at->second.receiver};
+  return std::nullopt;
 }
 
-bool MemoryTables::inbox_has(const std::string& receiver, std::uint64_t at_least) {
-  const auto size = std::distance(messages_.lower_bound(key_of(receiver, 0)),
-                                  messages_.upper_bound(key_of(receiver, kLast)));
-  return static_cast<std::uint64_t>(size) >= at_least;
+bool MemoryTables::inbox_has(const std::string& receiver, std::uint64_t at_least, bool with_delayed) {
+  const auto size = [&](Box box) {
+    return static_cast<std::uint64_t>(std::distance(table(box).lower_bound(key_of(receiver, 0)),
+                                                    table(box).upper_bound(key_of(receiver, kLastNumber))));
+  };
+  return size(Box::waiting) + (with_delayed ? size(Box::delayed) : 0) >= at_least;
 }
 
-std::pair<std::uint64_t, std::uint64_t> MemoryTables::count_messages(bool dead) {
-  std::pair<std::uint64_t, std::uint64_t> counted{0, kLast};
-  for (auto at = table(dead).begin(); at != table(dead).end() && counted.first < kMostCounted; ++at)
+std::pair<std::uint64_t, std::uint64_t> MemoryTables::count_messages(Box box) {
+  std::pair<std::uint64_t, std::uint64_t> counted{0, kLastNumber};
+  for (auto at = table(box).begin(); at != table(box).end() && counted.first < kMostCounted; ++at)
     counted = {counted.first + 1, std::min(counted.second, at->second.sent)};
   return counted;
+}
+
+std::vector<DueMessage> MemoryTables::due_messages(const std::string& partitions, std::uint64_t until,
+                                                   std::uint32_t most) {
+  std::vector<DueMessage> found;
+  for (auto at = due_.begin(); at != due_.end() && at->due <= until && found.size() < most; ++at)
+    if (partitions.at(partition_of(at->receiver)) == '1') found.push_back(*at);
+  return found;
+}
+
+void MemoryTables::erase_delayed(const std::string& receiver, std::uint64_t below) {
+  const auto& all = table(Box::delayed);
+  const auto end = all.lower_bound(key_of(receiver, below));
+  for (auto at = all.lower_bound(key_of(receiver, 0)); at != end;)
+    erase_message(Box::delayed, receiver, (at++)->second.number);
+}
+
+bool MemoryTables::mark_stray(const std::string& receiver, bool stray) {
+  return stray ? inbox_has(receiver, 1, false) && strays_.insert(receiver).second
+               : strays_.erase(receiver) != 0;
 }
 
 // -- the numbers of sends
 
 std::uint64_t MemoryTables::settled_of(std::uint64_t caller) {
-  const auto after = sends_.upper_bound({caller, kLast});
+  const auto after = sends_.upper_bound({caller, kLastNumber});
   return after != sends_.begin() && std::prev(after)->first.first == caller ? std::prev(after)->second.settled
                                                                             : 0;
 }

@@ -1,4 +1,4 @@
-// MemoryTables: the tables of format 2 in memory, except for the children, which Referee adds.
+// MemoryTables: the tables of formats 2 and 3 in memory, except for the children, which Referee adds.
 #pragma once
 
 #include <array>
@@ -17,7 +17,7 @@ class MemoryTables : public Tables {
 
   // For checkers.
   const std::map<std::string, EntityRow>& all_entities() const { return entities_; }
-  const Messages& all_messages(bool dead) const { return dead ? dead_letters_ : messages_; }
+  const Messages& all_messages(Box box) const { return boxes_.at(static_cast<std::size_t>(box)); }
 
   std::uint64_t& counter(Counter which) override { return counters_.at(static_cast<std::size_t>(which)); }
   Leases& leases() override { return leases_; }
@@ -31,14 +31,19 @@ class MemoryTables : public Tables {
   std::vector<EntityRow> empty_entities(std::uint64_t since, std::uint32_t most) override;
   bool has_entities() override;
 
-  std::vector<Message> messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) override;
+  std::vector<Message> messages(Box box, const std::string& receiver, std::uint64_t number,
+                                bool of_one_receiver, PageLimit& page) override;
   bool has_message(const std::string& receiver, const TakenMessage& which) override;
-  std::optional<Message> find_message(bool dead, const std::string& tag) override;
-  void put_message(bool dead, const Message& message) override;
-  void erase_message(bool dead, const std::string& receiver, std::uint64_t number) override;
-  std::optional<Place> next_receiver(const Place& after) override;
-  bool inbox_has(const std::string& receiver, std::uint64_t at_least) override;
-  std::pair<std::uint64_t, std::uint64_t> count_messages(bool dead) override;
+  std::optional<Message> find_message(Box box, const std::string& tag) override;
+  void put_message(Box box, const Message& message) override;
+  void erase_message(Box box, const std::string& receiver, std::uint64_t number) override;
+  std::optional<Place> next_receiver(const Place& after, bool strays) override;
+  bool inbox_has(const std::string& receiver, std::uint64_t at_least, bool with_delayed) override;
+  std::pair<std::uint64_t, std::uint64_t> count_messages(Box box) override;
+  std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
+                                       std::uint32_t most) override;
+  void erase_delayed(const std::string& receiver, std::uint64_t below) override;
+  bool mark_stray(const std::string& receiver, bool stray) override;
 
   std::uint64_t settled_of(std::uint64_t caller) override;
   bool has_send(const Send& send) override { return sends_.contains({send.caller, send.number}); }
@@ -59,13 +64,14 @@ class MemoryTables : public Tables {
     std::uint64_t settled = 0;
     std::uint64_t added = 0;
   };
-  Messages& table(bool dead) { return dead ? dead_letters_ : messages_; }
+  Messages& table(Box box) { return boxes_.at(static_cast<std::size_t>(box)); }
 
   std::array<std::uint64_t, kCounters> counters_{};
   Leases leases_{};
   std::map<std::string, EntityRow> entities_{};
-  Messages messages_{};
-  Messages dead_letters_{};
+  std::array<Messages, 3> boxes_{};
+  std::set<DueMessage> due_{};  ///< of the delayed messages
+  std::set<std::string> strays_{};
   std::map<std::pair<std::uint64_t, std::uint64_t>, KnownSend> sends_{};  ///< by caller and number
   std::map<std::uint64_t, EntrySet> sets_{};
   std::map<std::tuple<std::uint64_t, std::uint32_t, Bytes>, Bytes> entries_{};

@@ -5,16 +5,16 @@
 #include <utility>
 
 #include "core/base/check.hpp"
-#include "core/store/transactions.hpp"
 
 namespace processhub::store {
 
 Answer Referee::judge(const Request& request, Time now) {
-  now_ = std::max<std::uint64_t>(static_cast<std::uint64_t>(now.count()), 1);
+  node_now_ = static_cast<std::uint64_t>(std::max(now, Time(1)).count());
+  now_ = static_cast<std::uint64_t>(std::max(now + clock_lead_, Time(1)).count());
   if (needs_format_2(request))
-    return format_ < 2 ? Answer{.outcome = Outcome::conflict} : Transactions(*this, now_).judge(request);
+    return format_ < 2 ? Answer{.outcome = Outcome::conflict} : transactions().judge(request);
   if (const auto* upgrade = std::get_if<Upgrade>(&request)) return judge(*upgrade);
-  if (const auto* look = std::get_if<Look>(&request)) return judge(*look, now);
+  if (const auto* look = std::get_if<Look>(&request)) return judge(*look, Time(now_));
   if (const auto* save = std::get_if<Save>(&request)) return judge(*save);
   if (const auto* claim = std::get_if<Claim>(&request)) return judge(*claim);
   if (const auto* read = std::get_if<Read>(&request)) return judge(*read);
@@ -46,6 +46,7 @@ Answer Referee::judge(const Claim& claim) {
       return answer;
     }
     at = rows_.emplace(claim.uid, Held{claim.id, claim.spec}).first;
+    transactions().on_child_created(claim.id);
   }
   auto& row = at->second;
   if (row.erased) {
@@ -88,7 +89,7 @@ Answer Referee::judge(const Erase& erase) {
   auto& row = at->second;
   if (row.erased) return {};
   if (!unknown) living_.erase(row.id);
-  if (!unknown) drop_entry_set(row.id, false);
+  if (!unknown) transactions().on_child_cleared(row.id);
   row.record = nullptr;
   row.erased = true;
   row.erased_at = now_;
@@ -129,7 +130,7 @@ Answer Referee::judge(const Reset& reset) {
   }
   row.generation = {row.generation.epoch + 1, 0, {}};
   row.record = nullptr;
-  drop_entry_set(row.id, false);
+  transactions().on_child_cleared(row.id);
   touch(living->second, row);
   return answer;
 }
@@ -174,7 +175,7 @@ Answer Referee::judge(const Look& look, Time now) {
   heard_[look.node] = now;
   std::erase_if(heard_, [&](const auto& node) { return now - node.second > kAlive; });
   Answer answer{.format = format_};
-  if (look.counts && format_ >= 2) answer.totals = Transactions(*this, now_).totals();
+  if (look.counts && format_ >= 2) answer.totals = transactions().totals();
   for (const auto& [node, at] : heard_) answer.alive.push_back(node);
   answer.upto = look.since;
   for (auto at = changes_.upper_bound(look.since); at != changes_.end(); ++at) {

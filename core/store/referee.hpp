@@ -10,6 +10,7 @@
 
 #include "core/store/memory_tables.hpp"
 #include "core/store/store.hpp"
+#include "core/store/transactions.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub::store {
@@ -20,10 +21,13 @@ class Referee final : public MemoryTables {
   static constexpr Duration kAlive = std::chrono::seconds(5);
   static constexpr std::size_t kRowsOfALook = 1'000;
 
-  explicit Referee(std::uint32_t format = kLatestFormat) : format_(format) {}
+  /// `clock_lead`: how far the store's clock is ahead of the nodes' clocks.
+  explicit Referee(std::uint32_t format = kLatestFormat, Duration clock_lead = {})
+      : format_(format), clock_lead_(clock_lead) {}
 
+  /// `now`: by the nodes' wall clock.
   Answer judge(const Request& request, Time now);
-  std::uint32_t format() const { return format_; }
+  std::uint32_t format() const override { return format_; }
 
   struct Held {
     std::string id{};
@@ -50,6 +54,7 @@ class Referee final : public MemoryTables {
   Answer judge(const ReadNotes& read) const;
   Answer judge(const PutNote& put);
   Answer judge(const Upgrade& upgrade);
+  Transactions transactions() { return {*this, now_, node_now_}; }
   void touch(const Uid& uid, Held& row);
   bool is_purged(const Uid& uid) const;
 
@@ -70,7 +75,9 @@ class Referee final : public MemoryTables {
   Notes notes_{};
   std::map<NodeId, std::uint64_t> purged_{};  ///< by origin: the highest counter of a purged uid
   std::uint32_t format_;
+  Duration clock_lead_;
   std::uint64_t now_ = 1;
+  std::uint64_t node_now_ = 1;
 };
 
 }  // namespace processhub::store

@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "core/store/format_2.hpp"
+#include "core/store/format_3.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -114,7 +115,7 @@ using Request =
     std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote,  // format 1
                  Commit, Activate, Release, KeepLease, ReadInbox, ReadEntries, Send, Postpone, FindReceivers,
                  FindDue, Purge, KeepTombstone, ListEntities, ListMessages, ListEntries, Resolve, Import,
-                 Upgrade, ReadRevision>;
+                 Upgrade, ReadRevision, DeliverDue, MarkStrays>;
 
 /// A store of format 1 answers it with `conflict`.
 inline bool needs_format_2(const Request& request) {
@@ -200,8 +201,10 @@ struct Answer {
   std::vector<Lease> leases{};
   std::vector<Message> messages{};
   std::vector<TableEntry> entries{};
-  std::shared_ptr<const EntrySet> entry_set{};  ///< null: there is no further one
-  std::vector<Finding> findings{};              ///< of a look
+  std::shared_ptr<const EntrySet> entry_set{};
+  std::vector<EntrySet> entry_sets{};  ///< of ListEntries: the owners of `entries`, in order
+  std::uint64_t now = 0;               ///< the store's clock, if the answer has messages or lists entities
+  std::vector<Finding> findings{};     ///< of a look
 };
 
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.

@@ -1,5 +1,5 @@
-// Tables: the rows of format 2, without any rules. Transactions applies the rules to them. The tables in
-// memory and those of SQLite implement this; PostgreSQL runs the rules in the server.
+// Tables: the rows of formats 2 and 3, without any rules. Transactions applies the rules to them. The tables
+// in memory and those of SQLite implement this; PostgreSQL runs the rules in the server.
 #pragma once
 
 #include <cstdint>
@@ -35,6 +35,18 @@ enum class Counter : std::uint8_t {
 };
 inline constexpr std::size_t kCounters = 4;
 
+/// The tables of messages. `delayed` needs format 3.
+enum class Box : std::uint8_t { waiting, dead, delayed };
+
+/// Where a delayed message is, and when it is due.
+struct DueMessage {
+  std::uint64_t due = 0;
+  std::uint64_t number = 0;
+  std::string receiver{};
+
+  auto operator<=>(const DueMessage&) const = default;
+};
+
 /// Collects a page of messages or entries.
 class PageLimit {
  public:
@@ -64,6 +76,7 @@ class Tables {
   };
 
   virtual ~Tables() = default;
+  virtual std::uint32_t format() const = 0;
   // These two are written back when the transaction ends.
   virtual std::uint64_t& counter(Counter which) = 0;
   virtual Leases& leases() = 0;
@@ -91,15 +104,24 @@ class Tables {
   virtual bool has_entities() = 0;
 
   /// Those after this one, by partition, receiver and number.
-  virtual std::vector<Message> messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) = 0;
+  virtual std::vector<Message> messages(Box box, const std::string& receiver, std::uint64_t number,
+                                        bool of_one_receiver, PageLimit& page) = 0;
   virtual bool has_message(const std::string& receiver, const TakenMessage& which) = 0;
-  virtual std::optional<Message> find_message(bool dead, const std::string& tag) = 0;
-  virtual void put_message(bool dead, const Message& message) = 0;
-  virtual void erase_message(bool dead, const std::string& receiver, std::uint64_t number) = 0;
-  virtual std::optional<Place> next_receiver(const Place& after) = 0;
-  virtual bool inbox_has(const std::string& receiver, std::uint64_t at_least) = 0;
-  /// Of the first kMostCounted: how many, and when the oldest was sent.
-  virtual std::pair<std::uint64_t, std::uint64_t> count_messages(bool dead) = 0;
+  virtual std::optional<Message> find_message(Box box, const std::string& tag) = 0;
+  /// Of a stored message, only the attempts, the time of the retry and the error change.
+  virtual void put_message(Box box, const Message& message) = 0;
+  virtual void erase_message(Box box, const std::string& receiver, std::uint64_t number) = 0;
+  virtual std::optional<Place> next_receiver(const Place& after, bool strays) = 0;
+  virtual bool inbox_has(const std::string& receiver, std::uint64_t at_least, bool with_delayed) = 0;
+  /// How many, up to kMostCounted, and when the oldest was sent.
+  virtual std::pair<std::uint64_t, std::uint64_t> count_messages(Box box) = 0;
+
+  // These three need format 3.
+  virtual std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
+                                               std::uint32_t most) = 0;
+  virtual void erase_delayed(const std::string& receiver, std::uint64_t below) = 0;
+  /// False: no message waits for the receiver, or its mark is unchanged.
+  virtual bool mark_stray(const std::string& receiver, bool stray) = 0;
 
   /// Send::settled of the caller's highest number.
   virtual std::uint64_t settled_of(std::uint64_t caller) = 0;
@@ -121,7 +143,5 @@ class Tables {
   virtual void erase_table(std::uint64_t set, std::uint32_t table) = 0;
   virtual std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) = 0;
 };
-
-inline constexpr std::uint32_t kEntriesPage = 10'000;
 
 }  // namespace processhub::store

@@ -1,7 +1,10 @@
 #include "core/store/transactions.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <map>
+#include <set>
+#include <tuple>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -19,11 +22,24 @@ Answer Transactions::judge(const Request& request) {
 }
 
 Totals Transactions::totals() {
-  const auto [messages, oldest] = tables_.count_messages(false);
+  const auto [messages, oldest] = tables_.count_messages(Box::waiting);
   static const auto all = std::make_shared<const std::string>(kPartitions, '1');
-  return {tables_.counter(Counter::entities), messages, messages != 0 ? ago(oldest) : 0,
-          tables_.count_messages(true).first,
-          !tables_.due_entities({all, 0, {}, 1}, now_ + kWakeAhead).empty()};
+  return {.entities = tables_.counter(Counter::entities),
+          .messages = messages,
+          .oldest_age = messages != 0 ? ago(oldest) : 0,
+          .dead_letters = tables_.count_messages(Box::dead).first,
+          .reminders_due = !tables_.due_entities({all, 0, {}, 1}, node_now_ + kWakeAhead).empty(),
+          .delayed = has_format_3() ? tables_.count_messages(Box::delayed).first : 0,
+          .delayed_due = has_format_3() && !tables_.due_messages(*all, now_ + kWakeAhead, 1).empty()};
+}
+
+void Transactions::on_child_created(const std::string& id) {
+  if (has_format_3()) tables_.mark_stray(id, false);
+}
+
+void Transactions::on_child_cleared(const std::string& id) {
+  if (tables_.format() >= 2) tables_.drop_entry_set(id, false);
+  if (has_format_3()) tables_.erase_delayed(id, kLastNumber);
 }
 
 // -- leases and entities
@@ -93,7 +109,7 @@ Answer Transactions::on(const Release& release) {
     row->lease = 0;
     row->revision == 0 ? tables_.erase_entity(row->id) : tables_.put_entity(*row);
   }
-  return {.more = tables_.inbox_has(release.by.id, 1)};
+  return {.more = tables_.inbox_has(release.by.id, 1, false)};
 }
 
 Answer Transactions::on(const ReadRevision& read) {
@@ -131,7 +147,9 @@ Answer Transactions::on(const Commit& commit) {
     tables_.erase_table(tables_.entry_set_of(by.id, by.is_entity()), table);
   write_entries(by.id, by.is_entity(), changes->entries);
   for (const auto& taken : changes->taken)
-    if (!mutated(Mutation::keeps_taken_messages)) tables_.erase_message(false, by.id, taken.number);
+    if (!mutated(Mutation::keeps_taken_messages)) tables_.erase_message(Box::waiting, by.id, taken.number);
+  if (changes->drops_delayed_below != 0 && has_format_3())
+    tables_.erase_delayed(by.id, changes->drops_delayed_below);
   for (auto message : changes->sent) {
     message.sent = now_;
     enqueue(std::move(message));
@@ -174,27 +192,61 @@ Answer Transactions::on(const ReadEntries& read) {
 }
 
 Answer Transactions::on(const ListEntries& list) {
+  PageLimit page(list.most);
   Answer answer;
-  const auto set = tables_.next_entry_set(list.set);
-  if (!set) return answer;
-  PageLimit page(kEntriesPage);
-  answer.entries = tables_.entries(set->number == list.set ? list : ListEntries{set->number}, page);
+  for (auto set = tables_.next_entry_set(list.set); set && !page.more();
+       set = tables_.next_entry_set(set->number + 1)) {
+    auto entries = tables_.entries(set->number == list.set ? list : ListEntries{set->number}, page);
+    if (entries.empty()) continue;
+    answer.entry_sets.emplace_back(*set).entries = static_cast<std::uint32_t>(entries.size());
+    std::ranges::move(entries, std::back_inserter(answer.entries));
+  }
   answer.more = page.more();
-  answer.entry_set = std::make_shared<const EntrySet>(*set);
   return answer;
 }
 
 // -- messages
 
-void Transactions::enqueue(Message message) {
+void Transactions::append(Box box, Message message) {
   message.number = draw();
-  tables_.put_message(false, message);
+  tables_.put_message(box, message);
+}
+
+/// In format 2, the receiver takes a delayed message from its inbox into its record.
+void Transactions::enqueue(Message message) {
+  if (message.delay == 0 || !has_format_3()) return append(Box::waiting, std::move(message));
+  message.attempts = 0;
+  message.error.clear();
+  append(Box::delayed, std::move(message));
+}
+
+Answer Transactions::on(const DeliverDue& deliver) {
+  if (!has_format_3()) return {};
+  Answer answer;
+  std::set<std::string> receivers;
+  PageLimit page(deliver.most);
+  for (const auto& [due, number, receiver] :
+       tables_.due_messages(*deliver.partitions, now_, deliver.most + 1)) {
+    PageLimit one(1);
+    auto message = std::move(tables_.messages(Box::delayed, receiver, number - 1, true, one).at(0));
+    if (!page.takes(message.body.size())) break;
+    tables_.erase_message(Box::delayed, receiver, number);
+    message.delay = 0;
+    message.sent = now_;
+    append(Box::waiting, std::move(message));
+    receivers.insert(receiver);
+  }
+  answer.ids.assign(receivers.begin(), receivers.end());
+  if ((answer.more = page.more())) return answer;
+  for (const auto& next : tables_.due_messages(*deliver.partitions, now_ + kWakeAhead, 1))
+    answer.number = next.due - now_;
+  return answer;
 }
 
 Answer Transactions::on(const ReadInbox& read) {
   PageLimit page(kInboxPage);
-  Answer answer;
-  answer.messages = tables_.messages({false, read.id}, true, page);
+  Answer answer{.now = now_};
+  answer.messages = tables_.messages(Box::waiting, read.id, 0, true, page);
   answer.more = page.more();
   return answer;
 }
@@ -203,7 +255,8 @@ Answer Transactions::on(const Send& send) {
   if (tables_.has_send(send) && !mutated(Mutation::sends_twice)) return {};
   if (send.number < tables_.settled_of(send.caller) || send.number <= tables_.counter(Counter::forgotten))
     return {.outcome = Outcome::unknown};
-  if (tables_.inbox_has(send.message->receiver, send.inbox_limit)) return {.outcome = Outcome::full};
+  if (tables_.inbox_has(send.message->receiver, send.inbox_limit, send.message->delay != 0))
+    return {.outcome = Outcome::full};
   tables_.add_send(send, now_);
   auto message = *send.message;
   message.sent = now_;
@@ -211,46 +264,64 @@ Answer Transactions::on(const Send& send) {
   return {};
 }
 
-std::optional<Message> Transactions::message_at(bool dead, const std::string& receiver,
+std::optional<Message> Transactions::message_at(Box box, const std::string& receiver,
                                                 const TakenMessage& which) {
   PageLimit one(1);
-  auto found = tables_.messages({dead, receiver, which.number - 1}, true, one);
+  auto found = tables_.messages(box, receiver, which.number - 1, true, one);
   if (found.empty() || found[0].number != which.number || found[0].tag != which.tag) return std::nullopt;
   return std::move(found[0]);
 }
 
 Answer Transactions::on(const Postpone& postpone) {
-  auto found = message_at(false, postpone.id, postpone.message);
+  auto found = message_at(Box::waiting, postpone.id, postpone.message);
   if (!found || found->attempts > postpone.attempts) return {};
   auto& message = *found;
   message.attempts = postpone.attempts;
   message.retry_at = postpone.retry_at;
   message.error = postpone.error;
-  if (postpone.dead) tables_.erase_message(false, message.receiver, message.number);
-  tables_.put_message(postpone.dead, message);
+  if (postpone.dead) tables_.erase_message(Box::waiting, message.receiver, message.number);
+  tables_.put_message(postpone.dead ? Box::dead : Box::waiting, message);
   return {};
 }
 
 Answer Transactions::on(const Resolve& resolve) {
-  for (const bool dead : {true, false}) {
-    auto message = resolve.number != 0 ? message_at(dead, resolve.receiver, {resolve.number, resolve.tag})
-                                       : tables_.find_message(dead, resolve.tag);
+  for (const auto box : {Box::dead, Box::waiting, Box::delayed}) {
+    if (box == Box::delayed && !has_format_3()) break;
+    auto message = resolve.number != 0 ? message_at(box, resolve.receiver, {resolve.number, resolve.tag})
+                                       : tables_.find_message(box, resolve.tag);
     if (!message || (!resolve.receiver.empty() && resolve.receiver != message->receiver)) continue;
     Answer answer{.ids = {message->receiver}};
-    tables_.erase_message(dead, message->receiver, message->number);
+    if (!resolve.retry || box == Box::dead) tables_.erase_message(box, message->receiver, message->number);
     message->retry_at = 0;
-    if (dead) message->attempts = 0;
-    if (resolve.retry) dead ? enqueue(std::move(*message)) : tables_.put_message(false, *message);
+    if (resolve.retry && box == Box::waiting) tables_.put_message(box, *message);
+    if (resolve.retry && box == Box::dead) {
+      message->attempts = 0;
+      append(Box::waiting, std::move(*message));
+    }
     return answer;
   }
   return {.outcome = Outcome::unknown};
 }
 
+/// The merged page is full no later than the page of either table, so it skips no message.
 Answer Transactions::on(const ListMessages& list) {
+  Answer answer{.now = now_};
+  std::vector<Message> found;
+  const auto read = [&](Box box) {
+    PageLimit page(list.most);
+    std::ranges::move(tables_.messages(box, list.after_receiver, list.after_number, false, page),
+                      std::back_inserter(found));
+    answer.more = answer.more || page.more();
+  };
+  read(list.dead ? Box::dead : Box::waiting);
+  if (!list.dead && has_format_3()) read(Box::delayed);
+  std::ranges::sort(found, {}, [](const Message& message) {
+    return std::tuple(partition_of(message.receiver), std::string_view(message.receiver), message.number);
+  });
   PageLimit page(list.most);
-  Answer answer;
-  answer.messages = tables_.messages(list, false, page);
-  answer.more = page.more();
+  for (auto& message : found)
+    if (page.takes(message.body.size())) answer.messages.push_back(std::move(message));
+  answer.more = answer.more || page.more();
   return answer;
 }
 
@@ -258,9 +329,10 @@ Answer Transactions::on(const ListMessages& list) {
 
 /// One probe for each receiver, and one for each run of partitions that is skipped.
 Answer Transactions::on(const FindReceivers& find) {
+  if (find.strays && !has_format_3()) return {};
   Answer answer;
   Tables::Place after{find.after.empty() ? 0 : partition_of(find.after), find.after};
-  while (auto next = tables_.next_receiver(after)) {
+  while (auto next = tables_.next_receiver(after, find.strays)) {
     const auto selected = find.partitions->find('1', next->first);
     if (selected == std::string::npos) break;
     if (selected != next->first) {
@@ -274,9 +346,18 @@ Answer Transactions::on(const FindReceivers& find) {
   return answer;
 }
 
+Answer Transactions::on(const MarkStrays& mark) {
+  if (!has_format_3()) return {};
+  Answer answer;
+  for (const auto& id : mark.ids)
+    if (!(mark.stray && tables_.has_living_child(id)) && tables_.mark_stray(id, mark.stray))
+      answer.ids.push_back(id);
+  return answer;
+}
+
 Answer Transactions::on(const FindDue& find) {
   Answer answer;
-  for (auto& row : tables_.due_entities(find, now_ + kWakeAhead)) {
+  for (auto& row : tables_.due_entities(find, node_now_ + kWakeAhead)) {
     answer.upto = row.due;
     answer.ids.push_back(std::move(row.id));
   }
@@ -289,7 +370,7 @@ Answer Transactions::on(const FindDue& find) {
 /// A caller whose clock is far ahead must not lock out all others.
 void Transactions::forget_calls(std::uint64_t up_to) {
   auto& forgotten = tables_.counter(Counter::forgotten);
-  forgotten = std::max(forgotten, std::min(up_to, now_));
+  forgotten = std::max(forgotten, std::min(up_to, node_now_));
 }
 
 Answer Transactions::on(const Purge& purge) {
@@ -316,7 +397,7 @@ Answer Transactions::on(const KeepTombstone& keep) {
 
 Answer Transactions::on(const ListEntities& list) {
   PageLimit page(list.most);
-  Answer answer;
+  Answer answer{.now = now_};
   const auto from = std::max(list.prefix, id_after(list.after));
   for (auto& row : tables_.entities(from, list, page)) {
     const auto holder = tables_.leases().find(row.lease);
@@ -331,7 +412,7 @@ Answer Transactions::on(const ListEntities& list) {
 Answer Transactions::on(const Import& import) {
   const auto& contents = *import.contents;
   if (tables_.counter(Counter::import) == contents.name) return {};
-  if (tables_.has_entities() || tables_.count_messages(false).first + tables_.count_messages(true).first != 0)
+  if (const auto has = totals(); tables_.has_entities() || has.messages + has.dead_letters + has.delayed != 0)
     return {.outcome = Outcome::taken};
   for (const auto& owner : contents.owners)
     if (owner.uid && tables_.has_living_child(owner.id))
@@ -345,10 +426,7 @@ Answer Transactions::on(const Import& import) {
     write_entries(owner.id, !owner.uid, owner.entries);
   }
   for (const auto& message : contents.messages) enqueue(message);
-  for (auto message : contents.dead_letters) {
-    message.number = draw();
-    tables_.put_message(true, message);
-  }
+  for (const auto& message : contents.dead_letters) append(Box::dead, message);
   return {};
 }
 

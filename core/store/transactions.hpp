@@ -1,4 +1,5 @@
-// Transactions: the rules for the requests of format 2, applied to any Tables. It has no state of its own.
+// Transactions: the rules for the requests of formats 2 and 3, applied to any Tables. It has no state of its
+// own.
 #pragma once
 
 #include <cstdint>
@@ -10,12 +11,16 @@ namespace processhub::store {
 
 class Transactions {
  public:
-  /// `now`: the store's wall clock in µs, above 0.
-  Transactions(Tables& tables, std::uint64_t now) : tables_(tables), now_(now) {}
+  /// `now`: the store's wall clock in µs, above 0. `node_now`: that of the node that asks.
+  Transactions(Tables& tables, std::uint64_t now, std::uint64_t node_now)
+      : tables_(tables), now_(now), node_now_(node_now) {}
 
   /// Only if needs_format_2(request).
   Answer judge(const Request& request);
   Totals totals();
+  /// What the requests of format 1 change in the later tables.
+  void on_child_created(const std::string& id);
+  void on_child_cleared(const std::string& id);
 
  private:
   Answer on(const Commit& commit);
@@ -36,6 +41,8 @@ class Transactions {
   Answer on(const ListEntries& list);
   Answer on(const Resolve& resolve);
   Answer on(const Import& import);
+  Answer on(const DeliverDue& deliver);
+  Answer on(const MarkStrays& mark);
 
   void expire_leases(const std::vector<NodeId>& vouched);
   bool passes_fence(const Writer& by);
@@ -43,14 +50,17 @@ class Transactions {
   Answer check_child(const Writer& by);
   void save_entity(EntityRow row, std::uint64_t revision, const Changes& changes);
   void write_entries(const std::string& owner, bool of_entity, const std::vector<TableEntry>& entries);
-  std::optional<Message> message_at(bool dead, const std::string& receiver, const TakenMessage& which);
+  std::optional<Message> message_at(Box box, const std::string& receiver, const TakenMessage& which);
+  void append(Box box, Message message);
   void enqueue(Message message);
+  bool has_format_3() const { return tables_.format() >= 3; }
   void forget_calls(std::uint64_t up_to);
   std::uint64_t draw() { return ++tables_.counter(Counter::last_number); }
   std::uint64_t ago(std::uint64_t age) const { return now_ > age ? now_ - age : 0; }
 
   Tables& tables_;
   const std::uint64_t now_;
+  const std::uint64_t node_now_;
 };
 
 }  // namespace processhub::store

@@ -115,12 +115,14 @@ void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const DurableLife::Limits& limits) {
   durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits);
   durable_->cause = start.cause;
-  if (start.tells_saves)
-    durable_->saves.report = [this](store::Save save) {
-      with_node([&](WorkerEvents& node) {
-        node.on_event(protocol::event::StoreAnswered{std::move(save), {}});
-      });
-    };
+  durable_->saves.now = wall_clock();
+  const auto report = [this](store::Request stored) {
+    with_node([&](WorkerEvents& node) {
+      node.on_event(protocol::event::StoreAnswered{std::move(stored), {}});
+    });
+  };
+  if (start.tells_saves) durable_->saves.report = report;
+  durable_->saves.report_short_delays = report;
 }
 
 bool WorkerObject::when_saved(const std::function<void()>& then) {

@@ -18,18 +18,34 @@ bool has_other_version(const WorkerCell& cell, const std::string& message) {
   return engine.members().has_other_version(*cell.worker_class(), message, engine.executor().now());
 }
 
+/// The lead of the store's clock with which the last delayed message in the book was converted.
+std::int64_t last_clock_lead(const Reminders& all) {
+  const auto after = all.lower_bound(std::string(kSendMessage) + "/:");  // a colon follows all digits
+  if (after == all.begin() || std::prev(after)->second.message != kSendMessage) return 0;
+  const auto& last = std::prev(after)->second;
+  const auto envelope = decode<SendEnvelope>(last.body);
+  return envelope && envelope->after_us != 0 ? static_cast<std::int64_t>(envelope->after_us - last.due) : 0;
+}
+
+/// For a delayed message of format 2. Its due time is converted to this node's clock, if possible with the
+/// same lead as the one before, so that both keep their order.
+void keep_as_reminder(Durable& durable, Inbox& inbox, store::Message& message) {
+  const SendEnvelope delayed{message.name, std::move(message.body), message.sent + message.delay,
+                             message.tag};
+  const auto lead = inbox.clock_lead(last_clock_lead(durable.reminders.book().all()));
+  const auto due = std::max<std::int64_t>(static_cast<std::int64_t>(delayed.after_us) - lead, 0);
+  // Reminders that are due at once run in the order of their names.
+  const auto number = std::to_string(message.number);
+  const auto name =
+      std::string(kSendMessage) + '/' + std::string(20 - number.size(), '0') + number + '/' + message.tag;
+  durable.reminders.set({name, static_cast<std::uint64_t>(due), std::string(kSendMessage), encode(delayed)},
+                        nullptr);
+  inbox.take();
+}
+
 /// True: the head of the inbox is a delayed message, or a reminder on its way to or from the dead letters.
 bool takes_without_handler(Durable& durable, Inbox& inbox, store::Message& message) {
-  if (message.delay != 0) {
-    const SendEnvelope delayed{message.name, std::move(message.body), 0, message.tag};
-    // Reminders that are due at once run in the order of their names.
-    const auto number = std::to_string(message.number);
-    const auto name =
-        std::string(kSendMessage) + '/' + std::string(20 - number.size(), '0') + number + '/' + message.tag;
-    durable.reminders.set({name, message.sent + message.delay, std::string(kSendMessage), encode(delayed)},
-                          nullptr);
-    return inbox.take(), true;
-  }
+  if (message.delay != 0) return keep_as_reminder(durable, inbox, message), true;
   if (!message.tag.starts_with(kReminderTag)) return false;
   if (message.attempts == 0 && !message.error.empty()) {  // an operator has retried it
     durable.reminders.set({message.tag, durable.saves.now, message.name, std::move(message.body)}, nullptr);
@@ -118,7 +134,8 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
     if (!durable.may_begin(run)) break;
     message.body = std::move(sent->body);
     if (const auto trace = trace_in_tag(sent->tag)) message.trace = std::make_shared<const Trace>(trace);
-    run.waited = Duration(durable.saves.now - std::min(durable.saves.now, sent->sent));
+    run.waited = std::max(Duration(durable.saves.now) + Duration(inbox.clock_lead()) - Duration(sent->sent),
+                          Duration(0));
     if (const auto step = run_stored(run); step != Step::done) return step;
     if (run.misfit)
       refuse_sent(*cell_, inbox, message.message, *run.misfit);

@@ -1,11 +1,12 @@
-// Random histories of the requests of format 2. Each store draws its own numbers, so a history is played on
-// each store apart, and what the answers say beyond those numbers is compared.
+// Random histories of the requests of formats 2 and 3. Each store draws its own numbers, so a history is
+// played on each store apart, and what the answers say beyond those numbers is compared.
 #pragma once
 
 #include <doctest/doctest.h>
 
 #include <algorithm>
 #include <functional>
+#include <iterator>
 #include <map>
 #include <random>
 #include <sstream>
@@ -26,7 +27,7 @@ class TransactionHistory {
   std::string step() {
     said_.str({});
     auto& node = nodes_.at(below(2));
-    const auto what = below(100);
+    const auto what = below(115);
     if (node.lease == 0 || what < 3) {
       keep_lease(node);
     } else if (what < 20) {
@@ -37,11 +38,22 @@ class TransactionHistory {
       for_some(node, [&](const std::string& id) { return end(node, id); });
     } else if (what < 77) {
       for_some(node, [](const std::string& id) { return ReadInbox{id}; });
-    } else if (what < 82) {
+    } else if (what < 79) {
+      mark_strays(node);
+    } else if (what < 81) {
+      list_entries();
+    } else if (what < 87) {
+      play(node, {DeliverDue{some_partitions(), 1 + below(6)}});
+    } else if (what < 94) {
       for_some(node, [&](const std::string& id) { return send(id); });
     } else {
       play(node, {rare(node, kIds.at(below(kIds.size())))});
     }
+    return said_.str();
+  }
+  std::string upgrade() {
+    said_.str({});
+    play(nodes_[0], {Upgrade{{nodes_[0].id, nodes_[1].id}}});
     return said_.str();
   }
   /// How often each outcome has occurred.
@@ -64,6 +76,17 @@ class TransactionHistory {
   std::uint32_t below(std::size_t n) { return static_cast<std::uint32_t>(random_() % n); }
   static bool is_child(const std::string& id) { return id.starts_with("child"); }
 
+  static bool drops_delayed(const Request& request) {
+    const auto* commit = std::get_if<Commit>(&request);
+    return commit != nullptr && commit->changes->drops_delayed_below != 0;
+  }
+
+  Partitions some_partitions() {
+    auto partitions = std::make_shared<std::string>(kPartitions, '1');
+    partitions->at(partition_of(kIds.at(below(kIds.size())))) = '0';
+    return partitions;
+  }
+
   template <class Make>
   void for_some(Node& node, Make make) {
     std::vector<Request> batch;
@@ -75,6 +98,11 @@ class TransactionHistory {
       const auto* commit = std::get_if<Commit>(&request);
       return commit != nullptr && !commit->by.is_entity() ? commit->by.uid.str() : std::string();
     });
+    // Nor has a stop an order with the messages that others send in its batch.
+    if (const auto stop = std::ranges::find_if(batch, drops_delayed); stop != batch.end()) {
+      play(node, {*stop});
+      std::erase_if(batch, drops_delayed);
+    }
     if (!batch.empty()) play(node, batch);
   }
 
@@ -85,6 +113,38 @@ class TransactionHistory {
     said_ << "lease kept " << (answer.number == node.lease) << ", of";
     for (const auto& lease : answer.leases) said_ << ' ' << lease.node.str();
     node.lease = answer.number;
+  }
+
+  /// No mark outlasts this step, because a store may clear it when the inbox changes.
+  void mark_strays(Node& node) {
+    MarkStrays mark;
+    std::ranges::copy_if(kIds, std::back_inserter(mark.ids), [this](const auto&) { return below(3) != 0; });
+    play(node, {mark});
+    if (below(2) == 0) play(node, {claim_or_activate(node, kIds.at(below(2)))});
+    for (const bool strays : {false, true})
+      play(node, {FindReceivers{some_partitions(), {}, 1 + below(7), strays}});
+    play(node, {MarkStrays{kIds, false}});
+  }
+
+  /// The sets that one batch creates have no order.
+  void list_entries() {
+    std::map<std::string, std::string> by_owner;
+    ListEntries list{.most = 1 + below(8)};
+    for (bool more = true; more;) {
+      const auto page = carry_out_({list}).at(0);
+      said_ << " page of " << page.entries.size();
+      std::size_t at = 0;
+      for (const auto& set : page.entry_sets) {
+        for (const auto end = at + set.entries; at < end; ++at) {
+          const auto& entry = page.entries.at(at);
+          by_owner[set.owner + (set.of_entity ? " entity" : " child")] +=
+              ' ' + std::to_string(entry.table) + entry.key + entry.value.value();
+          list = {set.number, entry.table, entry.key, list.most};
+        }
+      }
+      more = page.more;
+    }
+    for (const auto& [owner, entries] : by_owner) said_ << '\n' << owner << entries;
   }
 
   Request claim_or_activate(Node& node, const std::string& id) {
@@ -110,6 +170,8 @@ class TransactionHistory {
           {held.page.front().number, held.page.front().tag + (below(20) == 0 ? "x" : "")});
       held.page.erase(held.page.begin());
     }
+    if (changes.empty && below(2) == 0)
+      changes.drops_delayed_below = changes.taken.empty() ? kLastNumber : changes.taken.back().number;
     if (below(10) == 0) changes.dropped_tables.push_back(1 + below(2));
     for (const auto& key : {Bytes("\0", 1), Bytes("a"), Bytes("\xff")})
       if (below(3) == 0)
@@ -126,8 +188,12 @@ class TransactionHistory {
     return Erase{child_uids_.extract(id).mapped(), id, bytes("spec")};
   }
 
+  /// A delayed message is due by the next batch, or not within the history.
   Message message(const std::string& to) {
-    return {to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), below(2)};
+    const std::uint64_t delay = below(8) == 0 ? kRetention : below(3) / 2;
+    Message made{to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), delay};
+    if (delay != 0) last_delayed_ = made.tag;
+    return made;
   }
 
   Send send(const std::string& id) {
@@ -137,12 +203,11 @@ class TransactionHistory {
   }
 
   Request rare(Node& node, const std::string& id) {
-    auto partitions = std::make_shared<std::string>(kPartitions, '1');
-    partitions->at(partition_of(kIds.at(below(kIds.size())))) = '0';
+    const auto partitions = some_partitions();
     const auto after = below(2) == 0 ? id : std::string();
     const auto held = node.held.find(id);
     const bool has_page = held != node.held.end() && !held->second.page.empty();
-    const auto what = below(13);
+    const auto what = below(14);
     if (what < 3 && has_page) {
       const auto& head = held->second.page.front();
       last_postponed_ = head.tag;
@@ -156,8 +221,9 @@ class TransactionHistory {
     if (what == 8) return Purge{below(2) * kRetention, below(2) * kRetention};
     if (what == 9) return Look{0, node.id, true};
     if (what == 10) return Claim{uid(below(counter_)), "late", bytes("spec"), gen(1)};
+    if (what == 11) return Resolve{last_delayed_, below(2) == 0};
     if (held != node.held.end()) return ReadEntries{held->second.by, below(2), {}};
-    return ListEntries{};
+    return ListMessages{.most = 1'000};
   }
 
   void play(Node& node, std::vector<Request> batch) {
@@ -201,7 +267,8 @@ class TransactionHistory {
       said_ << " entry " << e.table << ' ' << e.key << ' ' << e.value.value();
     if (const auto& totals = answer.totals)
       said_ << " totals " << totals->entities << ' ' << totals->messages << ' ' << totals->dead_letters << ' '
-            << totals->reminders_due;
+            << totals->reminders_due << ' ' << totals->delayed << ' ' << totals->delayed_due;
+    if (!answer.messages.empty()) said_ << " has the time " << (answer.now >= answer.messages[0].sent);
   }
 
   const CarryOut carry_out_;
@@ -210,17 +277,21 @@ class TransactionHistory {
   std::map<std::string, Uid> child_uids_{};
   std::uint64_t counter_ = 1;
   std::string last_postponed_{};
+  std::string last_delayed_{};
   std::ostringstream said_{};
   std::map<Outcome, int> outcomes_{};
 };
 
+/// A store of format 2 is upgraded after half of the steps.
 inline void check_transaction_histories(Backend& backend, int steps, std::uint32_t seed = 1) {
-  Referee referee;
+  Referee referee(backend.format());
+  Time now = std::chrono::hours(2);
   TransactionHistory wanted(
       [&](const std::vector<Request>& batch) {
         std::vector<Answer> answers;
         answers.reserve(batch.size());
-        for (const auto& request : batch) answers.push_back(referee.judge(request, std::chrono::hours(2)));
+        ++now;
+        for (const auto& request : batch) answers.push_back(referee.judge(request, now));
         return answers;
       },
       seed);
@@ -233,6 +304,7 @@ inline void check_transaction_histories(Backend& backend, int steps, std::uint32
       seed);
   for (int step = 0; step < steps; ++step) {
     INFO("step " << step);
+    if (step == steps / 2) REQUIRE(got.upgrade() == wanted.upgrade());
     const auto expected = wanted.step();
     REQUIRE(got.step() == expected);
   }

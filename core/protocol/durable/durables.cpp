@@ -257,8 +257,10 @@ void Durables::on_looked(const store::Answer& news) {
     events_.on_store_rewound();
     return look();
   }
-  if (std::exchange(format_, news.format) == 1 && news.format > 1) {
+  const auto format_before = std::exchange(format_, news.format);
+  if (format_before != 0 && format_ > format_before)
     ctx_.log(LogPart::children, LogLevel::info, "the store has format " + std::to_string(format_) + " now");
+  if (format_before == 1 && format_ > 1) {
     since_ = 0;  // for the tombstones that must be kept
     return look();
   }
@@ -280,7 +282,8 @@ void Durables::on_looked(const store::Answer& news) {
 /// A store that was lost, or whose name has a slip, looks like a first start in all else.
 void Durables::note_read(const store::Totals& totals) {
   read_ = true;
-  const bool is_new = since_ == 0 && totals.entities + totals.messages + totals.dead_letters == 0;
+  const bool is_new =
+      since_ == 0 && totals.entities + totals.messages + totals.dead_letters + totals.delayed == 0;
   ctx_.log(LogPart::children, LogLevel::info,
            (is_new ? "the store is new, it has no children, entities or messages: " : "the store is read: ") +
                store::shown_store(ctx_.config.store));

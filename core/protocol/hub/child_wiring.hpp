@@ -120,7 +120,7 @@ class ChildWiring final : public ChildEvents {
   void on_store_rewound() override { hub_.activations.on_store_rewound(); }
   void on_store_counted(const store::Totals& totals) override {
     hub_.activations.on_store_counted();
-    hub_.store_poll.on_counted(totals);
+    hub_.store_poll.on_counted(totals, hub_.durables.format());
   }
 
  private:

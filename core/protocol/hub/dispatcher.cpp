@@ -64,8 +64,16 @@ void Dispatcher::on(event::StoreAnswered& e) {
   if (const auto* read = std::get_if<store::Read>(&e.request)) return hub_.followers.on_read(*read, e.answer);
   if (std::holds_alternative<store::ReadNotes>(e.request)) return hub_.quarantine.on_read(e.answer.notes);
   if (const auto* put = std::get_if<store::PutNote>(&e.request)) return hub_.quorum.on_stored(*put, e.answer);
-  if (const auto* send = std::get_if<store::Send>(&e.request))
-    return hub_.calls.on_stored(*send, e.answer.outcome);
+  if (const auto* send = std::get_if<store::Send>(&e.request)) {
+    hub_.calls.on_stored(*send, e.answer.outcome);
+    if (e.answer.outcome != store::Outcome::done) return;
+    if (send->message->delay == 0 || hub_.durables.format() < 3) hub_.calls.ring(send->message->receiver);
+    return hub_.store_poll.delayed().on_stored(*send->message);
+  }
+  if (const auto* commit = std::get_if<store::Commit>(&e.request)) {
+    for (const auto& message : commit->changes->sent) hub_.store_poll.delayed().on_stored(message);
+    return;
+  }
   if (const auto* keep = std::get_if<store::KeepLease>(&e.request))
     return hub_.activations.on(*keep, e.answer);
   if (const auto* read = std::get_if<store::ReadRevision>(&e.request))
@@ -75,6 +83,10 @@ void Dispatcher::on(event::StoreAnswered& e) {
   if (const auto* find = std::get_if<store::FindReceivers>(&e.request))
     return hub_.store_poll.on(*find, e.answer);
   if (const auto* find = std::get_if<store::FindDue>(&e.request)) return hub_.store_poll.on(*find, e.answer);
+  if (const auto* mark = std::get_if<store::MarkStrays>(&e.request))
+    return hub_.store_poll.on(*mark, e.answer);
+  if (const auto* deliver = std::get_if<store::DeliverDue>(&e.request))
+    return hub_.store_poll.on(*deliver, e.answer);
   if (std::holds_alternative<store::Purge>(e.request)) return hub_.store_poll.on_purged(e.answer);
   hub_.durables.on(e);
 }

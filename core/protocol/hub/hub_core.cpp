@@ -21,6 +21,7 @@ void tick(Parts& hub) {
   hub.registry_sync.tick();
   hub.durables.tick();
   hub.activations.tick();
+  hub.store_poll.delayed().tick();
   hub.supervisor.tick();
   hub.requests.tick();
   hub.restarts.expire(hub.durables.silence());
@@ -46,7 +47,7 @@ Time control_deadline(const Parts& hub) {
                    hub.own.announcer.next_deadline(), hub.own.purge.next_deadline(),
                    hub.own.departure.next_deadline(), hub.ctx.tally.next_deadline(),
                    hub.own.commands.next_deadline(),  hub.restarts.next_deadline(),
-                   hub.activations.next_deadline()});
+                   hub.activations.next_deadline(),   hub.store_poll.next_deadline()});
 }
 
 /// True: there are static children left to check.

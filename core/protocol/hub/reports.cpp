@@ -56,7 +56,8 @@ EntityReport report_entities(Parts& hub) {
   for (const auto peer : hub.membership.up_peers()) {
     const auto& types = hub.membership.members().at(peer).record.types;
     if (offers_store(types))
-      (offers(types, hash64(kFormat2Offer)) ? out.know_format_2 : out.lack_format_2).push_back(peer);
+      (offers(types, hash64(kFormat3Offer)) ? out.know_latest_format : out.lack_latest_format)
+          .push_back(peer);
   }
   return out;
 }

@@ -16,7 +16,6 @@ bool CallRouter::route_own_message(CallRequest& request, Time until) {
 
 void CallRouter::on_stored(const store::Send& send, store::Outcome outcome) {
   for (auto& [flush, until] : sends_.on_stored(send, outcome)) route(std::move(flush), until);
-  if (outcome == store::Outcome::done) ring(send.message->receiver);
 }
 
 /// A doorbell never waits: an activation that starts later reads its inbox anyway, or the poll rings again.

@@ -1,5 +1,6 @@
 #include "core/protocol/messaging/store_poll.hpp"
 
+#include <string_view>
 #include <utility>
 
 #include "core/base/mutation.hpp"
@@ -14,6 +15,10 @@ std::string counted_text(std::uint64_t count, const char* one, const char* many)
   return (count >= store::kMostCounted ? "at least " : "") + std::to_string(count) +
          (count == 1 ? one : many);
 }
+
+std::pair<std::uint32_t, std::string_view> place_in_round(const std::string& id) {
+  return {id.empty() ? 0 : store::partition_of(id), id};
+}
 }  // namespace
 
 template <class Find>
@@ -24,11 +29,14 @@ void StorePoll::ask(Round<Find>& round) {
   ctx_.emit(effect::AskStore{round.next});
 }
 
-void StorePoll::on_counted(const store::Totals& totals) {
+void StorePoll::on_counted(const store::Totals& totals, std::uint32_t format) {
   if (!std::exchange(totals_, totals)) next_purge_ = ctx_.now + kPurgeEvery;
   if (mutated(Mutation::never_polls)) return;
-  if (totals.messages == 0) strays_ = {};
+  marks_strays_ = format >= 3;
+  delayed_.on_counted(totals);
+  if (totals.messages == 0) receivers_.strays = marked_.strays = marked_.so_far = {};
   if (totals.messages != 0) ask(receivers_);
+  if (totals.messages != 0 && marks_strays_) sweep();
   if (totals.reminders_due) ask(reminders_);
   if (ctx_.now < next_purge_) return;
   const bool purges = placement_.facts().partitions().polls(0);
@@ -51,18 +59,80 @@ const char* StorePoll::why_stray(const std::string& id) const {
   return kind == EntityKind::none ? "does not exist" : "is not durable";
 }
 
+void StorePoll::end_page(ReceiverRound& round, bool goes_on) {
+  round.asking = false;
+  if (round.next.after.empty())
+    round.strays = std::exchange(round.so_far, {});
+  else if (goes_on)
+    ask(round);
+}
+
 void StorePoll::on(const store::FindReceivers& find, const store::Answer& answer) {
-  if (find.after.empty()) strays_so_far_ = {};
+  (find.strays ? marked_ : receivers_).next.after = answer.more ? answer.ids.back() : std::string();
+  if (find.strays) return on_swept(answer);
+  store::MarkStrays mark;
   for (const auto& id : answer.ids) {
     const auto* why = why_stray(id);
-    if (why == nullptr) calls_.ring(id);
-    if (why == nullptr && activations_.cannot_start(id)) why = "cannot start; the log says why";
-    if (why != nullptr && strays_so_far_.count++ == 0) strays_so_far_ = {1, id, why};
+    if (why == nullptr) {
+      calls_.ring(id);
+      if (activations_.cannot_start(id)) receivers_.so_far.add(id, "cannot start; the log says why");
+    } else if (const auto* child = registry_.winner(id);
+               marks_strays_ && (child == nullptr || !child->durable())) {
+      mark.ids.push_back(id);
+    } else {
+      receivers_.so_far.add(id, why);
+    }
   }
-  receivers_ = {};
-  if (!answer.more) return static_cast<void>(strays_ = strays_so_far_);
-  receivers_.next.after = answer.ids.back();
-  ask(receivers_);
+  if (mark.ids.empty()) return end_page(receivers_, true);
+  ctx_.emit(effect::AskStore{std::move(mark)});
+}
+
+void StorePoll::on(const store::MarkStrays& mark, const store::Answer& answer) {
+  if (!mark.stray) return ask(receivers_);
+  auto changed = answer.ids.begin();
+  for (const auto& id : mark.ids) {
+    const bool is_marked = changed != answer.ids.end() && *changed == id;
+    (is_marked ? marked_.strays : receivers_.so_far).add(id, why_stray(id));
+    if (!is_marked) continue;
+    ++changed;
+    if (place_in_round(id) <= place_in_round(marked_.next.after)) marked_.so_far.add(id, why_stray(id));
+  }
+  end_page(receivers_, true);
+}
+
+/// With other partitions or entity types, any mark may be wrong. Then one sweep runs at full speed.
+void StorePoll::sweep() {
+  if (marked_.asking) return;
+  const auto& owners = placement_.facts().partitions();
+  if (swept_partitions_ != *owners.polled() || swept_types_ != *owners.types().offers) {
+    swept_partitions_ = *owners.polled();
+    swept_types_ = *owners.types().offers;
+    marked_.next = {.most = kPage, .strays = true};
+    marked_.so_far = {};
+  }
+  ask(marked_);
+}
+
+void StorePoll::on_swept(const store::Answer& answer) {
+  store::MarkStrays clear{.stray = false};
+  for (const auto& id : answer.ids) {
+    const auto* why = why_stray(id);
+    marked_.so_far.add(id, why);
+    if (why == nullptr) clear.ids.push_back(id);
+    // A sweep can take minutes, and the report must not name a receiver that has started meanwhile.
+    if (auto& shown = marked_.strays; why != nullptr && shown.count != 0 && why_stray(shown.first) == nullptr)
+      shown = {shown.count - 1, id, why};
+  }
+  if (!clear.ids.empty()) ctx_.emit(effect::AskStore{std::move(clear)});
+  if (!answer.more) marked_.next.most = kSweptEachSecond;
+  end_page(marked_, marked_.next.most == kPage);
+}
+
+/// Without room, dormant receivers are left to the next round.
+void StorePoll::on(const store::DeliverDue& deliver, const store::Answer& answer) {
+  for (const auto& id : answer.ids)
+    if (activations_.has_room() || registry_.winner(id) != nullptr) calls_.ring(id);
+  delayed_.on(deliver, answer);
 }
 
 void StorePoll::on(const store::FindDue&, const store::Answer& answer) {
@@ -75,11 +145,12 @@ void StorePoll::on(const store::FindDue&, const store::Answer& answer) {
 }
 
 void StorePoll::list(std::vector<Concern>& out) const {
-  if (strays_.count != 0)
+  const auto& example = receivers_.strays.count != 0 ? receivers_.strays : marked_.strays;
+  if (const auto count = receivers_.strays.count + marked_.strays.count; count != 0)
     out.push_back(
         {"messages_undeliverable", false,
-         "sent messages wait for '" + strays_.first + "', which " + strays_.why +
-             (strays_.count > 1 ? ", and for " + std::to_string(strays_.count - 1) + " more" : ""),
+         "sent messages wait for '" + example.first + "', which " + example.why +
+             (count > 1 ? ", and for " + std::to_string(count - 1) + " more" : ""),
          "start it as a durable child, or declare a durable entity type; else see hubctl messages, and "
          "drop them"});
   if (!totals_ || (totals_->messages == 0 && totals_->dead_letters == 0) ||

@@ -37,7 +37,7 @@ std::uint64_t handler_offer(const WorkerClass& type, std::string_view message) {
 
 OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store) {
   auto out = store_offers(store);
-  if (!store.empty()) out.push_back(hash64(kFormat2Offer));
+  if (!store.empty()) out.insert(out.end(), {hash64(kFormat2Offer), hash64(kFormat3Offer)});
   for (const auto& name : types.names()) {
     out.push_back(hash64(name));
     if (types.find(name)->has_table) out.push_back(trait_offer(hash64(name), TypeTrait::has_table));

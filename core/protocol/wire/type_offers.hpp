@@ -18,8 +18,9 @@ namespace processhub::protocol {
 /// Stands among the types for a store, without which a node runs no durable child. No type is called so.
 inline constexpr std::string_view kStoreOffer = "a store";
 
-/// Likewise for a node that can use a store of format 2.
+/// Likewise for a node that can use a store of format 2, or of format 3.
 inline constexpr std::string_view kFormat2Offer = "store format 2";
+inline constexpr std::string_view kFormat3Offer = "store format 3";
 
 /// What a node says of one of its worker types.
 enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table };

@@ -30,7 +30,7 @@
 //                                             [{"id","ms","inline"}]; "isolated_types" [crash];
 //                                             "hosts" [{"type","child","pid","workers","memory",
 //                                             "memory_limit","restarts","last_death","last_death_ms"?}];
-//                                             "entities": {"active","store_format",
+//                                             "entities": {"active","store_format","delayed"?,
 //                                             "stored"?,"messages"?,"oldest_ms"?,"dead_letters"?}
 //   explain/ID  -                             the child as lookup has it, with "origin","first","owners",
 //                                             "distribution","candidates" (the nodes as it ranks them, each
@@ -96,9 +96,10 @@
 //             first, lines, unknown_fields?
 //   import-all  name, lines (how many)        nil when the store has them all
 //   entities  prefix, after="", most=100,     {"entities":[{"id","revision","saved_us","node"?,"state"?}],
-//             contents?                       "next"?: the arguments for the next page}
+//             contents?                       "now_us": the store's clock,
+//                                             "next"?: the arguments for the next page}
 //   messages  dead=false, most=100, after="", {"messages":[{"tag","to","number","message","sent_us",
-//             after_number=0, contents?       "attempts","error","body"?}],"next"?}
+//             after_number=0, contents?       "attempts","error","due_us"?,"body"?}],"now_us","next"?}
 //   resolve-message  tag, retry=false, id?    {"tag","to"}; it is dropped or retried, if its receiver is `id`
 //   retry-messages, drop-messages             {"messages": how many were still there}; in the given order
 //             ids, tags, numbers (one each for a message)

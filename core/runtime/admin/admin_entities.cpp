@@ -1,4 +1,5 @@
-// The verbs for what store format 2 keeps: entities and sent messages. And those for the format itself.
+// The verbs for what a store keeps from format 2 on: entities and sent messages. And those for the format
+// itself.
 #include <algorithm>
 #include <atomic>
 #include <memory>
@@ -45,7 +46,7 @@ void show_contents(Json& out, const Json& line, const std::string& name, const M
 void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights, bool contents,
                    const AnswerAdmin& to) {
   ask_store(*hub.store(), list, to, [=, &hub](const store::Answer& read, const AnswerAdmin& answer) {
-    Json out{{"messages", Json::array()}};
+    Json out{{"messages", Json::array()}, {"now_us", read.now}};
     for (const auto& message : read.messages) {
       if (!rights.reaches(message.receiver)) continue;
       auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
@@ -55,6 +56,7 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
                                                     {"sent_us", message.sent},
                                                     {"attempts", message.attempts},
                                                     {"error", message.error}});
+      if (message.delay != 0) one["due_us"] = message.sent + message.delay;
       if (contents)
         show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
           if (const auto* type = hub.worker_class_of(message.receiver))
@@ -149,9 +151,11 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
   }
 
   void on_row(const store::Answer& row) {
-    if (row.outcome != store::Outcome::done || !row.record) return on_saved(row);
+    if (row.outcome != store::Outcome::done) return on_saved(row);
     // The memory of calls stays: a retry of an old call must not act on the next entity.
-    auto record = decode_record(*row.record).value_or(Record{.forgotten = by_.uid.origin.incarnation()});
+    auto record = row.record
+                      ? decode_record(*row.record).value_or(Record{.forgotten = by_.uid.origin.incarnation()})
+                      : Record{.forgotten = row.number};
     record = {
         .callers = std::move(record.callers), .forgotten = record.forgotten, .ended = true, .last_table = 0};
     ask(store::Commit{by_, row.revision + 1,
@@ -159,7 +163,8 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
                           store::Changes{.record = std::make_shared<const Bytes>(encode_record(record)),
                                          .empty = true,
                                          .newest_call = by_.uid.origin.incarnation(),
-                                         .drops_entries = true})},
+                                         .drops_entries = true,
+                                         .drops_delayed_below = store::kLastNumber})},
         &EntityReset::on_saved);
   }
 
@@ -196,7 +201,7 @@ void stored::entities(AdminAsked& r) {
     if (may_be_misspelt && read.rows.empty())
       return answer(
           error_reply({ErrorCode::no_such_child, "no node declares the entity type '" + type + "'"}));
-    Json out{{"entities", Json::array()}};
+    Json out{{"entities", Json::array()}, {"now_us", read.now}};
     for (const auto& row : read.rows) {
       auto& one = out["entities"].emplace_back(
           Json{{"id", row.id}, {"revision", row.revision}, {"saved_us", row.saved}});
@@ -253,12 +258,13 @@ void stored::reset_entity(AdminAsked& r) {
 
 void stored::upgrade(AdminAsked& r) {
   r.args.done();
-  const auto refusal = [](const std::string& nodes, const char* why) {
-    return error_reply({ErrorCode::refused, "the store keeps format 1: " + nodes + why});
+  const auto refusal = [format = std::to_string(r.report.entities.store_format)](const std::string& nodes,
+                                                                                 const char* why) {
+    return error_reply({ErrorCode::refused, "the store keeps format " + format + ": " + nodes + why});
   };
-  if (const auto& old = r.report.entities.lack_format_2; !old.empty())
-    return r.answer(refusal(names_of(old), " cannot read format 2; upgrade ProcessHub there first"));
-  ask_store(r, store::Upgrade{r.report.entities.know_format_2},
+  if (const auto& old = r.report.entities.lack_latest_format; !old.empty())
+    return r.answer(refusal(names_of(old), " cannot read format 3; upgrade ProcessHub there first"));
+  ask_store(r, store::Upgrade{r.report.entities.know_latest_format},
             [refusal](const store::Answer& said, const AnswerAdmin& answer) {
               if (said.outcome == store::Outcome::done)
                 return answer({0, bytes_of(Json{{"format", store::kLatestFormat}})});

@@ -26,13 +26,12 @@ struct ExportPosition {
 store::Request request_after(const ExportPosition& at, std::uint32_t most) {
   if (at.part == ExportPart::children) return store::Read{store::id_after(at.id), most};
   if (at.part == ExportPart::entities) return store::ListEntities{{}, at.id, most, true};
-  if (at.part == ExportPart::entries) return store::ListEntries{at.number, at.table, at.key};
+  if (at.part == ExportPart::entries) return store::ListEntries{at.number, at.table, at.key, most};
   return store::ListMessages{at.part == ExportPart::dead_letters, at.id, at.number, most};
 }
 
-/// Appends up to `most` lines, and returns the position after them.
-ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& read, ExportPosition at,
-                         std::size_t most) {
+/// Appends the lines of a page, and returns the position after them.
+ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& read, ExportPosition at) {
   for (const auto& row : read.rows) {
     if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
     at.id = row.id;
@@ -41,13 +40,14 @@ ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& 
     lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
     at = {at.part, message.receiver, message.number};
   }
-  for (const auto& entry : read.entries) {
-    if (lines.size() == most) return at;
-    lines.push_back(line_of_entry(*read.entry_set, entry));
-    at = {at.part, {}, read.entry_set->number, entry.table, entry.key};
+  auto entry = read.entries.begin();
+  for (const auto& set : read.entry_sets) {
+    for (const auto end = entry + set.entries; entry != end; ++entry) {
+      lines.push_back(line_of_entry(set, *entry));
+      at = {at.part, {}, set.number, entry->table, entry->key};
+    }
   }
-  if (read.more || (!lines.empty() && !read.entry_set)) return at;  // so the last page is empty
-  if (read.entry_set) return {at.part, {}, read.entry_set->number + 1};
+  if (read.more || !lines.empty()) return at;  // so the last page is empty
   return {static_cast<ExportPart>(static_cast<int>(at.part) + 1)};
 }
 
@@ -68,7 +68,7 @@ void stored::snapshot(AdminAsked& r) {
   const auto read = store->read_snapshot(number, request_after(*at, opens ? 1 : most));
   if (!read) return r.fail(read.error());
   Json out{{"snapshot", number}, {"lines", Json::array()}};
-  const auto next = opens ? *at : add_lines(out["lines"], r.hub, *read, *at, most);
+  const auto next = opens ? *at : add_lines(out["lines"], r.hub, *read, *at);
   if (next.part == ExportPart::end) return store->end_snapshot(number), r.ok(out);
   append_hex((out["after"] = "").get_ref<std::string&>(), encode(next));
   r.ok(out);

@@ -56,6 +56,7 @@ Json entities_json(const protocol::EntityReport& entities) {
   if (const auto& stored = entities.stored)
     out.update({{"stored", stored->entities},
                 {"messages", stored->messages},
+                {"delayed", stored->delayed},
                 {"oldest_ms", stored->oldest_age / 1'000},
                 {"dead_letters", stored->dead_letters}});
   return out;

@@ -5,8 +5,8 @@
 #include <map>
 
 #include "core/store/referee.hpp"
+#include "core/store/sqlite/schema.hpp"
 #include "core/store/sqlite/store_file.hpp"
-#include "core/store/transactions.hpp"
 
 namespace processhub::store {
 
@@ -40,6 +40,10 @@ void SqliteRules::end(bool commits) {
   if (commits) write_back();
   if (!commits) rewinds_ = rewinds_at_begin_;
   end_transaction();
+  reset_own_statements();
+}
+
+void SqliteRules::reset_own_statements() {
   for (auto* statement : {&claim_, &living_, &insert_, &take_, &save_, &save_at_, &erase_, &news_, &times_,
                           &hear_, &forget_, &heard_, &read_, &edit_, &reset_, &inherit_, &leave_, &bequeath_})
     statement->reset();
@@ -47,7 +51,7 @@ void SqliteRules::end(bool commits) {
 
 Answer SqliteRules::judge(const Request& request) {
   if (needs_format_2(request))
-    return format_ < 2 ? Answer{.outcome = Outcome::conflict} : Transactions(*this, now_).judge(request);
+    return format_ < 2 ? Answer{.outcome = Outcome::conflict} : transactions().judge(request);
   return std::visit(
       [this]<class R>(const R& one) -> Answer {
         using Judge = Answer (SqliteRules::*)(const R&);
@@ -72,6 +76,7 @@ Answer SqliteRules::judge(const Claim& claim) {
               node.incarnation(), std::uint64_t{0}, ++last_change_, std::uint64_t{0})
         .run();
     answer.bookmark = {static_cast<std::uint64_t>(sqlite3_last_insert_rowid(db_.get())), last_change_};
+    transactions().on_child_created(claim.id);
     return answer;
   }
   const auto latest = generation_in(claim_, 1);
@@ -118,7 +123,7 @@ Answer SqliteRules::judge(const Erase& erase) {
               std::uint64_t{1})
         .run();
   } else if (claim_.number(7) == 0) {
-    if (format_ >= 2) drop_entry_set(std::string(claim_.text(0)), false);
+    transactions().on_child_cleared(std::string(claim_.text(0)));
     erase_.with(now_, ++last_change_, uid).run();
   }
   return {};
@@ -126,7 +131,7 @@ Answer SqliteRules::judge(const Erase& erase) {
 
 Answer SqliteRules::judge(const Look& look) {
   Answer answer{.format = format_};
-  if (look.counts && format_ >= 2) answer.totals = Transactions(*this, now_).totals();
+  if (look.counts && format_ >= 2) answer.totals = transactions().totals();
   times_.with(look.node.name(), look.node.incarnation()).step();
   // A clock that was set back must neither keep ended nodes alive nor make this one look silent.
   const auto newest = times_.number(1);
@@ -177,7 +182,7 @@ Answer SqliteRules::judge(const Reset& reset) {
   if (uid_of(living_.text(0)) != reset.uid || living_.number(1) != reset.epoch)
     return {.outcome = Outcome::outdated, .generation = generation_in(living_, 1)};
   reset_.with(++last_change_, reset.id).run();
-  if (format_ >= 2) drop_entry_set(reset.id, false);
+  transactions().on_child_cleared(reset.id);
   return {};
 }
 
@@ -224,8 +229,12 @@ Answer SqliteRules::judge(const Upgrade& upgrade) {
       answer.alive.push_back(node);
   if (!answer.alive.empty()) answer.outcome = Outcome::taken;
   if (answer.alive.empty()) {
-    upgrade_to_format_2(db_);
+    // No table can be dropped while a statement is reading.
+    reset_statements();
+    reset_own_statements();
+    raise_format(db_, format_, kLatestFormat);
     format_ = kLatestFormat;
+    now_ = calendar();  // a large store takes longer than a lease lasts
   }
   return answer;
 }

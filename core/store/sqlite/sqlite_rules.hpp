@@ -7,6 +7,7 @@
 #include "core/store/backend.hpp"
 #include "core/store/row_text.hpp"
 #include "core/store/sqlite/sqlite_tables.hpp"
+#include "core/store/transactions.hpp"
 
 namespace processhub::store {
 
@@ -19,7 +20,7 @@ class SqliteRules final : public SqliteTables {
   Answer judge(const Request& request);
   /// Last in each transaction. `commits`: false before a rollback.
   void end(bool commits);
-  std::uint32_t format() const { return format_; }
+  std::uint32_t format() const override { return format_; }
 
  private:
   Answer judge(const Claim& claim);
@@ -34,6 +35,9 @@ class SqliteRules final : public SqliteTables {
   Answer judge(const PutNote& put);
   Answer judge(const Upgrade& upgrade);
   bool is_purged(const Uid& uid);
+  void reset_own_statements();
+  /// The store is on the node's machine, so both have one clock.
+  Transactions transactions() { return {*this, now_, now_}; }
 
   // -- Tables
   std::optional<ChildHead> child(const Uid& uid) override;

@@ -42,6 +42,10 @@ bool may_lie_in_request(const std::exception& e) {
   return code == SQLITE_TOOBIG || code == SQLITE_CONSTRAINT || code == SQLITE_CORRUPT;
 }
 
+bool has_upgrade(const std::vector<Request>& batch) {
+  return std::ranges::any_of(batch, [](const Request& one) { return std::holds_alternative<Upgrade>(one); });
+}
+
 /// A reader of a write-ahead log holds up no writer, and needs no lock.
 class SqliteSnapshot final : public Snapshot {
  public:
@@ -98,12 +102,14 @@ class SqliteBackend final : public Backend {
       rules_->begin();
       std::vector<Answer> answers;
       answers.reserve(batch.size());
-      for (const auto& request : batch) answers.push_back(rules_->judge(request));
+      for (const auto& request : batch) answers.push_back(judge(request));
       rules_->end(true);
       db_->run("COMMIT");
       format_ = rules_->format();
+      if (has_upgrade(batch)) upgrade_failure_.clear();
       return answers;
-    } catch (...) {
+    } catch (const std::exception& e) {
+      if (has_upgrade(batch)) upgrade_failure_ = e.what();
       rules_->end(false);
       sqlite3_exec(db_->get(), "ROLLBACK", nullptr, nullptr, nullptr);
       throw;
@@ -113,6 +119,13 @@ class SqliteBackend final : public Backend {
   }
 
  private:
+  /// An upgrade is tried only once. If the disk lacks room for it, retries would hold up all other requests.
+  Answer judge(const Request& request) {
+    if (!upgrade_failure_.empty() && std::holds_alternative<Upgrade>(request) &&
+        rules_->format() < kLatestFormat)
+      return {.outcome = Outcome::unknown, .ids = {upgrade_failure_}};
+    return rules_->judge(request);
+  }
   void remember_identity() {
     struct stat about {};
     if (stat(path_.c_str(), &about) == 0) identity_ = {about.st_dev, about.st_ino};
@@ -128,6 +141,7 @@ class SqliteBackend final : public Backend {
 
   const std::string path_;
   std::string id_{};
+  std::string upgrade_failure_{};
   std::atomic<std::uint32_t> format_{1};
   FileLock lock_;
   std::optional<Sqlite> db_{};

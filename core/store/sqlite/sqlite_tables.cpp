@@ -1,7 +1,6 @@
 #include "core/store/sqlite/sqlite_tables.hpp"
 
 #include <algorithm>
-#include <limits>
 
 #include "core/store/row_text.hpp"
 
@@ -11,10 +10,19 @@ namespace {
 
 constexpr std::array<std::string_view, kCounters> kCounterNames{"last_number", "entities", "forgotten",
                                                                 "import"};
-constexpr std::uint64_t kLargestInteger = std::numeric_limits<std::int64_t>::max();
 
 #define PH_ENTITY_COLUMNS "id, lease, activation, lost, revision, saved, due, empty_since, newest_call"
 #define PH_MESSAGE_COLUMNS "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error"
+#define PH_SELECT_MESSAGES(box, rest)                             \
+  of_box(box, "SELECT " PH_MESSAGE_COLUMNS " FROM messages" rest, \
+         "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters" rest,  \
+         "SELECT receiver, number, tag, name, body, delay, sent, 0, 0, '' FROM delayed_messages" rest)
+#define PH_ON_BOX(box, start, rest) \
+  of_box(box, start "messages" rest, start "dead_letters" rest, start "delayed_messages" rest)
+
+const char* of_box(Box box, const char* waiting, const char* dead, const char* delayed) {
+  return std::array{waiting, dead, delayed}.at(static_cast<std::size_t>(box));
+}
 
 EntityRow entity_in(const Statement& row, bool with_record) {
   constexpr int kRecord = 9;
@@ -92,6 +100,10 @@ void SqliteTables::write_back() {
 void SqliteTables::end_transaction() {
   counters_.reset();
   leases_.reset();
+  reset_statements();
+}
+
+void SqliteTables::reset_statements() {
   for (auto& [text, statement] : statements_) statement.reset();
 }
 
@@ -108,8 +120,10 @@ std::optional<EntityRow> SqliteTables::entity(const std::string& id, bool with_r
 
 void SqliteTables::put_entity(const EntityRow& row) {
   if (row.record)
-    return sql("INSERT OR REPLACE INTO entities VALUES (?, ?, ?, ?, ?, ?, ?, nullif(?, 0), nullif(?, 0), ?, "
-               "?)",
+    return sql("INSERT INTO entities VALUES (?, ?, ?, ?, ?, ?, ?, nullif(?, 0), nullif(?, 0), ?, ?) "
+               "ON CONFLICT DO UPDATE SET lease = ?3, activation = ?4, lost = ?5, revision = ?6, "
+               "saved = ?7, due = nullif(?8, 0), empty_since = nullif(?9, 0), newest_call = ?10, "
+               "record = ?11",
                row.id, part(row.id), row.lease, row.activation, flag(row.lost), row.revision, row.saved,
                row.due, row.empty_since, row.newest_call, Blob{*row.record})
         .run();
@@ -163,16 +177,16 @@ bool SqliteTables::has_entities() {
 
 // -- messages
 
-std::vector<Message> SqliteTables::messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) {
-#define PH_MESSAGES_AFTER " WHERE (part, receiver, number) > (?, ?, ?) ORDER BY part, receiver, number"
-  auto& row = sql(list.dead ? "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters" PH_MESSAGES_AFTER
-                            : "SELECT " PH_MESSAGE_COLUMNS " FROM messages" PH_MESSAGES_AFTER,
-                  part(list.after_receiver), list.after_receiver, list.after_number);
-#undef PH_MESSAGES_AFTER
+/// A step reads a whole row, so the statement itself must stop before another receiver's message.
+std::vector<Message> SqliteTables::messages(Box box, const std::string& receiver, std::uint64_t number,
+                                            bool of_one_receiver, PageLimit& page) {
+  const auto* of_one =
+      PH_SELECT_MESSAGES(box, " WHERE part = ? AND receiver = ? AND number > ? ORDER BY number");
+  const auto* of_all =
+      PH_SELECT_MESSAGES(box, " WHERE (part, receiver, number) > (?, ?, ?) ORDER BY part, receiver, number");
+  auto& row = sql(of_one_receiver ? of_one : of_all, part(receiver), receiver, number);
   std::vector<Message> found;
-  while (row.step() && (!of_one_receiver || row.text(0) == list.after_receiver) &&
-         page.takes(row.text(4).size()))
-    found.push_back(message_in(row));
+  while (row.step() && page.takes(row.text(4).size())) found.push_back(message_in(row));
   row.reset();
   return found;
 }
@@ -183,43 +197,52 @@ bool SqliteTables::has_message(const std::string& receiver, const TakenMessage& 
       .exists();
 }
 
-std::optional<Message> SqliteTables::find_message(bool dead, const std::string& tag) {
-  auto& row = sql(dead ? "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters WHERE tag = ?"
-                       : "SELECT " PH_MESSAGE_COLUMNS " FROM messages WHERE tag = ?",
-                  tag);
+std::optional<Message> SqliteTables::find_message(Box box, const std::string& tag) {
+  auto& row = sql(PH_SELECT_MESSAGES(box, " WHERE tag = ?"), tag);
   auto found = row.step() ? std::optional(message_in(row)) : std::nullopt;
   row.reset();
   return found;
 }
 
-void SqliteTables::put_message(bool dead, const Message& m) {
-  sql(dead ? "INSERT OR REPLACE INTO dead_letters VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)"
-           : "INSERT OR REPLACE INTO messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?)",
-      part(m.receiver), m.receiver, m.number, m.tag, m.name, m.delay, m.sent, std::uint64_t{m.attempts},
-      m.retry_at, m.error, Blob{m.body})
+void SqliteTables::put_message(Box box, const Message& m) {
+  if (box == Box::delayed)
+    return sql("INSERT INTO delayed_messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, NULL, ?)", part(m.receiver),
+               m.receiver, m.number, m.tag, m.name, m.delay, m.sent, m.sent + m.delay, Blob{m.body})
+        .run();
+  sql(PH_ON_BOX(box, "INSERT INTO ",
+                " (part, " PH_MESSAGE_COLUMNS ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) "
+                "ON CONFLICT DO UPDATE SET attempts = ?9, retry_at = ?10, error = ?11"),
+      part(m.receiver), m.receiver, m.number, m.tag, m.name, Blob{m.body}, m.delay, m.sent,
+      std::uint64_t{m.attempts}, m.retry_at, m.error)
       .run();
 }
 
-void SqliteTables::erase_message(bool dead, const std::string& receiver, std::uint64_t number) {
-  sql(dead ? "DELETE FROM dead_letters WHERE part = ? AND receiver = ? AND number = ?"
-           : "DELETE FROM messages WHERE part = ? AND receiver = ? AND number = ?",
-      part(receiver), receiver, number)
+void SqliteTables::erase_message(Box box, const std::string& receiver, std::uint64_t number) {
+  sql(PH_ON_BOX(box, "DELETE FROM ", " WHERE part = ? AND receiver = ? AND number = ?"), part(receiver),
+      receiver, number)
       .run();
 }
 
-std::optional<Tables::Place> SqliteTables::next_receiver(const Place& after) {
-  auto& row =
-      sql("SELECT part, receiver FROM messages WHERE (part, receiver, number) > (?, ?, ?) "
-          "ORDER BY part, receiver, number LIMIT 1",
-          std::uint64_t{after.first}, after.second, kLargestInteger);
+std::optional<Tables::Place> SqliteTables::next_receiver(const Place& after, bool strays) {
+  auto& row = format() >= 3
+                  ? sql("SELECT part, receiver FROM inboxes INDEXED BY polled_inboxes WHERE waiting > 0 AND "
+                        "stray = ? AND (part, receiver) > (?, ?) ORDER BY part, receiver LIMIT 1",
+                        flag(strays), std::uint64_t{after.first}, after.second)
+                  : sql("SELECT part, receiver FROM messages WHERE (part, receiver, number) > (?, ?, ?) "
+                        "ORDER BY part, receiver, number LIMIT 1",
+                        std::uint64_t{after.first}, after.second, kLastNumber);
   std::optional<Place> found;
   if (row.step()) found.emplace(static_cast<std::uint32_t>(row.number(0)), row.text(1));
   row.reset();
   return found;
 }
 
-/// The span of the numbers settles most cases without counting.
-bool SqliteTables::inbox_has(const std::string& receiver, std::uint64_t at_least) {
+/// In format 2, the span of the numbers settles most cases without counting.
+bool SqliteTables::inbox_has(const std::string& receiver, std::uint64_t at_least, bool with_delayed) {
+  if (format() >= 3)
+    return sql("SELECT waiting + ? * delayed FROM inboxes WHERE part = ? AND receiver = ?",
+               flag(with_delayed), part(receiver), receiver)
+               .only_number() >= at_least;
 #define PH_OF_INBOX " FROM messages WHERE part = ?1 AND receiver = ?2"
   return sql("SELECT 1 WHERE CASE WHEN (SELECT max(number)" PH_OF_INBOX ") - (SELECT min(number)" PH_OF_INBOX
              ") + 1 >= ?3 THEN EXISTS (SELECT 1" PH_OF_INBOX " LIMIT 1 OFFSET ?3 - 1) END",
@@ -228,14 +251,42 @@ bool SqliteTables::inbox_has(const std::string& receiver, std::uint64_t at_least
 #undef PH_OF_INBOX
 }
 
-std::pair<std::uint64_t, std::uint64_t> SqliteTables::count_messages(bool dead) {
-  auto& row = sql(dead ? "SELECT count(*), min(sent) FROM (SELECT sent FROM dead_letters LIMIT ?)"
-                       : "SELECT count(*), min(sent) FROM (SELECT sent FROM messages LIMIT ?)",
+std::pair<std::uint64_t, std::uint64_t> SqliteTables::count_messages(Box box) {
+  if (format() >= 3)
+    return {sql(PH_ON_BOX(box, "SELECT min(value, ?) FROM counters WHERE name = '", "'"),
+                std::uint64_t{kMostCounted})
+                .only_number(),
+            sql(PH_ON_BOX(box, "SELECT sent FROM ", " ORDER BY rowid LIMIT 1")).only_number()};
+  auto& row = sql(PH_ON_BOX(box, "SELECT count(*), min(sent) FROM (SELECT sent FROM ", " LIMIT ?)"),
                   std::uint64_t{kMostCounted});
   row.step();
   const std::pair counted(row.number(0), row.number(1));
   row.reset();
   return counted;
+}
+
+std::vector<DueMessage> SqliteTables::due_messages(const std::string& partitions, std::uint64_t until,
+                                                   std::uint32_t most) {
+  std::vector<DueMessage> found;
+  auto& row =
+      sql("SELECT due, number, receiver FROM delayed_messages WHERE due <= ? AND "
+          "substr(?, part + 1, 1) = x'31' ORDER BY due, number LIMIT ?",
+          until, Blob{partitions}, std::uint64_t{most});
+  while (row.step()) found.push_back({row.number(0), row.number(1), std::string(row.text(2))});
+  return found;
+}
+
+void SqliteTables::erase_delayed(const std::string& receiver, std::uint64_t below) {
+  sql("DELETE FROM delayed_messages WHERE part = ? AND receiver = ? AND number < ?", part(receiver), receiver,
+      below)
+      .run();
+}
+
+bool SqliteTables::mark_stray(const std::string& receiver, bool stray) {
+  sql("UPDATE inboxes SET stray = ?1 WHERE part = ?2 AND receiver = ?3 AND waiting > 0 AND stray <> ?1",
+      flag(stray), part(receiver), receiver)
+      .run();
+  return db_.changed() != 0;
 }
 
 // -- the numbers of sends
@@ -306,8 +357,8 @@ bool SqliteTables::purge_entries() {
 void SqliteTables::put_entry(std::uint64_t set, const TableEntry& entry) {
   const std::uint64_t table = entry.table;
   if (entry.value)
-    return sql("INSERT OR REPLACE INTO entries VALUES (?, ?, ?, ?)", set, table, Blob{entry.key},
-               Blob{*entry.value})
+    return sql("INSERT INTO entries VALUES (?, ?, ?, ?) ON CONFLICT DO UPDATE SET value = ?4", set, table,
+               Blob{entry.key}, Blob{*entry.value})
         .run();
   sql("DELETE FROM entries WHERE entry_set = ? AND table_number = ? AND key = ?", set, table, Blob{entry.key})
       .run();
@@ -331,5 +382,7 @@ std::vector<TableEntry> SqliteTables::entries(const ListEntries& after, PageLimi
 
 #undef PH_ENTITY_COLUMNS
 #undef PH_MESSAGE_COLUMNS
+#undef PH_SELECT_MESSAGES
+#undef PH_ON_BOX
 
 }  // namespace processhub::store

@@ -1,5 +1,5 @@
-// SqliteTables: the tables of format 2 in an SQLite store, except for the children, which the backend adds.
-// Only inside a transaction; errors are exceptions.
+// SqliteTables: the tables of formats 2 and 3 in an SQLite store, except for the children, which the backend
+// adds. Only inside a transaction; errors are exceptions.
 #pragma once
 
 #include <array>
@@ -32,14 +32,19 @@ class SqliteTables : public Tables {
   std::vector<EntityRow> empty_entities(std::uint64_t since, std::uint32_t most) override;
   bool has_entities() override;
 
-  std::vector<Message> messages(const ListMessages& list, bool of_one_receiver, PageLimit& page) override;
+  std::vector<Message> messages(Box box, const std::string& receiver, std::uint64_t number,
+                                bool of_one_receiver, PageLimit& page) override;
   bool has_message(const std::string& receiver, const TakenMessage& which) override;
-  std::optional<Message> find_message(bool dead, const std::string& tag) override;
-  void put_message(bool dead, const Message& message) override;
-  void erase_message(bool dead, const std::string& receiver, std::uint64_t number) override;
-  std::optional<Place> next_receiver(const Place& after) override;
-  bool inbox_has(const std::string& receiver, std::uint64_t at_least) override;
-  std::pair<std::uint64_t, std::uint64_t> count_messages(bool dead) override;
+  std::optional<Message> find_message(Box box, const std::string& tag) override;
+  void put_message(Box box, const Message& message) override;
+  void erase_message(Box box, const std::string& receiver, std::uint64_t number) override;
+  std::optional<Place> next_receiver(const Place& after, bool strays) override;
+  bool inbox_has(const std::string& receiver, std::uint64_t at_least, bool with_delayed) override;
+  std::pair<std::uint64_t, std::uint64_t> count_messages(Box box) override;
+  std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
+                                       std::uint32_t most) override;
+  void erase_delayed(const std::string& receiver, std::uint64_t below) override;
+  bool mark_stray(const std::string& receiver, bool stray) override;
 
   std::uint64_t settled_of(std::uint64_t caller) override;
   bool has_send(const Send& send) override;
@@ -56,6 +61,7 @@ class SqliteTables : public Tables {
   std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) override;
 
  protected:
+  void reset_statements();
   /// `text`: a literal. It is prepared at its first use.
   template <class... Args>
   Statement& sql(const char* text, const Args&... args) {

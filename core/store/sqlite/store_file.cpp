@@ -21,6 +21,7 @@
 #include "core/api/store_id.hpp"
 #include "core/base/mutex.hpp"
 #include "core/store/row_text.hpp"
+#include "core/store/sqlite/schema.hpp"
 #include "core/store/store.hpp"
 
 namespace processhub::store {
@@ -108,47 +109,6 @@ namespace {
 constexpr std::int64_t kApplication = 0x50487562;  // "PHub"
 constexpr std::int64_t kFormat = kLatestFormat;    // docs/durable-format.md has all of them
 
-// A uid is a text, as people see it elsewhere. `changed` numbers what Look tells: not the saves.
-constexpr const char* kTables = R"(
-CREATE TABLE about (name TEXT PRIMARY KEY, value TEXT NOT NULL);
-CREATE TABLE children (
-  uid TEXT PRIMARY KEY, id TEXT NOT NULL, spec BLOB NOT NULL,
-  epoch INTEGER NOT NULL, restarts INTEGER NOT NULL, node TEXT NOT NULL, incarnation INTEGER NOT NULL,
-  revision INTEGER NOT NULL, record BLOB, saved INTEGER, changed INTEGER NOT NULL, erased INTEGER NOT NULL);
-CREATE UNIQUE INDEX living ON children (id) WHERE erased = 0;
-CREATE UNIQUE INDEX changes ON children (changed);
-CREATE TABLE nodes (node TEXT, incarnation INTEGER, heard INTEGER NOT NULL, PRIMARY KEY (node, incarnation));
-)";
-
-constexpr const char* kTablesOfFormat2 = R"(
-CREATE TABLE counters (name TEXT PRIMARY KEY, value INTEGER NOT NULL) WITHOUT ROWID;
-CREATE TABLE leases (
-  number INTEGER PRIMARY KEY, node TEXT NOT NULL, incarnation INTEGER NOT NULL, renewed INTEGER NOT NULL,
-  batch INTEGER NOT NULL);
-CREATE TABLE entities (
-  id TEXT PRIMARY KEY, part INTEGER NOT NULL, lease INTEGER NOT NULL, activation INTEGER NOT NULL,
-  lost INTEGER NOT NULL, revision INTEGER NOT NULL, saved INTEGER NOT NULL, due INTEGER, empty_since INTEGER,
-  newest_call INTEGER NOT NULL, record BLOB) WITHOUT ROWID;
-CREATE INDEX due_entities ON entities (due, id) WHERE due IS NOT NULL;
-CREATE INDEX empty_entities ON entities (empty_since) WHERE empty_since IS NOT NULL;
-CREATE TABLE sends (
-  caller INTEGER, number INTEGER, settled INTEGER NOT NULL, added INTEGER NOT NULL, PRIMARY KEY (caller, number))
-  WITHOUT ROWID;
-CREATE TABLE entry_sets (
-  number INTEGER PRIMARY KEY, owner TEXT, of_entity INTEGER NOT NULL, UNIQUE (owner, of_entity));
-CREATE TABLE entries (
-  entry_set INTEGER, table_number INTEGER, key BLOB, value BLOB NOT NULL,
-  PRIMARY KEY (entry_set, table_number, key)) WITHOUT ROWID;
-CREATE TABLE purged (origin TEXT PRIMARY KEY, counter INTEGER NOT NULL) WITHOUT ROWID;
-CREATE INDEX tombstones ON children (changed) WHERE erased = 1;
-UPDATE children SET saved = unixepoch() * 1000000 WHERE erased = 1;
-PRAGMA user_version = 2;
-)";
-constexpr const char* kMessageColumns = R"((
-  part INTEGER, receiver TEXT, number INTEGER, tag TEXT NOT NULL, name TEXT NOT NULL, delay INTEGER NOT NULL,
-  sent INTEGER NOT NULL, attempts INTEGER NOT NULL, retry_at INTEGER NOT NULL, error TEXT NOT NULL,
-  body BLOB NOT NULL, PRIMARY KEY (part, receiver, number)) WITHOUT ROWID)";
-
 std::string folder_of(const std::string& path) { return std::filesystem::absolute(path).parent_path(); }
 
 /// SQLite's own locks are not enough there.
@@ -233,22 +193,15 @@ Result<void> check_place(const std::string& path) {
   return {};
 }
 
-void upgrade_to_format_2(Sqlite& db) {
-  db.run(kTablesOfFormat2);
-  for (const auto* name : {"messages ", "dead_letters "})
-    db.run(("CREATE TABLE " + std::string(name) + kMessageColumns).c_str());
-}
-
 std::string prepare_file(Sqlite& db, const std::string& hub_id, std::uint32_t format) {
   auto id = id_in(db, hub_id);
   db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   if (!id.empty()) return id;
   const auto name = fresh_name();
   db.run("BEGIN IMMEDIATE");
-  db.run(kTables);
+  raise_format(db, 0, format);
   Statement(db, "INSERT INTO about VALUES ('hub_id', ?), ('store', ?)").with(hub_id, name).run();
-  db.run("PRAGMA application_id = 0x50487562; PRAGMA user_version = 1");
-  if (format >= 2) upgrade_to_format_2(db);
+  db.run("PRAGMA application_id = 0x50487562");
   db.run("COMMIT");
   return id_of(name, db);
 }

@@ -1,4 +1,4 @@
-// The file of an SQLite store: where it may lie, whose it is, and its tables.
+// The file of an SQLite store: where it may lie, and whose it is.
 #pragma once
 
 #include <chrono>
@@ -48,8 +48,6 @@ Result<void> check_place(const std::string& path);
 /// Makes the tables if there are none, and returns the store's id. Throws, before it writes, for a file of
 /// another hub, of a later version or of another program.
 std::string prepare_file(Sqlite& db, const std::string& hub_id, std::uint32_t format);
-/// Inside a transaction.
-void upgrade_to_format_2(Sqlite& db);
 /// As check_store().
 Result<std::string> check_sqlite(const std::string& path, const std::string& hub_id);
 

@@ -136,7 +136,9 @@ bool DurableLife::full() const {
 }
 
 bool DurableLife::rest() {
-  if (!saves.is_under_way() || saves.has_changes() || closed_ || saves.report || full()) return false;
+  if (!saves.is_under_way() || saves.has_changes() || closed_ || saves.report || saves.has_short_delays() ||
+      full())
+    return false;
   if (handlers.any_undone() || (transactions_ && !transactions_->inbox.is_idle())) return false;
   return output.has_only_answers() && saves.tasks->rest();
 }

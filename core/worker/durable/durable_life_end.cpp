@@ -72,8 +72,8 @@ bool DurableLife::awaits_store() const {
   if (given_up() || saves.refusal() != nullptr) return false;
   if ((transactions_ && transactions_->inbox.is_postponing()) || (failures_ && failures_->awaits_store()))
     return true;
-  return saves.is_under_way() &&
-         (output.awaits_save_with_action() || handlers.any_suspended() || last_resumption_ > saves.done());
+  return saves.is_under_way() && (output.awaits_save_with_action() || saves.has_short_delays() ||
+                                  handlers.any_suspended() || last_resumption_ > saves.done());
 }
 
 bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {

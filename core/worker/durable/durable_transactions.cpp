@@ -43,7 +43,12 @@ bool DurableTransactions::send(store::Message message) {
   if (message.tag.empty())
     message.tag = tag_with_trace(protocol::call_id_of({activation_, ++last_tag_}), present_trace());
   sent_bytes_ += message.body.size();
-  return rung_.insert(local_hash(changes_.sent.emplace_back(std::move(message)).receiver)).second;
+  const auto& added = changes_.sent.emplace_back(std::move(message));
+  return (added.delay == 0 || saves_.store().format() < 3) && rung_.insert(local_hash(added.receiver)).second;
+}
+
+void DurableTransactions::on_stop_self() {
+  if (const auto cause = inbox.open_number(); cause != 0) stop_discards_below_ = cause;
 }
 
 void DurableTransactions::discard_sent() {
@@ -62,6 +67,7 @@ void DurableTransactions::begin_save() { tables.begin_save(changes_); }
 
 std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {
   tables.end_save(clears);
+  if (clears) changes_.drops_delayed_below = std::exchange(stop_discards_below_, 0);
   is_used_ = is_used_ || inbox.has_taken() || !changes_.sent.empty() || tables.last() != 0;
   return is_used_ ? std::optional(tables.last()) : std::nullopt;
 }

@@ -28,9 +28,11 @@ class DurableTransactions {
   /// Reads the entries again, for the next load of the state.
   void read_tables();
   bool is_loading() const { return is_loading_; }
-  /// With the next save. True: it is the first for this receiver, who is to be rung.
+  /// With the next save. True: it is the first for the inbox of this receiver, who is to be rung.
   bool send(store::Message message);
   void discard_sent();
+  /// The entity stops itself. If a sent message causes that, later ones are meant for the next entity.
+  void on_stop_self();
   /// The worker must take no more mail for now.
   bool holds_back() const;
 
@@ -51,6 +53,7 @@ class DurableTransactions {
   HashSet<std::uint64_t> rung_{};  ///< hashes of the receivers in changes_
   std::uint64_t sent_bytes_ = 0;   ///< in changes_
   std::uint64_t last_tag_ = 0;
+  std::uint64_t stop_discards_below_ = store::kLastNumber;  ///< of delayed messages; 0: it has done so
   bool is_used_;
   bool is_loading_ = false;
 };

@@ -22,6 +22,7 @@ bool Inbox::begin_read() {
   if (!is_stale_ || is_reading_ || is_postponing_ || open_number_ != 0 || has_work || !taken_.empty())
     return false;
   is_stale_ = was_edited_ = false;
+  asked_at_ = saves_.now;
   return is_reading_ = true;
 }
 
@@ -31,12 +32,22 @@ void Inbox::read_page() {
 
 void Inbox::on_page(const store::Answer& answer) {
   is_reading_ = false;
+  store_time_ = answer.now;
+  answered_at_ = saves_.now;
   is_stale_ = is_stale_ || answer.more;
   page_.assign(answer.messages.begin(), answer.messages.end());
   one_by_one_ = std::ranges::any_of(page_, [](const auto& message) { return message.attempts != 0; });
   if (!std::exchange(suspects_first_, false) || page_.empty() || is_paused()) return;
   if (page_.front().error.starts_with(kAwaitsOtherVersion)) return;  // no handler has seen it
   count_failure(head(), "its receiver's node was lost", false);
+}
+
+/// The least lead that is possible makes no message early.
+std::int64_t Inbox::clock_lead(std::int64_t assumed) const {
+  constexpr std::int64_t kTolerance = 100'000;
+  const auto least = static_cast<std::int64_t>(store_time_ - answered_at_);
+  const auto most = static_cast<std::int64_t>(store_time_ - asked_at_);
+  return assumed >= least - kTolerance && assumed <= most ? assumed : least;
 }
 
 // -- the head

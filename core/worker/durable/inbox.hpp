@@ -43,6 +43,9 @@ class Inbox {
   store::Message* next();
   /// When the head may be tried again; nothing: it does not wait for that.
   std::optional<std::uint64_t> retry_at() const;
+  /// How far the store's clock is ahead of this node's, in µs. It is `assumed`, unless the read of this page
+  /// contradicts that.
+  std::int64_t clock_lead(std::int64_t assumed = 0) const;
   /// A message of this page has failed before. Each is saved before the next, so that blame is exact.
   bool goes_one_by_one() const { return one_by_one_; }
 
@@ -94,6 +97,10 @@ class Inbox {
   Attempt first_taken_{};                     ///< of these
   Attempt last_begun_{};
   std::uint64_t last_run_ = 0;  ///< of that attempt
+  // The page was read at `store_time_`, and by this node's clock between the other two.
+  std::uint64_t store_time_ = 0;
+  std::uint64_t asked_at_ = 0;
+  std::uint64_t answered_at_ = 0;
   std::atomic<std::uint64_t> open_number_{0};
   bool is_stale_ = false;
   bool was_edited_ = false;

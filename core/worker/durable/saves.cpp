@@ -1,5 +1,7 @@
 #include "core/worker/durable/saves.hpp"
 
+#include <algorithm>
+
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
@@ -51,12 +53,13 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
     pause_ends_ = time + std::chrono::duration_cast<SteadyTime::duration>(kPausePerByte * size);
   if (stored_size) stored_size->on_save(changes);
   unreported_ = report ? changes.record : nullptr;
-  store_->ask(request(++begun_, std::move(changes), is_transaction),
-              [this, queue = tasks](store::Answer answer) {
-                if (answer.outcome == store::Outcome::done)
-                  return queue->run_or_post([this] { on_stored(); });
-                queue->post([this, answer = std::move(answer)] { on_refused(answer); });
-              });
+  const bool has_short_delays = std::ranges::any_of(changes.sent, store::has_short_delay);
+  auto save = request(++begun_, std::move(changes), is_transaction);
+  with_short_delays_ = has_short_delays ? std::get<store::Commit>(save).changes : nullptr;
+  store_->ask(std::move(save), [this, queue = tasks](store::Answer answer) {
+    if (answer.outcome == store::Outcome::done) return queue->run_or_post([this] { on_stored(); });
+    queue->post([this, answer = std::move(answer)] { on_refused(answer); });
+  });
 }
 
 void Saves::on_stored() {
@@ -64,6 +67,7 @@ void Saves::on_stored() {
   done_ = begun_;
   has_saved_ = true;
   if (report) report({claim.uid, claim.generation, done_, std::move(unreported_)});
+  if (with_short_delays_) report_short_delays({writer(), done_, std::move(with_short_delays_)});
   end();
 }
 

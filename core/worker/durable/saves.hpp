@@ -29,6 +29,8 @@ class Saves {
   std::uint64_t now = 0;                          ///< the wall clock in µs, as of this turn
   std::function<void(store::Save)> report{};      ///< if set, it gets each record that has been stored
   const std::unique_ptr<StoredSize> stored_size;  ///< null: nobody needs it
+  /// Gets each stored commit that has a message with a short delay.
+  std::function<void(store::Commit)> report_short_delays{};
 
   /// A passive instance never claims or saves.
   bool is_passive() const { return is_passive_; }
@@ -56,6 +58,7 @@ class Saves {
   bool is_only_suspected() const { return change_ == Change::suspected && !under_way_; }
   bool has_changes() const { return change_ != Change::none; }
   bool is_under_way() const { return under_way_; }
+  bool has_short_delays() const { return with_short_delays_ != nullptr; }
   bool is_saved() const { return !has_changes() && !under_way_; }
   /// The store has a record, or will have one.
   bool has_record() const { return has_record_; }
@@ -105,6 +108,7 @@ class Saves {
   std::uint64_t begun_ = 0;
   std::uint64_t done_ = 0;
   std::shared_ptr<const Bytes> unreported_{};
+  std::shared_ptr<const store::Changes> with_short_delays_{};  ///< the save under way, if it has any
   store::Bookmark bookmark_{};
   SteadyTime pause_ends_{};
   std::unique_ptr<const store::Answer> refusal_{};

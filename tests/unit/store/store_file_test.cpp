@@ -88,13 +88,13 @@ TEST_CASE("store file: a node that runs writes no more when a later version has 
   const std::string file = folder / "store.db";
   const auto backend = open_sqlite(file, "shop");
   REQUIRE(backend.ok());
-  Sqlite(file).run("PRAGMA user_version = 3");
+  Sqlite(file).run("PRAGMA user_version = 4");
   const auto refused = (*backend)->carry_out({claim(1, "ada", gen(1))});
   REQUIRE(!refused);
-  CHECK(refused.error().message.find("a later version (format 3)") != std::string::npos);
+  CHECK(refused.error().message.find("a later version (format 4)") != std::string::npos);
   Sqlite db(file);
   CHECK(db.number("SELECT count(*) FROM children") == 0);
-  db.run("PRAGMA user_version = 2");
+  db.run("PRAGMA user_version = 3");
   CHECK((*backend)->carry_out({claim(1, "ada", gen(1))}).ok());
 }
 

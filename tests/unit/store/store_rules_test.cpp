@@ -174,8 +174,10 @@ TEST_CASE("store: whatever comes in whatever order, sqlite answers as the rules 
 }
 
 TEST_CASE("store: sqlite keeps entities, entries and messages as the rules do") {
-  const Folder folder;
-  check_transaction_histories(*open_sqlite(folder.file(), "hub").value(), 1'500);
+  for (const std::uint32_t format : {2U, 3U}) {
+    const Folder folder;
+    check_transaction_histories(*open_sqlite(folder.file(), "hub", format).value(), 1'500, format);
+  }
 }
 
 TEST_CASE("store: what is no database, or cannot be written, says so") {

@@ -236,7 +236,7 @@ class Bank {
   /// Empty: nothing waits.
   std::string waiting() {
     const auto& store = cluster().store()->referee;
-    for (const auto& [key, message] : store.all_messages(false))
+    for (const auto& [key, message] : store.all_messages(store::Box::waiting))
       return fmt::format("message {} for {} waits after {} attempts ({})", message.tag, message.receiver,
                          message.attempts, message.error);
     for (const auto& [id, row] : store.all_entities())

@@ -17,8 +17,15 @@ Result<Client> connect(const Command& command, const LookOptions& options) {
   return connect_to(options.endpoints, command.timeout, options.security, true);
 }
 
-std::string age_of(const Json& row, const char* time) {
-  return short_time(std::max<std::int64_t>(0, (wall_us() - row.value(time, std::int64_t{0})) / 1'000));
+/// `now`: by the store's clock, as the times in the row are.
+std::string age_of(const Json& row, const char* time, std::int64_t now) {
+  return short_time(std::max<std::int64_t>(0, (now - row.value(time, std::int64_t{0})) / 1'000));
+}
+
+std::string due_of(const Json& row, std::int64_t now) {
+  return row.contains("due_us")
+             ? short_time(std::max<std::int64_t>(0, (row.value("due_us", now) - now) / 1'000))
+             : "-";
 }
 
 std::string contents_of(const Json& row, const std::string& name) {
@@ -31,7 +38,7 @@ using Narrow = void (*)(Json& page, const Command& command);
 
 /// Prints the list that has the name of the verb, while it comes.
 Result<Json> print_pages(const Command& command, const LookOptions& options, const Question& question,
-                         Cells head, const std::function<Cells(const Json& row)>& cells_of,
+                         Cells head, const std::function<Cells(const Json& row, std::int64_t now)>& cells_of,
                          Narrow narrow = nullptr) {
   auto client = connect(command, options);
   if (!client) return client.error();
@@ -42,7 +49,8 @@ Result<Json> print_pages(const Command& command, const LookOptions& options, con
     if (command.json) {
       as_json.add(page.at(question.verb));
     } else {
-      for (const auto& row : page.at(question.verb)) table.add(cells_of(row));
+      for (const auto& row : page.at(question.verb))
+        table.add(cells_of(row, page.value("now_us", wall_us())));
       table.print(std::cout);
     }
     if (!std::cout.flush()) return Error{ErrorCode::system, "cannot write the answer"};
@@ -61,9 +69,9 @@ Result<Json> run_entities(const Command& command, const LookOptions& options, co
   Cells head{"ID", "ACTIVE ON", "REVISION", "SAVED"};
   const bool with_state = command.has("state");
   if (with_state) question.args["contents"] = true, head.emplace_back("STATE");
-  return print_pages(command, options, question, std::move(head), [&](const Json& row) {
+  return print_pages(command, options, question, std::move(head), [&](const Json& row, std::int64_t now) {
     Cells cells{shown_text(row.value("id", "")), shown_text(row.value("node", "-")),
-                to_line(row.value("revision", Json())), age_of(row, "saved_us") + " ago"};
+                to_line(row.value("revision", Json())), age_of(row, "saved_us", now) + " ago"};
     if (with_state) cells.push_back(contents_of(row, "state"));
     return cells;
   });
@@ -91,14 +99,18 @@ void select_messages(Json& page, const Command& command) {
 
 Result<Json> list_messages(const Command& command, const LookOptions& options) {
   auto question = messages_question(command, command.has("dead"));
-  Cells head{"TAG", "TO", "MESSAGE", "AGE", "ATTEMPTS", "ERROR"};
+  Cells head{"TAG", "TO", "MESSAGE", "AGE", "DUE IN", "ATTEMPTS", "ERROR"};
   const bool with_body = command.has("body");
   if (with_body) question.args["contents"] = true, head.emplace_back("BODY");
-  const auto cells_of = [&](const Json& row) {
+  const auto cells_of = [&](const Json& row, std::int64_t now) {
     const auto error = row.value("error", "");
-    Cells cells{shown_text(row.value("tag", "")),       shown_text(row.value("to", "")),
-                shown_text(row.value("message", "")),   age_of(row, "sent_us"),
-                to_line(row.value("attempts", Json())), error.empty() ? "-" : shown_text(error)};
+    Cells cells{shown_text(row.value("tag", "")),
+                shown_text(row.value("to", "")),
+                shown_text(row.value("message", "")),
+                age_of(row, "sent_us", now),
+                due_of(row, now),
+                to_line(row.value("attempts", Json())),
+                error.empty() ? "-" : shown_text(error)};
     if (with_body) cells.push_back(contents_of(row, "body"));
     return cells;
   };
@@ -126,6 +138,7 @@ Result<MessageSelection> read_selection(Client& client, const Command& command, 
       if (!row.contains("number"))
         return Error{ErrorCode::refused,
                      "this node is of an earlier version: ask another node, or give a TAG"};
+      if (!dead && row.contains("due_us") && command.words[0] == "retry") continue;  // it keeps its time
       auto& part = selection.count++ % kPart == 0 ? selection.parts.emplace_back() : selection.parts.back();
       part["ids"].push_back(row.at("to"));
       part["tags"].push_back(row.at("tag"));
@@ -210,8 +223,9 @@ Result<Json> upgrade_store(Client& client, const Command& command, const LookOpt
   const auto all_know = [&]() -> Result<bool> {
     const auto look = look_at(options, {{"inspect", Json::object(), true}});
     if (!look) return look.error();
-    return std::ranges::none_of(look->nodes, [](const NodeLook& node) {
-      return node.answer(0).value("/entities/store_format"_json_pointer, 0) == 1;
+    return std::ranges::none_of(look->nodes, [&](const NodeLook& node) {
+      const auto format = node.answer(0).value("/entities/store_format"_json_pointer, 0);
+      return format != 0 && format < done->value("format", 0);
     });
   };
   const auto known = await(all_know, command.timeout, "the store is upgraded, but not all nodes know it yet");
@@ -251,6 +265,7 @@ Result<Json> run_store(const Command& command, const LookOptions& options, const
     out.update({{"entities", facts["stored"]},
                 {"messages", facts["messages"]},
                 {"dead_letters", facts["dead_letters"]}});
+  if (facts.contains("delayed")) out["delayed"] = facts["delayed"];
   return out;
 }
 
@@ -272,7 +287,7 @@ std::vector<Verb> entity_verbs() {
                 "lists, retries or drops sent messages",
                 0,
                 2,
-                {{"dead", "", "only dead letters; without it, the list has the waiting messages"},
+                {{"dead", "", "only dead letters; otherwise waiting and delayed messages"},
                  {"body", "", "also show their contents"},
                  {"to", "ID", "only those for this receiver"},
                  {"type", "TYPE", "only those for entities of this type"},

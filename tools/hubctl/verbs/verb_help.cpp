@@ -93,7 +93,7 @@ constexpr std::array kHelp{
          "The children restart from their args. Returns when the new workers run. An entity is cleared, even "
          "if its class cannot read its state."},
     Help{kDurable, "store",
-         "upgrade changes a store of format 1 to format 2, which entities, send and tables need. It cannot "
+         "upgrade changes a store of format 1 or 2 to format 3. It cannot "
          "be undone, and is refused while a node of an earlier version uses the store. Nodes purge the "
          "tombstones of stopped children after an hour; purge does it now."},
     Help{kMaintain, "drain",

@@ -68,7 +68,8 @@ std::string_view name_of(const store::Request& request) {
        "reset",          "renew",      "read_notes", "put_note",       "commit",        "activate",
        "release",        "keep_lease", "read_inbox", "read_entries",   "send",          "postpone",
        "find_receivers", "find_due",   "purge",      "keep_tombstone", "list_entities", "list_messages",
-       "list_entries",   "resolve",    "import",     "upgrade",        "read_revision"});
+       "list_entries",   "resolve",    "import",     "upgrade",        "read_revision", "deliver_due",
+       "mark_strays"});
   static_assert(kNames.size() == std::variant_size_v<store::Request>);
   return kNames.at(request.index());
 }

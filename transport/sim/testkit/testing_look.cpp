@@ -111,11 +111,11 @@ std::string Cluster::owner_of(std::string_view id, std::string_view seen_from) c
 }
 
 std::vector<StoredMessage> Cluster::waiting_messages() const {
-  return messages_of(impl_->cluster.store()->referee.all_messages(false));
+  return messages_of(impl_->cluster.store()->referee.all_messages(store::Box::waiting));
 }
 
 std::vector<StoredMessage> Cluster::dead_letters() const {
-  return messages_of(impl_->cluster.store()->referee.all_messages(true));
+  return messages_of(impl_->cluster.store()->referee.all_messages(store::Box::dead));
 }
 
 std::vector<std::string> Cluster::stored_entities() const {
