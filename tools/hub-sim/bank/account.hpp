@@ -23,7 +23,8 @@ struct Deposit {
   Style style = Style::plain;
   std::string from{};
   std::uint64_t sequence = 0;  ///< among those of this sender for this receiver; 0: it has no order
-  PROCESSHUB_FIELDS(transfer, cents, style, from, sequence)
+  std::chrono::system_clock::time_point not_before{};
+  PROCESSHUB_FIELDS(transfer, cents, style, from, sequence, not_before)
 };
 
 struct SlowDeposit {
@@ -62,7 +63,8 @@ struct Statement {
   std::int64_t cents = 0;
   std::vector<Posting> postings{};
   std::vector<std::uint64_t> out_of_order{};  ///< transfers
-  PROCESSHUB_FIELDS(cents, postings, out_of_order)
+  std::vector<std::uint64_t> early{};         ///< transfers
+  PROCESSHUB_FIELDS(cents, postings, out_of_order, early)
 };
 
 /// By transfer: the attempts to handle it, including those that were undone.
@@ -78,7 +80,8 @@ class Account : public Worker {
     std::map<std::string, std::uint64_t> sent{};
     std::map<std::string, std::uint64_t> received{};
     std::vector<std::uint64_t> out_of_order{};
-    PROCESSHUB_FIELDS(cents, postings, sent, received, out_of_order)
+    std::vector<std::uint64_t> early{};
+    PROCESSHUB_FIELDS(cents, postings, sent, received, out_of_order, early)
   };
 
   explicit Account(Attempts& attempts) : attempts_(attempts) {}
@@ -101,8 +104,11 @@ class Account : public Worker {
   void pay(const Pay& pay) {
     auto deposit = pay.deposit;
     post({deposit.transfer, -deposit.cents});
-    if (deposit.style == Style::delayed)
-      return ctx().send(pay.to, deposit, {.after = std::chrono::milliseconds(deposit.transfer % 8 * 700)});
+    if (deposit.style == Style::delayed) {
+      const std::chrono::milliseconds delay(deposit.transfer % 8 * 700);
+      deposit.not_before = ctx().now() + delay;
+      return ctx().send(pay.to, deposit, {.after = delay});
+    }
     deposit.from = ctx().id();
     deposit.sequence = ++state_.sent[pay.to];
     if (deposit.style == Style::coroutine) return ctx().send(pay.to, SlowDeposit{deposit});
@@ -113,6 +119,7 @@ class Account : public Worker {
   Result<void> deposit(const Deposit& m) {
     post({m.transfer, m.cents});
     if (m.sequence != 0 && m.sequence != ++state_.received[m.from]) state_.out_of_order.push_back(m.transfer);
+    if (ctx().now() < m.not_before) state_.early.push_back(m.transfer);
     if (++attempts_[m.transfer] > 1 + m.transfer % 2) return {};
     if (m.style == Style::throws_first) throw std::runtime_error("the first attempts throw");
     if (m.style == Style::fails_first) return Error::of("busy", "the first attempts fail");
@@ -138,7 +145,7 @@ class Account : public Worker {
   Task<> linger(Linger m) { co_await ctx().sleep(m.time); }
 
   Statement audit(const Audit& /*unused*/) const {
-    Statement out{state_.cents, {}, state_.out_of_order};
+    Statement out{state_.cents, {}, state_.out_of_order, state_.early};
     for (const auto& [number, posting] : state_.postings) out.postings.push_back(posting);
     return out;
   }

@@ -41,6 +41,8 @@ std::optional<Violation> audit(const std::vector<Transfer>& transfers,
     if (!statement.out_of_order.empty())
       return Violation{
           {}, "I18", fmt::format("{} got transfer {} out of order", id, statement.out_of_order[0])};
+    if (!statement.early.empty())
+      return Violation{{}, "I28", fmt::format("{} got transfer {} before its time", id, statement.early[0])};
   }
   for (std::size_t at = 0; at < transfers.size(); ++at) {
     const auto& transfer = transfers[at];

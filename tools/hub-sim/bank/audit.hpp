@@ -2,6 +2,7 @@
 //
 //   I17  a sent message is handled exactly once, and only if its sender's change was saved
 //   I18  the messages of one sender to one receiver are handled in order
+//   I28  a delayed message is not handled early, whatever the store's clock shows
 #pragma once
 
 #include <cstdint>

@@ -33,6 +33,7 @@ class Bank {
   Bank(std::uint64_t seed, const SwarmOptions& options, const Trace::Sink& sink)
       : rng_(seed * 0xBF58476D1CE4E5B9ULL + 0x94D049BB133111EBULL),
         handlers_rng_(~seed),
+        store_rng_(seed ^ 0x5851F42D4C957F2DULL),
         trouble_(rng_.chance(0.7)   ? Trouble::all
                  : rng_.chance(0.7) ? Trouble::kills
                                     : Trouble::long_partition),
@@ -53,9 +54,9 @@ class Bank {
     if (life_.unbroken() && has_quorum()) office_.check(cluster(), goes_back_);
     auto result = life_.result();
     result.seed = seed;
-    result.setup = fmt::format("a bank: {} nodes, {} accounts, faults [{}], actions [{}], more [{}]", nodes_,
-                               accounts_.size(), plan_.faults.str(),
-                               trouble_ == Trouble::all ? faults_.str() : "few", more_.str());
+    result.setup = fmt::format("a bank: {} nodes, {} accounts, faults [{}], actions [{}], more [{}], {}",
+                               nodes_, accounts_.size(), plan_.faults.str(),
+                               trouble_ == Trouble::all ? faults_.str() : "few", more_.str(), store_text_);
     return result;
   }
 
@@ -119,9 +120,30 @@ class Bank {
     return true;
   }
 
+  /// The clocks differ by more than await_messages() waits. No clock can be before 1970, so the nodes may
+  /// have to start later.
+  void draw_store() {
+    const std::uint32_t format = store_rng_.chance(0.4) ? 2 : store::kLatestFormat;
+    const auto lead = store_rng_.pick(std::vector{0min, 10min, -10min});
+    cluster().store()->referee = store::Referee(format, lead);
+    store_text_ = fmt::format("store [format {}, clock {:+} min]", format, lead.count());
+    life_.run_to(opened_ = std::max(-lead, 0min));
+  }
+
+  /// The store refuses it for some seconds after a node's restart.
+  void upgrade_store() {
+    store::Upgrade upgrade;
+    for (const auto* node : cluster().nodes()) upgrade.ready.push_back(node->id());
+    auto& referee = cluster().store()->referee;
+    if (referee.format() < store::kLatestFormat &&
+        referee.judge(upgrade, life_.now()).outcome == store::Outcome::done)
+      cluster().note("the store is upgraded");
+  }
+
   void open() {
+    draw_store();
     for (auto& boot : faults_.draw_boot()) {
-      life_.run_to(boot.at);
+      life_.run_to(opened_ + boot.at);
       act(std::move(boot.words));
     }
     cluster().add_client(kTeller, faults_.seeds());
@@ -154,6 +176,7 @@ class Bank {
     const auto timeout = trouble_ == Trouble::kills ? kPatience : rng_.between(Duration(500ms), Duration(8s));
     if (transfer.from.empty()) {
       const SendOptions options{.after = deposit.style == Style::delayed ? 3s : 0s};
+      deposit.not_before = std::chrono::system_clock::time_point(life_.now() + options.after);
       const auto body = encode(envelope_of(message_name<Deposit>(), encode(deposit), options));
       transfer.asked = &cluster().call(asker, transfer.to, std::string(kSendMessage), body, timeout);
     } else if (trouble_ != Trouble::long_partition && handlers_rng_.chance(0.3)) {
@@ -198,6 +221,7 @@ class Bank {
 
   void step() {
     work();
+    if (store_rng_.chance(0.03)) upgrade_store();
     const auto* node = rng_.pick(cluster().nodes());
     if (trouble_ != Trouble::all) return kill_or_restart(*node);
     if (rng_.chance(0.12)) act(faults_.draw());
@@ -209,9 +233,9 @@ class Bank {
 
   void work_through_partition() {
     act(faults_.split());
-    while (life_.now() < 15s && life_.unbroken()) work();
+    while (life_.now() < opened_ + 15s && life_.unbroken()) work();
     const auto before = cluster().workers().activations.size();
-    while (life_.now() < 25s && life_.unbroken()) work();
+    while (life_.now() < opened_ + 25s && life_.unbroken()) work();
     const auto& all = cluster().workers().activations;
     std::map<std::string, int> activations;
     for (auto at = before; at < all.size(); ++at)
@@ -239,6 +263,8 @@ class Bank {
     for (const auto& [key, message] : store.all_messages(store::Box::waiting))
       return fmt::format("message {} for {} waits after {} attempts ({})", message.tag, message.receiver,
                          message.attempts, message.error);
+    for (const auto& [key, message] : store.all_messages(store::Box::delayed))
+      return fmt::format("the delayed message {} for {} waits", message.tag, message.receiver);
     for (const auto& [id, row] : store.all_entities())
       if (row.due != 0) return "a reminder of " + id + " waits";
     return {};
@@ -276,6 +302,7 @@ class Bank {
 
   Rng rng_;
   Rng handlers_rng_;  ///< for the versions of nodes, the office, and the handlers that payments use
+  Rng store_rng_;     ///< for the store's format and clock
   const Trouble trouble_;
   SwarmMore more_;
   Plan plan_;
@@ -290,9 +317,11 @@ class Bank {
   std::vector<std::string> accounts_{};
   std::vector<ChildSpec> vaults_{};  ///< the accounts that are durable children
   std::vector<Transfer> transfers_{};
+  Time opened_{};
   Time next_kill_{};
   std::size_t before_last_kill_ = 0;  ///< transfers
   bool goes_back_ = false;
+  std::string store_text_{};
 };
 
 }  // namespace
