@@ -1,11 +1,12 @@
 #include "core/store/postgresql/batched_requests.hpp"
 
 #include <algorithm>
-#include <map>
 #include <tuple>
+#include <unordered_map>
 #include <utility>
 
 #include "core/store/postgresql/binary_list.hpp"
+#include "core/store/postgresql/schema.hpp"
 #include "core/store/tables.hpp"
 
 namespace processhub::store {
@@ -16,79 +17,132 @@ constexpr auto kText = BinaryList::text;
 constexpr auto kNumber = BinaryList::int8;
 constexpr auto kBytes = BinaryList::bytea;
 
+/// All reads of entries in one statement get so many pages together.
+constexpr std::uint64_t kSharedPages = 16;
+
+/// One statement sees the writer's row and its entries at the same moment. A writer that no longer holds its
+/// row gets no row, and one without entries gets a row of nulls.
+constexpr const char* kReadEntries = R"sql(
+SELECT n, page.* FROM unnest($1::text[], $2::text[], $3::bigint[], $4::bigint[], $5::bigint[], $6::text[], $7::bigint[],
+    $8::bigint[], $9::bytea[]) WITH ORDINALITY t (uid, id, lease, epoch, restarts, node, incarnation, after_table, after_key, n)
+LEFT JOIN LATERAL (
+  SELECT table_number, key, CASE WHEN sum(octet_length(value)) OVER (ORDER BY table_number, key ROWS UNBOUNDED PRECEDING)
+    - octet_length(value) < $11 THEN value END
+  FROM processhub_entries WHERE (table_number, key) > (after_table, after_key) AND
+    entry_set = (SELECT number FROM processhub_entry_sets WHERE owner = t.id AND of_entity = (t.uid = ''))
+  ORDER BY table_number, key LIMIT $10::bigint + 1) page ON true
+WHERE CASE t.uid WHEN '' THEN t.lease IN (SELECT number FROM processhub_leases) AND
+    (SELECT (lease, activation) = (t.lease, t.epoch) FROM processhub_entities WHERE id = t.id)
+  ELSE (SELECT NOT erased AND (epoch, restarts, node, incarnation) = (t.epoch, t.restarts, t.node, t.incarnation)
+    FROM processhub_children WHERE uid = t.uid) END)sql";
+
+constexpr const char* kPostpone = R"sql(
+WITH t AS (SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[], $5::bigint[], $6::bigint[], $7::text[],
+    $8::bigint[]) t (part, id, number, tag, attempts, retry_at, error, dead)),
+  kept AS (UPDATE processhub_messages m SET attempts = t.attempts, retry_at = t.retry_at, error = t.error FROM t
+    WHERE dead = 0 AND m.part = ANY(ARRAY[t.part]) AND (m.receiver, m.number, m.tag) = (t.id, t.number, t.tag) AND
+      m.attempts <= t.attempts),
+  gone AS (DELETE FROM processhub_messages m USING t
+    WHERE dead = 1 AND m.part = ANY(ARRAY[t.part]) AND (m.receiver, m.number, m.tag) = (t.id, t.number, t.tag) AND
+      m.attempts <= t.attempts
+    RETURNING m.part, receiver, m.number, m.tag, name, body, delay, sent, t.attempts, t.retry_at, t.error /*3 , reply_to */)
+INSERT INTO processhub_dead_letters SELECT * FROM gone)sql";
+
 template <class R>
 using Placed = std::vector<std::pair<const R*, Answer*>>;
 
-/// Requests that may be reordered by kind: commits, releases, activations, sends, and then reads.
+std::string uid_of_child(const Writer& by) { return by.is_entity() ? std::string() : by.uid.str(); }
+std::uint64_t epoch_of(const Writer& by) { return by.is_entity() ? by.uid.counter : by.generation.epoch; }
+
+template <class... All>
+struct KindList {
+  using Lists = std::tuple<Placed<All>...>;
+  template <class R>
+  static constexpr bool kHas = (std::is_same_v<R, All> || ...);
+};
+using BatchedKinds =
+    KindList<Commit, Postpone, Release, Activate, Send, ReadInbox, ReadEntries, ReadRevision>;
+
+/// Requests that may be reordered by kind, into the order of BatchedKinds.
 class Round {
  public:
+  Round(Connection& db, std::uint32_t format) : db_(db), format_(format) {}
+
   /// False: it must wait for the next round.
-  bool add(const Request& request, Answer& answer) {
-    if (const auto* commit = std::get_if<Commit>(&request)) return add(commits_, 1, *commit, answer);
-    if (const auto* release = std::get_if<Release>(&request)) return add(releases_, 2, *release, answer);
-    if (const auto* activate = std::get_if<Activate>(&request))
-      return add(activations_, 3, *activate, answer);
-    if (const auto* send = std::get_if<Send>(&request)) sends_.emplace_back(send, &answer);
-    if (const auto* read = std::get_if<ReadInbox>(&request)) reads_.emplace_back(read, &answer);
-    return true;
+  bool add(const Task& task) {
+    return std::visit(
+        [&]<class R>(const R& request) {
+          if constexpr (BatchedKinds::kHas<R>) {
+            if (!this->fits(request)) return false;
+            std::get<Placed<R>>(kinds_).emplace_back(&request, task.answer);
+          }
+          return true;
+        },
+        *task.request);
   }
 
-  void carry_out(Connection& db) {
-    if (!commits_.empty()) commit(db);
-    if (!releases_.empty()) release(db);
-    if (!activations_.empty()) activate(db);
-    if (!sends_.empty()) send(db);
-    if (!reads_.empty()) read(db);
+  void queue_all() {
+    if (lease_ != 0 && format_ == 2) {  // the fence would not outwait the commit of a renewal
+      db_.limit_lock_waits("2s");
+      db_.queue("SELECT FROM processhub_leases WHERE number = $1 FOR NO KEY UPDATE", binary_values(lease_));
+    }
+    if (node_) db_.await_standby();
+    std::apply([this](auto&... kind) { ((kind.empty() ? void() : this->queue(std::move(kind))), ...); },
+               kinds_);
   }
 
  private:
-  template <class R>
-  bool add(Placed<R>& to, int stage, const R& request, Answer& answer) {
-    const auto& by = request.by;
+  bool fits(const Commit& commit) { return shares_fence(commit.by) && follows(commit.by.id, 1); }
+  bool fits(const Postpone& postpone) { return follows(postpone.id, 2); }
+  bool fits(const Release& release) { return shares_fence(release.by) && follows(release.by.id, 3); }
+  bool fits(const Activate& activate) { return shares_fence(activate.by) && follows(activate.by.id, 4); }
+  static bool fits(const Send& /*send*/) { return true; }
+  static bool fits(const ReadInbox& /*read*/) { return true; }
+  bool fits(const ReadEntries& read) { return follows(read.by.id, 5); }
+  bool fits(const ReadRevision& read) { return follows(read.id, 6); }
+
+  bool follows(std::string_view id, int stage) { return std::exchange(stages_[id], stage) < stage; }
+  bool shares_fence(const Writer& by) {
     const auto node = by.is_entity() ? by.uid.origin : by.generation.node;
     const bool other_fence = by.is_entity() && lease_ != 0 && (by.lease != lease_ || by.batch != batch_);
-    if ((node_ && node != node_) || other_fence || std::exchange(stages_[by.id], stage) >= stage)
-      return false;
+    if ((node_ && node != node_) || other_fence) return false;
     node_ = node;
     if (by.is_entity()) std::tie(lease_, batch_) = std::tie(by.lease, by.batch);
-    to.emplace_back(&request, &answer);
     return true;
   }
 
-  /// Also puts the requests into the order in which all nodes lock rows.
+  /// Into the order in which all nodes lock rows.
   template <class R>
-  std::vector<std::string> begin(Placed<R>& requests) const {
-    std::ranges::sort(requests, {}, [](const auto& one) {
-      const auto& by = one.first->by;
-      return std::pair<std::string, const std::string&>(by.is_entity() ? "" : by.uid.str(), by.id);
+  static void sort(Placed<R>& requests) {
+    std::ranges::sort(requests, [](const auto& left, const auto& right) {
+      const auto& a = left.first->by;
+      const auto& b = right.first->by;
+      return a.is_entity() && b.is_entity() ? a.id < b.id : uid_of_child(a) < uid_of_child(b);
     });
-    return {binary_number(lease_), binary_number(batch_), std::string(node_.name()),
-            binary_number(node_.incarnation())};
   }
 
   template <class R>
-  Rows ask_about_rows(Connection& db, const char* sql, Placed<R>& requests) const {
-    auto values = begin(requests);
+  Connection::Values fenced_rows(Placed<R>& requests) const {
+    sort(requests);
     BinaryRows rows{kText, kNumber, kNumber};
     for (const auto& [request, answer] : requests)
       rows.add(request->by.id, partition_of(request->by.id), request->by.uid.counter);
-    rows.move_to(values);
-    return db.ask(sql, values, Connection::binary);
+    return binary_values(lease_, batch_, node_.name(), node_.incarnation(), rows);
   }
 
-  void commit(Connection& db) {
-    auto values = begin(commits_);
+  void queue(Placed<Commit> commits) {
+    sort(commits);
     BinaryRows rows{kText, kText, kNumber, kNumber, kNumber, kNumber, kBytes, kNumber, kNumber, kNumber};
     BinaryRows taken{kNumber, kNumber, kText};
     BinaryRows sent{kNumber, kNumber, kText, kText, kText, kBytes, kNumber};
     BinaryRows dropped{kNumber, kNumber};
     BinaryRows entries{kNumber, kNumber, kBytes, kBytes};
+    BinaryRows discarded{kNumber, kNumber};
     std::uint64_t of = 0;
-    for (const auto& [request, answer] : commits_) {
+    for (const auto& [request, answer] : commits) {
       const auto& [by, revision, changes] = *request;
       ++of;
-      rows.add(by.is_entity() ? std::string() : by.uid.str(), by.id, partition_of(by.id),
-               by.is_entity() ? by.uid.counter : by.generation.epoch, by.generation.restarts, revision,
+      rows.add(uid_of_child(by), by.id, partition_of(by.id), epoch_of(by), by.generation.restarts, revision,
                changes->record, changes->next_reminder, changes->empty, changes->newest_call);
       for (const auto& m : changes->taken) taken.add(of, m.number, m.tag);
       for (const auto& m : changes->sent)
@@ -96,33 +150,54 @@ class Round {
       if (changes->drops_entries) dropped.add(of, std::uint64_t{0});
       for (const auto table : changes->dropped_tables) dropped.add(of, table);
       for (const auto& entry : changes->entries) entries.add(of, entry.table, entry.key, entry.value);
+      if (changes->drops_delayed_below != 0) discarded.add(of, changes->drops_delayed_below);
     }
-    for (auto* lists : {&rows, &taken, &sent, &dropped, &entries}) lists->move_to(values);
-    const auto refused = db.ask(
-        "SELECT * FROM processhub_commit($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, "
-        "$16, "
-        "$17, $18, $19, $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30)",
-        values, Connection::binary);
-    for (int row = 0; row < refused.count(); ++row) {
-      auto& answer = *commits_.at(refused.number(row, 0) - 1).second;
-      answer.outcome = static_cast<Outcome>(refused.number(row, 1));
-      if (answer.outcome == Outcome::outdated) answer.generation = refused.generation(row, 2);
-    }
+    auto values =
+        binary_values(lease_, batch_, node_.name(), node_.incarnation(), rows, taken, sent, dropped, entries);
+    if (format_ >= 3) discarded.move_to(values);
+    constexpr const char* kCall = R"sql(
+SELECT * FROM processhub_commit($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19,
+  $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30 /*3 , $31, $32 */))sql";
+    db_.queue(for_format(kCall, format_), values, [commits = std::move(commits)](const Rows& refused) {
+      for (int row = 0; row < refused.count(); ++row) {
+        auto& answer = *commits.at(refused.number(row, 0) - 1).second;
+        answer.outcome = static_cast<Outcome>(refused.number(row, 1));
+        if (answer.outcome == Outcome::outdated) answer.generation = refused.generation(row, 2);
+      }
+    });
   }
 
-  void release(Connection& db) {
-    const auto said = ask_about_rows(db, "SELECT processhub_release($1, $2, $3, $4, $5, $6, $7)", releases_);
-    for (int row = 0; auto& [request, answer] : releases_) answer->more = said.text(row++, 0) == "t";
+  void queue(const Placed<Postpone>& postponed) {
+    BinaryRows rows{kNumber, kText, kNumber, kText, kNumber, kNumber, kText, kNumber};
+    for (const auto& [p, answer] : postponed)
+      rows.add(partition_of(p->id), p->id, p->message.number, p->message.tag, p->attempts, p->retry_at,
+               p->error, p->dead);
+    db_.always_await_standby();
+    db_.plan_by_keys();
+    db_.queue(for_format(kPostpone, format_), binary_values(rows));
   }
 
-  void activate(Connection& db) {
-    const auto said =
-        ask_about_rows(db, "SELECT * FROM processhub_activate($1, $2, $3, $4, $5, $6, $7)", activations_);
-    for (auto& [request, answer] : activations_) answer->outcome = Outcome::outdated;
+  void queue(Placed<Release> releases) {
+    const auto values = fenced_rows(releases);
+    db_.queue("SELECT processhub_release($1, $2, $3, $4, $5, $6, $7)", values,
+              [releases = std::move(releases)](const Rows& said) {
+                for (int row = 0; const auto& [request, answer] : releases)
+                  answer->more = said.text(row++, 0) == "t";
+              });
+  }
+
+  void queue(Placed<Activate> activations) {
+    const auto values = fenced_rows(activations);
+    db_.queue("SELECT * FROM processhub_activate($1, $2, $3, $4, $5, $6, $7)", values,
+              [activations = std::move(activations)](const Rows& said) { on_activated(activations, said); });
+  }
+
+  static void on_activated(const Placed<Activate>& activations, const Rows& said) {
+    for (const auto& [request, answer] : activations) answer->outcome = Outcome::outdated;
     const auto id_of = [](const auto& one) { return std::string_view(one.first->by.id); };
     const int last = said.count() - 1;
     for (int row = 0; row < last; ++row) {
-      auto& answer = *std::ranges::lower_bound(activations_, said.text(row, 0), {}, id_of)->second;
+      auto& answer = *std::ranges::lower_bound(activations, said.text(row, 0), {}, id_of)->second;
       answer.outcome = static_cast<Outcome>(said.number(row, 1));
       if (answer.outcome == Outcome::taken)
         answer.generation = {said.number(row, 3), 0, node_of(said.text(row, 5), said.number(row, 6))};
@@ -134,80 +209,115 @@ class Round {
     }
   }
 
-  void send(Connection& db) {
+  void queue(Placed<Send> sends) {
     BinaryRows rows{kNumber, kNumber, kNumber, kNumber, kNumber, kText, kText, kText, kBytes, kNumber};
-    for (const auto& [request, answer] : sends_) {
+    for (const auto& [request, answer] : sends) {
       const auto& m = *request->message;
       rows.add(request->caller, request->number, request->settled, request->inbox_limit,
                partition_of(m.receiver), m.receiver, m.tag, m.name, m.body, m.delay);
     }
-    std::vector<std::string> values;
-    rows.move_to(values);
-    const auto said =
-        db.ask("SELECT processhub_send($1, $2, $3, $4, $5, $6, $7, $8, $9, $10)", values, Connection::binary);
-    for (int row = 0; auto& [request, answer] : sends_)
-      answer->outcome = static_cast<Outcome>(said.number(row++, 0));
+    db_.await_standby();
+    db_.queue(
+        for_format("SELECT processhub_send($1, $2, $3, $4, $5, $6, $7, $8, $9, $10 /*3 , 3 */)", format_),
+        binary_values(rows), [sends = std::move(sends)](const Rows& said) {
+          for (int row = 0; const auto& [request, answer] : sends)
+            answer->outcome = static_cast<Outcome>(said.number(row++, 0));
+        });
   }
 
-  void read(Connection& db) {
+  void queue(Placed<ReadInbox> reads) {
     BinaryRows rows{kText, kNumber};
-    for (const auto& [request, answer] : reads_) rows.add(request->id, partition_of(request->id));
-    std::vector<std::string> values;
-    rows.move_to(values);
-    values.insert(values.end(), {binary_number(kInboxPage), binary_number(kPageBytes)});
-    const auto said =
-        db.ask("SELECT at, (message).* FROM processhub_inboxes($1, $2, $3, $4)", values, Connection::binary);
-    std::vector<PageLimit> pages(reads_.size(), PageLimit(kInboxPage));
-    for (int row = 0; row < said.count(); ++row) {
-      const auto at = said.number(row, 0) - 1;
-      auto message = message_in(said, row, 1);
-      auto& answer = *reads_.at(at).second;
-      if (pages[at].takes(message.body.size())) answer.messages.push_back(std::move(message));
-      answer.more = pages[at].more();
-    }
+    for (const auto& [request, answer] : reads) rows.add(request->id, partition_of(request->id));
+    const auto sql = format_ >= 3
+                         ? "SELECT * FROM processhub_inboxes($1, $2, $3, $4, 3)"
+                         : std::string("SELECT at, (SELECT processhub_now()), ") + kMessageColumns +
+                               " FROM (SELECT at, (message).* FROM processhub_inboxes($1, $2, $3, $4)) m";
+    db_.queue(sql, binary_values(rows, kInboxPage, kPageBytes), [reads = std::move(reads)](const Rows& said) {
+      std::vector<PageLimit> pages(reads.size(), PageLimit(kInboxPage));
+      for (int row = 0; row < said.count(); ++row) {
+        const auto at = said.number(row, 0) - 1;
+        auto message = message_in(said, row, 2);
+        auto& answer = *reads.at(at).second;
+        if (pages[at].takes(message.body.size())) answer.messages.push_back(std::move(message));
+        answer.more = pages[at].more();
+        answer.now = said.number(row, 1);
+      }
+    });
   }
 
+  void queue(Placed<ReadEntries> reads) {
+    BinaryRows rows{kText, kText, kNumber, kNumber, kNumber, kText, kNumber, kNumber, kBytes};
+    for (const auto& [read, answer] : reads) {
+      const auto& by = read->by;
+      rows.add(uid_of_child(by), by.id, by.lease, epoch_of(by), by.generation.restarts,
+               by.generation.node.name(), by.generation.node.incarnation(), read->table, read->key);
+    }
+    const std::uint64_t sharing = (reads.size() + kSharedPages - 1) / kSharedPages;
+    const auto most = std::max<std::uint64_t>(kEntriesPage / sharing, 1);
+    db_.plan_by_keys();
+    db_.queue(kReadEntries, binary_values(rows, most, kPageBytes / sharing),
+              [reads = std::move(reads), most](const Rows& said) {
+                for (const auto& [read, answer] : reads) answer->outcome = Outcome::outdated;
+                for (int row = 0; row < said.count(); ++row) {
+                  auto& answer = *reads.at(said.number(row, 0) - 1).second;
+                  answer.outcome = Outcome::done;
+                  const auto key = said.bytes(row, 2);
+                  const auto value = said.bytes(row, 3);
+                  answer.more = key && (!value || answer.entries.size() == most);
+                  if (key && !answer.more)
+                    answer.entries.push_back({static_cast<std::uint32_t>(said.number(row, 1)), *key, *value});
+                }
+              });
+  }
+
+  void queue(Placed<ReadRevision> reads) {
+    BinaryRows ids{kText};
+    for (const auto& [read, answer] : reads) ids.add(read->id);
+    db_.plan_by_keys();
+    db_.queue("SELECT (SELECT revision FROM processhub_entities WHERE id = t) FROM unnest($1::text[]) t",
+              binary_values(ids), [reads = std::move(reads)](const Rows& said) {
+                for (int row = 0; const auto& [read, answer] : reads)
+                  answer->revision = said.number(row++, 0);
+              });
+  }
+
+  Connection& db_;
+  const std::uint32_t format_;
   NodeId node_{};
   std::uint64_t lease_ = 0;
   std::uint64_t batch_ = 0;
-  std::map<std::string_view, int> stages_{};  ///< by id: the latest that it has a request in
-  Placed<Commit> commits_{};
-  Placed<Release> releases_{};
-  Placed<Activate> activations_{};
-  Placed<Send> sends_{};
-  Placed<ReadInbox> reads_{};
+  std::unordered_map<std::string_view, int> stages_{};  ///< by id: the latest that it has a request in
+  BatchedKinds::Lists kinds_{};
 };
 
 }  // namespace
 
 bool is_batched(const Request& request) {
-  return std::holds_alternative<Commit>(request) || std::holds_alternative<Activate>(request) ||
-         std::holds_alternative<Release>(request) || std::holds_alternative<Send>(request) ||
-         std::holds_alternative<ReadInbox>(request);
+  return std::visit([]<class R>(const R&) { return BatchedKinds::kHas<R>; }, request);
 }
 
-void carry_out_batched(Connection& db, const std::vector<Request>& batch, std::vector<Answer>& answers) {
-  for (std::size_t next = 0; next < batch.size();) {
-    Round round;
-    while (next < batch.size() && round.add(batch[next], answers[next])) ++next;
-    round.carry_out(db);
+void queue_batched(Connection& db, std::uint32_t format, const Tasks& tasks) {
+  for (auto next = tasks.begin(); next != tasks.end();) {
+    Round round(db, format);
+    while (next != tasks.end() && round.add(*next)) ++next;
+    round.queue_all();
   }
 }
 
 Message message_in(const Rows& rows, int row, int column) {
   const auto text = [&](int at) { return std::string(rows.text(row, column + at)); };
   const auto number = [&](int at) { return rows.number(row, column + at); };
-  const auto body = rows.bytes(row, column + 5);
-  return {text(1),
-          number(2),
+  const auto body = rows.bytes(row, column + 4);
+  return {text(0),
+          number(1),
+          text(2),
           text(3),
-          text(4),
           body ? *body : Bytes(),
+          number(5),
           number(6),
-          number(7),
-          static_cast<std::uint32_t>(number(8)),
-          number(9),
-          text(10)};
+          static_cast<std::uint32_t>(number(7)),
+          number(8),
+          text(9)};
 }
 
 }  // namespace processhub::store

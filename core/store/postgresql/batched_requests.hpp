@@ -1,18 +1,22 @@
-// The frequent requests of format 2, of which PostgreSQL gets all of one kind in one statement.
+// The requests for entities and inboxes, of which PostgreSQL gets all of one kind in one statement.
 #pragma once
 
-#include <vector>
+#include <cstdint>
 
 #include "core/store/postgresql/connection.hpp"
+#include "core/store/postgresql/task.hpp"
 
 namespace processhub::store {
 
 bool is_batched(const Request& request);
 
-/// Answers the batched requests among `batch`, at their positions. Those about one row keep their order.
-void carry_out_batched(Connection& db, const std::vector<Request>& batch, std::vector<Answer>& answers);
+/// The batched requests among `tasks` are answered when the transaction finishes. Those about one row keep
+/// their order.
+void queue_batched(Connection& db, std::uint32_t format, const Tasks& tasks);
 
-/// From the columns of processhub_messages, which begin at `column`.
+inline constexpr const char* kMessageColumns =
+    "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error";
+/// From kMessageColumns, which begin at `column`.
 Message message_in(const Rows& rows, int row, int column);
 
 }  // namespace processhub::store

@@ -18,12 +18,12 @@ std::vector<std::string> taken(std::initializer_list<BinaryList*> lists) {
 
 }  // namespace
 
-PlainSaves::PlainSaves(const std::vector<Request>& batch) {
-  const auto is_reset = [](const Request& request) { return std::holds_alternative<Reset>(request); };
+PlainSaves::PlainSaves(const Tasks& batch) {
+  const auto is_reset = [](const Task& task) { return std::holds_alternative<Reset>(*task.request); };
   if (std::any_of(batch.begin(), batch.end(), is_reset)) return;  // it may be about one of them
   UidTexts texts;
   for (std::size_t place = 0; place < batch.size(); ++place) {
-    const auto* save = std::get_if<Save>(&batch[place]);
+    const auto* save = std::get_if<Save>(batch[place].request);
     if (save == nullptr || (!empty() && save->generation.node != saves_.front().save->generation.node))
       continue;
     const auto uid = texts.of(save->uid);
@@ -61,7 +61,7 @@ void Cases::add(std::string_view kind, const Uid& uid, std::string_view id,
                 const std::shared_ptr<const Bytes>& text, const Generation& generation,
                 std::uint64_t revision) {
   kinds_.add(kind);
-  uids_.add(uid ? uid.str() : std::string());
+  uids_.add(uid.origin ? uid.str() : std::string());
   ids_.add(id);
   texts_.add(text);
   epochs_.add(generation.epoch);

@@ -10,7 +10,7 @@
 
 #include "core/store/postgresql/binary_list.hpp"
 #include "core/store/postgresql/connection.hpp"
-#include "core/store/store.hpp"
+#include "core/store/postgresql/task.hpp"
 
 namespace processhub::store {
 
@@ -19,7 +19,7 @@ namespace processhub::store {
 class PlainSaves {
  public:
   /// `batch` outlives this.
-  explicit PlainSaves(const std::vector<Request>& batch);
+  explicit PlainSaves(const Tasks& batch);
 
   bool empty() const { return saves_.empty(); }
   std::size_t size() const { return saves_.size(); }
@@ -44,12 +44,12 @@ class PlainSaves {
 /// For processhub_judge.
 class Cases {
  public:
-  void add(const Claim& c) { add("claim", c.uid, c.id, c.spec, c.generation); }
+  void add(const Claim& c) { add("claim", c.uid, c.id, c.spec, c.generation, partition_of(c.id)); }
   void add(const Save& s) { add("save", s.uid, {}, s.record, s.generation, s.revision); }
-  void add(const Erase& e) { add("erase", e.uid, e.id, e.spec); }
+  void add(const Erase& e) { add("erase", e.uid, e.id, e.spec, {}, partition_of(e.id)); }
   void add(const Edit& e) { add("edit", e.uid, {}, e.spec); }
   void add(const Reset& r) {
-    add("reset", r.uid, is_text(r.id) ? r.id : std::string(), nullptr, {r.epoch, 0, {}});
+    add("reset", r.uid, is_text(r.id) ? r.id : std::string(), nullptr, {r.epoch, 0, {}}, partition_of(r.id));
   }
   /// Once.
   std::vector<std::string> take();

@@ -91,4 +91,22 @@ class BinaryRows {
 /// A bigint beside such lists.
 inline std::string binary_number(std::uint64_t number) { return {big_endian(number).data(), sizeof(number)}; }
 
+inline std::string binary_value(std::uint64_t number) { return binary_number(number); }
+inline std::string binary_value(std::string_view bytes) { return std::string(bytes); }
+
+/// The values of a statement, which must use numbers as bigint. BinaryRows are consumed, and give a list for
+/// each column.
+template <class... Values>
+std::vector<std::string> binary_values(Values&&... values) {
+  std::vector<std::string> all;
+  const auto add = [&all](auto& value) {
+    if constexpr (requires { value.move_to(all); })
+      value.move_to(all);
+    else
+      all.push_back(binary_value(value));
+  };
+  (add(values), ...);
+  return all;
+}
+
 }  // namespace processhub::store

@@ -7,11 +7,31 @@
 #include <tuple>
 #include <utility>
 
+#include "core/base/check.hpp"
+
 namespace processhub::store {
 
 namespace {
 
 constexpr std::string_view kLockNotAvailable = "55P03";
+constexpr std::string_view kUndefinedFunction = "42883";
+constexpr int kPollMs = 100;
+constexpr int kPatientPolls = 5'000 / kPollMs;
+
+/// It ends with the transaction, so a pooler does not mind. SET TRANSACTION would log a warning without
+/// BEGIN.
+constexpr const char* kReadCommitted = "SET transaction_isolation = 'read committed'";
+
+/// A commit waits for the standby only if it has written to the log, and then for all earlier commits, too.
+/// Every role of a node may write this row, in every format, and the next poll deletes it.
+constexpr const char* kAwaitStandby = R"(
+INSERT INTO processhub_nodes SELECT '', -txid_current(), 0
+WHERE ($1 = 'always' OR txid_current_if_assigned() IS NULL) AND current_setting('synchronous_standby_names') <> ''
+)";
+
+/// Tells servers apart that a proxy offers at one address.
+constexpr const char* kServerStart =
+    "SELECT extract(epoch FROM pg_postmaster_start_time()), pg_is_in_recovery()";
 
 /// By its SQLSTATE. All other errors concern the server or the session, such as a full disk or a lost
 /// connection.
@@ -48,8 +68,13 @@ void check_address(const std::string& where) {
   throw std::runtime_error("the address cannot be read: " + why.substr(0, why.find_last_not_of(": \n") + 1));
 }
 
-std::string server_of(const PGconn* db) {
-  return std::string(libpq().PQhost(db)) + ' ' + libpq().PQhostaddr(db) + ' ' + libpq().PQport(db);
+bool is_busy(PGconn* db) {
+  return libpq().PQisBusy(db) != 0 && libpq().PQconsumeInput(db) != 0 && libpq().PQisBusy(db) != 0;
+}
+
+bool stays_silent(const PGconn* db) {
+  pollfd ready{libpq().PQsocket(db), POLLIN, 0};
+  return poll(&ready, 1, kPollMs) == 0;
 }
 
 }  // namespace
@@ -57,16 +82,18 @@ std::string server_of(const PGconn* db) {
 Connection::Connection(std::string where) : where_(std::move(where)) {
   if (const auto usable = libpq().check(); !usable) throw std::runtime_error(usable.error().message);
   check_address(where_);
-  connect();
 }
 
-void Connection::fail(std::string_view state) const {
-  std::string why = db_ ? libpq().PQerrorMessage(db_.get()) : "out of memory";
+void Connection::fail(const Rows& error) const {
+  if (error.state() == kLockNotAvailable) throw LockedOut("it waits for a lock");
+  auto why = error.error();
+  if (why.empty()) why = db_ ? libpq().PQerrorMessage(db_.get()) : "out of memory";
   std::erase(why, '\t');  // libpq indents its hints
   std::replace(why.begin(), why.end(), '\n', ' ');
   while (!why.empty() && why.back() == ' ') why.pop_back();
   if (!is_open()) throw ServerAway(why);
-  if (may_lie_in_statement(state)) throw StatementRefused(why);
+  if (error.state() == kUndefinedFunction) throw UnknownFunction(why);
+  if (may_lie_in_statement(error.state())) throw StatementRefused(why);
   throw std::runtime_error(why);
 }
 
@@ -86,74 +113,126 @@ Connection::Session Connection::new_session() const {
   return Session(libpq().PQconnectdbParams(keys.data(), values.data(), 1));
 }
 
+/// A pooler accepts a connection even if its server hangs.
 bool Connection::leads_elsewhere() const {
   const auto other = new_session();
-  return libpq().PQstatus(other.get()) == CONNECTION_OK && server_of(other.get()) != server_of(db_.get());
+  if (libpq().PQsendQuery(other.get(), kServerStart) == 0) return false;
+  for (int silent = 0; is_busy(other.get());)
+    if (interrupted_.load() || (stays_silent(other.get()) && ++silent == kPatientPolls)) return false;
+  const Rows server(libpq().PQgetResult(other.get()));
+  return server.count() == 1 && server.text(0, 0) != server_ && server.text(0, 1) == "f";
 }
 
 void Connection::connect() {
+  close();
   db_ = new_session();
   if (!is_open()) fail();
   libpq().PQsetErrorVerbosity(db_.get(), PQERRORS_TERSE);  // without the text of our statements
   libpq().PQsetNoticeReceiver(db_.get(), on_notice, &warning_);
+  server_ = ask(kServerStart).text(0, 0);
+}
+
+void Connection::close() {
+  db_.reset();
+  server_.clear();
+  warning_.clear();
+  queued_.clear();
+  awaits_standby_ = always_writes_ = sent_ = false;
 }
 
 /// The kernel of a server that hangs keeps its connections. A deadline would not do: each attempt that waits
 /// for a standby leaves a session behind.
-void Connection::wait() {
-  constexpr int kPollMs = 100;
-  constexpr int kPatience = 5'000 / kPollMs;
-  int silent = 0;
-  while (libpq().PQconsumeInput(db_.get()) != 0 && libpq().PQisBusy(db_.get()) != 0) {
-    if (interrupted_.load()) throw std::runtime_error("the hub ends");
-    pollfd ready{libpq().PQsocket(db_.get()), POLLIN, 0};
-    if (poll(&ready, 1, kPollMs) == 0 && ++silent % kPatience == 0 && leads_elsewhere()) {
+Rows Connection::next_result() {
+  for (int silent = 0; is_busy(db_.get());) {
+    const bool ends = interrupted_.load();
+    if (ends || (stays_silent(db_.get()) && ++silent % kPatientPolls == 0 && leads_elsewhere())) {
       close();
-      throw ServerAway("the server hangs, and another one has taken its place");
+      throw ServerAway(ends ? "the hub ends" : "the server hangs, and another one has taken its place");
     }
   }
+  return Rows(libpq().PQgetResult(db_.get()));
 }
 
-Rows Connection::ask(const char* sql, const std::vector<std::string>& values, Form form) {
-  send(sql, values, form);
-  return receive();
+void Connection::queue(const std::string& sql, const Values& values, Then then) {
+  PH_CHECK(!sent_);
+  if (queued_.empty()) {
+    const bool begins = !is_in_transaction();
+    if (libpq().PQenterPipelineMode(db_.get()) == 0) fail();
+    if (begins) send_statement(kReadCommitted, {}, {});
+  }
+  send_statement(sql.c_str(), values, std::move(then));
 }
 
-void Connection::send(const char* sql, const std::vector<std::string>& values, Form form) {
+void Connection::send_statement(const char* sql, const Values& values, Then then) {
+  constexpr int kTextForm = 0;
+  constexpr int kBinaryForm = 1;
   std::vector<const char*> data;
   std::vector<int> sizes;
   for (const auto& value : values) {
     data.push_back(value.c_str());
     sizes.push_back(static_cast<int>(value.size()));
   }
-  const std::vector<int> forms(values.size(), form);
+  const std::vector<int> forms(values.size(), kBinaryForm);
   if (libpq().PQsendQueryParams(db_.get(), sql, static_cast<int>(data.size()), nullptr, data.data(),
-                                sizes.data(), forms.data(), text) == 0)
+                                sizes.data(), forms.data(), kTextForm) == 0)
     fail();
+  queued_.push_back(std::move(then));
 }
 
-/// The server completes a statement before it commits. So the rows count only if no error follows them, and
-/// the connection lasts until the server is ready again.
-Rows Connection::receive() {
-  const auto next_result = [this] { return wait(), libpq().PQgetResult(db_.get()); };
-  Rows rows(next_result());
-  bool good = *libpq().PQerrorMessage(db_.get()) == '\0';
-  while (auto* error = next_result()) {
-    Rows later(error);
-    if (std::exchange(good, false)) rows = std::move(later);
+void Connection::plan_by_keys() {
+  queue(R"sql(
+SELECT set_config('lock_timeout', '100ms', true), set_config(name, 'off', true)
+FROM unnest('{enable_seqscan, enable_bitmapscan, enable_hashjoin, enable_mergejoin, jit}'::text[]) name)sql");
+}
+
+void Connection::send() {
+  if (std::exchange(awaits_standby_, false))
+    queue(kAwaitStandby, {std::exchange(always_writes_, false) ? "always" : ""});
+  if (!queued_.empty() && !std::exchange(sent_, true) && libpq().PQpipelineSync(db_.get()) == 0) fail();
+}
+
+Rows Connection::ask(const std::string& sql, const Values& values) {
+  queue(sql, values);
+  const auto place = queued_.size() - 1;
+  return std::move(receive().at(place));
+}
+
+/// The server completes the statements before it commits. So the rows count only if no error follows them,
+/// and the connection lasts until the server is ready again.
+std::vector<Rows> Connection::receive() {
+  send();
+  std::vector<Rows> results;
+  if (!std::exchange(sent_, false)) return results;
+  const auto thens = std::exchange(queued_, {});
+  bool is_ready = false;
+  for (int gaps = 0; !is_ready && gaps < 2 && is_open();) {  // a null follows the result of each statement
+    auto rows = next_result();
+    gaps = rows ? 0 : gaps + 1;
+    is_ready = rows.status() == PGRES_PIPELINE_SYNC;
+    if (rows && !is_ready) results.push_back(std::move(rows));
   }
-  good = good && is_open();
-  if (rows.state() == kLockNotAvailable) throw LockedOut("it waits for a lock");
-  if (!good) fail(rows.state());
+  is_ready = is_ready && libpq().PQexitPipelineMode(db_.get()) != 0;
+  check(results);
+  if (!is_ready) fail();
+  for (std::size_t i = 0; i < thens.size(); ++i)
+    if (thens[i]) thens[i](results.at(i));
+  return results;
+}
+
+void Connection::check(const std::vector<Rows>& results) {
+  for (const auto& rows : results)
+    if (rows.status() != PGRES_COMMAND_OK && rows.status() != PGRES_TUPLES_OK) fail(rows);
+  if (!is_open()) fail();
   if (!warning_.empty()) throw std::runtime_error(std::exchange(warning_, {}));
-  return rows;
 }
 
 void Connection::run(const std::string& sql) {
-  PGresult* made = libpq().PQexec(db_.get(), sql.c_str());
-  const bool good = libpq().PQresultStatus(made) == PGRES_COMMAND_OK;
-  libpq().PQclear(made);
-  if (!good) fail();
+  finish();
+  const auto all = is_in_transaction() ? sql : std::string(kReadCommitted) + "; " + sql;
+  if (libpq().PQsendQuery(db_.get(), all.c_str()) == 0) fail();
+  std::vector<Rows> results;
+  while (auto rows = next_result()) results.push_back(std::move(rows));
+  check(results);
 }
 
 std::string Connection::quoted(const std::string& value) const {
@@ -193,6 +272,7 @@ Answer read_notes(Connection& db, const ReadNotes& read) {
 
 Answer put_note(Connection& db, const PutNote& put) {
   for (;;) {
+    db.await_standby();
     const auto stored = read_notes(db, {put.name}).notes[put.name];
     auto answer = compare_note(put, stored);
     if (answer.outcome != Outcome::done || stored == put.value || replace_note(db, put, stored))

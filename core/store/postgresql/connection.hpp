@@ -5,6 +5,7 @@
 #include <atomic>
 #include <charconv>
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <stdexcept>
 #include <string>
@@ -35,6 +36,11 @@ struct LockedOut : StatementRefused {
   using StatementRefused::StatementRefused;
 };
 
+/// The statement may be that of an earlier format.
+struct UnknownFunction : std::runtime_error {
+  using std::runtime_error::runtime_error;
+};
+
 /// The server refuses a whole statement for one value of the type text that is not.
 inline bool is_text(std::string_view value) {
   return is_utf8(value) && value.find('\0') == std::string_view::npos;
@@ -48,6 +54,9 @@ class Rows {
     return {libpq().PQgetvalue(result_.get(), row, column),
             static_cast<std::size_t>(libpq().PQgetlength(result_.get(), row, column))};
   }
+  explicit operator bool() const { return result_ != nullptr; }
+  ExecStatusType status() const { return libpq().PQresultStatus(result_.get()); }
+  std::string error() const { return libpq().PQresultErrorMessage(result_.get()); }
   /// Of an error: its SQLSTATE.
   std::string_view state() const {
     const char* state = libpq().PQresultErrorField(result_.get(), PG_DIAG_SQLSTATE);
@@ -81,23 +90,38 @@ class Rows {
   std::unique_ptr<PGresult, Clear> result_;
 };
 
+/// All statements that are queued before finish() are one round trip, and one transaction at READ COMMITTED.
 class Connection {
  public:
-  enum Form { text = 0, binary = 1 };  ///< of values, as libpq numbers them
+  using Values = std::vector<std::string>;  ///< in binary form; see binary_values()
+  using Then = std::function<void(const Rows&)>;
 
-  /// `where`: a URI as libpq takes it.
+  /// `where`: a URI as libpq takes it. It is closed until connect().
   explicit Connection(std::string where);
   bool is_open() const { return libpq().PQstatus(db_.get()) == CONNECTION_OK; }
-  /// Anew.
   void connect();
-  void close() { db_.reset(); }
+  void close();
+  /// `then` is called by finish(), once the transaction has committed.
+  void queue(const std::string& sql, const Values& values = {}, Then then = {});
+  /// The next transaction waits for the synchronous standby even if it changes nothing. It may find its work
+  /// done by an earlier attempt that has committed on the primary alone.
+  void await_standby() { awaits_standby_ = true; }
+  /// The same after a statement that changes a row without locking it first. If that row is deleted
+  /// meanwhile, the transaction has an id and yet has written nothing.
+  void always_await_standby() { awaits_standby_ = always_writes_ = true; }
+  /// For the following statements of this transaction, such as "1s".
+  void limit_lock_waits(const char* time) { queue("SELECT set_config('lock_timeout', $1, true)", {time}); }
+  /// The following statements of this transaction look each row up by its key, whatever the statistics say,
+  /// and wait 100 ms for a lock.
+  void plan_by_keys();
+  /// Lets the server commit what is queued. Only finish() may follow.
+  void send();
   /// Waits for as long as the address leads to this server.
-  Rows ask(const char* sql, const std::vector<std::string>& values = {}, Form form = text);
-  /// The same in two steps.
-  void send(const char* sql, const std::vector<std::string>& values, Form form);
-  Rows receive();
-  bool holds(const char* sql) { return ask(sql).text(0, 0) == "t"; }
-  /// Statements without an answer.
+  void finish() { receive(); }
+  /// queue() and finish().
+  Rows ask(const std::string& sql, const Values& values = {});
+  bool holds(const std::string& sql) { return ask(sql).text(0, 0) == "t"; }
+  /// Statements without an answer, after those that are queued have committed.
   void run(const std::string& sql);
   std::string quoted(const std::string& value) const;
   /// Any thread: ask() throws soon, from now on.
@@ -111,12 +135,21 @@ class Connection {
 
   Session new_session() const;
   bool leads_elsewhere() const;
-  [[noreturn]] void fail(std::string_view state = {}) const;
-  void wait();
+  [[noreturn]] void fail(const Rows& error = Rows(nullptr)) const;
+  bool is_in_transaction() const { return libpq().PQtransactionStatus(db_.get()) != PQTRANS_IDLE; }
+  void send_statement(const char* sql, const Values& values, Then then);
+  Rows next_result();
+  std::vector<Rows> receive();
+  void check(const std::vector<Rows>& results);
 
   const std::string where_;
   std::string warning_{};
   Session db_{};
+  std::string server_{};  ///< when it started; empty: not known yet
+  std::vector<Then> queued_{};
+  bool awaits_standby_ = false;
+  bool always_writes_ = false;
+  bool sent_ = false;
   std::atomic<bool> interrupted_{false};
 };
 

@@ -39,29 +39,13 @@ CREATE FUNCTION processhub_now() RETURNS bigint LANGUAGE sql
   AS 'SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint';
 UPDATE processhub_children SET saved = processhub_now() WHERE erased;
 UPDATE processhub_about SET value = '2' WHERE name = 'format';
-DO $$ DECLARE role text; BEGIN  -- whoever may write children may write the rest
-  FOR role IN SELECT CASE WHEN grantee = 0 THEN 'PUBLIC' ELSE grantee::regrole::text END
-      FROM pg_class, aclexplode(relacl) WHERE oid = 'processhub_children'::regclass AND privilege_type = 'UPDATE' LOOP
-    EXECUTE 'GRANT SELECT, INSERT, UPDATE, DELETE ON processhub_children, processhub_counters, processhub_leases, '
-      'processhub_entities, processhub_messages, processhub_dead_letters, processhub_sends, processhub_entry_sets, '
-      'processhub_entries, processhub_purged TO ' || role;
-  END LOOP;
-END $$;
-)sql";
-
-/// Nodes that know only format 1 write through these two. Format 2 has them with one more parameter, so such
-/// a node fails at once instead of at its next poll.
-inline constexpr const char* kPostgresqlEndFormat1 = R"sql(
-SET LOCAL lock_timeout = '2s';
-LOCK TABLE processhub_children IN EXCLUSIVE MODE;
-DROP FUNCTION IF EXISTS processhub_write;
-DROP FUNCTION processhub_judge;
 )sql";
 
 /// Stands for PLPGSQL below. A plan is made once for each connection, so it must use the index however small
 /// the table is then. No function waits long for a locked row, because its whole batch would wait.
 inline constexpr const char* kPostgresqlFunctionSettings =
     "LANGUAGE plpgsql SET plan_cache_mode = force_generic_plan SET enable_seqscan = off "
+    "/*3 SET enable_hashjoin = off SET enable_mergejoin = off */ "
     "SET enable_bitmapscan = off SET jit = off SET lock_timeout = '100ms'";
 
 inline constexpr const char* kPostgresqlEntityFunctions = R"sql(
@@ -312,9 +296,11 @@ BEGIN
     END IF;
   END LOOP;
 END $$;
+)sql";
 
-CREATE FUNCTION processhub_purge(tombstone_age bigint, age bigint, most bigint, most_entries bigint,
-                                 OUT tombstones bigint, OUT more boolean) PLPGSQL AS $$
+inline constexpr const char* kPostgresqlPurge = R"sql(
+CREATE OR REPLACE FUNCTION processhub_purge(tombstone_age bigint, age bigint, most bigint, most_entries bigint,
+  /*3 node_us bigint, */ OUT tombstones bigint, OUT more boolean) PLPGSQL AS $$
 DECLARE
   now_us bigint := processhub_now();
   n bigint;
@@ -335,6 +321,8 @@ BEGIN
       WHERE added <= now_us - age LIMIT most FOR UPDATE SKIP LOCKED)) RETURNING number)
   SELECT greatest((SELECT count(*) FROM entities), (SELECT count(*) FROM sends)),
     greatest((SELECT max(newest_call) FROM entities), (SELECT max(number) FROM sends), 0) INTO n, highest;
+  /*3 PERFORM processhub_purge_counts(now_us - age);
+  now_us := node_us;  -- call numbers follow the clocks of nodes */
   UPDATE processhub_counters SET value = least(highest, now_us) WHERE name = 'forgotten' AND value < least(highest, now_us);
   more := most IN (tombstones, n);
   WHILE most_entries > 0 LOOP
@@ -353,8 +341,11 @@ END $$;
 inline constexpr const char* kPostgresqlLackingRightsOfFormat2 = R"(
 SELECT what || ' on processhub_' || name
 FROM unnest(ARRAY['children', 'counters', 'leases', 'entities', 'messages', 'dead_letters', 'sends', 'entry_sets',
-                  'entries', 'purged']) name, unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) what
+                  'entries', 'purged' /*3 , 'fences', 'delayed_messages', 'inbox_sizes' */]) name,
+  unnest(ARRAY['SELECT', 'INSERT', 'UPDATE', 'DELETE']) what
 WHERE NOT has_table_privilege('processhub_' || name, what)
+/*3 UNION ALL SELECT 'USAGE on processhub_messages_number_seq'
+WHERE NOT has_sequence_privilege('processhub_messages_number_seq', 'USAGE') */
 )";
 
 }  // namespace processhub::store

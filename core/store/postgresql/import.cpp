@@ -2,13 +2,27 @@
 
 #include <stdexcept>
 #include <string>
+#include <utility>
 #include <vector>
 
 #include "core/store/postgresql/batches.hpp"
+#include "core/store/postgresql/schema.hpp"
 
 namespace processhub::store {
 
 namespace {
+
+constexpr const char* kHasContents = R"sql(
+SELECT EXISTS (TABLE processhub_entities) OR EXISTS (TABLE processhub_messages) OR EXISTS (TABLE processhub_dead_letters)
+  /*3 OR EXISTS (TABLE processhub_delayed_messages) */)sql";
+
+constexpr const char* kMoveToDeadLetters = R"sql(
+WITH m AS (DELETE FROM processhub_messages RETURNING *) INSERT INTO processhub_dead_letters
+SELECT part, receiver, number, tag, name, body, delay, sent, attempts, retry_at, error FROM m)sql";
+
+constexpr const char* kMoveToDelayed = R"sql(
+WITH m AS (DELETE FROM processhub_messages WHERE delay <> 0 RETURNING *) INSERT INTO processhub_delayed_messages
+SELECT part, receiver, number, tag, name, body, delay, sent, sent + least(delay, 1::bigint << 62) FROM m)sql";
 
 /// Calls add(rows, one) for all, and `sql` for each few megabytes of them. `add` returns the bytes.
 template <class T, class Add>
@@ -19,9 +33,7 @@ void insert_all(Connection& db, const char* sql, const BinaryRows& columns, cons
     auto rows = columns;
     for (std::size_t bytes = 0; next != all.end() && bytes < kPageBytes; ++next)
       bytes += kOfARow + add(rows, *next);
-    std::vector<std::string> values;
-    rows.move_to(values);
-    db.ask(sql, values, Connection::binary);
+    db.ask(sql, binary_values(rows));
   }
 }
 
@@ -41,18 +53,27 @@ void insert_entities(Connection& db, const std::vector<Contents::Owner>& owners)
       "INSERT INTO processhub_counters SELECT 'entities', 0, count(*) FROM processhub_entities");
 }
 
-void insert_entries(Connection& db, const Contents::Owner& owner) {
+void insert_entries(Connection& db, const std::vector<Contents::Owner>& owners) {
   using enum BinaryList::Kind;
-  const auto set = db.ask("INSERT INTO processhub_entry_sets VALUES (DEFAULT, $1, $2) RETURNING number",
-                          {owner.id, owner.uid ? "f" : "t"})
-                       .number(0, 0);
   insert_all(db,
-             "INSERT INTO processhub_entries SELECT * FROM unnest($1::bigint[], $2::bigint[], $3::bytea[], "
-             "$4::bytea[])",
-             {int8, int8, bytea, bytea}, owner.entries, [set](BinaryRows& rows, const TableEntry& entry) {
-               rows.add(set, entry.table, entry.key, entry.value);
-               return entry.key.size() + entry.value.value_or(Bytes()).size();
+             "INSERT INTO processhub_entry_sets (owner, of_entity) "
+             "SELECT unnest($1::text[]), unnest($2::bigint[]) = 1",
+             {text, int8}, owners, [](BinaryRows& rows, const Contents::Owner& owner) {
+               if (!owner.entries.empty()) rows.add(owner.id, !owner.uid);
+               return owner.id.size();
              });
+  std::vector<std::pair<const Contents::Owner*, const TableEntry*>> entries;
+  for (const auto& owner : owners)
+    for (const auto& entry : owner.entries) entries.emplace_back(&owner, &entry);
+  constexpr const char* kInsert = R"sql(
+INSERT INTO processhub_entries
+SELECT (SELECT number FROM processhub_entry_sets WHERE owner = id AND of_entity = (is_entity = 1)), t, k, v
+FROM unnest($1::text[], $2::bigint[], $3::bigint[], $4::bytea[], $5::bytea[]) e (id, is_entity, t, k, v))sql";
+  insert_all(db, kInsert, {text, int8, int8, bytea, bytea}, entries, [](BinaryRows& rows, const auto& one) {
+    const auto& [owner, entry] = one;
+    rows.add(owner->id, !owner->uid, entry->table, entry->key, entry->value);
+    return owner->id.size() + entry->key.size() + entry->value.value_or(Bytes()).size();
+  });
 }
 
 void insert_messages(Connection& db, const std::vector<Message>& messages) {
@@ -71,7 +92,8 @@ void insert_messages(Connection& db, const std::vector<Message>& messages) {
 }
 
 /// Returns the id of one that lives already; empty: all were inserted.
-std::string insert_children(Connection& db, const std::vector<Contents::Owner>& owners) {
+std::string insert_children(Connection& db, std::uint32_t format,
+                            const std::vector<Contents::Owner>& owners) {
   for (auto next = owners.begin(); next != owners.end();) {
     Cases cases;
     std::vector<const std::string*> ids;
@@ -84,51 +106,50 @@ std::string insert_children(Connection& db, const std::vector<Contents::Owner>& 
       bytes += next->spec->size() + (next->record ? next->record->size() : 0);
     }
     if (ids.empty()) break;
-    const auto refused =
-        db.ask("SELECT at FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9, 2) WHERE verdict <> 0",
-               cases.take(), Connection::binary);
+    constexpr const char* kJudge = R"sql(
+SELECT at FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9, 2 /*3 , 3 */) WHERE verdict <> 0)sql";
+    const auto refused = db.ask(for_format(kJudge, format), cases.take());
     if (refused.count() != 0) return *ids.at(refused.number(0, 0) - 1);
   }
   return {};
 }
 
-Answer import_in_transaction(Connection& db, const Contents& contents) {
-  const auto name = std::to_string(static_cast<std::int64_t>(contents.name));
+Answer import_in_transaction(Connection& db, std::uint32_t format, const Contents& contents) {
+  db.run("SET LOCAL enable_seqscan = off; SET LOCAL jit = off");  // the statistics are those of empty tables
   db.run(
       "SET LOCAL lock_timeout = '2s'; SET LOCAL plan_cache_mode = force_custom_plan; "
       "LOCK TABLE processhub_messages, processhub_entities IN EXCLUSIVE MODE; "
       "DELETE FROM processhub_entities WHERE empty_since IS NOT NULL AND "
       "lease NOT IN (SELECT number FROM processhub_leases)");
   if (db.ask("UPDATE processhub_counters SET value = $1 WHERE name = 'import' AND value <> $1 RETURNING 1",
-             {name})
+             binary_values(contents.name))
           .count() == 0)
     return {};
-  if (db.holds(
-          "SELECT EXISTS (SELECT FROM processhub_entities) OR EXISTS (SELECT FROM processhub_messages) OR "
-          "EXISTS (SELECT FROM processhub_dead_letters)"))
-    return {.outcome = Outcome::taken};
+  if (db.holds(for_format(kHasContents, format))) return {.outcome = Outcome::taken};
   insert_entities(db, contents.owners);
   insert_messages(db, contents.dead_letters);  // which numbers them
-  db.run(
-      "WITH m AS (DELETE FROM processhub_messages RETURNING *) INSERT INTO processhub_dead_letters SELECT * "
-      "FROM m");
+  db.run(kMoveToDeadLetters);
   insert_messages(db, contents.messages);
-  if (auto living = insert_children(db, contents.owners); !living.empty())
+  if (format >= 3) db.run(kMoveToDelayed);
+  if (auto living = insert_children(db, format, contents.owners); !living.empty())
     return {.outcome = Outcome::taken, .ids = {std::move(living)}};
-  for (const auto& owner : contents.owners)
-    if (!owner.entries.empty()) insert_entries(db, owner);
+  insert_entries(db, contents.owners);
   return {};
 }
 
 }  // namespace
 
-Answer import_contents(Connection& db, const Contents& contents) try {
+Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents) try {
   db.run("BEGIN");
-  auto answer = import_in_transaction(db, contents);
+  auto answer = import_in_transaction(db, format, contents);
   db.run(answer.outcome == Outcome::done ? "COMMIT" : "ROLLBACK");
+  db.await_standby();
+  db.finish();
   return answer;
 } catch (const LockedOut& e) {
   throw std::runtime_error(e.what());  // after which the connection is closed, and with it the transaction
+} catch (const UnknownFunction& e) {
+  throw std::runtime_error(e.what());
 }
 
 }  // namespace processhub::store

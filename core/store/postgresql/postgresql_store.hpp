@@ -1,4 +1,4 @@
-// postgresql://…, the store for nodes on many machines. Each statement is a transaction: only those of an
+// postgresql://…, the store for nodes on many machines. Only the transactions of an
 // export and an import span several round trips, and nothing stays with a session, so that a pooler may stand
 // between.
 #pragma once

@@ -1,26 +1,19 @@
 #include "core/store/postgresql/single_requests.hpp"
 
 #include <algorithm>
-#include <limits>
+#include <chrono>
 #include <string>
 #include <utility>
 
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/binary_list.hpp"
+#include "core/store/postgresql/leases.hpp"
+#include "core/store/postgresql/schema.hpp"
 #include "core/store/tables.hpp"
 
 namespace processhub::store {
 
 namespace {
-
-std::string value_of(std::uint64_t number) { return binary_number(number); }
-std::string value_of(std::string_view text) { return std::string(text); }
-
-/// Numbers must be used as bigint.
-template <class... Values>
-Rows ask(Connection& db, const std::string& sql, const Values&... values) {
-  return db.ask(sql.c_str(), {value_of(values)...}, Connection::binary);
-}
 
 /// `column` of the rows that begin within the bytes of a page, in this order; else NULL.
 std::string within_page(const std::string& column, const std::string& order) {
@@ -31,257 +24,279 @@ std::string within_page(const std::string& column, const std::string& order) {
 
 std::uint64_t part_or_first(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
 
-Answer single(Connection& db, const Read& read) {
-  if (!is_text(read.from)) return {};
-  const auto rows = db.ask(
-      "SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM "
-      "processhub_children "
-      "WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint",
-      {read.from, std::to_string(std::uint64_t{read.most} + 1)});
-  Answer answer;
-  answer.more = rows.count() > static_cast<int>(read.most);
-  for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row)
-    answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)), rows.bytes(row, 2),
-                           rows.generation(row, 3), false, rows.number(row, 7), rows.number(row, 9),
-                           rows.bytes(row, 8)});
-  return answer;
+std::uint64_t wall_clock_of_node() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
-/// One statement, so that no outage comes between vouching and expiring. Returns the leases that have ended.
-constexpr const char* kExpireLeases = R"sql(
-WITH clock AS (SELECT processhub_now() AS now_us),
-  stale AS (
-    SELECT number, now_us, abs(renewed - now_us) AS age,
-      (node, incarnation) IN (SELECT * FROM unnest($1::text[], $2::bigint[])) AND NOT EXISTS (
-        SELECT FROM processhub_leases later
-        WHERE later.node = l.node AND later.incarnation = l.incarnation AND later.renewed > l.renewed) AS vouched
-    FROM processhub_leases l, clock WHERE number <> $3 AND abs(renewed - now_us) > $4 FOR UPDATE OF l SKIP LOCKED),
-  kept AS (UPDATE processhub_leases l SET renewed = now_us - $4 FROM stale WHERE l.number = stale.number AND vouched)
-DELETE FROM processhub_leases l USING stale WHERE l.number = stale.number AND NOT vouched AND age > $5
-RETURNING l.number
-)sql";
-
-void expire_leases(Connection& db, const std::vector<NodeId>& vouched, Answer& answer) {
-  BinaryList names(BinaryList::text);
-  BinaryList incarnations(BinaryList::int8);
-  for (const auto node : vouched) {
-    names.add(node.name());
-    incarnations.add(node.incarnation());
-  }
-  const auto ended =
-      ask(db, kExpireLeases, names.take(), incarnations.take(), answer.number, kVouchedAge, kLeaseTime);
-  for (int row = 0; row < ended.count(); ++row)
-    std::erase_if(answer.leases, [&](const Lease& lease) { return lease.number == ended.number(row, 0); });
-}
-
-/// The server's function cannot vouch, and a node may lack the right to replace it. So it expires nothing.
-Answer single(Connection& db, const KeepLease& keep) {
-  constexpr std::uint64_t kNoExpiry = std::numeric_limits<std::int64_t>::max();
-  BinaryList ended(BinaryList::int8);
-  for (const auto lease : keep.end) ended.add(lease);
-  const auto rows = ask(db, "SELECT * FROM processhub_keep_lease($1, $2, $3, $4, $5)", ended.take(),
-                        keep.lease, keep.node.name(), keep.node.incarnation(), kNoExpiry);
-  Answer answer;
-  for (int row = 0; row < rows.count(); ++row) {
-    if (rows.text(row, 0) == "t") answer.number = rows.number(row, 1);
-    answer.leases.push_back({rows.number(row, 1), node_of(rows.text(row, 2), rows.number(row, 3))});
-  }
-  expire_leases(db, keep.vouched, answer);
-  return answer;
-}
-
-void read_entries(Connection& db, const ListEntries& after, Answer& answer) {
-  const auto rows =
-      ask(db,
-          "SELECT table_number, key, " + within_page("value", "table_number, key") +
-              " FROM (SELECT * FROM processhub_entries WHERE entry_set = $1 AND (table_number, key) > "
-              "($2, $3) ORDER BY table_number, key LIMIT $4) page ORDER BY 1, 2",
-          after.set, after.table, after.key, kEntriesPage + 1);
-  PageLimit page(kEntriesPage);
-  for (int row = 0; row < rows.count(); ++row) {
-    const auto value = rows.bytes(row, 2);
-    if (!page.takes(value ? value->size() : 0)) break;
-    answer.entries.push_back({static_cast<std::uint32_t>(rows.number(row, 0)), *rows.bytes(row, 1), *value});
-  }
-  answer.more = page.more();
-}
-
-/// The writer is checked afterwards: if it still holds the row, nobody else has written meanwhile.
-Answer single(Connection& db, const ReadEntries& read) {
-  const auto& by = read.by;
-  const auto set =
-      ask(db, "SELECT number FROM processhub_entry_sets WHERE owner = $1 AND of_entity = ($2::bigint <> 0)",
-          by.id, by.lease);
-  Answer answer;
-  if (set.count() == 1) read_entries(db, {set.number(0, 0), read.table, read.key}, answer);
-  const auto& [epoch, restarts, node] = by.generation;
-  const auto held = by.is_entity()
-                        ? ask(db,
-                              "SELECT FROM processhub_entities JOIN processhub_leases ON number = lease "
-                              "WHERE id = $1 AND lease = $2 AND activation = $3",
-                              by.id, by.lease, by.uid.counter)
-                        : ask(db,
-                              "SELECT FROM processhub_children WHERE uid = $1 AND NOT erased AND "
-                              "(epoch, restarts, node, incarnation) = ($2, $3, $4, $5)",
-                              by.uid.str(), epoch, restarts, node.name(), node.incarnation());
-  return held.count() == 1 ? answer : Answer{.outcome = Outcome::outdated};
-}
-
-Answer single(Connection& db, const ListEntries& list) {
-  const auto set = ask(db,
-                       "SELECT number, owner, of_entity FROM processhub_entry_sets WHERE number >= $1 AND "
-                       "owner IS NOT NULL ORDER BY number LIMIT 1",
-                       list.set);
-  Answer answer;
-  if (set.count() == 0) return answer;
-  const auto number = set.number(0, 0);
-  answer.entry_set =
-      std::make_shared<const EntrySet>(EntrySet{number, std::string(set.text(0, 1)), set.text(0, 2) == "t"});
-  read_entries(db, number == list.set ? list : ListEntries{number}, answer);
-  return answer;
-}
-
-Answer single(Connection& db, const Postpone& p) {
-  const std::string which =
-      " WHERE part = $1 AND receiver = $2 AND number = $3 AND tag = $4 AND attempts <= $5";
-  ask(db,
-      p.dead
-          ? "WITH m AS (DELETE FROM processhub_messages" + which +
-                " RETURNING *) INSERT INTO processhub_dead_letters "
-                "SELECT part, receiver, number, tag, name, body, delay, sent, $5, $6::bigint, $7::text FROM m"
-          : "UPDATE processhub_messages SET attempts = $5, retry_at = $6, error = $7" + which,
-      partition_of(p.id), p.id, p.message.number, p.message.tag, p.attempts, p.retry_at, p.error);
-  return {};
-}
-
-Answer single(Connection& db, const Resolve& resolve) {
-  const std::string which = resolve.number != 0
-                                ? " WHERE tag = $1 AND receiver = $2 AND part = $3 AND number = $4 RETURNING "
-                                : " WHERE tag = $1 AND $2 IN ('', receiver) RETURNING ";
-  const auto take_dead = "DELETE FROM processhub_dead_letters" + which;
-  const std::string of_dead =
-      resolve.retry
-          ? "WITH m AS (" + take_dead +
-                "*) INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, error) "
-                "SELECT part, receiver, tag, name, body, delay, sent, error FROM m RETURNING receiver"
-          : take_dead + "receiver";
-  const std::string of_waiting =
-      (resolve.retry ? "UPDATE processhub_messages SET retry_at = 0" : "DELETE FROM processhub_messages") +
-      which + "receiver";
-  for (const auto& sql : {of_dead, of_waiting}) {
-    const auto rows = resolve.number != 0 ? ask(db, sql, resolve.tag, resolve.receiver,
-                                                partition_of(resolve.receiver), resolve.number)
-                                          : ask(db, sql, resolve.tag, resolve.receiver);
-    if (rows.count() != 0) return {.ids = {std::string(rows.text(0, 0))}};
-  }
-  return {.outcome = Outcome::unknown};
-}
-
-Answer single(Connection& db, const ListMessages& list) {
-  const std::string order = "part, receiver, number";
-  const auto rows = ask(db,
-                        "SELECT " + order + ", tag, name, " + within_page("body", order) +
-                            ", delay, sent, attempts, retry_at, error FROM (SELECT * FROM processhub_" +
-                            (list.dead ? "dead_letters" : "messages") + " WHERE (" + order +
-                            ") > ($1, $2, $3) ORDER BY " + order + " LIMIT $4) page ORDER BY " + order,
-                        part_or_first(list.after_receiver), list.after_receiver, list.after_number,
-                        std::uint64_t{list.most} + 1);
-  PageLimit page(list.most);
-  Answer answer;
-  for (int row = 0; row < rows.count(); ++row)
-    if (auto message = message_in(rows, row, 0); page.takes(message.body.size()))
-      answer.messages.push_back(std::move(message));
-  answer.more = page.more();
-  return answer;
-}
-
-Answer single(Connection& db, const ListEntities& list) {
-  const auto from = std::max(list.prefix, id_after(list.after));
-  const auto rows = ask(db,
-                        "SELECT id, revision, saved, node, incarnation, " +
-                            (list.with_records ? within_page("record", "id") : "NULL") +
-                            " FROM (SELECT * FROM processhub_entities WHERE id >= $1 AND empty_since IS NULL "
-                            "ORDER BY id LIMIT $2) "
-                            "page LEFT JOIN processhub_leases ON number = lease ORDER BY id",
-                        from, std::uint64_t{list.most} + 1);
-  PageLimit page(list.most);
-  Answer answer;
-  for (int row = 0; row < rows.count() && rows.text(row, 0).starts_with(list.prefix); ++row) {
-    const auto record = rows.bytes(row, 5);
-    if (!page.takes(record ? record->size() : 0)) break;
-    const Generation holder{0, 0, node_of(rows.text(row, 3), rows.number(row, 4))};
-    answer.rows.push_back({{},
-                           std::string(rows.text(row, 0)),
-                           nullptr,
-                           holder,
-                           false,
-                           rows.number(row, 1),
-                           rows.number(row, 2),
-                           record});
-  }
-  answer.more = page.more();
-  return answer;
-}
-
-Answer single(Connection& db, const FindReceivers& find) {
-  const auto rows = ask(db, "SELECT processhub_receivers($1, $2, $3, $4)", *find.partitions,
-                        part_or_first(find.after), find.after, std::uint64_t{find.most} + 1);
-  Answer answer;
+void collect_ids(const Rows& rows, Answer& answer) {
   for (int row = 0; row < rows.count(); ++row) answer.ids.emplace_back(rows.text(row, 0));
-  answer.more = answer.ids.size() > find.most;
-  if (answer.more) answer.ids.pop_back();
-  return answer;
 }
 
-Answer single(Connection& db, const FindDue& find) {
-  const auto rows =
-      ask(db,
-          "SELECT id, due FROM processhub_entities WHERE due <= (SELECT processhub_now() + $1) AND "
-          "(due, id) > ($2, $3) AND substr($4, part + 1, 1) = '1' ORDER BY due, id LIMIT $5",
-          kWakeAhead, find.after_due, find.after, *find.partitions, find.most);
-  Answer answer;
-  for (int row = 0; row < rows.count(); ++row) {
-    answer.ids.emplace_back(rows.text(row, 0));
-    answer.upto = rows.number(row, 1);
+/// Queues the statements of one request.
+struct Statements {
+  Connection& db;
+  std::uint32_t format;
+  Answer& answer;
+
+  template <class Fill>
+  void add(const std::string& sql, const Connection::Values& values, Fill fill) const {
+    db.queue(for_format(sql, format), values, [fill, &to = answer](const Rows& rows) { fill(rows, to); });
   }
-  answer.more = answer.ids.size() == find.most;
-  return answer;
+};
+
+void single(const Statements& out, const Read& read) {
+  if (!is_text(read.from)) return;
+  constexpr const char* kSql = R"sql(
+SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM processhub_children
+WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint + 1)sql";
+  out.add(kSql, binary_values(read.from, read.most), [&read](const Rows& rows, Answer& answer) {
+    answer.more = rows.count() > static_cast<int>(read.most);
+    for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row)
+      answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)), rows.bytes(row, 2),
+                             rows.generation(row, 3), false, rows.number(row, 7), rows.number(row, 9),
+                             rows.bytes(row, 8)});
+  });
 }
 
-Answer single(Connection& db, const Purge& purge) {
-  const auto rows = ask(db, "SELECT * FROM processhub_purge($1, $2, $3, $4)", purge.tombstone_age, purge.age,
-                        kPurgeSlice, kEntriesPage);
-  return {.more = rows.text(0, 1) == "t", .number = rows.number(0, 0)};
+/// One statement sees the rows as they were before it: the record goes over while its old row loses it.
+void single(const Statements& out, const Renew& renew) {
+  constexpr const char* kSql = R"sql(
+WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND
+    NOT EXISTS (SELECT FROM processhub_children WHERE uid = $2) FOR UPDATE),
+  number AS (UPDATE processhub_changes SET last = last + 2 WHERE EXISTS (SELECT FROM old) RETURNING last),
+  gone AS (UPDATE processhub_children c SET erased = true, record = NULL, changed = number.last - 1,
+    saved = extract(epoch FROM clock_timestamp()) * 1000000 FROM old, number WHERE c.uid = old.uid RETURNING c.uid)
+INSERT INTO processhub_children
+SELECT $2, old.id, $3::bytea, 0, 0, '', 0, old.revision, old.record, old.saved, number.last, false FROM old, number, gone)sql";
+  out.db.await_standby();
+  out.db.limit_lock_waits("1s");  // as the judge, for processhub_changes
+  out.db.queue("SELECT FROM processhub_changes FOR UPDATE");
+  out.db.limit_lock_waits("100ms");
+  out.db.queue(kSql, {renew.uid.str(), renew.heir.str(), *renew.spec});
+  out.add("SELECT FROM processhub_children WHERE uid = $1", {renew.heir.str()},
+          [](const Rows& heir, Answer& answer) {
+            if (heir.count() == 0) answer.outcome = Outcome::erased;
+          });
 }
 
-Answer single(Connection& db, const KeepTombstone& keep) {
-  ask(db, "UPDATE processhub_children SET saved = NULL WHERE uid = $1 AND erased AND saved IS NOT NULL",
-      keep.uid.str());
-  return {};
+void single(const Statements& out, const KeepLease& keep) { queue_renewal(out.db, keep, out.answer); }
+
+void single(const Statements& out, const ListEntries& list) {
+  const auto sql = "SELECT number, owner, of_entity, table_number, key, " +
+                   within_page("value", "number, table_number, key") + R"sql(
+FROM (SELECT * FROM processhub_entry_sets s, LATERAL (SELECT * FROM processhub_entries WHERE entry_set = s.number AND
+      (table_number, key) > (CASE s.number WHEN $1::bigint THEN $2::bigint ELSE -1 END, $3)
+    ORDER BY table_number, key LIMIT $4::bigint + 1) e
+  WHERE s.number >= $1 AND owner || '' IS NOT NULL ORDER BY number, table_number, key LIMIT $4 + 1) page
+ORDER BY number, table_number, key)sql";
+  out.db.queue("SELECT set_config('enable_sort', 'off', true)");  // which would read all later sets
+  out.add(
+      sql, binary_values(list.set, list.table, list.key, list.most),
+      [&list](const Rows& rows, Answer& answer) {
+        PageLimit page(list.most);
+        auto& sets = answer.entry_sets;
+        for (int row = 0; row < rows.count(); ++row) {
+          const auto value = rows.bytes(row, 5);
+          if (!page.takes(value ? value->size() : 0)) break;
+          if (sets.empty() || sets.back().number != rows.number(row, 0))
+            sets.push_back({rows.number(row, 0), std::string(rows.text(row, 1)), rows.text(row, 2) == "t"});
+          ++sets.back().entries;
+          answer.entries.push_back(
+              {static_cast<std::uint32_t>(rows.number(row, 3)), *rows.bytes(row, 4), *value});
+        }
+        answer.more = page.more();
+      });
+  out.db.queue("SELECT set_config('enable_sort', NULL, true)");
 }
+
+void single(const Statements& out, const Resolve& resolve) {
+  const bool has_key = resolve.number != 0;
+  const std::string which = has_key ? " WHERE tag = $1 AND receiver = $2 AND part = $3 AND number = $4"
+                                    : " WHERE tag = $1 AND $2 IN ('', receiver)";
+  const auto unless_dead = which + " AND NOT EXISTS (TABLE dead)";
+  const auto delayed = " FROM processhub_delayed_messages" + unless_dead + " AND NOT EXISTS (TABLE waiting)";
+  auto sql = "WITH dead AS (DELETE FROM processhub_dead_letters" + which + " RETURNING *), ";
+  if (resolve.retry) {
+    const std::string columns = "part, receiver, tag, name, body, delay, sent, error /*3 , reply_to */";
+    sql += "again AS (INSERT INTO processhub_messages (" + columns + ") SELECT " + columns + " FROM dead), ";
+    sql += "waiting AS (UPDATE processhub_messages SET retry_at = 0" + unless_dead + " RETURNING receiver) ";
+    sql += "/*3 , delayed AS (SELECT receiver" + delayed + ") */";
+  } else {
+    sql += "waiting AS (DELETE FROM processhub_messages" + unless_dead + " RETURNING receiver) ";
+    sql += "/*3 , delayed AS (DELETE" + delayed + " RETURNING receiver) */";
+  }
+  sql += " SELECT receiver FROM dead UNION ALL TABLE waiting /*3 UNION ALL TABLE delayed */ LIMIT 1";
+  auto values = binary_values(resolve.tag, resolve.receiver, partition_of(resolve.receiver), resolve.number);
+  if (!has_key) values.resize(2);
+  out.db.always_await_standby();
+  out.add(sql, values, [](const Rows& rows, Answer& answer) {
+    collect_ids(rows, answer);
+    if (answer.ids.empty()) answer.outcome = Outcome::unknown;
+  });
+}
+
+void read_clock(const Statements& out) {
+  out.add("SELECT processhub_now()", {},
+          [](const Rows& rows, Answer& answer) { answer.now = rows.number(0, 0); });
+}
+
+void single(const Statements& out, const ListMessages& list) {
+  const std::string order = "part, receiver, number";
+  const auto first = " ORDER BY " + order + " LIMIT $4::bigint + 1";
+  const auto page_of = [&](const std::string& table, const std::string& columns) {
+    return "(SELECT part, " + columns + " FROM processhub_" + table + " WHERE (" + order +
+           ") > ($1, $2, $3)" + first + ")";
+  };
+  auto pages = page_of(list.dead ? "dead_letters" : "messages", kMessageColumns);
+  if (!list.dead && out.format >= 3)
+    pages += " UNION ALL " +
+             page_of("delayed_messages", "receiver, number, tag, name, body, delay, sent, 0, 0, ''");
+  const auto sql = "SELECT receiver, number, tag, name, " + within_page("body", order) +
+                   ", delay, sent, attempts, retry_at, error FROM (" + pages + ") page" + first;
+  const auto values =
+      binary_values(part_or_first(list.after_receiver), list.after_receiver, list.after_number, list.most);
+  out.add(sql, values, [&list](const Rows& rows, Answer& answer) {
+    PageLimit page(list.most);
+    for (int row = 0; row < rows.count(); ++row)
+      if (auto message = message_in(rows, row, 0); page.takes(message.body.size()))
+        answer.messages.push_back(std::move(message));
+    answer.more = page.more();
+  });
+  read_clock(out);
+}
+
+void single(const Statements& out, const ListEntities& list) {
+  const auto sql = "SELECT id, revision, saved, node, incarnation, " +
+                   (list.with_records ? within_page("record", "id") : "NULL") + R"sql(
+FROM (SELECT * FROM processhub_entities WHERE id >= $1 AND empty_since IS NULL ORDER BY id LIMIT $2::bigint + 1) page
+LEFT JOIN processhub_leases ON number = lease ORDER BY id)sql";
+  const auto from = std::max(list.prefix, id_after(list.after));
+  out.add(sql, binary_values(from, list.most), [&list](const Rows& rows, Answer& answer) {
+    PageLimit page(list.most);
+    for (int row = 0; row < rows.count() && rows.text(row, 0).starts_with(list.prefix); ++row) {
+      const auto record = rows.bytes(row, 5);
+      if (!page.takes(record ? record->size() : 0)) break;
+      answer.rows.push_back({.id = std::string(rows.text(row, 0)),
+                             .generation = {0, 0, node_of(rows.text(row, 3), rows.number(row, 4))},
+                             .revision = rows.number(row, 1),
+                             .saved = rows.number(row, 2),
+                             .record = record});
+    }
+    answer.more = page.more();
+  });
+  read_clock(out);
+}
+
+void single(const Statements& out, const FindReceivers& find) {
+  if (find.strays && out.format < 3) return;
+  auto values =
+      binary_values(*find.partitions, part_or_first(find.after), find.after, std::uint64_t{find.most} + 1);
+  if (out.format >= 3) values.push_back(binary_value(find.strays));
+  out.add("SELECT processhub_receivers($1, $2, $3, $4 /*3 , $5::bigint = 1 */)", values,
+          [&find](const Rows& rows, Answer& answer) {
+            collect_ids(rows, answer);
+            answer.more = answer.ids.size() > find.most;
+            if (answer.more) answer.ids.pop_back();
+          });
+}
+
+void single(const Statements& out, const MarkStrays& mark) {
+  if (out.format < 3) return;
+  BinaryRows ids{BinaryList::text, BinaryList::int8};
+  for (const auto& id : mark.ids) ids.add(id, partition_of(id));
+  out.add("SELECT processhub_mark_strays($1, $2, $3::bigint = 1)", binary_values(ids, mark.stray),
+          collect_ids);
+}
+
+/// Messages that are due but locked are left to the next poll.
+void single(const Statements& out, const DeliverDue& deliver) {
+  if (out.format < 3) return;
+  const auto values = binary_values(*deliver.partitions, deliver.most, kPageBytes, kWakeAhead);
+  out.add("SELECT * FROM processhub_deliver($1, $2, $3, $4)", values, [](const Rows& rows, Answer& answer) {
+    collect_ids(rows, answer);
+    answer.ids.pop_back();
+    answer.more = rows.text(rows.count() - 1, 1) == "0" && !answer.ids.empty();
+    answer.number = rows.number(rows.count() - 1, 1);
+  });
+}
+
+void single(const Statements& out, const FindDue& find) {
+  constexpr const char* kSql = R"sql(
+SELECT id, due FROM processhub_entities WHERE due <= $1 AND (due, id) > ($2, $3) AND substr($4, part + 1, 1) = '1'
+ORDER BY due, id LIMIT $5)sql";
+  const auto values = binary_values(wall_clock_of_node() + kWakeAhead, find.after_due, find.after,
+                                    *find.partitions, find.most);
+  out.add(kSql, values, [&find](const Rows& rows, Answer& answer) {
+    collect_ids(rows, answer);
+    if (rows.count() != 0) answer.upto = rows.number(rows.count() - 1, 1);
+    answer.more = answer.ids.size() == find.most;
+  });
+}
+
+void single(const Statements& out, const Purge& purge) {
+  auto values = binary_values(purge.tombstone_age, purge.age, kPurgeSlice, kEntriesPage);
+  if (out.format >= 3) values.push_back(binary_number(wall_clock_of_node()));
+  out.db.always_await_standby();
+  out.add("SELECT * FROM processhub_purge($1, $2, $3, $4 /*3 , $5 */)", values,
+          [](const Rows& rows, Answer& answer) {
+            answer = {.more = rows.text(0, 1) == "t", .number = rows.number(0, 0)};
+          });
+}
+
+void single(const Statements& out, const KeepTombstone& keep) {
+  out.db.always_await_standby();
+  out.db.queue("UPDATE processhub_children SET saved = NULL WHERE uid = $1 AND erased AND saved IS NOT NULL",
+               {keep.uid.str()});
+}
+
+// ORDER BY makes these use an index: the table of messages may consist of little but deleted rows.
+constexpr const char* kTotalsOfFormat2 = R"sql(
+SELECT (SELECT sum(value) FROM processhub_counters WHERE name = 'entities'), count(*), greatest(processhub_now() - min(sent), 0),
+  (SELECT count(*) FROM (SELECT FROM processhub_dead_letters LIMIT $1) d),
+  (SELECT due FROM processhub_entities WHERE due IS NOT NULL ORDER BY due LIMIT 1) <= $2::bigint + $3, 0, false
+FROM (SELECT sent FROM processhub_messages ORDER BY part LIMIT $1) m)sql";
+
+constexpr const char* kTotalsOfFormat3 = R"sql(
+SELECT entities, messages, CASE WHEN messages = 0 THEN 0 WHEN messages <= $4::bigint THEN (
+    SELECT greatest(processhub_now() - min(sent), 0) FROM (SELECT sent FROM processhub_messages ORDER BY part LIMIT $1) m) END,
+  dead, (SELECT due FROM processhub_entities WHERE due IS NOT NULL ORDER BY due LIMIT 1) <= $2::bigint + $3,
+  delayed, (SELECT due FROM processhub_delayed_messages WHERE due > 0 ORDER BY due LIMIT 1) <= processhub_now() + $3
+FROM (SELECT sum(value * (name = 'entities')::int) AS entities, sum(value * (name = 'messages')::int) AS counted,
+    least(sum(value * (name = 'dead_letters')::int), $1::bigint) AS dead,
+    least(sum(value * (name = 'delayed_messages')::int), $1) AS delayed FROM processhub_counters) c,
+  -- A counter that TRUNCATE or a partial restore has spoiled must not hide messages from the poll.
+  LATERAL (SELECT CASE count(*) WHEN 10 THEN least(greatest(counted, 10), $1) ELSE count(*) END AS messages
+    FROM (SELECT FROM processhub_messages ORDER BY part LIMIT 10) m) seen)sql";
 
 }  // namespace
 
-Answer carry_out_single(Connection& db, const Request& request) {
-  return std::visit(
-      [&](const auto& one) -> Answer {
-        if constexpr (requires { single(db, one); }) return single(db, one);
-        return {.outcome = Outcome::unknown};
+void queue_single(Connection& db, std::uint32_t format, const Task& task) {
+  const Statements out{db, format, *task.answer};
+  db.plan_by_keys();
+  std::visit(
+      [&out](const auto& one) {
+        if constexpr (requires { single(out, one); })
+          single(out, one);
+        else
+          out.answer.outcome = Outcome::unknown;
       },
-      request);
+      *task.request);
 }
 
-/// ORDER BY makes it use an index: the table of messages may consist of little but deleted rows.
-Totals read_totals(Connection& db) {
-  const auto rows =
-      ask(db,
-          "SELECT (SELECT sum(value) FROM processhub_counters WHERE name = 'entities'), count(*), "
-          "greatest(processhub_now() - min(sent), 0), (SELECT count(*) FROM (SELECT FROM "
-          "processhub_dead_letters LIMIT $1) d), "
-          "(SELECT min(due) FROM processhub_entities) <= processhub_now() + $2 "
-          "FROM (SELECT sent FROM processhub_messages ORDER BY part LIMIT $1) m",
-          kMostCounted, kWakeAhead);
-  return {rows.number(0, 0), rows.number(0, 1), rows.number(0, 2), rows.number(0, 3), rows.text(0, 4) == "t"};
+void TotalsReader::queue(Connection& db, std::uint32_t format, Answer& answer) {
+  constexpr std::uint64_t kRowsOfAPoll = 1'000;  // on average
+  auto values = binary_values(kMostCounted, wall_clock_of_node(), kWakeAhead);
+  if (format >= 3) values.push_back(binary_number(affordable_rows_ += kRowsOfAPoll));
+  db.queue(format >= 3 ? kTotalsOfFormat3 : kTotalsOfFormat2, values, [this, &answer](const Rows& rows) {
+    if (!rows.text(0, 2).empty()) {
+      oldest_age_ = rows.number(0, 2);
+      affordable_rows_ = 0;
+    }
+    answer.totals =
+        Totals{rows.number(0, 0),      rows.number(0, 1), oldest_age_,           rows.number(0, 3),
+               rows.text(0, 4) == "t", rows.number(0, 5), rows.text(0, 6) == "t"};
+  });
 }
 
 }  // namespace processhub::store

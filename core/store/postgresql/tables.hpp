@@ -1,5 +1,5 @@
 // The tables in PostgreSQL, and the rules as functions of the server: what core/store/referee.cpp says, for
-// a batch. Text in a comment of the form /*2 … */ counts in format 2; see for_format().
+// a batch. Text in a comment of the form /*2 … */ counts from format 2 on; see for_format().
 #pragma once
 
 namespace processhub::store {
@@ -24,11 +24,11 @@ CREATE TABLE processhub_nodes (
 
 /// Rows are locked in the order of their uids: batches that meet wait for each other, and never in a circle.
 /// Changes are numbered under a lock, so that a higher number is never seen before a lower one. Nodes of
-/// earlier versions use it, too; their resets name no uid.
+/// earlier versions use it, too; their resets name no uid. Except for a save, `revisions` has the partition of the id.
 inline constexpr const char* kPostgresqlJudge = R"sql(
 CREATE OR REPLACE FUNCTION processhub_judge(
   kinds text[], uids text[], ids text[], texts bytea[], epochs bigint[], restart_counts bigint[], nodes text[],
-  incarnations bigint[], revisions bigint[] /*2 , format int */)
+  incarnations bigint[], revisions bigint[] /*2 , format int */ /*3 , format_3 int */)
 RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
                latest_incarnation bigint, latest_revision bigint, latest_record bytea)
 LANGUAGE plpgsql AS $judge$
@@ -68,6 +68,7 @@ BEGIN
           n := n + 1;
           INSERT INTO processhub_children VALUES (uids[i], ids[i], texts[i], epochs[i], restart_counts[i], nodes[i],
                                                   incarnations[i], 0, NULL, NULL, n, false);
+          /*3 PERFORM processhub_mark_head(revisions[i], ids[i], false); */
         END IF;
       ELSIF r.erased THEN
         verdict := 2;
@@ -92,6 +93,7 @@ BEGIN
         n := n + 1;
         UPDATE processhub_children c SET erased = true, record = NULL, saved = now_us, changed = n WHERE c.uid = uids[i];
         /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
+        /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807); */
       END IF;
     ELSIF kinds[i] = 'edit' THEN
       UPDATE processhub_children c SET spec = texts[i] WHERE c.uid = uids[i] AND NOT c.erased;
@@ -104,6 +106,7 @@ BEGIN
       UPDATE processhub_children c SET record = NULL, epoch = c.epoch + 1, restarts = 0, node = '', incarnation = 0,
         changed = n WHERE c.uid = r.uid;
       /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
+      /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807); */
     END IF;
     IF verdict = 1 THEN
       latest_epoch := r.epoch; latest_restarts := r.restarts; latest_node := r.node;
@@ -149,7 +152,7 @@ FROM pg_class WHERE oid = 'processhub_changes'::regclass
 inline constexpr const char* kPostgresqlWrite = R"sql(
 CREATE OR REPLACE FUNCTION processhub_write(
   uids text[], records bytea[], epochs bigint[], restart_counts bigint[], revisions bigint[], of_node text,
-  of_incarnation bigint /*2 , format int */)
+  of_incarnation bigint /*2 , format int */ /*3 , format_3 int */)
 RETURNS SETOF bigint LANGUAGE plpgsql
 SET plan_cache_mode = force_generic_plan SET enable_seqscan = off SET enable_bitmapscan = off
 SET enable_hashjoin = off SET enable_mergejoin = off SET jit = off SET lock_timeout = '100ms' AS $write$
@@ -176,28 +179,13 @@ END
 $write$;
 )sql";
 
-/// The id of the store, a number for the life of its server, whether a crash, or a failover, can lose a
-/// commit, and the format. A server that recovers from the crash of one process keeps its time of start, but
-/// resets its statistics. An unavailable standby may have left its slot. A reader of logical
-/// replication, which is connected to a database, is no standby.
-inline constexpr const char* kPostgresqlServer = R"(
-SELECT value, ((extract(epoch FROM pg_postmaster_start_time()) +
-    coalesce((SELECT extract(epoch FROM stats_reset) FROM pg_stat_bgwriter), 0)) * 1000000)::bigint,
-  'off' IN (current_setting('fsync'), current_setting('synchronous_commit')),
-  (EXISTS (SELECT FROM pg_stat_replication r WHERE application_name <> 'pg_basebackup' AND
-           NOT EXISTS (SELECT FROM pg_stat_activity a WHERE a.pid = r.pid AND a.datid IS NOT NULL)) OR
-   EXISTS (SELECT FROM pg_replication_slots WHERE slot_type = 'physical' AND NOT temporary)) AND
-    (current_setting('synchronous_standby_names') = '' OR current_setting('synchronous_commit') = 'local'),
-  (SELECT value FROM processhub_about WHERE name = 'format')
-FROM processhub_about WHERE name = 'store'
-)";
-
 /// A node says that it lives, and those that were silent for $3 µs are forgotten. All that live, each with
-/// Rewinds::Times.
+/// Rewinds::Times. It writes nothing unless the store has the id $4.
 inline constexpr const char* kPostgresqlHear = R"(
-WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us),
-  gone AS (DELETE FROM processhub_nodes n USING now
-           WHERE n.heard < now.us - $3::bigint AND (n.node, n.incarnation) <> ($1, $2::bigint)),
+WITH now AS (SELECT (extract(epoch FROM clock_timestamp()) * 1000000)::bigint AS us FROM processhub_about
+             WHERE name = 'store' AND value = $4),
+  gone AS (DELETE FROM processhub_nodes WHERE (node, incarnation) IN (SELECT node, incarnation FROM processhub_nodes n, now
+           WHERE n.heard < now.us - $3::bigint AND (n.node, n.incarnation) <> ($1, $2::bigint) FOR UPDATE OF n SKIP LOCKED)),
   here AS (INSERT INTO processhub_nodes SELECT $1, $2::bigint, us FROM now
            ON CONFLICT (node, incarnation) DO UPDATE SET heard = EXCLUDED.heard RETURNING node, incarnation),
   alive AS (SELECT * FROM here UNION
@@ -214,15 +202,6 @@ FROM (VALUES ('processhub_children', 'SELECT INSERT UPDATE'), ('processhub_chang
   unnest(string_to_array(rights, ' ')) what
 WHERE NOT has_table_privilege(name, what)
 UNION ALL SELECT 'EXECUTE on processhub_judge' WHERE NOT has_function_privilege('processhub_judge'::regproc, 'EXECUTE')
-)";
-
-/// Sessions of other programs that keep nodes from writing.
-inline constexpr const char* kPostgresqlLockHolders = R"(
-SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
-WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'),
-    to_regclass('processhub_entities'), to_regclass('processhub_messages'))
-  AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
-ORDER BY pid LIMIT 3
 )";
 
 }  // namespace processhub::store

@@ -103,13 +103,13 @@ TEST_CASE("postgresql: a node that runs writes no more when a later version has 
   const Server server;
   const auto backend = store::open_postgresql(server.where(), "probe");
   REQUIRE(backend.ok());
-  server.sql("UPDATE processhub_about SET value = '3' WHERE name = 'format'");
+  server.sql("UPDATE processhub_about SET value = '4' WHERE name = 'format'");
   const std::vector<store::Request> look{store::Look{0, store::gen(1).node}};
   const std::vector<store::Request> claim{store::claim(1, "ada", store::gen(1))};
   for (const auto& batch : {look, claim}) {
     const auto refused = (*backend)->carry_out(batch);
     REQUIRE(!refused);
-    CHECK(refused.error().message.find("a later version (format 3)") != std::string::npos);
+    CHECK(refused.error().message.find("a later version (format 4)") != std::string::npos);
   }
   CHECK(server.sql("SELECT count(*) FROM processhub_children") == "0\n");
 }
@@ -171,6 +171,7 @@ TEST_CASE("postgresql: saves go on by themselves after what somebody did to the 
   const auto why_no_save = [&] {
     const auto saved = backend.value()->carry_out(
         {store::Save{store::uid(1), store::gen(1), ++revision, store::bytes("r")}});
+    if (saved && saved->at(0).outcome == store::Outcome::locked) return saved->at(0).ids.at(0);
     return saved ? std::string() : saved.error().message;
   };
   SUBCASE("it was read-only") {

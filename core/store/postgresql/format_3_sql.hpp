@@ -1,0 +1,450 @@
+// What format 3 changes in PostgreSQL: its tables, and the functions that replace those of format 2.
+// docs/internals/postgresql.md explains the layout.
+//
+// A plan may be made while its table is empty, so each statement leaves the planner one index and one order
+// of joining. That is why joins compare with BETWEEN or ANY: with = the planner may walk a whole index.
+#pragma once
+
+namespace processhub::store {
+
+/// Raise it with every change of a function below. A node whose role owns them replaces a lower revision.
+inline constexpr int kPostgresqlRevision = 1;
+
+inline constexpr const char* kPostgresqlTablesOfFormat3 = R"sql(
+LOCK TABLE processhub_entities IN EXCLUSIVE MODE;
+ALTER TABLE processhub_messages ADD reply_to text, ADD stray boolean NOT NULL DEFAULT false;
+ALTER TABLE processhub_dead_letters ADD reply_to text;
+-- Expressions, so that the primary key cannot serve a poll.
+CREATE INDEX processhub_polled_messages ON processhub_messages ((part::int), (receiver || '')) WHERE NOT stray;
+CREATE INDEX processhub_stray_messages ON processhub_messages ((part::int), (receiver || '')) WHERE stray;
+CREATE TABLE processhub_delayed_messages (
+  part bigint, receiver text COLLATE "C", number bigint, tag text NOT NULL, name text NOT NULL, body bytea NOT NULL,
+  delay bigint NOT NULL, sent bigint NOT NULL, due bigint NOT NULL, reply_to text, PRIMARY KEY (part, receiver, number))
+  WITH (vacuum_truncate = false);
+CREATE INDEX processhub_due_messages ON processhub_delayed_messages (due, number) WHERE due > 0;
+GRANT USAGE ON SEQUENCE processhub_messages_number_seq TO PUBLIC;  -- so that rights on the tables suffice
+GRANT SELECT ON processhub_messages_number_seq, processhub_leases_number_seq, processhub_entry_sets_number_seq TO PUBLIC;
+CREATE TABLE processhub_inbox_sizes (
+  part bigint, receiver text COLLATE "C", slot int, counted bigint, waiting bigint NOT NULL, delayed bigint NOT NULL,
+  PRIMARY KEY (part, receiver, slot, counted));
+CREATE TABLE processhub_fences (lease bigint PRIMARY KEY, batch bigint NOT NULL);
+CREATE TABLE processhub_keys (
+  part bigint, receiver text COLLATE "C", kind int, caller text COLLATE "C", key bytea, request_hash bigint NOT NULL,
+  outcome int NOT NULL, answer bytea, expires bigint NOT NULL, PRIMARY KEY (part, receiver, kind, caller, key));
+CREATE INDEX processhub_expiring_keys ON processhub_keys (expires);
+CREATE TABLE processhub_views (
+  part bigint, id text COLLATE "C", type text COLLATE "C" NOT NULL, shape bigint NOT NULL, revision bigint NOT NULL,
+  value jsonb NOT NULL, PRIMARY KEY (part, id)) WITH (fillfactor = 80);
+CREATE INDEX processhub_views_by_type ON processhub_views (type, id);
+INSERT INTO processhub_fences SELECT number, batch FROM processhub_leases;
+INSERT INTO processhub_counters VALUES ('messages', 0, (SELECT count(*) FROM processhub_messages)),
+  ('dead_letters', 0, (SELECT count(*) FROM processhub_dead_letters));
+DROP FUNCTION processhub_commit, processhub_send, processhub_inboxes, processhub_receivers, processhub_purge;
+UPDATE processhub_about SET value = '3' WHERE name = 'format';
+)sql";
+
+inline constexpr const char* kPostgresqlTriggers = R"sql(
+DO $$ DECLARE name text; BEGIN
+  FOREACH name IN ARRAY ARRAY['messages', 'delayed_messages', 'dead_letters'] LOOP
+    EXECUTE format('CREATE TRIGGER processhub_added AFTER INSERT ON processhub_%s REFERENCING NEW TABLE AS changed '
+      'EXECUTE FUNCTION processhub_count_messages(%1$L, 1); '
+      'CREATE TRIGGER processhub_removed AFTER DELETE ON processhub_%1$s REFERENCING OLD TABLE AS changed '
+      'EXECUTE FUNCTION processhub_count_messages(%1$L, ''-1'')', name);
+  END LOOP;
+END $$;
+)sql";
+
+/// Each session adds to rows of its own, whose slot is its pid. So no count makes two nodes wait for each
+/// other.
+inline constexpr const char* kPostgresqlCountFunctions = R"sql(
+CREATE OR REPLACE FUNCTION processhub_add(counter text, amount bigint) RETURNS void LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO processhub_counters AS c VALUES (counter, pg_backend_pid(), amount)
+  ON CONFLICT (name, slot) DO UPDATE SET value = c.value + amount;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_count_messages() RETURNS trigger PLPGSQL AS $$
+DECLARE
+  counter text := TG_ARGV[0];
+  sign int := TG_ARGV[1];
+  n bigint := (SELECT count(*) FROM changed);
+BEGIN
+  -- pg_restore has no search path, and restores the counts itself.
+  IF n = 0 OR NOT pg_table_is_visible(TG_RELID) THEN RETURN NULL; END IF;
+  PERFORM processhub_add(counter, sign * n);
+  IF counter = 'dead_letters' THEN RETURN NULL; END IF;
+  IF EXISTS (SELECT FROM processhub_inbox_sizes) THEN
+    INSERT INTO processhub_inbox_sizes AS s
+    SELECT c.part, c.receiver, pg_backend_pid(), counted, size * (counter = 'messages')::int, size * (counter <> 'messages')::int
+    FROM (SELECT part, receiver, sign * count(*) AS size FROM changed GROUP BY 1, 2) c, LATERAL (
+      SELECT counted FROM processhub_inbox_sizes WHERE part = c.part AND receiver = c.receiver AND slot = 0 OFFSET 0) base
+    ON CONFLICT (part, receiver, slot, counted)
+    DO UPDATE SET waiting = s.waiting + EXCLUDED.waiting, delayed = s.delayed + EXCLUDED.delayed;
+  END IF;
+  IF counter = 'messages' AND sign < 0 THEN
+    PERFORM processhub_mark_head(c.part, c.receiver, false) FROM (SELECT DISTINCT part, receiver FROM changed) c
+    WHERE EXISTS (SELECT FROM processhub_messages WHERE stray) AND
+      (SELECT true FROM processhub_messages WHERE stray AND part::int = c.part AND receiver || '' = c.receiver LIMIT 1);
+  END IF;
+  RETURN NULL;
+END $$;
+
+-- A small inbox is counted. A large one is counted once, into slot 0, and then the trigger adds its changes.
+CREATE OR REPLACE FUNCTION processhub_inbox_size(of_part bigint, id text, OUT waits bigint, OUT delays bigint)
+LANGUAGE plpgsql AS $$
+DECLARE
+  large CONSTANT int := 32;
+  is_stable boolean;
+BEGIN
+  SELECT (SELECT count(*) FROM (SELECT FROM processhub_messages WHERE part = of_part AND receiver = id LIMIT large) m),
+    (SELECT count(*) FROM (SELECT FROM processhub_delayed_messages WHERE part = of_part AND receiver = id LIMIT large) m)
+  INTO waits, delays;
+  IF waits < large AND delays < large THEN RETURN; END IF;
+  SELECT sum(waiting), sum(delayed) INTO waits, delays FROM processhub_inbox_sizes WHERE part = of_part AND receiver = id
+  GROUP BY counted HAVING min(slot) = 0 ORDER BY counted DESC LIMIT 1;
+  IF FOUND THEN RETURN; END IF;
+  -- A commit that is taking messages now would not subtract them.
+  SELECT EXISTS (SELECT FROM processhub_messages WHERE part = of_part AND receiver = id AND number = head.number
+                 FOR KEY SHARE SKIP LOCKED) INTO is_stable
+  FROM (SELECT number FROM processhub_messages WHERE part = of_part AND receiver = id ORDER BY number LIMIT 1) head;
+  SELECT (SELECT count(*) FROM processhub_messages WHERE part = of_part AND receiver = id),
+    (SELECT count(*) FROM processhub_delayed_messages WHERE part = of_part AND receiver = id) INTO waits, delays;
+  IF is_stable IS NOT FALSE THEN
+    INSERT INTO processhub_inbox_sizes VALUES (of_part, id, 0, processhub_now(), waits, delays) ON CONFLICT DO NOTHING;
+  END IF;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_purge_counts(counted_by bigint) RETURNS void PLPGSQL AS $$
+DECLARE
+  r record;
+BEGIN
+  FOR r IN SELECT * FROM processhub_inbox_sizes s WHERE CASE slot WHEN 0 THEN counted <= counted_by ELSE NOT EXISTS (
+      SELECT FROM processhub_inbox_sizes WHERE (part, receiver, slot, counted) = (s.part, s.receiver, 0, s.counted)) END
+      FOR UPDATE SKIP LOCKED LOOP
+    DELETE FROM processhub_inbox_sizes WHERE (part, receiver, slot, counted) = (r.part, r.receiver, r.slot, r.counted);
+  END LOOP;
+  FOR r IN SELECT * FROM processhub_counters WHERE slot <> 0 AND slot NOT IN (SELECT pid FROM pg_stat_activity)
+      FOR UPDATE SKIP LOCKED LOOP
+    DELETE FROM processhub_counters WHERE name = r.name AND slot = r.slot;
+    PERFORM processhub_add(r.name, r.value);
+  END LOOP;
+  DELETE FROM processhub_fences WHERE lease = ANY(ARRAY(SELECT lease FROM processhub_fences
+    WHERE lease NOT IN (SELECT number FROM processhub_leases) FOR UPDATE SKIP LOCKED));
+END $$;
+)sql";
+
+/// Their parameters and results are those of format 2.
+inline constexpr const char* kPostgresqlEntityFunctionsOfFormat3 = R"sql(
+CREATE OR REPLACE FUNCTION processhub_fence(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint)
+RETURNS boolean LANGUAGE plpgsql AS $$
+BEGIN
+  INSERT INTO processhub_fences AS f
+  SELECT number, of_batch FROM processhub_leases WHERE number = of_lease AND node = of_node AND incarnation = of_incarnation
+  ON CONFLICT (lease) DO UPDATE SET batch = of_batch WHERE f.batch <= of_batch;
+  RETURN FOUND;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_activate(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint,
+                                               ids text[], parts bigint[], activations bigint[])
+RETURNS TABLE (entity text, verdict int, was_lost boolean, number bigint, latest_record bytea, holder text,
+               holder_incarnation bigint) PLPGSQL AS $$
+DECLARE
+  now_us bigint := processhub_now();
+  claimed bigint;
+BEGIN
+  IF NOT processhub_fence(of_lease, of_batch, of_node, of_incarnation) THEN RETURN; END IF;
+  RETURN QUERY WITH released AS (  -- the insert would lock each of these rows before it updates it
+      UPDATE processhub_entities e SET lease = of_lease, activation = t.activation, lost = false
+      FROM (SELECT unnest(ids) id, unnest(activations) activation) t WHERE e.id BETWEEN t.id AND t.id AND e.lease = 0
+      RETURNING e.id, e.lost, e.revision, e.record),
+    others AS (
+      INSERT INTO processhub_entities AS e SELECT of_lease, t.activation, 0, 0, NULL, now_us, 0, t.part, false, t.id, NULL
+      FROM unnest(ids, parts, activations) t (id, part, activation)
+      WHERE (SELECT count(*) FROM released) < cardinality(ids) AND t.id NOT IN (SELECT id FROM released LIMIT cardinality(ids))
+      ON CONFLICT (id) DO UPDATE SET lease = of_lease, activation = EXCLUDED.activation,
+        lost = CASE WHEN e.lease = of_lease THEN e.lost AND e.activation = EXCLUDED.activation ELSE e.lease <> 0 END
+      WHERE CASE e.lease WHEN of_lease THEN e.activation <= EXCLUDED.activation
+            ELSE NOT EXISTS (SELECT FROM processhub_leases l WHERE l.number = e.lease) END
+      RETURNING e.id, e.lost, e.revision, e.record)
+    SELECT id, 0, lost, revision, record, NULL::text, NULL::bigint FROM (TABLE released UNION ALL TABLE others) e;
+  GET DIAGNOSTICS claimed = ROW_COUNT;
+  IF claimed < cardinality(ids) THEN
+    RETURN QUERY SELECT t.id, 3, false, held.activation, NULL::bytea, held.node, held.incarnation
+    FROM unnest(ids) t (id), LATERAL (SELECT e.activation, l.node, l.incarnation FROM processhub_entities e
+      LEFT JOIN processhub_leases l ON l.number = e.lease WHERE e.id = t.id AND e.lease <> of_lease LIMIT 1) held;
+  END IF;
+  -- After the insert, which has waited for a purge of an old row.
+  RETURN QUERY SELECT '', 0, false, value, NULL::bytea, NULL::text, NULL::bigint FROM processhub_counters
+  WHERE name = 'forgotten' AND slot = 0;
+END $$;
+)sql";
+
+/// As kPostgresqlCommit. Entities are saved together, and the loop judges children and refused commits.
+inline constexpr const char* kPostgresqlCommitOfFormat3 = R"sql(
+CREATE OR REPLACE FUNCTION processhub_commit(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint,
+  uids text[], ids text[], parts bigint[], epochs bigint[], restart_counts bigint[], revisions bigint[],
+  records bytea[], dues bigint[], empties bigint[], newest_calls bigint[],
+  taken_of bigint[], taken_numbers bigint[], taken_tags text[],
+  sent_of bigint[], sent_parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[],
+  dropped_of bigint[], dropped_tables bigint[],
+  entry_of bigint[], entry_tables bigint[], keys bytea[], entry_values bytea[],
+  discarded_of bigint[], discarded_below bigint[])
+RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
+               latest_incarnation bigint) PLPGSQL AS $$
+DECLARE
+  has_lease boolean := of_lease <> 0 AND processhub_fence(of_lease, of_batch, of_node, of_incarnation);
+  now_us bigint := processhub_now();
+  applied boolean[] := array_fill(false, ARRAY[cardinality(ids)]);
+  sets bigint[] := array_fill(0, ARRAY[cardinality(ids)]);
+  missing bigint[] := '{}';
+  stored bigint := 0;
+  i int;
+  n bigint;
+  r record;
+BEGIN
+  IF cardinality(taken_of) > 0 THEN
+    missing := ARRAY(SELECT t.of FROM (SELECT unnest(taken_of) of, unnest(taken_numbers) number, unnest(taken_tags) tag) t
+      WHERE t.tag IS DISTINCT FROM (
+        SELECT tag FROM processhub_messages WHERE part = parts[t.of] AND receiver = ids[t.of] AND number = t.number));
+  END IF;
+  FOR was_empty IN 0 .. 1 LOOP  -- an update does not return old values
+    EXIT WHEN NOT has_lease OR true = ALL(applied);
+    FOR i IN UPDATE processhub_entities e SET revision = revisions[t], record = records[t], saved = now_us,
+        due = nullif(dues[t], 0), empty_since = nullif(empties[t] * now_us, 0), newest_call = newest_calls[t]
+      FROM unnest(array_positions(applied, false)) t
+      WHERE uids[t] = '' AND t <> ALL(missing) AND revisions[t] + was_empty > 1 AND e.id BETWEEN ids[t] AND ids[t] AND
+        (e.lease, e.activation, e.revision + 1, (e.empty_since IS NOT NULL)::int) = (of_lease, epochs[t], revisions[t], was_empty)
+      RETURNING t
+    LOOP
+      applied[i] := true;
+      stored := stored + was_empty - empties[i];
+    END LOOP;
+  END LOOP;
+  FOREACH i IN ARRAY array_positions(applied, false) LOOP
+    at := i; verdict := 0; latest_epoch := 0; latest_restarts := 0; latest_node := ''; latest_incarnation := 0;
+    IF uids[i] = '' THEN
+      SELECT revision INTO n FROM processhub_entities WHERE id = ids[i] AND lease = of_lease AND activation = epochs[i];
+      verdict := CASE WHEN NOT FOUND OR NOT has_lease THEN 1 WHEN n <> revisions[i] THEN 5 ELSE 0 END;
+    ELSE
+      SELECT epoch, restarts, node, incarnation, revision, erased INTO r FROM processhub_children WHERE uid = uids[i]
+      FOR NO KEY UPDATE;
+      IF NOT FOUND OR r.erased OR (r.epoch, r.restarts, r.node, r.incarnation)
+          < (epochs[i], restart_counts[i], of_node COLLATE "C", of_incarnation) THEN
+        verdict := 2;
+      ELSIF (r.epoch, r.restarts, r.node, r.incarnation) <> (epochs[i], restart_counts[i], of_node, of_incarnation) THEN
+        verdict := 1; latest_epoch := r.epoch; latest_restarts := r.restarts; latest_node := r.node;
+        latest_incarnation := r.incarnation;
+      ELSIF r.revision + 1 = revisions[i] AND i <> ALL(missing) THEN
+        UPDATE processhub_children SET revision = revisions[i], record = records[i], saved = now_us WHERE uid = uids[i];
+        applied[i] := true;
+      ELSIF r.revision <> revisions[i] THEN
+        verdict := 5;
+      END IF;
+    END IF;
+    IF verdict <> 0 THEN RETURN NEXT; END IF;
+  END LOOP;
+  IF stored <> 0 THEN PERFORM processhub_add('entities', stored); END IF;
+
+  IF cardinality(taken_of) > 0 THEN
+    DELETE FROM processhub_messages m USING (SELECT unnest(taken_of) of, unnest(taken_numbers) number) t
+    WHERE applied[t.of] AND m.part = ANY(ARRAY[parts[t.of]]) AND m.receiver = ids[t.of] AND m.number = t.number;
+    GET DIAGNOSTICS n = ROW_COUNT;
+    IF n < cardinality(taken_of) THEN
+      IF n < (SELECT count(DISTINCT t) FROM unnest(taken_of, taken_numbers) t (of, number) WHERE applied[t.of]) THEN
+        RAISE serialization_failure USING MESSAGE = 'a message was dropped while its receiver took it';
+      END IF;
+    END IF;
+  END IF;
+  FOR d IN 1 .. cardinality(discarded_of) LOOP
+    i := discarded_of[d];
+    IF applied[i] THEN PERFORM processhub_drop_delayed(parts[i], ids[i], discarded_below[d]); END IF;
+  END LOOP;
+  IF cardinality(sent_of) > 0 THEN
+    PERFORM processhub_enqueue(ARRAY(SELECT applied[of] FROM unnest(sent_of) of), sent_parts, receivers, tags, names,
+                               bodies, delays);
+  END IF;
+
+  FOR d IN 1 .. cardinality(dropped_of) LOOP
+    i := dropped_of[d];
+    CONTINUE WHEN NOT applied[i];
+    SELECT number INTO n FROM processhub_entry_sets WHERE owner = ids[i] AND of_entity = (uids[i] = '');
+    IF dropped_tables[d] = 0 THEN  -- all of them
+      UPDATE processhub_entry_sets SET owner = NULL WHERE number = n;
+    ELSE
+      DELETE FROM processhub_entries WHERE entry_set = n AND table_number = dropped_tables[d];
+    END IF;
+  END LOOP;
+  IF cardinality(entry_of) = 0 THEN RETURN; END IF;
+  FOR i, n IN SELECT of, (SELECT number FROM processhub_entry_sets WHERE owner = ids[of] AND of_entity = (uids[of] = ''))
+      FROM unnest(entry_of) of WHERE applied[of] GROUP BY of ORDER BY of LOOP
+    IF n IS NULL THEN
+      INSERT INTO processhub_entry_sets VALUES (DEFAULT, ids[i], uids[i] = '') RETURNING number INTO n;
+    END IF;
+    sets[i] := n;
+  END LOOP;
+  INSERT INTO processhub_entries SELECT sets[e.of], e.table_number, e.key, e.value
+  FROM (SELECT unnest(entry_of) of, unnest(entry_tables) table_number, unnest(keys) AS key, unnest(entry_values) AS value) e
+  WHERE applied[e.of] AND e.value IS NOT NULL
+  ON CONFLICT (entry_set, table_number, key) DO UPDATE SET value = EXCLUDED.value;
+  FOREACH i IN ARRAY array_positions(entry_values, NULL) LOOP
+    DELETE FROM processhub_entries WHERE entry_set = sets[entry_of[i]] AND table_number = entry_tables[i] AND key = keys[i];
+  END LOOP;
+END $$;
+)sql";
+
+inline constexpr const char* kPostgresqlMessageFunctionsOfFormat3 = R"sql(
+CREATE OR REPLACE FUNCTION processhub_enqueue(accepted boolean[], parts bigint[], receivers text[], tags text[],
+  names text[], bodies bytea[], delays bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+DECLARE
+  now_us bigint := processhub_now();
+BEGIN
+  IF 0 = ALL(delays) THEN
+    INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent)
+    SELECT parts[i], receivers[i], tags[i], names[i], bodies[i], 0, now_us FROM unnest(array_positions(accepted, true)) i;
+    RETURN;
+  END IF;
+  WITH m AS (SELECT parts[i], receivers[i], nextval('processhub_messages_number_seq'), tags[i], names[i], bodies[i],
+               delays[i] AS delay, now_us AS sent FROM unnest(array_positions(accepted, true)) i),
+    later AS (INSERT INTO processhub_delayed_messages SELECT *, sent + least(delay, 1::bigint << 62) FROM m WHERE delay <> 0)
+  INSERT INTO processhub_messages OVERRIDING SYSTEM VALUE SELECT * FROM m WHERE delay = 0;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_send(callers bigint[], numbers bigint[], settleds bigint[], limits bigint[],
+  parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[], format_3 int)
+RETURNS SETOF int PLPGSQL AS $$
+DECLARE
+  now_us bigint := processhub_now();
+  accepted boolean[] := array_fill(false, ARRAY[cardinality(callers)]);
+  waiting bigint[];  -- both by `inbox`
+  delayed bigint[];
+  inbox int;
+  i int;
+  known record;
+  size record;
+BEGIN
+  PERFORM pg_advisory_xact_lock(c) FROM (SELECT DISTINCT c FROM unnest(callers) c ORDER BY c) sorted;
+  FOR i, inbox IN SELECT n, min(n) OVER (PARTITION BY id COLLATE "C") FROM unnest(receivers) WITH ORDINALITY t (id, n) ORDER BY n LOOP
+    SELECT EXISTS (SELECT FROM processhub_sends WHERE caller = callers[i] AND number = numbers[i]) AS is_done,
+      coalesce((SELECT settled FROM processhub_sends WHERE caller = callers[i] ORDER BY number DESC LIMIT 1), 0) AS settled,
+      value AS forgotten INTO known FROM processhub_counters WHERE name = 'forgotten' AND slot = 0;
+    IF known.is_done OR numbers[i] < known.settled OR numbers[i] <= known.forgotten THEN
+      RETURN NEXT CASE WHEN known.is_done THEN 0 ELSE 4 END;
+      CONTINUE;
+    END IF;
+    IF waiting[inbox] IS NULL THEN
+      size := processhub_inbox_size(parts[i], receivers[i]);
+      waiting[inbox] := size.waits; delayed[inbox] := size.delays;
+    END IF;
+    accepted[i] := waiting[inbox] + delayed[inbox] * (delays[i] <> 0)::int < limits[i];
+    RETURN NEXT CASE WHEN accepted[i] THEN 0 ELSE 6 END;
+    CONTINUE WHEN NOT accepted[i];
+    IF delays[i] = 0 THEN waiting[inbox] := waiting[inbox] + 1; ELSE delayed[inbox] := delayed[inbox] + 1; END IF;
+    IF known.settled < settleds[i] THEN
+      DELETE FROM processhub_sends WHERE caller = callers[i] AND number >= known.settled AND number < settleds[i];
+    END IF;
+    INSERT INTO processhub_sends VALUES (callers[i], numbers[i], settleds[i], now_us);
+  END LOOP;
+  PERFORM processhub_enqueue(accepted, parts, receivers, tags, names, bodies, delays);
+END $$;
+
+-- One more message than a page has; bodies beyond its bytes are left out.
+CREATE OR REPLACE FUNCTION processhub_inboxes(ids text[], parts bigint[], most bigint, bytes bigint, format_3 int)
+RETURNS TABLE (at bigint, now_us bigint, receiver text, number bigint, tag text, name text, body bytea, delay bigint,
+               sent bigint, attempts bigint, retry_at bigint, error text) PLPGSQL AS $$
+BEGIN
+  now_us := processhub_now();
+  RETURN QUERY SELECT i::bigint, now_us, page.* FROM generate_series(1, cardinality(ids)) i, LATERAL (
+    SELECT m.receiver, m.number, m.tag, m.name,
+      CASE WHEN sum(octet_length(m.body)) OVER (ORDER BY m.number ROWS UNBOUNDED PRECEDING) - octet_length(m.body) < bytes
+        THEN m.body END, m.delay, m.sent, m.attempts, m.retry_at, m.error
+    FROM processhub_messages m WHERE m.part = parts[i] AND m.receiver = ids[i] ORDER BY m.number LIMIT most + 1) page;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_drop_delayed(of_part bigint, id text, below bigint) RETURNS void PLPGSQL AS $$
+BEGIN
+  DELETE FROM processhub_delayed_messages WHERE part = of_part AND receiver = id AND number < below;
+END $$;
+
+-- The receivers, and a last row with the µs until the next message is due. A message that another session has
+-- locked holds up the later ones of its receiver.
+CREATE OR REPLACE FUNCTION processhub_deliver(selected text, most bigint, bytes bigint, ahead bigint)
+RETURNS TABLE (id text, wait bigint) PLPGSQL AS $$
+DECLARE
+  now_us bigint := processhub_now();
+  mask bytea := selected;
+BEGIN
+  RETURN QUERY WITH page AS MATERIALIZED (
+      SELECT part, receiver, number, due, octet_length(body) AS size, EXISTS (SELECT FROM processhub_delayed_messages
+        WHERE (part, receiver, number) = (d.part, d.receiver, d.number) FOR UPDATE SKIP LOCKED) AS is_free
+      FROM processhub_delayed_messages d WHERE due > 0 AND due <= now_us AND get_byte(mask, part::int) = ascii('1')
+      ORDER BY due, number LIMIT most),
+    moved AS (DELETE FROM processhub_delayed_messages m USING (
+        SELECT *, bool_and(is_free) OVER (PARTITION BY receiver ORDER BY due, number) AND
+          sum(size * is_free::int) OVER (ORDER BY due, number) - size < bytes AS moves FROM page) t
+      WHERE moves AND m.part = ANY(ARRAY[t.part]) AND m.receiver = t.receiver AND m.number = t.number RETURNING m.*),
+    added AS (INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to)
+      SELECT part, receiver, tag, name, body, 0, now_us, reply_to FROM moved ORDER BY due, number RETURNING receiver)
+    SELECT DISTINCT receiver, NULL::bigint FROM added ORDER BY 1;
+  RETURN QUERY SELECT '', (SELECT greatest(due - now_us, 0) FROM processhub_delayed_messages
+    WHERE due > 0 AND due <= now_us + ahead AND get_byte(mask, part::int) = ascii('1') ORDER BY due LIMIT 1);
+END $$;
+)sql";
+
+/// An inbox is a stray if its first message is marked. The others are marked only to hide them from the poll.
+inline constexpr const char* kPostgresqlStrayFunctions = R"sql(
+CREATE OR REPLACE FUNCTION processhub_mark_head(of_part bigint, id text, mark boolean) RETURNS boolean PLPGSQL AS $$
+DECLARE
+  head record;
+BEGIN
+  SELECT number, stray INTO head FROM processhub_messages WHERE part = of_part AND receiver = id ORDER BY number LIMIT 1;
+  IF NOT FOUND OR head.stray = mark THEN RETURN false; END IF;
+  UPDATE processhub_messages SET stray = mark WHERE part = of_part AND receiver = id AND number = (SELECT number
+    FROM processhub_messages WHERE part = of_part AND receiver = id AND number = head.number FOR NO KEY UPDATE SKIP LOCKED);
+  RETURN FOUND;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_mark_strays(ids text[], parts bigint[], mark boolean) RETURNS SETOF text PLPGSQL AS $$
+BEGIN
+  FOR i IN 1 .. cardinality(ids) LOOP
+    CONTINUE WHEN mark AND EXISTS (SELECT FROM processhub_children WHERE id = ids[i] AND NOT erased);
+    IF processhub_mark_head(parts[i], ids[i], mark) THEN RETURN NEXT ids[i]; END IF;
+  END LOOP;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_receivers(selected text, after_part bigint, after_id text, most bigint, strays boolean)
+RETURNS SETOF text PLPGSQL AS $$
+DECLARE
+  to_hide int := 2000;  -- messages, in one poll
+  skipped int;
+  n bigint;
+BEGIN
+  WHILE most > 0 LOOP
+    IF strays THEN
+      SELECT part, receiver INTO after_part, after_id FROM processhub_messages
+      WHERE stray AND (part::int, receiver || '') > (after_part::int, after_id) ORDER BY part::int, receiver || '' LIMIT 1;
+    ELSE
+      SELECT part, receiver INTO after_part, after_id FROM processhub_messages
+      WHERE NOT stray AND (part::int, receiver || '') > (after_part::int, after_id) ORDER BY part::int, receiver || '' LIMIT 1;
+    END IF;
+    EXIT WHEN NOT FOUND;
+    skipped := position('1' IN substr(selected, after_part::int + 1)) - 1;
+    EXIT WHEN skipped < 0;
+    IF skipped > 0 THEN
+      after_part := after_part + skipped;
+      after_id := '';
+    ELSIF strays = coalesce((SELECT stray FROM processhub_messages WHERE part = after_part AND receiver = after_id
+                             ORDER BY number LIMIT 1), strays) THEN
+      RETURN NEXT after_id;
+      most := most - 1;
+    ELSIF NOT strays THEN
+      FOR n IN SELECT number FROM processhub_messages WHERE NOT stray AND part::int = after_part AND receiver || '' = after_id
+          LIMIT to_hide FOR NO KEY UPDATE SKIP LOCKED LOOP
+        UPDATE processhub_messages SET stray = true WHERE part = after_part AND receiver = after_id AND number = n;
+        to_hide := to_hide - 1;
+      END LOOP;
+    END IF;
+  END LOOP;
+END $$;
+)sql";
+
+}  // namespace processhub::store

@@ -1,0 +1,140 @@
+#include "core/store/postgresql/locked_rows.hpp"
+
+#include <algorithm>
+#include <set>
+#include <vector>
+
+#include "core/store/postgresql/binary_list.hpp"
+
+namespace processhub::store {
+
+namespace {
+
+constexpr std::chrono::seconds kLocksLikely{10};
+
+constexpr const char* kLockedChildren = R"sql(
+SELECT unnest(ARRAY[uid, id]) FROM (SELECT uid, id FROM processhub_children WHERE uid = ANY($1)
+  UNION SELECT uid, id FROM processhub_children WHERE id = ANY($1) AND NOT erased) c
+WHERE NOT EXISTS (SELECT FROM processhub_children WHERE uid = c.uid FOR NO KEY UPDATE SKIP LOCKED))sql";
+
+constexpr const char* kLockedEntities = R"sql(
+SELECT id FROM processhub_entities e WHERE id = ANY($1) AND
+  NOT EXISTS (SELECT FROM processhub_entities WHERE id = e.id FOR NO KEY UPDATE SKIP LOCKED))sql";
+
+constexpr const char* kLockedMessages = R"sql(
+SELECT id FROM unnest($1::text[], $2::bigint[], $3::bigint[]) t (id, p, n)
+WHERE (SELECT true FROM processhub_messages WHERE (part, receiver, number) = (p, id, n)) AND
+  NOT EXISTS (SELECT FROM processhub_messages WHERE (part, receiver, number) = (p, id, n) FOR UPDATE SKIP LOCKED))sql";
+
+constexpr const char* kLockedEntries = R"sql(
+SELECT id FROM unnest($1::text[], $2::bigint[], $3::bytea[]) e (id, t, k) JOIN processhub_entry_sets ON owner = id
+WHERE (SELECT true FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k)) AND NOT EXISTS (
+  SELECT FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k) FOR UPDATE SKIP LOCKED))sql";
+
+/// Sessions of other programs that keep nodes from writing.
+constexpr const char* kPostgresqlLockHolders = R"(
+SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
+WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'),
+    to_regclass('processhub_entities'), to_regclass('processhub_messages'))
+  AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
+ORDER BY pid LIMIT 3
+)";
+
+template <class R, class... Kinds>
+constexpr bool kIsOneOf = (std::is_same_v<R, Kinds> || ...);
+
+/// The uids and ids whose rows it writes.
+std::vector<std::string> written_by(const Request& request) {
+  std::vector<std::string> names;
+  std::visit(
+      [&names]<class R>(const R& one) {
+        if constexpr (kIsOneOf<R, Commit, Activate, Release>) {
+          names.push_back(one.by.id);
+          if (!one.by.is_entity()) names.push_back(one.by.uid.str());
+        }
+        if constexpr (kIsOneOf<R, Claim, Erase, Reset, Postpone>) names.push_back(one.id);
+        if constexpr (requires { one.uid; })
+          if (one.uid) names.push_back(one.uid.str());
+        if constexpr (requires { one.heir; }) names.push_back(one.heir.str());
+      },
+      request);
+  std::erase_if(names, [](const std::string& name) { return !is_text(name); });
+  return names;
+}
+
+std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Tasks& tasks) {
+  using enum BinaryList::Kind;
+  BinaryRows names{text};
+  BinaryRows messages{text, int8, int8};
+  BinaryRows entries{text, int8, bytea};
+  bool writes = false;
+  for (const auto& task : tasks) {
+    for (const auto& name : written_by(*task.request)) {
+      names.add(name);
+      writes = true;
+    }
+    if (const auto* postpone = std::get_if<Postpone>(task.request))
+      messages.add(postpone->id, partition_of(postpone->id), postpone->message.number);
+    if (const auto* commit = std::get_if<Commit>(task.request)) {
+      const auto& id = commit->by.id;
+      for (const auto& taken : commit->changes->taken) messages.add(id, partition_of(id), taken.number);
+      for (const auto& entry : commit->changes->entries) entries.add(id, entry.table, entry.key);
+    }
+  }
+  std::set<std::string> locked;
+  if (!writes) return locked;
+  const auto collect = [&locked](const Rows& rows) {
+    for (int row = 0; row < rows.count(); ++row) locked.emplace(rows.text(row, 0));
+  };
+  const auto all_names = binary_values(names);
+  db.plan_by_keys();
+  db.queue("SELECT set_config('synchronous_commit', 'off', true)");  // the search changes nothing
+  db.queue(kLockedChildren, all_names, collect);
+  if (format >= 2) {
+    db.queue(kLockedEntities, all_names, collect);
+    db.queue(kLockedMessages, binary_values(messages), collect);
+    db.queue(kLockedEntries, binary_values(entries), collect);
+  }
+  db.finish();
+  return locked;
+}
+
+}  // namespace
+
+bool LockedRows::set_aside(Connection& db, std::uint32_t format, Tasks& tasks) {
+  auto locked = find_locked(db, format, tasks);
+  if (locked.empty()) return false;
+  likely_until_ = std::chrono::steady_clock::now() + kLocksLikely;
+  const auto why = describe_lock(db);
+  for (const auto& task : tasks) {
+    const auto names = written_by(*task.request);
+    if (std::ranges::none_of(names, [&](const std::string& name) { return locked.contains(name); })) continue;
+    locked.insert(names.begin(), names.end());  // so that no later write overtakes this one
+    *task.answer = {.outcome = Outcome::locked, .ids = {why}};
+  }
+  return std::erase_if(tasks, [](const Task& task) { return task.answer->outcome == Outcome::locked; }) != 0;
+}
+
+void end_stalled_sessions(Connection& db) try {
+  db.ask(R"sql(
+SELECT pg_terminate_backend(pid) FROM pg_stat_activity
+WHERE application_name = 'processhub' AND usename = session_user AND datname = current_database() AND
+  backend_xid IS NOT NULL AND wait_event_type = 'Client' AND state_change < now() - interval '10 s')sql");
+} catch (const StatementRefused&) {
+  return;  // the role may not
+}
+
+std::string describe_lock(Connection& db) {
+  std::string why = "it waits for a lock";
+  try {
+    const auto holders = db.ask(kPostgresqlLockHolders);
+    for (int row = 0; row < holders.count(); ++row)
+      why += (row == 0 ? "; its tables are locked by pid " : ", ") + std::string(holders.text(row, 0)) +
+             " (" + std::string(holders.text(row, 1)) + ")";
+  } catch (const std::exception&) {
+    return why;  // the role may not read pg_locks
+  }
+  return why;
+}
+
+}  // namespace processhub::store
