@@ -86,11 +86,28 @@ class Server {
     process_->send_signal(SIGINT);
     REQUIRE(process_->wait_exit(60s) == 0);
   }
-  Process begin_sql(const std::string& statement) const {
-    return run({program("psql"), "-h", folder_.path(), "-U", "hub", "-XAtc", statement, "postgres"});
+  /// `at`: another address than where().
+  Process begin_sql(const std::string& statement, const std::string& at = {}) const {
+    return run({program("psql"), "-XAtc", statement, at.empty() ? where() : at});
   }
   /// What it answers.
-  std::string sql(const std::string& statement) const { return begin_sql(statement).read_rest(60s); }
+  std::string sql(const std::string& statement, const std::string& at = {}) const {
+    return begin_sql(statement, at).read_rest(60s);
+  }
+  /// The transaction of the statement stays open until end_sessions("PgSleep").
+  Process hold(const std::string& statement, const std::string& at = {}) const {
+    auto holder = begin_sql(statement + "; SELECT pg_sleep(600)", at);
+    REQUIRE(eventually([&] { return has_session("PgSleep"); }));
+    return holder;
+  }
+  bool has_session(const std::string& wait_event) const {
+    return !sql("SELECT pid FROM pg_stat_activity WHERE wait_event = '" + wait_event + "'").empty();
+  }
+  void end_sessions(const std::string& wait_event) const {
+    sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE wait_event = '" + wait_event +
+        "'");
+  }
+  std::filesystem::path folder() const { return folder_.path(); }
   void set(const std::string& option, const std::string& value) const {
     sql("ALTER SYSTEM SET " + option + " = '" + value + "'");
     sql("SELECT pg_reload_conf()");
