@@ -151,24 +151,27 @@ RETURNS TABLE (entity text, verdict int, was_lost boolean, number bigint, latest
 DECLARE
   now_us bigint := processhub_now();
   claimed bigint;
+  inserted bigint := 0;
 BEGIN
   IF NOT processhub_fence(of_lease, of_batch, of_node, of_incarnation) THEN RETURN; END IF;
-  RETURN QUERY WITH released AS (  -- the insert would lock each of these rows before it updates it
-      UPDATE processhub_entities e SET lease = of_lease, activation = t.activation, lost = false
-      FROM (SELECT unnest(ids) id, unnest(activations) activation) t WHERE e.id BETWEEN t.id AND t.id AND e.lease = 0
-      RETURNING e.id, e.lost, e.revision, e.record),
-    others AS (
-      INSERT INTO processhub_entities AS e SELECT of_lease, t.activation, 0, 0, NULL, now_us, 0, t.part, false, t.id, NULL
-      FROM unnest(ids, parts, activations) t (id, part, activation)
-      WHERE (SELECT count(*) FROM released) < cardinality(ids) AND t.id NOT IN (SELECT id FROM released LIMIT cardinality(ids))
-      ON CONFLICT (id) DO UPDATE SET lease = of_lease, activation = EXCLUDED.activation,
-        lost = CASE WHEN e.lease = of_lease THEN e.lost AND e.activation = EXCLUDED.activation ELSE e.lease <> 0 END
-      WHERE CASE e.lease WHEN of_lease THEN e.activation <= EXCLUDED.activation
-            ELSE NOT EXISTS (SELECT FROM processhub_leases l WHERE l.number = e.lease) END
-      RETURNING e.id, e.lost, e.revision, e.record)
-    SELECT id, 0, lost, revision, record, NULL::text, NULL::bigint FROM (TABLE released UNION ALL TABLE others) e;
+  -- The insert would lock each of these rows before it updates it.
+  RETURN QUERY UPDATE processhub_entities e SET lease = of_lease, activation = t.activation, lost = e.lost AND e.lease <> 0
+    FROM (SELECT unnest(ids) id, unnest(activations) activation) t
+    WHERE e.id BETWEEN t.id AND t.id AND (e.lease = 0 OR (e.lease, e.activation) = (of_lease, t.activation))
+    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, NULL::bigint;
   GET DIAGNOSTICS claimed = ROW_COUNT;
   IF claimed < cardinality(ids) THEN
+    RETURN QUERY INSERT INTO processhub_entities AS e
+      SELECT of_lease, t.activation, 0, 0, NULL, now_us, 0, t.part, false, t.id, NULL
+      FROM unnest(ids, parts, activations) t (id, part, activation) WHERE claimed = 0 OR
+        (SELECT (lease, activation) = (of_lease, t.activation) FROM processhub_entities WHERE id = t.id) IS NOT TRUE
+    ON CONFLICT (id) DO UPDATE SET lease = of_lease, activation = EXCLUDED.activation, lost = e.lease NOT IN (0, of_lease)
+    WHERE CASE e.lease WHEN of_lease THEN e.activation < EXCLUDED.activation
+          ELSE NOT EXISTS (SELECT FROM processhub_leases l WHERE l.number = e.lease) END
+    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, NULL::bigint;
+    GET DIAGNOSTICS inserted = ROW_COUNT;
+  END IF;
+  IF claimed + inserted < cardinality(ids) THEN
     RETURN QUERY SELECT t.id, 3, false, held.activation, NULL::bytea, held.node, held.incarnation
     FROM unnest(ids) t (id), LATERAL (SELECT e.activation, l.node, l.incarnation FROM processhub_entities e
       LEFT JOIN processhub_leases l ON l.number = e.lease WHERE e.id = t.id AND e.lease <> of_lease LIMIT 1) held;
@@ -176,6 +179,22 @@ BEGIN
   -- After the insert, which has waited for a purge of an old row.
   RETURN QUERY SELECT '', 0, false, value, NULL::bytea, NULL::text, NULL::bigint FROM processhub_counters
   WHERE name = 'forgotten' AND slot = 0;
+END $$;
+
+CREATE OR REPLACE FUNCTION processhub_release(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint,
+                                              ids text[], parts bigint[], activations bigint[])
+RETURNS SETOF boolean PLPGSQL AS $$
+DECLARE
+  unsaved text[];
+BEGIN
+  IF processhub_fence(of_lease, of_batch, of_node, of_incarnation) THEN
+    WITH freed AS (UPDATE processhub_entities e SET lease = 0 FROM (SELECT unnest(ids) id, unnest(activations) activation) t
+      WHERE e.id BETWEEN t.id AND t.id AND (e.lease, e.activation) = (of_lease, t.activation) RETURNING e.id, e.revision)
+    SELECT array_agg(id) INTO unsaved FROM freed WHERE revision = 0;
+    IF unsaved IS NOT NULL THEN DELETE FROM processhub_entities WHERE id = ANY(unsaved); END IF;
+  END IF;
+  RETURN QUERY SELECT (SELECT true FROM processhub_messages WHERE part = t.part AND receiver = t.id LIMIT 1) IS TRUE
+  FROM unnest(ids, parts) t (id, part);
 END $$;
 )sql";
 
@@ -198,6 +217,7 @@ DECLARE
   sets bigint[] := array_fill(0, ARRAY[cardinality(ids)]);
   missing bigint[] := '{}';
   stored bigint := 0;
+  places int[];
   i int;
   n bigint;
   r record;
@@ -209,13 +229,16 @@ BEGIN
   END IF;
   FOR was_empty IN 0 .. 1 LOOP  -- an update does not return old values
     EXIT WHEN NOT has_lease OR true = ALL(applied);
-    FOR i IN UPDATE processhub_entities e SET revision = revisions[t], record = records[t], saved = now_us,
+    CONTINUE WHEN was_empty = 0 AND 1 = ALL(revisions);
+    -- In the query of a FOR loop, each subscript would search its array.
+    WITH changed AS (UPDATE processhub_entities e SET revision = revisions[t], record = records[t], saved = now_us,
         due = nullif(dues[t], 0), empty_since = nullif(empties[t] * now_us, 0), newest_call = newest_calls[t]
       FROM unnest(array_positions(applied, false)) t
       WHERE uids[t] = '' AND t <> ALL(missing) AND revisions[t] + was_empty > 1 AND e.id BETWEEN ids[t] AND ids[t] AND
         (e.lease, e.activation, e.revision + 1, (e.empty_since IS NOT NULL)::int) = (of_lease, epochs[t], revisions[t], was_empty)
-      RETURNING t
-    LOOP
+      RETURNING t)
+    SELECT ARRAY(TABLE changed) INTO places;
+    FOREACH i IN ARRAY places LOOP
       applied[i] := true;
       stored := stored + was_empty - empties[i];
     END LOOP;
@@ -275,8 +298,8 @@ BEGIN
     END IF;
   END LOOP;
   IF cardinality(entry_of) = 0 THEN RETURN; END IF;
-  FOR i, n IN SELECT of, (SELECT number FROM processhub_entry_sets WHERE owner = ids[of] AND of_entity = (uids[of] = ''))
-      FROM unnest(entry_of) of WHERE applied[of] GROUP BY of ORDER BY of LOOP
+  FOR i, n IN SELECT t.at, (SELECT number FROM processhub_entry_sets WHERE owner = t.id AND of_entity = (t.uid = ''))
+      FROM unnest(ids, uids) WITH ORDINALITY t (id, uid, at) WHERE applied[t.at] AND (t.at IN (SELECT unnest(entry_of))) IS TRUE LOOP
     IF n IS NULL THEN
       INSERT INTO processhub_entry_sets VALUES (DEFAULT, ids[i], uids[i] = '') RETURNING number INTO n;
     END IF;
