@@ -75,6 +75,7 @@ nav:
           - guide/looking-inside.md
           - operations/maintenance.md
           - operations/backup.md
+          - operations/capacity.md
           - operations/upgrade.md
   - Reference:
       - Overview: reference/index.md
@@ -122,6 +123,7 @@ nav:
       - Messaging: internals/messaging.md
       - Durable children: internals/durable.md
       - Entities: internals/entities.md
+      - PostgreSQL: internals/postgresql.md
       - Node driver: internals/node.md
       - Runtime: internals/runtime.md
       - Crashes: internals/crashes.md
