@@ -1,9 +1,10 @@
-#include <map>
+#include <array>
+#include <atomic>
 #include <memory>
 #include <utility>
 
+#include "core/base/containers.hpp"
 #include "core/base/hash.hpp"
-#include "core/base/mutex.hpp"
 #include "processhub/ids.hpp"
 
 namespace processhub {
@@ -18,24 +19,29 @@ std::uint64_t hash_of_life(std::string_view name, std::uint64_t incarnation) {
 
 }  // namespace
 
+/// Loops and threads of the program both call it, so it takes no lock: the entries form a hash trie that only
+/// grows.
 NodeId NodeId::of(std::string_view name, std::uint64_t incarnation) {
-  struct Lives {
-    Mutex mutex{};
-    std::map<std::string, std::map<std::uint64_t, std::unique_ptr<const Info>>, std::less<>> by_name
-        PH_GUARDED_BY(mutex){};
+  constexpr std::size_t kBranches = 4;
+  struct Entry {
+    explicit Entry(Info of) : info(std::move(of)) {}
+    const Info info;
+    std::array<std::atomic<Entry*>, kBranches> below{};
   };
   // Never destroyed: handles are read by other static objects and by threads that outlive main.
-  static Lives& lives = *std::make_unique<Lives>().release();
+  static constinit std::atomic<Entry*> root{nullptr};
 
-  const LockGuard lock(lives.mutex);
-  auto known = lives.by_name.find(name);
-  if (known == lives.by_name.end()) known = lives.by_name.try_emplace(std::string(name)).first;
-  auto& info = known->second[incarnation];
-  if (!info) {
-    info = std::make_unique<const Info>(
-        Info{std::string(name), incarnation, hash_of_life(name, incarnation), hash64(name)});
+  auto* link = &root;
+  for (auto path = local_hash(std::pair(local_hash(name), incarnation));; path /= kBranches) {
+    auto* entry = link->load();
+    if (entry == nullptr) {
+      auto added = std::make_unique<Entry>(
+          Info{std::string(name), incarnation, hash_of_life(name, incarnation), hash64(name)});
+      if (link->compare_exchange_strong(entry, added.get())) return NodeId(&added.release()->info);
+    }
+    if (entry->info.incarnation == incarnation && entry->info.name == name) return NodeId(&entry->info);
+    link = &entry->below[path % kBranches];
   }
-  return NodeId(info.get());
 }
 
 std::string NodeId::str() const { return std::string(name()) + "/" + std::to_string(incarnation()); }

@@ -4,8 +4,6 @@
 #include <limits>
 #include <memory>
 
-#include "core/base/mutex.hpp"
-
 namespace processhub::runtime {
 
 namespace detail {
@@ -19,42 +17,29 @@ namespace {
 
 struct alignas(64) Slot {  // one cache line each: readers do not disturb each other
   detail::ReaderEpoch epoch{0};
-  bool taken = false;
+  std::atomic<bool> taken{true};
+  Slot* next = nullptr;
 };
 
-struct Slots {
-  Mutex mutex{};
-  std::deque<Slot> all PH_GUARDED_BY(mutex){};  // slots never move; those of ended threads are taken again
+/// A list that only grows, so the loop scans it without a lock. The slots of ended threads are taken again.
+constinit std::atomic<Slot*> newest_reader_slot{nullptr};
 
-  Slot& take() {
-    const LockGuard lock(mutex);
-    for (auto& slot : all) {
-      if (!slot.taken) {
-        slot.taken = true;
-        return slot;
-      }
-    }
-    all.emplace_back().taken = true;
-    return all.back();
+Slot& take_reader_slot() {
+  for (auto* slot = newest_reader_slot.load(); slot != nullptr; slot = slot->next)
+    if (!slot->taken.load() && !slot->taken.exchange(true)) return *slot;
+  auto* const slot = std::make_unique<Slot>().release();
+  while (!newest_reader_slot.compare_exchange_weak(slot->next, slot)) {
   }
-  void give_back(Slot& slot) {
-    const LockGuard lock(mutex);
-    slot.taken = false;
-  }
-};
-
-Slots& slots() {
-  static Slots& the = *std::make_unique<Slots>().release();  // threads may outlive static objects
-  return the;
+  return *slot;
 }
 
 /// Gives the slot of a thread back when the thread ends.
 class Registration {
  public:
-  Registration() : slot_(slots().take()) { detail::this_reader = &slot_.epoch; }
+  Registration() : slot_(take_reader_slot()) { detail::this_reader = &slot_.epoch; }
   ~Registration() {
     detail::this_reader = nullptr;
-    slots().give_back(slot_);
+    slot_.taken.store(false);
   }
   Registration(const Registration&) = delete;
   Registration& operator=(const Registration&) = delete;
@@ -70,18 +55,16 @@ detail::ReaderEpoch& detail::register_reader() {
   thread_local Registration mine;
   // A thread-local object that is destroyed later than `mine` reads once more: it gets a slot that is not
   // given back.
-  if (this_reader == nullptr) this_reader = &slots().take().epoch;
+  if (this_reader == nullptr) this_reader = &take_reader_slot().epoch;
   return *this_reader;
 }
 
 std::uint64_t end_epoch() { return detail::current_epoch.fetch_add(1); }
 
 std::uint64_t oldest_read() {
-  auto& s = slots();
-  const LockGuard lock(s.mutex);
   auto oldest = std::numeric_limits<std::uint64_t>::max();
-  for (const auto& slot : s.all) {
-    if (const auto epoch = slot.epoch.load(); epoch != 0) oldest = std::min(oldest, epoch);
+  for (const auto* slot = newest_reader_slot.load(); slot != nullptr; slot = slot->next) {
+    if (const auto epoch = slot->epoch.load(); epoch != 0) oldest = std::min(oldest, epoch);
   }
   return oldest;
 }
