@@ -2,6 +2,7 @@
 // fails if a member marked PH_GUARDED_BY is used without its mutex. Other compilers ignore the annotations.
 #pragma once
 
+#include <cstdint>
 #include <mutex>
 #include <shared_mutex>
 
@@ -25,6 +26,10 @@
 
 namespace processhub {
 
+/// How often the calling thread has locked. Tests use it to show that a thread with a low priority never
+/// does.
+inline constinit thread_local std::uint64_t locks_taken = 0;
+
 class PH_CAPABILITY Mutex : public std::mutex {
  public:
   bool try_lock() PH_TRY_ACQUIRE(true) { return std::mutex::try_lock(); }
@@ -39,8 +44,8 @@ class PH_CAPABILITY SharedMutex : public std::shared_mutex {
 template <class M>
 class PH_SCOPED_CAPABILITY LockGuard {
  public:
-  explicit LockGuard(M& mutex) PH_ACQUIRE(mutex) : guard_(mutex) {}
-  LockGuard(M& mutex, std::adopt_lock_t held) PH_REQUIRES(mutex) : guard_(mutex, held) {}
+  explicit LockGuard(M& mutex) PH_ACQUIRE(mutex) : guard_(mutex) { ++locks_taken; }
+  LockGuard(M& mutex, std::adopt_lock_t held) PH_REQUIRES(mutex) : guard_(mutex, held) { ++locks_taken; }
   ~LockGuard() PH_RELEASE() {}  // NOLINT(modernize-use-equals-default): it carries the annotation
 
  private:
@@ -50,7 +55,7 @@ class PH_SCOPED_CAPABILITY LockGuard {
 /// Like std::unique_lock; a std::condition_variable accepts it.
 class PH_SCOPED_CAPABILITY UniqueLock : public std::unique_lock<std::mutex> {
  public:
-  explicit UniqueLock(Mutex& mutex) PH_ACQUIRE(mutex) : unique_lock(mutex) {}
+  explicit UniqueLock(Mutex& mutex) PH_ACQUIRE(mutex) : unique_lock(mutex) { ++locks_taken; }
   ~UniqueLock() PH_RELEASE() {}  // NOLINT(modernize-use-equals-default): it carries the annotation
   void lock() PH_ACQUIRE() { unique_lock::lock(); }
   void unlock() PH_RELEASE() { unique_lock::unlock(); }
@@ -59,7 +64,7 @@ class PH_SCOPED_CAPABILITY UniqueLock : public std::unique_lock<std::mutex> {
 /// Locks two mutexes without the risk of a deadlock.
 class PH_SCOPED_CAPABILITY PairLock {
  public:
-  PairLock(Mutex& first, Mutex& second) PH_ACQUIRE(first, second) : lock_(first, second) {}
+  PairLock(Mutex& first, Mutex& second) PH_ACQUIRE(first, second) : lock_(first, second) { ++locks_taken; }
   ~PairLock() PH_RELEASE() {}  // NOLINT(modernize-use-equals-default): it carries the annotation
 
  private:
@@ -68,7 +73,7 @@ class PH_SCOPED_CAPABILITY PairLock {
 
 class PH_SCOPED_CAPABILITY SharedLock {
  public:
-  explicit SharedLock(SharedMutex& mutex) PH_ACQUIRE_SHARED(mutex) : lock_(mutex) {}
+  explicit SharedLock(SharedMutex& mutex) PH_ACQUIRE_SHARED(mutex) : lock_(mutex) { ++locks_taken; }
   ~SharedLock() PH_RELEASE() {}  // NOLINT(modernize-use-equals-default): it carries the annotation
 
  private:

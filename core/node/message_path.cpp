@@ -9,9 +9,9 @@ MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
   // Only the core retries, and finds other instances than the active one.
   if (message.retry || message.to.which() != To::Which::active) return MessagePath::command;
   const bool keeps_order = facts.is_quiet || (facts.is_call && mutated(Mutation::direct_call_overtakes));
-  const bool may_lock = !facts.has_low_priority || facts.may_block;
+  const bool may_deliver = !facts.has_low_priority || facts.may_block;
   // A send goes to the store, not to the mailbox.
-  if (facts.is_local && keeps_order && may_lock && !(facts.is_call && message.message == kSendMessage))
+  if (facts.is_local && keeps_order && may_deliver && !(facts.is_call && message.message == kSendMessage))
     return MessagePath::direct;
   const bool fits_batch =
       !facts.is_traced && !facts.has_low_priority && protocol::MessageBatch::takes(message.view());

@@ -27,6 +27,7 @@ struct NodeContext {
   bool records_spans = false;
   NodeProbe* probe = nullptr;
   WorkerEngine* workers = nullptr;  ///< set before the loop starts
+  PriorityProxy* proxy = nullptr;   ///< the same; the simulator has none
 
   Commands commands{process, config.command_queue, kQueueBytes};
   LoopTraffic traffic{};

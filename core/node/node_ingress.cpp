@@ -78,6 +78,11 @@ std::size_t body_size(const protocol::Event& event) {
   return answer == nullptr;
 }
 
+[[gnu::noinline]] bool NodeIngress::send_by_proxy(NodeProcess::LocalWorker worker, OutgoingMessage& message,
+                                                  const TracePtr& trace, CallAnswer& answer) {
+  return at_hub_priority(node_.proxy, [&] { return send_directly(worker, message, trace, answer); });
+}
+
 [[gnu::always_inline]] inline Result<void> NodeIngress::send(OutgoingMessage& message, CallAnswer& answer) {
   if (home_.left()) return HomeProcess::error();
   auto trace = next_trace();
@@ -95,7 +100,9 @@ std::size_t body_size(const protocol::Event& event) {
   facts.is_quiet = facts.is_local && node_.traffic.quiet(bucket);
   auto path = choose_path(message, facts);
   if (path == MessagePath::direct) {
-    if (send_directly(worker, message, trace, answer)) return {};
+    if (facts.has_low_priority ? send_by_proxy(worker, message, trace, answer)
+                               : send_directly(worker, message, trace, answer))
+      return {};
     facts.is_local = false;
     path = choose_path(message, facts);
   }
@@ -129,8 +136,12 @@ Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr tra
 
 void NodeIngress::call(OutgoingMessage&& message, CallAnswer answer) {
   if (auto* life = DurableLife::current()) return hold_call(*life, std::move(message), std::move(answer));
-  if (const auto sent = send(message, answer); !sent)
-    OpenAnswers::end_call(node_.callbacks, answer, sent.error());
+  if (const auto sent = send(message, answer); !sent) refuse(answer, sent.error());
+}
+
+/// The end of a call may record a span, or need the callback pool.
+[[gnu::noinline]] void NodeIngress::refuse(const CallAnswer& answer, const Error& why) {
+  at_hub_priority(node_.proxy, [&] { OpenAnswers::end_call(node_.callbacks, answer, why); });
 }
 
 Result<void> NodeIngress::cast(OutgoingMessage&& message) {

@@ -40,6 +40,9 @@ class NodeIngress {
   /// False, and `message` and `answer` are untouched: the worker does not take it.
   bool send_directly(NodeProcess::LocalWorker worker, OutgoingMessage& message, const TracePtr& trace,
                      CallAnswer& answer);
+  bool send_by_proxy(NodeProcess::LocalWorker worker, OutgoingMessage& message, const TracePtr& trace,
+                     CallAnswer& answer);
+  void refuse(const CallAnswer& answer, const Error& why);
   Result<void> send_as_command(OutgoingMessage& message, TracePtr trace, const CallAnswer& answer,
                                LoopTraffic::Bucket bucket);
   void hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer);

@@ -42,7 +42,7 @@ std::string Hub::gateway_url() const {
   return impl_->gateway() != nullptr ? impl_->gateway()->url() : std::string();
 }
 bool Hub::wait_joined(std::chrono::milliseconds timeout) const {
-  return impl_->node().cluster().wait_joined(timeout);
+  return impl_->at_hub_priority([&] { return impl_->node().cluster().wait_joined(timeout); });
 }
 
 Future<StartResult> Hub::start_children(std::vector<ChildSpec> specs, StartOptions options) {
@@ -104,7 +104,9 @@ std::vector<ChildInfo> Hub::by_tag(std::string_view tag) const { return impl_->b
 std::vector<ChildInfo> Hub::children_of(std::string_view parent) const { return impl_->children_of(parent); }
 std::string Hub::dump() const { return impl_->dump(); }
 HubStatus Hub::status() const { return impl_->status(); }
-Metrics Hub::metrics() const { return impl_->metrics(); }
+Metrics Hub::metrics() const {
+  return impl_->at_hub_priority([&] { return impl_->metrics(); });
+}
 bool Hub::is_locked() const { return impl_->node().cluster().is_locked(); }
 bool Hub::is_partitioned() const { return impl_->node().cluster().is_partitioned(); }
 std::vector<NodeInfo> Hub::nodes(bool include_local, bool include_down) const {
@@ -163,16 +165,18 @@ void Hub::unsubscribe(SubscriptionId subscription) { impl_->unsubscribe(subscrip
 
 Result<void> Hub::register_hooks(std::vector<Hook> hooks) {
   if (impl_->home().left()) return runtime::HomeProcess::error();
-  return impl_->hooks().add(std::move(hooks));
+  return impl_->at_hub_priority([&] { return impl_->hooks().add(std::move(hooks)); });
 }
 std::size_t Hub::cancel_hooks(const std::vector<std::string>& ids) {
-  return impl_->home().left() ? 0 : impl_->hooks().cancel(ids);
+  return impl_->home().left() ? 0 : impl_->at_hub_priority([&] { return impl_->hooks().cancel(ids); });
 }
 std::vector<HookInfo> Hub::hooks() const {
-  return impl_->home().left() ? std::vector<HookInfo>{} : impl_->hooks().list();
+  return impl_->home().left() ? std::vector<HookInfo>{}
+                              : impl_->at_hub_priority([&] { return impl_->hooks().list(); });
 }
 void Hub::on_event(std::string name, EventHandler handler) {
-  if (!impl_->home().left()) impl_->hooks().on_event(std::move(name), std::move(handler));
+  if (!impl_->home().left())
+    impl_->at_hub_priority([&] { impl_->hooks().on_event(std::move(name), std::move(handler)); });
 }
 Result<void> Hub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
   return impl_->submit(request::Dispatch{std::move(name), std::move(body), scope, priority}, {});

@@ -157,11 +157,11 @@ Result<Hub::Impl::Subscription> Hub::Impl::begin_subscribe(std::string_view patt
   if (auto good = check_topic_pattern(pattern); !good) return good.error();
   if (!handler) return {ErrorCode::invalid, "subscribe: a handler is needed"};
   if (home_.left()) return runtime::HomeProcess::error();
-  const auto id = hooks_.subscribe(std::string(pattern), std::move(handler));
+  const auto id = at_hub_priority([&] { return hooks_.subscribe(std::string(pattern), std::move(handler)); });
   const auto told = node().ingress().tell(
       event::SubscribeTopic{protocol::SubscriberKind::program, id, std::string(pattern)});
   if (!told) {
-    hooks_.unsubscribe(id);
+    at_hub_priority([&] { hooks_.unsubscribe(id); });
     return told.error();
   }
   // The loop reads the network before its commands, so a publication that follows this call could overtake
@@ -181,7 +181,7 @@ Result<SubscriptionId> Hub::Impl::subscribe(std::string_view pattern, Hub::Topic
 /// If the node is not told, what it delivers finds no handler.
 void Hub::Impl::unsubscribe(SubscriptionId id) {
   if (home_.left()) return;
-  hooks_.unsubscribe(id);
+  at_hub_priority([&] { hooks_.unsubscribe(id); });
   [[maybe_unused]] const auto told =
       node().ingress().tell(event::UnsubscribeTopic{protocol::SubscriberKind::program, id, {}});
 }
@@ -206,7 +206,10 @@ Result<void> Hub::Impl::submit(request::Any request, runtime::Answer answer) {
   auto* start = get_if<request::Start>(&request);
   if (start == nullptr || !hooks_.alters() || home_.left())
     return submit_unaltered(std::move(request), std::move(answer));
-  alter_and_submit(std::move(*start), std::move(answer));
+  at_hub_priority([&, deadline = RequestDeadline::current()] {
+    const RequestDeadline of_client(deadline);
+    alter_and_submit(std::move(*start), std::move(answer));
+  });
   return {};
 }
 
@@ -230,7 +233,7 @@ Result<void> Hub::Impl::submit_unaltered(request::Any request, runtime::Answer a
   }
   auto* join = get_if<request::Join>(&request);
   if (join == nullptr || home_.left()) return pass_to_core(std::move(request), std::move(answer));
-  check_and_join(std::move(*join), std::move(answer));
+  at_hub_priority([&] { check_and_join(std::move(*join), std::move(answer)); });
   return {};
 }
 
@@ -294,14 +297,17 @@ std::vector<ChildInfo> Hub::Impl::list_some(runtime::ListFilter filter, Scope sc
 }
 
 std::vector<NodeInfo> Hub::Impl::nodes(bool include_local, bool include_down) const {
-  return runtime::nodes_in(*node().cluster().get(), node().id(), include_local, include_down);
+  const auto cluster = at_hub_priority([this] { return node().cluster().get(); });
+  return runtime::nodes_in(*cluster, node().id(), include_local, include_down);
 }
 
 HubStatus Hub::Impl::status() const {
-  const auto& of = node();
-  auto status = runtime::status_in(*of.cluster().get(), of.id(), hub_id_);
-  status.stats = of.stats();
-  return status;
+  return at_hub_priority([this] {
+    const auto& of = node();
+    auto status = runtime::status_in(*of.cluster().get(), of.id(), hub_id_);
+    status.stats = of.stats();
+    return status;
+  });
 }
 
 Metrics Hub::Impl::metrics() const {
@@ -320,7 +326,9 @@ Metrics Hub::Impl::metrics() const {
   return metrics;
 }
 
-std::string Hub::Impl::termination_reason() const { return node().cluster().why_ended(); }
+std::string Hub::Impl::termination_reason() const {
+  return at_hub_priority([&] { return node().cluster().why_ended(); });
+}
 
 /// Says LEAVE and waits until the children are elsewhere, at most drain_timeout.
 Result<void> Hub::Impl::leave(HubNode& node) {
@@ -333,6 +341,10 @@ Result<void> Hub::Impl::leave(HubNode& node) {
 
 Result<void> Hub::Impl::stop() {
   if (auto may = check_may_wait("stop()"); !may) return may;
+  return at_hub_priority([this] { return leave_and_stop(); });
+}
+
+Result<void> Hub::Impl::leave_and_stop() {
   const LockGuard lock(life_);
   auto& last = node();
   if (std::exchange(stop_done_, true)) return {};

@@ -36,6 +36,11 @@ class Hub::Impl final : public runtime::AdminHub {
   /// To whom messages go. While the hub is promoted that is the node before, which refuses them, until the
   /// children run in the next one.
   runtime::NodeIngress& listener() const { return listener_.load()->ingress(); }
+  /// For whatever takes a lock on behalf of the program.
+  template <class Work>
+  auto at_hub_priority(Work work) const {
+    return runtime::at_hub_priority(node().proxy(), std::move(work));
+  }
   runtime::HookRunner& hooks() { return hooks_; }
   const runtime::HookRunner& hooks() const { return hooks_; }
   const std::string& hub_id() const { return hub_id_; }
@@ -67,7 +72,7 @@ class Hub::Impl final : public runtime::AdminHub {
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override;
   std::vector<ChildInfo> by_tag(std::string_view tag) const override { return node().registry().by_tag(tag); }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
-    return node().registry().children_of(parent);
+    return at_hub_priority([&] { return node().registry().children_of(parent); });
   }
   std::string dump() const override { return node().registry().dump(); }
   std::vector<NodeInfo> nodes(bool include_local, bool include_down) const override;
@@ -91,6 +96,8 @@ class Hub::Impl final : public runtime::AdminHub {
   Result<void> pass_to_core(request::Any request, runtime::Answer answer);
   Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config);
   void use(std::unique_ptr<runtime::HubNode> node);
+  Result<void> leave_and_stop();
+  Result<void> replace_node(std::string name, std::string endpoint);
   Result<void> leave(runtime::HubNode& node);
   Result<void> may_join(const std::string& endpoint, std::chrono::milliseconds timeout) const;
   void stop_everything();

@@ -110,9 +110,11 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
              &tap_,
              {},
              {},
-             shared_.spans},
+             shared_.spans,
+             proxy_},
             *this) {
   node_.workers = &host_.engine();
+  node_.proxy = proxy_.get();
 }
 
 /// Where it listens, and where others find it if that is another address.
@@ -153,8 +155,8 @@ HubLoop::World HubNode::world() {
   const auto admin = [this](protocol::effect::AdminQuery query) {
     shared_.callbacks.post([this, query = std::move(query)] { shared_.admin(*this, query); });
   };
-  return {node_,       registry_, watch_, cluster_,       shared_.hooks,
-          shared_.log, tap_,      admin,  shared_.on_end, crash_site_.get()};
+  return {node_, registry_, watch_,         cluster_,          shared_.hooks, shared_.log,
+          tap_,  admin,     shared_.on_end, crash_site_.get(), *proxy_};
 }
 
 void HubNode::log(protocol::effect::Log&& line) {
@@ -169,6 +171,7 @@ void HubNode::ask_store(store::Request&& request) {
 
 HubNode::~HubNode() {
   stop(StopWorkers::at_once);
+  proxy_->close();
   storage_.close();
 }
 
@@ -200,6 +203,9 @@ NodeProcess::LocalWorker HubNode::find_local(std::string_view id, std::uint64_t 
 }
 
 void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& answer) {
+  const bool is_logged = shared_.log.enabled(LogPart::workers, LogLevel::debug);
+  if ((shared_.spans || is_logged || tap_.open()) && proxy_->is_needed())
+    return proxy_->run([&] { observe(sent, trace, answer); });
   if (shared_.spans && answer)
     answer = trace_call(shared_.spans, trace, sent.id, sent.message, std::move(answer));
   else if (shared_.spans)
@@ -207,7 +213,7 @@ void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& 
   const std::string_view kind = answer ? "call" : "cast";
   if (tap_.open())
     tap_.note({protocol::Hop::queued, kind, {}, sent.id, sent.message, {}, 0, sent.body, trace.get()});
-  if (trace && shared_.log.enabled(LogPart::workers, LogLevel::debug))
+  if (trace && is_logged)
     shared_.log.debug(LogPart::workers, std::string(kind) + " " + std::string(sent.message) + " to '" +
                                             std::string(sent.id) + "', trace " + trace->str());
 }

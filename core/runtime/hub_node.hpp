@@ -81,6 +81,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
 
   protocol::Token new_token() { return ++last_token_; }
   NodeIngress& ingress() { return ingress_; }
+  PriorityProxy* proxy() const { return proxy_.get(); }
   Tap& tap() { return tap_; }
 
  private:
@@ -98,7 +99,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   // -- NodeProcess
   Time now() const override { return boot_now(); }
   void log(protocol::effect::Log&& line) override;
-  bool caller_has_low_priority() const override { return thread_niceness() > loop_.niceness(); }
+  bool caller_has_low_priority() const override { return proxy_->caller_has_low_priority(); }
   std::uint32_t caller_stripe() const override { return thread_stripe(); }
   std::uint64_t hash_of(std::string_view id) const override { return RegistryView::hash_of(id); }
   LocalWorker find_local(std::string_view id, std::uint64_t hash) const override;
@@ -124,6 +125,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   const std::string endpoint_;
   const NodeStorage storage_;
   const std::shared_ptr<CrashSite> crash_site_;  ///< null: `crash_handler` is off
+  const std::shared_ptr<ProxyThreads> proxy_ = std::make_shared<ProxyThreads>(config_.shutdown_timeout);
   RegistryView registry_{id_};
   const ListPages pages_{registry_};
   ChildWatch watch_;

@@ -58,6 +58,10 @@ event::StartChildren brought_by(const runtime::HubNode& before, const runtime::L
 
 Result<void> Hub::Impl::promote(std::string name, std::string endpoint) {
   if (auto may = check_may_wait("promote()"); !may) return may;
+  return at_hub_priority([&] { return replace_node(std::move(name), std::move(endpoint)); });
+}
+
+Result<void> Hub::Impl::replace_node(std::string name, std::string endpoint) {
   const LockGuard lock(life_);
   auto& before = node();
   if (!before.config().listen.empty()) return {ErrorCode::invalid, "promote: this hub has a network already"};

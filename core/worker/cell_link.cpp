@@ -117,7 +117,8 @@ class CellLink::BlockingJob {
 };
 
 CellLink::CellLink(WorkerCell& cell)
-    : PinningLink(cell, cell.engine().limits().mailbox_limit, !cell.engine().find(cell.serial())),
+    : PinningLink(cell, cell.engine().limits().mailbox_limit, !cell.engine().find(cell.serial()),
+                  cell.engine().options().proxy),
       owner_(&cell),
       cell_(ended() ? nullptr : &cell) {}
 
@@ -128,12 +129,16 @@ CellPtr CellLink::live_cell() const {
 
 // -- posted functions
 
-/// It counts first and checks then, and a freeze closes first and checks then, so one of them sees the other.
 bool CellLink::post(std::function<void()> action) {
+  InnerWork work = Posted{shared<CellLink>(), std::move(action), true};
+  return at_hub_priority(proxy_.get(), [&] { return try_post(work); });
+}
+
+/// It counts first and checks then, and a freeze closes first and checks then, so one of them sees the other.
+bool CellLink::try_post(InnerWork& work) {
   const auto cell = live_cell();
   if (!cell) return false;
   auto& engine = cell->engine();
-  InnerWork work = Posted{shared<CellLink>(), std::move(action), true};
   auto shard = engine.table().lock(cell->serial());
   if (cell->gone() || cell->stopping || engine.closing()) return false;
   const bool freezing = cell->freeze.how != Freeze::no || cell->state == CellState::frozen;

@@ -32,6 +32,8 @@ class CellLink final : public PinningLink {
  private:
   class BlockingJob;
 
+  /// False, and `work` is untouched: it is refused.
+  bool try_post(InnerWork& work);
   CellPtr live_cell() const;
   bool in_turn() const override;
   void post_resumption(std::function<void()> resume, std::uint64_t handler) override;

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/api/trace_mark.hpp"
+#include "core/worker/proxied_reply.hpp"
 #include "core/worker/transitions.hpp"
 #include "processhub/message.hpp"
 
@@ -48,6 +49,7 @@ void ExclusiveHandlers::run(const HandlerEntry& handler, const protocol::PostedM
   passed_.clear();
   begin_exclusive(cell_);
   delivery.reply = std::make_shared<ExclusiveReply>(CellPtr(&cell_), std::move(delivery.reply));
+  ProxiedReply::wrap(delivery, cell_, handler);
   handler.invoke(cell_.worker(), delivery);
   if (is_open() && !check_armed_) arm_check(began_ + kFirstProbe);
 }

@@ -33,8 +33,10 @@ class PinningLink::PendingWait final : public processhub::detail::Wait,
   void finish() override {
     if (over_.exchange(true)) return;
     const auto self = shared_from_this();  // the coroutine may let go of it before this returns
-    link_->post_resumption([self] { self->resume(); }, handler_);
-    release();
+    at_hub_priority(link_->proxy_.get(), [&] {
+      link_->post_resumption([self] { self->resume(); }, handler_);
+      release();
+    });
   }
   void abandon() override {
     if (!over_.exchange(true)) release();
@@ -53,7 +55,7 @@ class PinningLink::PendingWait final : public processhub::detail::Wait,
 
  private:
   void release() {
-    if (pin_ != nullptr) link_->unpin(pin_);
+    if (pin_ != nullptr) at_hub_priority(link_->proxy_.get(), [this] { link_->unpin(pin_); });
     if (pin_ == nullptr) --link_->open_completions_;
   }
   void resume() {

@@ -10,8 +10,10 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <utility>
 
 #include "core/base/mutex.hpp"
+#include "core/worker/priority_proxy.hpp"
 #include "processhub/detail/worker_link.hpp"
 #include "processhub/worker_context.hpp"
 
@@ -34,8 +36,9 @@ class PinningLink : public processhub::detail::WorkerLink, public std::enable_sh
   /// Pins are counted by where their kind of work resumes.
   using PinKind = const std::atomic<processhub::detail::ResumedIn>*;
 
-  PinningLink(WorkerContext& context, std::uint32_t mailbox_limit, bool ended)
-      : ended_(ended), context_(context), mailbox_limit_(mailbox_limit) {}
+  PinningLink(WorkerContext& context, std::uint32_t mailbox_limit, bool ended,
+              std::shared_ptr<PriorityProxy> proxy = nullptr)
+      : proxy_(std::move(proxy)), ended_(ended), context_(context), mailbox_limit_(mailbox_limit) {}
 
   /// The calling thread is in a turn of this object.
   virtual bool in_turn() const = 0;
@@ -53,6 +56,7 @@ class PinningLink : public processhub::detail::WorkerLink, public std::enable_sh
   /// The derived class now owns the pinned object.
   void hand_over();
 
+  const std::shared_ptr<PriorityProxy> proxy_;  ///< may be null
   mutable Mutex mutex_{};
 
  private:

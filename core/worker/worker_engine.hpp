@@ -17,6 +17,7 @@
 #include "core/worker/admission.hpp"
 #include "core/worker/figures/slow_calls.hpp"
 #include "core/worker/member_handlers.hpp"
+#include "core/worker/priority_proxy.hpp"
 #include "core/worker/turn_gate.hpp"
 #include "core/worker/worker_concerns.hpp"
 #include "core/worker/worker_counters.hpp"
@@ -35,7 +36,8 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     CallMemory::Limits call_memory{};
     /// For the simulator: runs as the first part of every handler, and may throw as the handler would.
     std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
-    std::shared_ptr<SpanSink> spans{};  ///< null: none are recorded
+    std::shared_ptr<SpanSink> spans{};       ///< null: none are recorded
+    std::shared_ptr<PriorityProxy> proxy{};  ///< may be null
   };
   /// As the options of the same names say.
   struct Limits {

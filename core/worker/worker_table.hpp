@@ -70,7 +70,7 @@ class WorkerTable {
   /// Holds the lock of one shard.
   class Locked {
    public:
-    explicit Locked(Guarded& guarded) : guarded_(guarded), lock_(guarded.mutex) {}
+    explicit Locked(Guarded& guarded) : guarded_(guarded), lock_(guarded.mutex) { ++locks_taken; }
     /// The analysis cannot follow a lock that is passed around; this class is the only way to the shard.
     WorkerShard* operator->() const PH_UNCHECKED_LOCKING { return &guarded_.shard; }
     void unlock() { lock_.unlock(); }

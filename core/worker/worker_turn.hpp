@@ -13,6 +13,7 @@
 
 #include "core/base/dying.hpp"
 #include "core/worker/exclusive_handlers.hpp"
+#include "core/worker/proxied_reply.hpp"
 #include "core/worker/worker_cell.hpp"
 #include "core/worker/worker_engine.hpp"
 
@@ -113,9 +114,12 @@ class WorkerTurn {
       if (const auto& before = engine_.options().before_handler) [[unlikely]]
         before(*cell_, message);
       if (handler == nullptr) return cell_->worker_class()->raw(cell_->worker(), delivery);
-      if (!handler->answers_later || !(runs_alone || cell_->is_exclusive(*handler)))
-        return handler->invoke(cell_->worker(), delivery);
-      cell_->exclusive_handlers().run(*handler, message, delivery);
+      if (handler->answers_later) {
+        if (runs_alone || cell_->is_exclusive(*handler))
+          return cell_->exclusive_handlers().run(*handler, message, delivery);
+        ProxiedReply::wrap(delivery, *cell_, *handler);
+      }
+      handler->invoke(cell_->worker(), delivery);
     });
     running_code.raw_message = nullptr;
     return fine;

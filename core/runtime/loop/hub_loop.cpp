@@ -33,7 +33,7 @@ void HubLoop::run(std::shared_ptr<LoopTenure> interrupted) {
 }
 
 void HubLoop::keep_house() {
-  if (const auto own = thread_niceness(); own != niceness()) niceness_.store(own);
+  world_.proxy.note_loop_priority();
   world_.cluster.publish(loop_.stats(), loop_.meters());
   refused_links_.check(loop_.now(), world_.node.transport, world_.log);
   world_.hooks.report_slow(loop_.now());

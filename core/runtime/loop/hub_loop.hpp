@@ -12,8 +12,8 @@
 #include "core/runtime/hooks/hook_runner.hpp"
 #include "core/runtime/loop/load_meter.hpp"
 #include "core/runtime/loop/loop_thread.hpp"
+#include "core/runtime/loop/proxy_threads.hpp"
 #include "core/runtime/loop/refused_links.hpp"
-#include "core/runtime/loop/thread_priority.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/cluster_view.hpp"
 #include "core/runtime/views/registry_view.hpp"
@@ -35,6 +35,7 @@ class HubLoop final : private LoopOutput {
     std::function<void(protocol::effect::AdminQuery)> admin;
     std::function<void()> on_terminated;
     CrashSite* crash_site;  ///< may be null
+    ProxyThreads& proxy;
   };
 
   explicit HubLoop(World world) : world_(std::move(world)), loop_(world_.node, *this) {}
@@ -49,8 +50,6 @@ class HubLoop final : private LoopOutput {
   void join() { thread_.join(); }
   /// Regularly, from another thread: frees the loop from an inline handler that does not return.
   void watch(LoopThread::Clock::time_point now);
-  /// Any thread.
-  int niceness() const { return niceness_.load(std::memory_order_relaxed); }
   /// After join().
   Legacy take_legacy() { return loop_.take_legacy(); }
 
@@ -71,7 +70,6 @@ class HubLoop final : private LoopOutput {
   RefusedLinks refused_links_{};
   protocol::RunningNews running_{};  ///< for child_running hooks, while there are any
   std::atomic<StopWorkers> stop_how_{StopWorkers::at_once};
-  std::atomic<int> niceness_{read_thread_niceness()};  ///< the thread inherits it
   std::atomic<bool> stops_{false};
   LoopThread thread_{[this](auto interrupted) { run(std::move(interrupted)); }};
 };

@@ -23,7 +23,7 @@ TEST_CASE("message path: what a batch cannot express becomes a command") {
   CHECK(choose_path({"x", "m", Bytes(5'000, 'b')}, {}) == MessagePath::command);
 }
 
-TEST_CASE("message path: a sender with a low priority takes a lock only if mailboxes may block it") {
+TEST_CASE("message path: a sender with a low priority takes the direct path only if mailboxes block") {
   auto facts = kLocalCall;
   facts.has_low_priority = true;
   CHECK(choose_path({"x", "m"}, facts) == MessagePath::command);
