@@ -38,9 +38,13 @@ void NodeShutdown::advance(Time now) {
   if (phase_ == Phase::stopping && (performer_.running().empty() || now >= deadline_)) close();
 }
 
-/// The node sends nothing any more, so only callers in this process are notified.
 void NodeShutdown::expire_calls(Time now) {
   next_timeout_ = node_.core.expire_calls(now, effects_);
+  complete_calls();
+}
+
+/// The node sends nothing any more, so only callers in this process are notified.
+void NodeShutdown::complete_calls() {
   for (auto& effect : effects_)
     if (auto* call = get_if<protocol::effect::CompleteCall>(&effect))
       OpenAnswers::end_call(node_.callbacks, call->answer, std::move(call->result));
@@ -81,7 +85,7 @@ void NodeShutdown::close() {
   phase_ = Phase::done;
 }
 
-/// Takes what is in the queue; only the ends of workers still count.
+/// Takes what is in the queue; only the ends of workers and the answers to direct calls still count.
 void NodeShutdown::drop_commands() {
   taken_.drop_all([&](Command& command) { drop(command); });
 }
@@ -97,6 +101,10 @@ void NodeShutdown::drop(Command& command) {
   } else if (auto* frozen = get_if<event::WorkerFrozen>(&command.event)) {
     end_direct_calls(frozen->leftovers);
     legacy_.take_from(*frozen);
+  } else if (auto* answer = get_if<event::WorkerAnswer>(&command.event)) {
+    end_direct_call(answer->to, std::move(answer->answer));
+  } else if (const auto* answers = get_if<event::SendAnswers>(&command.event)) {
+    end_direct_calls(answers->batch);
   } else {
     drop_message(command.event);
   }
@@ -115,12 +123,27 @@ void NodeShutdown::drop_message(protocol::Event& event) {
     });
 }
 
-/// Their handlers have not run, so they need not end as `unknown`.
+/// Their handlers have not run, so they need not end as `unknown`. A numbered call may be a retry.
 void NodeShutdown::end_direct_calls(const std::vector<protocol::PostedMessage>& left) {
   for (const auto& message : left)
-    if (const auto answer = node_.core.direct_calls().answered(message.reply, node_.stopped,
-                                                               [this] { return node_.process.now(); }))
-      OpenAnswers::end_call(node_.callbacks, answer, node_.stopped);
+    if (!message.number) end_direct_call(message.reply, node_.stopped);
+}
+
+void NodeShutdown::end_direct_calls(const protocol::AnswerBatch& answers) {
+  answers.each_run([this](NodeId origin, std::string_view parts) {
+    protocol::each_reply(parts, [&](const protocol::ReplyView& reply) {
+      end_direct_call({origin, reply.token}, Bytes(reply.body));
+    });
+  });
+}
+
+/// The loop has adopted the call if its deadline is near.
+void NodeShutdown::end_direct_call(protocol::ReplyRef call, Result<Bytes>&& result) {
+  if (const auto answer =
+          node_.core.direct_calls().answered(call, result, [this] { return node_.process.now(); }))
+    return OpenAnswers::end_call(node_.callbacks, answer, std::move(result));
+  node_.core.end_adopted_call(call, std::move(result), effects_);
+  complete_calls();
 }
 
 }  // namespace processhub::runtime

@@ -39,6 +39,7 @@ class NodeShutdown {
   void save_workers(const std::vector<ChildInfo>& children);
   void stop_workers();
   void expire_calls(Time now);
+  void complete_calls();
   Error in_flight() const {
     return {ErrorCode::unknown, node_.stopped.message + " with the request in flight"};
   }
@@ -47,6 +48,8 @@ class NodeShutdown {
   void drop(Command& command);
   void drop_message(protocol::Event& event);
   void end_direct_calls(const std::vector<protocol::PostedMessage>& left);
+  void end_direct_calls(const protocol::AnswerBatch& answers);
+  void end_direct_call(protocol::ReplyRef call, Result<Bytes>&& result);
 
   NodeContext& node_;
   TakenCommands& taken_;

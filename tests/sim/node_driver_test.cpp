@@ -42,6 +42,24 @@ struct World final : ClusterObserver {
   int answer_batches = 0;
 };
 
+struct Text {
+  std::uint32_t size = 0;
+  PROCESSHUB_FIELDS(size)
+};
+
+class AnswersAtStop : public Worker {
+ public:
+  static void handlers(Handlers<AnswersAtStop>& h) { h.on<&AnswersAtStop::text>(); }
+  void on_stop(StopReason /*reason*/) override {
+    for (const auto& [size, reply] : open_) reply(std::string(size, 'x'));
+  }
+
+ private:
+  void text(const Text& m, Reply<std::string> reply) { open_.emplace_back(m.size, std::move(reply)); }
+
+  std::vector<std::pair<std::uint32_t, Reply<std::string>>> open_{};
+};
+
 }  // namespace
 
 TEST_CASE("node driver: a local call needs no turn of the loop, unless its thread has a low priority") {
@@ -110,6 +128,47 @@ TEST_CASE("node driver: a stop gives up a stuck worker, and answers every reques
   CHECK(open.error.value().code == ErrorCode::timeout);
   CHECK(node.workers().count() == 1);
   CHECK(world.cluster.run_until([&] { return !node.running(); }, node.config().shutdown_timeout + 1s));
+}
+
+TEST_CASE("node driver: during a stop, an unhandled direct call near its deadline ends as stopped") {
+  World world;
+  auto& faults = world.cluster.faults();
+  faults.turn_delay_max = {};
+  faults.worker.turn_max = 100us;
+  faults.worker.hang = 1;
+  faults.worker.hang_max = 8ms;
+  // At the first timeout, the loop adopts the other calls.
+  for (int i = 0; i < 10; ++i) world.cluster.call("b", "x" + std::to_string(i), "add", "1", 2ms);
+  for (int i = 10; i < kChildren; ++i)
+    world.calls.push_back(&world.cluster.call("b", "x" + std::to_string(i), "add", "1", 11ms));
+  world.cluster.run_for(1ms);
+  world.cluster.node("b").stop();
+  world.cluster.dispatch("b", "wakes the loop", {}, Scope::local);
+  world.cluster.run_for(100ms);
+  CHECK(world.answered() < kChildren - 10);
+  for (const auto* call : world.calls) CHECK((call->ok() || call->error.value().code == ErrorCode::stopped));
+}
+
+TEST_CASE("node driver: during a stop, a direct call near its deadline gets its answer") {
+  const ClusterOptions options{.classes = std::make_shared<UserClasses>()};
+  options.classes->types.add<AnswersAtStop>("late");
+  SimCluster cluster(options);
+  cluster.add_node("a", {});
+  cluster.run_for(3s);
+  cluster.start("a", {{.id = "x", .type = "late"}});
+  cluster.run_for(1s);
+  cluster.faults().turn_delay_max = {};
+  cluster.faults().worker.turn_max = 100us;
+  const auto& expired = cluster.call("a", "x", "text", encode(Text{1}), 2ms);
+  const auto& batched = cluster.call("a", "x", "text", encode(Text{1}), 11ms);
+  const auto& large = cluster.call("a", "x", "text", encode(Text{2'000}), 11ms);
+  cluster.run_for(3ms);
+  CHECK(expired.error.value().code == ErrorCode::timeout);
+  cluster.node("a").stop();
+  cluster.dispatch("a", "wakes the loop", {}, Scope::local);
+  cluster.run_for(100ms);
+  CHECK(batched.ok());
+  CHECK(large.ok());
 }
 
 TEST_CASE("node driver: a client that closes delivers its casts first, and refuses new requests") {

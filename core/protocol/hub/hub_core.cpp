@@ -184,6 +184,12 @@ Time HubCore::expire_calls(Time now, Effects& fx) {
   return hub_.calls.open_calls().next_timeout();
 }
 
+void HubCore::end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) {
+  hub_.ctx.fx = &fx;
+  if (const CallToken token(call.token); call.origin == self() && token.is_direct())
+    hub_.calls.open_calls().complete(token, std::move(result));
+}
+
 HubStats HubCore::stats() const { return hub_.ctx.stats; }
 
 const Meters& HubCore::meters() {

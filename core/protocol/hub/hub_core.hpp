@@ -64,6 +64,9 @@ class Core {
   /// For a node that shuts down, instead of run(): ends the calls that have timed out. Returns the next
   /// timeout.
   virtual Time expire_calls(Time now, Effects& fx) = 0;
+  /// For a node that shuts down, instead of step(): ends a direct call that the loop has adopted. It ignores
+  /// any other call.
+  virtual void end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) = 0;
   /// At the node's end: who in this process still waits for an answer.
   virtual std::vector<CallAnswer> abandon_calls() = 0;
 };
@@ -88,6 +91,7 @@ class HubCore final : public Core {
   DirectCalls& direct_calls() override;
   Time direct_deadline() const override;
   Time expire_calls(Time now, Effects& fx) override;
+  void end_adopted_call(ReplyRef call, Result<Bytes>&& result, Effects& fx) override;
   std::vector<CallAnswer> abandon_calls() override;
 
   bool run(Time now, Effects& fx) { return run(now, fx, kSlice); }

@@ -47,6 +47,8 @@ class StandInCore : public CorePort, public protocol::Core {
   void set_tap(protocol::TapSink* /*tap*/) override {}
   protocol::DirectCalls& direct_calls() override { return direct_; }
   Time direct_deadline() const override { return kNever; }
+  void end_adopted_call(protocol::ReplyRef /*call*/, Result<Bytes>&& /*result*/,
+                        protocol::Effects& /*fx*/) override {}
   Time expire_calls(Time /*now*/, protocol::Effects& /*fx*/) override { return kNever; }
   std::vector<CallAnswer> abandon_calls() override { return {}; }
 
