@@ -6,8 +6,7 @@
 namespace processhub::runtime {
 
 MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
-  // Only the core retries, and finds other instances than the active one.
-  if (message.retry || message.to.which() != To::Which::active) return MessagePath::command;
+  if (message.needs_core()) return MessagePath::command;
   const bool keeps_order = facts.is_quiet || (facts.is_call && mutated(Mutation::direct_call_overtakes));
   const bool may_deliver = !facts.has_low_priority || facts.may_block;
   // A send goes to the store, not to the mailbox.

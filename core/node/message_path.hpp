@@ -21,6 +21,8 @@ struct OutgoingMessage {
   bool retry = false;
   To to{};
 
+  /// Only the core retries, and finds other instances than the active one.
+  bool needs_core() const { return retry || to.which() != To::Which::active; }
   protocol::CallView view() const {
     protocol::CallView wire{id, message, body, 0, timeout};
     if (named_reply) wire.flags = protocol::CallView::kNamedReply;

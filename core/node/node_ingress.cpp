@@ -91,7 +91,8 @@ std::size_t body_size(const protocol::Event& event) {
   const auto hash = node_.process.hash_of(message.id);
   const auto bucket = LoopTraffic::bucket_of(hash);
   // The registry first: the core enters the bucket of a child that moves here before the registry shows it.
-  const auto worker = node_.process.find_local(message.id, hash);
+  const auto worker =
+      message.needs_core() ? NodeProcess::LocalWorker() : node_.process.find_local(message.id, hash);
   PathFacts facts{.is_call = answer != nullptr,
                   .is_traced = trace != nullptr,
                   .is_local = worker.serial != 0,
@@ -106,7 +107,8 @@ std::size_t body_size(const protocol::Event& event) {
     facts.is_local = false;
     path = choose_path(message, facts);
   }
-  if (path == MessagePath::command) return send_as_command(message, std::move(trace), answer, bucket);
+  if (path == MessagePath::command)
+    return send_as_command(message, std::move(trace), answer, bucket, facts.has_low_priority);
   const auto view = message.view();
   MessageWriter writer(view, answer, node_.traffic, bucket);
   const auto pushed = node_.commands.write(writer, {message.body.size()});
@@ -114,7 +116,7 @@ std::size_t body_size(const protocol::Event& event) {
 }
 
 Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr trace, const CallAnswer& answer,
-                                          LoopTraffic::Bucket bucket) {
+                                          LoopTraffic::Bucket bucket, bool has_low_priority) {
   const QueueCost cost{message.body.size()};
   Command command;
   if (answer)
@@ -131,7 +133,7 @@ Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr tra
     command.event =
         event::CastChild{std::string(message.id), std::string(message.message), std::move(message.body),
                          std::move(trace), protocol::target_of(message.to)};
-  return push(command, bucket, cost);
+  return push(command, bucket, cost, has_low_priority);
 }
 
 void NodeIngress::call(OutgoingMessage&& message, CallAnswer answer) {
@@ -233,8 +235,8 @@ void NodeIngress::check_sent(std::string_view to, std::string_view message, cons
 
 // -- the queue
 
-[[gnu::noinline]] Result<void> NodeIngress::push(Command& command, LoopTraffic::Bucket bucket,
-                                                 QueueCost cost) {
+[[gnu::noinline]] Result<void> NodeIngress::push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost,
+                                                 bool has_low_priority) {
   if (home_.left()) return HomeProcess::error();
   if (bucket != LoopTraffic::kNone) {
     const auto place = node_.traffic.enter_for_message(bucket);
@@ -243,9 +245,8 @@ void NodeIngress::check_sent(std::string_view to, std::string_view message, cons
   }
   if (command.place == Place::fence && mutated(Mutation::express_passes_fence)) command.place = Place::line;
   const auto place = command.place;
-  auto pushed = on_pushed(node_.process.caller_has_low_priority()
-                              ? node_.commands.push_unlocked(std::move(command), place, cost)
-                              : node_.commands.push(std::move(command), place, cost));
+  auto pushed = on_pushed(has_low_priority ? node_.commands.push_unlocked(std::move(command), place, cost)
+                                           : node_.commands.push(std::move(command), place, cost));
   if (!pushed) node_.traffic.leave(bucket);
   return pushed;
 }

@@ -44,11 +44,14 @@ class NodeIngress {
                      CallAnswer& answer);
   void refuse(const CallAnswer& answer, const Error& why);
   Result<void> send_as_command(OutgoingMessage& message, TracePtr trace, const CallAnswer& answer,
-                               LoopTraffic::Bucket bucket);
+                               LoopTraffic::Bucket bucket, bool has_low_priority);
   void hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer);
   void hold_cast(DurableLife& life, OutgoingMessage&& message);
   /// `command` is untouched if this fails.
-  Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost);
+  Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost, bool has_low_priority);
+  Result<void> push(Command& command, LoopTraffic::Bucket bucket, QueueCost cost) {
+    return push(command, bucket, cost, node_.process.caller_has_low_priority());
+  }
   Result<void> on_pushed(Pushed pushed);
 
   const HomeProcess home_{};
