@@ -11,12 +11,14 @@
 #include <functional>
 #include <map>
 #include <new>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 #include "processhub/client.hpp"
 #include "processhub/processhub.hpp"
+#include "tests/support/temporary_directory.hpp"
 #include "transport/zmq/security/curve_keys.hpp"
 
 namespace {
@@ -139,12 +141,9 @@ void call_many_workers(ph::Hub& hub, int count) {
 }
 
 /// Returns the file of the secret key, in a new folder.
-std::filesystem::path write_keys() {
-  auto folder = (std::filesystem::temp_directory_path() / "costs-XXXXXX").string();
-  if (::mkdtemp(folder.data()) == nullptr ||
-      !ph::write_key_pair(folder + "/nodes", good(ph::generate_key_pair())))
-    std::abort();
-  return folder + "/nodes.key";
+std::filesystem::path write_keys(const ph::TemporaryDirectory& folder) {
+  if (!ph::write_key_pair(folder / "nodes", good(ph::generate_key_pair()))) std::abort();
+  return folder / "nodes.key";
 }
 
 void cast(ph::Hub& hub, int count) {
@@ -193,12 +192,13 @@ int main(int argc, char** argv) {
   if (!modes.contains(mode))
     return std::fputs("call_costs local|remote call|calls|spread|cast|client|start|section COUNT\n", stderr),
            2;
-  const auto key_file = mode == "spread" ? write_keys() : std::filesystem::path();
+  std::optional<ph::TemporaryDirectory> keys;
+  const auto key_file = mode == "spread" ? write_keys(keys.emplace()) : std::filesystem::path();
   auto owner = start("owner", 1, key_file);
   auto other = start("other", 0, key_file);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)
     return std::fprintf(stderr, "%s\n", met.error().c_str()), 1;
-  if (!key_file.empty()) std::filesystem::remove_all(key_file.parent_path());
+  keys.reset();  // _Exit runs no destructors
   good(owner.ensure_child({.id = "c", .type = "counter"}).get());
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());

@@ -1,11 +1,11 @@
 // A directory that goes away with the test.
 #pragma once
 
-#include <doctest/doctest.h>
-
+#include <cerrno>
 #include <cstdlib>
 #include <filesystem>
 #include <string>
+#include <system_error>
 
 namespace processhub {
 
@@ -13,7 +13,7 @@ class TemporaryDirectory {
  public:
   TemporaryDirectory() {
     std::string name = (std::filesystem::temp_directory_path() / "ph-test-XXXXXX").string();
-    REQUIRE(::mkdtemp(name.data()) != nullptr);
+    if (::mkdtemp(name.data()) == nullptr) throw std::system_error(errno, std::generic_category(), name);
     path_ = name;
   }
   TemporaryDirectory(const TemporaryDirectory&) = delete;
