@@ -201,7 +201,6 @@ struct Answer {
   std::vector<Lease> leases{};
   std::vector<Message> messages{};
   std::vector<TableEntry> entries{};
-  std::shared_ptr<const EntrySet> entry_set{};
   std::vector<EntrySet> entry_sets{};  ///< of ListEntries: the owners of `entries`, in order
   std::uint64_t now = 0;               ///< the store's clock, if the answer has messages or lists entities
   std::vector<Finding> findings{};     ///< of a look
