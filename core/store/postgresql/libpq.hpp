@@ -5,6 +5,10 @@
 
 #include "core/base/shared_library.hpp"
 
+#ifndef LIBPQ_HAS_PIPELINING
+#error "the PostgreSQL store needs libpq 14 or later; -DPROCESSHUB_POSTGRESQL=OFF leaves it out"
+#endif
+
 namespace processhub::store {
 
 struct Libpq : SharedLibrary {
