@@ -8,7 +8,7 @@ The Python client of OLD asks each node. The demo of OLD runs on new nodes, with
 The clients of NEW subscribe at an old node, and go on at the next one.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
-It shares or upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
+It shares and upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
 """
 import collections
 import contextlib
@@ -152,18 +152,18 @@ def go_on_from_store(cluster, old, new):
 
 
 def share_store(cluster, old, new, store):
-    """Both versions have the latest format: they use one store together, and either one alone."""
+    """Both versions can send messages: they use one store together, and either one alone."""
     flags = {old: ('a', old, '--store', store), new: ('b', new, '--store', store)}
     for words in flags.values():
         cluster.start(*words)
-    spec = ['u', '--type', 'counter', '--durable']
+    spec = ['s', '--type', 'counter', '--durable']
     check('a durable child', ask(old, cluster.endpoints['a'], ['start', *spec]))
     for total, (leaving, staying) in enumerate(((old, new), (new, old)), 1):
         sender, reader = (cluster.endpoints[flags[programs][0]] for programs in (leaving, staying))
-        check('send works', run(leaving, sender, 'send', 'u', 'add', '{"by": 1}').returncode == 0)
+        check('send works', run(leaving, sender, 'send', 's', 'add', '{"by": 1}').returncode == 0)
         cluster.stop(flags[leaving][0])
         deadline = time.monotonic() + 30
-        while ask(staying, reader, ['call', 'u', 'get']) != {'total': total}:
+        while ask(staying, reader, ['call', 's', 'get']) != {'total': total}:
             check('the sent message is handled', time.monotonic() < deadline)
         cluster.start(*flags[leaving])
     for name in 'ab':
@@ -171,37 +171,52 @@ def share_store(cluster, old, new, store):
     print(f'both versions share a store: {store.split(":")[0]}')
 
 
+def format_of(programs):
+    return len(list((sources_of(programs) / 'tests/compat').glob('format-*.sql')))
+
+
 def upgrade_store(cluster, old, new, store):
     """The store is the old version's. It stays so, and can be rolled back to, until the operator says."""
     a, b = cluster.endpoints['a'], cluster.endpoints['b']
+    latest, can_send = format_of(new), format_of(old) >= 2
     cluster.start('a', old, '--store', store)
-    cluster.start('b', new, '--store', store)
     check('a durable child', ask(old, a, ['start', 'u', '--type', 'counter', '--durable']))
-    check('an old node prevents it', 'a cannot read format 2' in run(new, b, 'store', 'upgrade').stderr)
-    check('send names the command', 'hubctl store upgrade' in run(new, b, 'send', 'u', 'add').stderr)
+    for receiver in ('u', 'later') if can_send else ():  # one goes into a record, and one stays in an inbox
+        sent = run(old, a, 'send', receiver, 'add', '{"by": 10}', '--after', '20s')
+        check('a delayed message', sent.returncode == 0)
+    cluster.start('b', new, '--store', store)
+    refusal = run(new, b, 'store', 'upgrade').stderr
+    check('an old node prevents it', f'a cannot read format {latest}' in refusal)
+    if not can_send:
+        check('send names the command', 'hubctl store upgrade' in run(new, b, 'send', 'u', 'add').stderr)
     check('the old node goes on', ask(old, a, ['call', 'u', 'add', '{"by": 1}']) == {'total': 1})
     check('both export alike', ask(new, a, ['export']) == ask(new, b, ['export']) == ask(old, b, ['export']))
     before = ask(old, a, ['export'])
     cluster.stop('a')
     deadline = time.monotonic() + 30
-    while ask(new, b, ['store', 'upgrade']) != {'format': 2}:  # the store remembers the old node for a moment
+    # The store remembers the old node for a moment.
+    while ask(new, b, ['store', 'upgrade']) != {'format': latest}:
         check('the upgrade', time.monotonic() < deadline)
         time.sleep(0.2)
-    states = [[(line['id'], line['state']) for line in lines] for lines in (before, ask(new, b, ['export']))]
+    states = [[{**line, 'revision': 0, 'saved_us': 0} for line in lines]
+              for lines in (before, ask(new, b, ['export']))]
     check(f'all is there: {states}', states[0] == states[1])
     check('send works', run(new, b, 'send', 'u', 'add', '{"by": 1}').returncode == 0)
-    while ask(old, b, ['call', 'u', 'get']) != {'total': 2}:
-        check('the sent message is handled', time.monotonic() < deadline)
+    check('a later receiver', ask(new, b, ['start', 'later', '--type', 'counter', '--durable']))
+    for child, total in (('u', 12), ('later', 10)) if can_send else (('u', 2),):
+        while ask(old, b, ['call', child, 'get']) != {'total': total}:
+            check('the sent messages are handled', time.monotonic() < deadline)
+            time.sleep(0.2)
     cluster.stop('b')
     started = subprocess.run([old / 'hubd', '--listen', a, '--store', store], capture_output=True, text=True,
                              timeout=60, check=False)
-    check(f'the old version refuses format 2: {started.stderr}', 'format' in started.stderr)
+    check(f'the old version refuses format {latest}: {started.stderr}', 'format' in started.stderr)
     print(f'a store of the old version is upgraded: {store.split(":")[0]}')
 
 
 def open_each_format(cluster, new):
     """Each file is the dump of a store with two counters; a third one was stopped.
-    From format 2 on it also has an entity with a table, and a sent message."""
+    From format 2 on it also has an entity with a table, and a sent message, which is delayed in format 3."""
     node = cluster.endpoints['a']
     for dump in sorted(Path(__file__).parent.glob('format-*.sql')):
         store = cluster.folder / f'{dump.stem}.db'
@@ -324,11 +339,12 @@ def main():
         run_old_demo(cluster.folder, old, new)
         open_each_format(cluster, new)
         go_on_from_store(cluster, old, new)
-        has_format_2 = (sources_of(old) / 'tests/compat/format-2.sql').exists()
-        use_store = share_store if has_format_2 else upgrade_store
-        use_store(cluster, old, new, f'sqlite:{cluster.folder}/store.db')
-        if 'PGPORT' in os.environ:
-            use_store(cluster, old, new, 'postgresql://localhost')
+        servers = ['postgresql://localhost'] if 'PGPORT' in os.environ else []
+        for store in (f'sqlite:{cluster.folder}/store.db', *servers):
+            if format_of(old) >= 2:
+                share_store(cluster, old, new, store)
+            if format_of(old) < format_of(new):
+                upgrade_store(cluster, old, new, store)
         crash_beside_old_node(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)

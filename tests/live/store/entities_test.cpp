@@ -74,7 +74,7 @@ Json contents_of(const Node& node) {
 
 TEST_CASE("entities: hubctl lists them with their state, and activates none") {
   with_each_store([](const NewStore& store) {
-    const Node node(store("shop", 2), "masked = password\n");
+    const Node node(store("shop", 3), "masked = password\n");
     for (const auto* key : {"ada", "al", "bob"})
       node({"send", std::string("counter/") + key, "add", R"({"by": 2})"});
     node({"cast", "counter/al", "add", R"({"by": 1})"});
@@ -99,7 +99,7 @@ TEST_CASE("entities: hubctl lists them with their state, and activates none") {
 
 TEST_CASE("entities: doctor names waiting messages and dead letters, which hubctl retries and drops") {
   with_each_store([](const NewStore& store) {
-    const Node node(store("shop", 2));
+    const Node node(store("shop", 3));
     node({"send", "nobody", "add"});
     node({"send", "shelf/1", "put", R"({"value": 7})"});
     REQUIRE(eventually([&] { return has(node.doctor(), "[messages_dead]"); }));
@@ -119,7 +119,7 @@ TEST_CASE("entities: doctor names waiting messages and dead letters, which hubct
 
 TEST_CASE("entities: hubctl retries and drops messages by receiver or type or name") {
   with_each_store([](const NewStore& store) {
-    const Node node(store("shop", 2));
+    const Node node(store("shop", 3));
     for (const auto* id : {"shelf/1", "shelf/2", "shelf/1", "shelf/1", "shelfish"})
       node({"send", id, "put", R"({"value": 7})"});
     node({"send", "shelfish", "add"});
@@ -149,7 +149,7 @@ TEST_CASE("entities: a store that has only an entity or a message is not called 
   with_each_store([](const NewStore& store) {
     for (const auto& words :
          {Words{"call", "counter/1", "add", R"({"by": 1})"}, Words{"send", "nobody", "add"}}) {
-      const auto address = store(words[0], 2);
+      const auto address = store(words[0], 3);
       for (const auto* line : {"the store is new", "the store is read"}) {
         const Node node(address);
         CHECK(eventually([&] { return has(node.cluster.log("a"), line); }));
@@ -184,7 +184,7 @@ TEST_CASE("entities: an export is imported as a whole or not at all") {
     const auto text = live::run_hubctl({"--connect", from.cluster.endpoint("a"), "export"}).out;
     const auto& folder = from.cluster.directory();
 
-    const Node to(store("to", 2));
+    const Node to(store("to", 3));
     const auto bad = text + R"({"entry_of_entity": "shelf/1", "table": 1, "key": "pot", "value": "many"})";
     CHECK(has(to.refusal({"import", folder.write("bad.jsonl", bad)}), "an entry of 'shelf/1' does not fit"));
     CHECK(has(to.refusal({"import", folder.write("bad.jsonl", text + R"({"entity": "shelf/9"})")}),
@@ -203,6 +203,55 @@ TEST_CASE("entities: an export is imported as a whole or not at all") {
   });
 }
 
+TEST_CASE("entities: hubctl lists, exports and drops delayed messages, and a stop or reset discards them") {
+  with_each_store([](const NewStore& store) {
+    const Node from(store("from", 3), "inbox_limit = 1\n");
+    for (const auto* id : {"counter/1", "counter/2", "counter/3"}) from({"send", id, "add", "--after", "1h"});
+    CHECK(has(from.refusal({"send", "counter/1", "add", "--after", "1h"}), "inbox_limit"));
+    const auto listed = from({"messages"});
+    REQUIRE(listed.size() == 3);
+    CHECK(listed[0]["due_us"] == listed[0]["sent_us"].get<std::uint64_t>() + 3'600'000'000);
+    CHECK(from({"messages", "retry", "--type", "counter"})["retried"] == 0);
+    CHECK(eventually([&] { return from({"store"})["delayed"] == 3; }));
+    const auto text = live::run_hubctl({"--connect", from.cluster.endpoint("a"), "export"}).out;
+    from({"send", "counter/1", "add"});
+
+    const Node to(store("to", 3));
+    to({"import", to.cluster.directory().write("all.jsonl", text)});
+    CHECK(to({"messages"}) == listed);
+    to({"stop", "counter/1"});
+    to({"reset", "counter/2", "--yes"});
+    CHECK(to({"messages", "drop", "--type", "counter", "--yes"})["dropped"] == 1);
+    CHECK(to({"export"}).empty());
+  });
+}
+
+TEST_CASE("entities: hubctl upgrades a store of format 2 under running nodes") {
+  with_each_store([](const NewStore& store) {
+    Node node(store("shop", 2));
+    node.cluster.start("b");
+    for (const auto* id : {"shelf/1", "shelf/2", "shelf/3", "shelf/4"})
+      node({"call", id, "put", R"({"key": "jug", "value": 4, "also": "cupboard"})"});
+    node({"send", "counter/1", "add", "--after", "7d"});
+    node({"send", "shelf/5", "put"});
+    REQUIRE(eventually([&] {
+      return node({"messages"}).size() == 4 && node({"messages", "--dead"}).size() == 1;
+    }));
+    const auto before = contents_of(node);
+
+    CHECK(node({"store", "upgrade"})["format"] == 3);
+    CHECK(contents_of(node) == before);
+    for (const auto* id : {"shelf/1", "shelf/2", "shelf/3", "shelf/4"}) {
+      node({"call", id, "put", R"({"key": "cup", "value": 3})"});
+      CHECK(node({"call", id, "sum"}) == 7);
+    }
+    node({"start", "cupboard", "--type", "shelf", "--durable"});
+    CHECK(eventually([&] { return node({"store"})["messages"] == 0; }));
+    CHECK(node({"store"})["dead_letters"] == 1);
+    CHECK(node({"call", "cupboard", "sum"}) == 4);
+  });
+}
+
 TEST_CASE("entities: a store of format 1 refuses them until hubctl upgrades it under running nodes") {
   with_each_store([](const NewStore& store) {
     Node node(store("shop", 1));
@@ -216,7 +265,7 @@ TEST_CASE("entities: a store of format 1 refuses them until hubctl upgrades it u
     CHECK(node({"store"})["format"] == 1);
     CHECK(node({"export"}).size() == 2);
 
-    for (int again = 0; again < 2; ++again) CHECK(node({"store", "upgrade"})["format"] == 2);
+    for (int again = 0; again < 2; ++again) CHECK(node({"store", "upgrade"})["format"] == 3);
     node({"send", "till-1", "add", R"({"by": 2})"});
     CHECK(node({"call", "counter/1", "get"})["total"] == 0);
     CHECK(node({"store", "purge", "--older-than", "0s"})["tombstones"] == 1);  // the latest change stays

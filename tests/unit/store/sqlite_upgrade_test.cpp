@@ -1,0 +1,124 @@
+// The upgrade of SQLite stores that earlier versions wrote: it keeps everything, and is all or nothing.
+#include <doctest/doctest.h>
+
+#include <filesystem>
+#include <fstream>
+#include <functional>
+#include <iterator>
+#include <string>
+
+#include "core/store/sqlite/sqlite_rules.hpp"
+#include "core/store/sqlite/sqlite_store.hpp"
+#include "core/store/sqlite/store_file.hpp"
+#include "tests/support/store_histories.hpp"
+#include "tests/support/temporary_directory.hpp"
+
+namespace sqlite_upgrade_test {
+
+using namespace processhub;
+using namespace processhub::store;
+
+namespace {
+
+struct OldStore {
+  explicit OldStore(std::uint32_t format) {
+    std::ifstream dump(PH_SOURCE_DIR "/tests/compat/format-" + std::to_string(format) + ".sql");
+    Sqlite db(file);
+    db.run(std::string(std::istreambuf_iterator<char>(dump), {}).c_str());
+    db.run("DELETE FROM nodes");  // their times may lie in this machine's future
+  }
+  const TemporaryDirectory folder{};
+  const std::string file = folder / "store.db";
+};
+
+std::unique_ptr<Backend> open(const std::string& file) {
+  return std::move(open_sqlite(file, "default").value());
+}
+Answer ask(Backend& backend, const Request& request) { return backend.carry_out({request}).value().at(0); }
+
+std::string contents_of(Backend& backend) {
+  std::string all;
+  const auto answers = backend.carry_out(
+      {Read{}, ListEntities{.most = 9, .with_records = true}, ListEntries{}, ListMessages{.most = 9}});
+  for (const auto& answer : answers.value()) {
+    for (const auto& row : answer.rows) all += row.id + text(row.spec) + text(row.record);
+    for (const auto& entry : answer.entries) all += entry.key + entry.value.value();
+    for (const auto& m : answer.messages)
+      all += m.receiver + std::to_string(m.number) + m.tag + m.name + m.body;
+  }
+  return all;
+}
+
+/// Calls `meanwhile` many times before the commit. The small cache makes SQLite write its log early.
+void upgrade_slowly(const std::string& file, std::function<void()> meanwhile) {
+  Sqlite db(file);
+  SqliteRules rules(db);
+  db.run("PRAGMA cache_size = 1; BEGIN IMMEDIATE");
+  rules.begin();
+  sqlite3_progress_handler(
+      db.get(), 200, [](void* call) { return (*static_cast<std::function<void()>*>(call))(), 0; },
+      &meanwhile);
+  REQUIRE(rules.judge(Request(Upgrade{})).outcome == Outcome::done);
+  sqlite3_progress_handler(db.get(), 0, nullptr, nullptr);
+  rules.end(true);
+  db.run("COMMIT");
+}
+
+}  // namespace
+
+TEST_CASE("sqlite upgrade: a crash at any point leaves the old format, which can be upgraded again") {
+  for (const std::uint32_t format : {1U, 2U}) {
+    const OldStore old(format);
+    const auto running = open(old.file);
+    const auto before = contents_of(*running);
+    REQUIRE(before.find("till") != std::string::npos);
+    int crashes = 0;
+    upgrade_slowly(old.file, [&] {
+      const auto copy = old.file + std::to_string(++crashes);
+      for (const auto* end : {"", "-wal"}) std::filesystem::copy_file(old.file + end, copy + end);
+    });
+    CHECK(contents_of(*running) == before);
+    CHECK(running->format() == kLatestFormat);
+    REQUIRE(crashes >= 5);
+    CHECK(std::filesystem::file_size(old.file + std::to_string(crashes) + "-wal") != 0);
+    for (; crashes > 0; --crashes) {
+      const auto copy = old.file + std::to_string(crashes);
+      const auto restarted = open(copy);
+      CHECK(restarted->format() == format);
+      CHECK(ask(*restarted, Upgrade{}).outcome == Outcome::done);
+      CHECK(contents_of(*restarted) == before);
+      CHECK(ask(*restarted, Look{.counts = true}).totals.value().messages == format - 1);
+      CHECK(check_sqlite(copy, "default").ok());
+    }
+  }
+}
+
+TEST_CASE("sqlite upgrade: a failure is reported, and the rest of the batch is carried out") {
+  const OldStore old(2);
+  Sqlite(old.file).run("CREATE TABLE views (of_a_user); CREATE VIEW ids AS SELECT id FROM entities");
+  const auto backend = open(old.file);
+  const std::vector<Request> batch{claim(1, "ada", gen(1)), claim(1, "ada", gen(1)), Upgrade{},
+                                   ReadInbox{"nobody"}};
+  CHECK_FALSE(backend->carry_out(batch).ok());
+  const auto answers = backend->carry_out(batch).value();
+  CHECK(answers[2].outcome == Outcome::unknown);
+  CHECK(answers[2].ids.at(0) == "table views already exists");
+  CHECK(answers[3].messages.size() == 1);
+  CHECK(backend->format() == 2);
+
+  Sqlite(old.file).run("DROP TABLE views");
+  CHECK(backend->carry_out(batch).value()[3].messages.size() == 1);
+  CHECK(backend->format() == kLatestFormat);
+  CHECK(Sqlite(old.file).number("SELECT count(*) FROM ids") == 1);
+}
+
+TEST_CASE("sqlite upgrade: it is refused while a node that is not ready uses the store") {
+  const OldStore old(2);
+  const auto backend = open(old.file);
+  const auto node = NodeId::of("old", 1);
+  CHECK(backend->carry_out({Look{0, node}, Upgrade{}}).value().at(1).alive == std::vector{node});
+  CHECK(backend->format() == 2);
+  CHECK(ask(*backend, Upgrade{{node}}).outcome == Outcome::done);
+}
+
+}  // namespace sqlite_upgrade_test
