@@ -20,6 +20,7 @@ void HeldMessages::hold(CallRequest&& request, Time until) {
   bytes_ += held.bytes();
   auto& waiting = held_[held.request.id];
   (held.request.hops == 0 ? waiting.fresh : waiting.passed).push_back(std::move(held));
+  note_deadlines(waiting);
 }
 
 void HeldMessages::let_go(std::uint64_t bytes) {
@@ -63,6 +64,7 @@ void HeldMessages::look_again() {
         return ends;
       });
     }
+    note_deadlines(waiting);
     ready_.add(id);
   }
 }
@@ -79,13 +81,16 @@ void HeldMessages::put_back(std::vector<PostedMessage> messages, const std::stri
   } else {
     line.push_front({std::move(messages), 0, ctx_.now + kCastPatience, {}});
     if (removed) line.front().end = Error{ErrorCode::stopped, "child '" + id + "' was stopped"};
+    earliest_ = std::min(earliest_, line.front().until);
   }
   ready_.add(id);
 }
 
 void HeldMessages::tick() {
+  earliest_ = kNever;
   for (auto it = held_.begin(); it != held_.end();) {
     expire(it->first, it->second);
+    note_deadlines(it->second);
     if (it->second.empty() || registry_.winner(it->first) == nullptr) ready_.add(it->first);
     it = it->second.empty() ? held_.erase(it) : std::next(it);
   }
@@ -93,12 +98,12 @@ void HeldMessages::tick() {
 
 void HeldMessages::expire(const std::string& id, Waiting& waiting) {
   const auto late = [&](Time until) { return until <= ctx_.now; };
-  const Error error{ErrorCode::timeout, "child '" + id + "' did not run in time"};
+  const auto text = [&] { return "child '" + id + "' did not run in time"; };
   for (auto& left : waiting.left) {
     if (!late(left.until)) continue;
     left.until = ctx_.now + kCastPatience;
     if (left.end || is_coming(id)) continue;
-    left.end = error;
+    left.end = Error{ErrorCode::timeout, text()};
     ready_.add(id);
   }
   for (auto* line : {&waiting.passed, &waiting.fresh}) {
@@ -110,19 +115,15 @@ void HeldMessages::expire(const std::string& id, Waiting& waiting) {
       let_go(line->front().bytes());
       const auto expired = std::move(line->front().request);
       line->pop_front();
-      ends_.fail(expired, error.code, error.message);
+      ends_.fail(expired, ErrorCode::timeout, text());
     }
   }
 }
 
-Time HeldMessages::next_deadline() const {
-  Time due = kNever;
-  for (const auto& [id, waiting] : held_) {
-    if (!waiting.left.empty()) due = std::min(due, waiting.left.front().until);
-    for (const auto* line : {&waiting.passed, &waiting.fresh})
-      if (!line->empty()) due = std::min(due, line->front().until);
-  }
-  return due;
+void HeldMessages::note_deadlines(const Waiting& waiting) {
+  if (!waiting.left.empty()) earliest_ = std::min(earliest_, waiting.left.front().until);
+  for (const auto* line : {&waiting.passed, &waiting.fresh})
+    if (!line->empty()) earliest_ = std::min(earliest_, line->front().until);
 }
 
 void HeldMessages::end_all(const Error& error) {
@@ -135,6 +136,7 @@ void HeldMessages::end_all(const Error& error) {
       for (const auto& held : *line) ends_.fail(held.request, error.code, error.message);
   }
   held_.clear();
+  earliest_ = kNever;
   count_ = bytes_ = 0;
 }
 

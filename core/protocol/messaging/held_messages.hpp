@@ -3,7 +3,7 @@
 
 #include <cstddef>
 #include <cstdint>
-#include <deque>
+#include <list>
 #include <map>
 #include <optional>
 #include <string>
@@ -48,13 +48,15 @@ class HeldMessages {
     const auto it = held_.find(id);
     if (it == held_.end()) return;
     if (pass_on_left(it->second, id, budget, pass)) pass_on_lines(it->second, budget, pass);
+    note_deadlines(it->second);
     if (it->second.empty()) held_.erase(it);
+    if (held_.empty()) earliest_ = kNever;
   }
 
   /// What waits for a child that nobody will run ends.
   void look_again();
   void tick();
-  Time next_deadline() const;
+  Time next_deadline() const { return earliest_; }
   /// Of those without a caller nobody is told.
   void end_all(const Error& error);
 
@@ -75,9 +77,9 @@ class HeldMessages {
   /// Messages for one child, in three lines that follow each other. What was passed on stands before what
   /// enters the cluster here: whoever sent both, sent it first.
   struct Waiting {
-    std::deque<Left> left{};
-    std::deque<Held> passed{};
-    std::deque<Held> fresh{};
+    std::list<Left> left{};
+    std::list<Held> passed{};
+    std::list<Held> fresh{};
 
     bool empty() const { return left.empty() && passed.empty() && fresh.empty(); }
   };
@@ -116,6 +118,7 @@ class HeldMessages {
   bool is_coming(const std::string& id) const;
   bool ends_nowhere(const CallRequest& request);
   void expire(const std::string& id, Waiting& waiting);
+  void note_deadlines(const Waiting& waiting);
   void let_go(std::uint64_t bytes);
 
   Context& ctx_;
@@ -125,6 +128,7 @@ class HeldMessages {
   CallEnds& ends_;
   ReadyChildren& ready_;
   std::map<std::string, Waiting> held_{};  ///< by id; none is empty
+  Time earliest_ = kNever;                 ///< no message expires before it; exact after tick()
   std::size_t left_count_ = 0;             ///< in Left; their number is bounded where they come from
   std::size_t count_ = 0;                  ///< of the others
   std::uint64_t bytes_ = 0;                ///< of the others

@@ -11,6 +11,7 @@ struct Ticket {
   Store::Then then{};
   std::uint64_t number = 0;  ///< in the order of arrival
   Time asked{};
+  std::size_t bytes = 0;
   Time refused_since = kNever;
   bool is_probe = false;  ///< it is retried in a batch of its own
 };

@@ -48,7 +48,8 @@ void Batch::reply() {
 }
 
 void RequestQueue::push(Request&& request, Store::Then&& then, Time now) {
-  lanes_.push({std::move(request), {std::move(then), ++pushed_, now}});
+  const auto bytes = bytes_of(request);  // while it is in the cache of the thread that wrote it
+  lanes_.push({std::move(request), {std::move(then), ++pushed_, now, bytes}});
   publish();
 }
 
@@ -86,12 +87,12 @@ void RequestQueue::fill(Batch& batch, Time now) {
 bool RequestQueue::has_room(const Batch& batch, const Asked& next, std::size_t limit) const {
   if (batch.requests.empty()) return true;
   return !filling_.is_closed && batch.requests.size() < limit && !next.ticket.is_probe &&
-         filling_.bytes + bytes_of(next.request) <= kBatchBytes;
+         filling_.bytes + next.ticket.bytes <= kBatchBytes;
 }
 
 void RequestQueue::add(Batch& batch, Asked&& asked) {
   if (parked_.hold_if_behind(asked.request, asked.ticket)) return;
-  filling_.bytes += bytes_of(asked.request);
+  filling_.bytes += asked.ticket.bytes;
   filling_.oldest = std::min(filling_.oldest, asked.ticket.asked);
   filling_.is_closed = asked.ticket.is_probe;
   batch.requests.push_back(std::move(asked.request));
