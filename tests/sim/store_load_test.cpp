@@ -198,6 +198,22 @@ TEST_CASE("overload: the saves that follow a large first batch do not make a bur
   CHECK(good(calls) == std::ssize(calls));
 }
 
+TEST_CASE(
+    "overload: stored messages reach their dormant receivers although patient callers keep the queue long") {
+  constexpr int kReceivers = 600;
+  Site site;
+  const auto envelope = encode(SendEnvelope{"add", encode(Add{}), 8'000'000});
+  for (int number = 0; number < kReceivers; ++number)
+    site.cluster.call("a", tally(number), std::string(kSendMessage), envelope, 3s);
+  site.cluster.run_for(1s);
+  site.slow_down();
+  site.offer(kWrites, 35, [&](int number) { return site.add(kReceivers + number, 10min); });
+  const auto& rows = site.cluster.store()->referee.all_entities();
+  int reached = 0;
+  for (int number = 0; number < kReceivers; ++number) reached += rows.contains(tally(number)) ? 1 : 0;
+  CHECK(reached == kReceivers);
+}
+
 TEST_CASE("locked rows delay only their own entities, and are retried together") {
   Site site;
   site.add_to_each(101);

@@ -93,11 +93,11 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
       !why.empty())
     return {ErrorCode::start_failed, "entity '" + id + "' failed: " + why};
   if (backs_off || !may_activate(type)) return retry_later(id), Result<void>();
-  // A cast has no caller that could give up or retry. A doorbell is repeated by the poll.
+  // A cast has no caller that could give up or retry.
   const auto patience = cause.token != 0 ? until - ctx_.now : store::kEndlessPatience;
   if (patience <= Duration(0)) return {ErrorCode::timeout, "entity '" + id + "' was not activated in time"};
   if (type.spec.kind->durable)
-    if (auto admitted = ctx_.admit_to_store(cause.message == kDoorbell ? kDoorbellPatience : patience);
+    if (auto admitted = cause.message == kDoorbell ? admit_doorbell() : ctx_.admit_to_store(patience);
         !admitted)
       return admitted;
   const auto fits = limits_.admit(id, active_.size());
@@ -110,6 +110,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   record.spec.id = id;
   const auto uid = active_[id] = record.uid;
   starting_.insert(uid);
+  if (cause.message == kDoorbell) rung_.insert(uid);
   came_back_.erase(id);
   registry_sync_.add_spec(counted(std::move(record)));
   PH_CHECK(!type.spec.kind->durable || leases_.lease() != 0);
@@ -121,6 +122,13 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   cause_ = nullptr;
   return {};
 }
+
+/// Stored work keeps a share, so that patient callers cannot starve it. The poll repeats a refused doorbell.
+Result<void> Activations::admit_doorbell() const {
+  return 4 * rung_.size() <= starting_.size() ? Result<void>() : ctx_.admit_to_store(kDoorbellPatience);
+}
+
+bool Activations::has_room() const { return rung_.size() < kMostStartingForPolls && admit_doorbell(); }
 
 bool Activations::cannot_start(const std::string& id) const {
   const auto type = types_.find(entity_type_in(id));
@@ -158,6 +166,7 @@ void Activations::on_running(const LocalChild& child) {
   ++ctx_.meters.activations;
   if (child.durable()) limits_.on_durable_running(child.serial);
   starting_.erase(child.uid);
+  rung_.erase(child.uid);
   if (!backoffs_.empty()) backoffs_.erase(child.spec->spec.id);
   events_.on_entity_ready(child.spec->spec.id);
 }
@@ -191,6 +200,7 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   const auto& id = child.spec->spec.id;
   PH_CHECK_COSTLY(find(id) == &child);  // a node has at most one activation of an entity
   active_.erase(id);
+  rung_.erase(child.uid);
   const bool was_up = starting_.erase(child.uid) == 0;
   const bool is_displaced = down.exit == WorkerExit::displaced;
   const bool has_lost_row = without_lease_.erase(child.uid) != 0 || is_displaced;

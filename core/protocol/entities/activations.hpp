@@ -45,8 +45,8 @@ class Activations {
   void retry_later(const std::string& id);
   /// It is quarantined, or its last start here has failed.
   bool cannot_start(const std::string& id) const;
-  /// Few are starting, so that more may be woken for their messages.
-  bool has_room() const { return starting_.size() < kMostStartingForPolls; }
+  /// More may be woken for their messages: few are starting, and the store has time for them.
+  bool has_room() const;
   std::size_t count() const { return active_.size(); }
   /// Releases it from quarantine, and ends its activation here.
   Result<void> restart(const std::string& id);
@@ -86,6 +86,7 @@ class Activations {
 
   void note_no_progress(const std::string& id);
   bool may_activate(const Type& type) const;
+  Result<void> admit_doorbell() const;
   void back_off(const std::string& id, std::string failure);
   void end_durable_ones();
 
@@ -106,6 +107,7 @@ class Activations {
   std::map<std::string, Type, std::less<>> types_{};
   HashMap<std::string, Uid> active_{};
   HashSet<Uid> starting_{};
+  HashSet<Uid> rung_{};  ///< those of them that a doorbell has caused
   std::map<std::string, Backoff> backoffs_{};
   std::map<std::string, Time> came_back_{};  ///< since when messages wait; see comes_back()
   std::map<std::string, Fruitless> fruitless_{};
