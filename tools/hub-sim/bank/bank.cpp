@@ -63,6 +63,14 @@ class Bank {
  private:
   SimCluster& cluster() { return life_.cluster(); }
 
+  static void draw_store_load(Plan& plan) {
+    auto rng = Rng(plan.seed).fork();
+    if (rng.chance(0.3)) plan.faults.store.lock = 0.02;
+    if (rng.chance(0.3)) plan.faults.store.refusal = 0.02;
+    if (rng.chance(0.2)) plan.faults.store.write_cost = 10ms;
+    if (rng.chance(0.2)) plan.options.emplace_back("max_active_entities", "8");
+  }
+
   Plan draw_plan(const SwarmOptions& options) {
     Plan plan{.seed = rng_.next()};
     plan.options = {{"store", "simulated"}, {"send_attempts", "1000"}, {"send_backoff", "10ms"}};
@@ -71,7 +79,9 @@ class Bank {
       more_.change(plan);
       if (rng_.chance(0.5)) plan.faults.store.late_copy = 0.2;
       if (rng_.chance(0.5)) plan.clocks = 1000s;
+      draw_store_load(plan);
     }
+    plan.faults.store.lease_connection = plan.seed % 2 == 0;
     if (rng_.chance(0.5)) plan.faults.store.loss = 0.05;
     if (rng_.chance(0.5)) plan.faults.store.repeat = 0.1;
     if (rng_.chance(0.3)) plan.faults.store.delay_max = kSlowStore;

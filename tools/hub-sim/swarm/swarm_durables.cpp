@@ -21,6 +21,7 @@ void SwarmDurables::change(Plan& plan) {
   if (rng_.chance(0.5)) plan.faults.store.late_copy = 0.2;
   if (rng_.chance(0.25)) plan.faults.store.call_memory = 1 + rng_.below(3);
   families_ = rng_.chance(0.3);
+  if (plan.seed % 4 == 0) plan.faults.store.refusal = 0.02;
 }
 
 void SwarmDurables::change_boot(Words& words) {
