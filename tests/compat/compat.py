@@ -187,7 +187,9 @@ def upgrade_store(cluster, old, new, store):
     cluster.start('b', new, '--store', store)
     refusal = run(new, b, 'store', 'upgrade').stderr
     check('an old node prevents it', f'a cannot read format {latest}' in refusal)
-    if not can_send:
+    if can_send:
+        check('an old node lists messages', ask(new, a, ['messages', '--to', 'later']))
+    else:
         check('send names the command', 'hubctl store upgrade' in run(new, b, 'send', 'u', 'add').stderr)
     check('the old node goes on', ask(old, a, ['call', 'u', 'add', '{"by": 1}']) == {'total': 1})
     check('both export alike', ask(new, a, ['export']) == ask(new, b, ['export']) == ask(old, b, ['export']))

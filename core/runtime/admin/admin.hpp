@@ -99,7 +99,8 @@
 //             contents?                       "now_us": the store's clock,
 //                                             "next"?: the arguments for the next page}
 //   messages  dead=false, most=100, after="", {"messages":[{"tag","to","number","message","sent_us",
-//             after_number=0, contents?       "attempts","error","due_us"?,"body"?}],"now_us","next"?}
+//             after_number=0, contents?,      "attempts","error","due_us"?,"body"?}],"now_us","next"?}
+//             delayed=false (list those too)
 //   resolve-message  tag, retry=false, id?    {"tag","to"}; it is dropped or retried, if its receiver is `id`
 //   retry-messages, drop-messages             {"messages": how many were still there}; in the given order
 //             ids, tags, numbers (one each for a message)

@@ -42,13 +42,19 @@ void show_contents(Json& out, const Json& line, const std::string& name, const M
   if (line.contains("damaged")) out["damaged"] = true;
 }
 
+struct MessagesShown {
+  bool contents = false;
+  bool delayed = false;  ///< only on request, because programs wait for the list to become empty
+};
+
 /// A page never names a receiver that is out of reach, not even as the position of the next page.
-void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights, bool contents,
-                   const AnswerAdmin& to) {
+void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights,
+                   MessagesShown shown, const AnswerAdmin& to) {
   ask_store(*hub.store(), list, to, [=, &hub](const store::Answer& read, const AnswerAdmin& answer) {
     Json out{{"messages", Json::array()}, {"now_us", read.now}};
     for (const auto& message : read.messages) {
       if (!rights.reaches(message.receiver)) continue;
+      if (message.delay != 0 && !list.dead && !shown.delayed && hub.store()->format() >= 3) continue;
       auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
                                                     {"to", message.receiver},
                                                     {"number", message.number},
@@ -57,7 +63,7 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
                                                     {"attempts", message.attempts},
                                                     {"error", message.error}});
       if (message.delay != 0) one["due_us"] = message.sent + message.delay;
-      if (contents)
+      if (shown.contents)
         show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
           if (const auto* type = hub.worker_class_of(message.receiver))
             mask_body(body, hub.masked(), *type, message.name);
@@ -70,7 +76,7 @@ void list_messages(const AdminHub& hub, const store::ListMessages& list, const R
     }
     if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
     const auto& last = read.messages.back();
-    list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, contents, answer);
+    list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, shown, answer);
   });
 }
 
@@ -219,10 +225,10 @@ void stored::entities(AdminAsked& r) {
 void stored::messages(AdminAsked& r) {
   const store::ListMessages list{r.args.flag_or("dead", false), r.args.text_or("after", {}),
                                  r.args.number_or("after_number", 0) & ~(1ULL << 63U), r.args.page_size()};
-  const bool contents = r.args.flag_or("contents", false);
+  const MessagesShown shown{r.args.flag_or("contents", false), r.args.flag_or("delayed", false)};
   r.args.done();
   if (storable_text(list.after_receiver) != list.after_receiver) r.args.refuse("after", "must be an id");
-  if (!lacks_store(r.hub.store(), r.answer)) list_messages(r.hub, list, r.who.rights, contents, r.answer);
+  if (!lacks_store(r.hub.store(), r.answer)) list_messages(r.hub, list, r.who.rights, shown, r.answer);
 }
 
 void stored::resolve_message(AdminAsked& r) {

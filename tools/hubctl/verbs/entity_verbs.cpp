@@ -37,14 +37,12 @@ std::string contents_of(const Json& row, const std::string& name) {
 using Narrow = void (*)(Json& page, const Command& command);
 
 /// Prints the list that has the name of the verb, while it comes.
-Result<Json> print_pages(const Command& command, const LookOptions& options, const Question& question,
-                         Cells head, const std::function<Cells(const Json& row, std::int64_t now)>& cells_of,
+Result<Json> print_pages(Client& client, const Command& command, const Question& question, Cells head,
+                         const std::function<Cells(const Json& row, std::int64_t now)>& cells_of,
                          Narrow narrow = nullptr) {
-  auto client = connect(command, options);
-  if (!client) return client.error();
   ListPrinter as_json(std::cout, command);
   TextTable table(std::move(head));
-  const auto read = read_pages(*client, question, command.timeout, [&](Json page) -> Result<Json> {
+  const auto read = read_pages(client, question, command.timeout, [&](Json page) -> Result<Json> {
     if (narrow != nullptr) narrow(page, command);
     if (command.json) {
       as_json.add(page.at(question.verb));
@@ -69,7 +67,9 @@ Result<Json> run_entities(const Command& command, const LookOptions& options, co
   Cells head{"ID", "ACTIVE ON", "REVISION", "SAVED"};
   const bool with_state = command.has("state");
   if (with_state) question.args["contents"] = true, head.emplace_back("STATE");
-  return print_pages(command, options, question, std::move(head), [&](const Json& row, std::int64_t now) {
+  auto client = connect(command, options);
+  if (!client) return client.error();
+  return print_pages(*client, command, question, std::move(head), [&](const Json& row, std::int64_t now) {
     Cells cells{shown_text(row.value("id", "")), shown_text(row.value("node", "-")),
                 to_line(row.value("revision", Json())), age_of(row, "saved_us", now) + " ago"};
     if (with_state) cells.push_back(contents_of(row, "state"));
@@ -78,8 +78,13 @@ Result<Json> run_entities(const Command& command, const LookOptions& options, co
 }
 
 /// The messages of one receiver stand together, so its list begins and ends there.
-Question messages_question(const Command& command, bool dead) {
-  return {"messages", {{"dead", dead}, {"after", command.get("to")}}, true};
+Question messages_question(Client& client, const Command& command, bool dead) {
+  Question question{"messages", {{"dead", dead}, {"after", command.get("to")}}, true};
+  if (dead) return question;
+  // A node of 0.2 refuses this argument.
+  const auto probe = ask(client, {"messages", {{"delayed", true}, {"most", 1}}, true}, command.timeout);
+  if (probe || probe.error().code != ErrorCode::invalid) question.args["delayed"] = true;
+  return question;
 }
 
 void select_messages(Json& page, const Command& command) {
@@ -97,8 +102,8 @@ void select_messages(Json& page, const Command& command) {
   if (is_past) page.erase("next");
 }
 
-Result<Json> list_messages(const Command& command, const LookOptions& options) {
-  auto question = messages_question(command, command.has("dead"));
+Result<Json> list_messages(Client& client, const Command& command) {
+  auto question = messages_question(client, command, command.has("dead"));
   Cells head{"TAG", "TO", "MESSAGE", "AGE", "DUE IN", "ATTEMPTS", "ERROR"};
   const bool with_body = command.has("body");
   if (with_body) question.args["contents"] = true, head.emplace_back("BODY");
@@ -114,7 +119,7 @@ Result<Json> list_messages(const Command& command, const LookOptions& options) {
     if (with_body) cells.push_back(contents_of(row, "body"));
     return cells;
   };
-  return print_pages(command, options, question, std::move(head), cells_of, [](Json& page, const Command& c) {
+  return print_pages(client, command, question, std::move(head), cells_of, [](Json& page, const Command& c) {
     select_messages(page, c);
     for (auto& row : page["messages"]) row.erase("number");  // users name a message by its tag
   });
@@ -146,7 +151,7 @@ Result<MessageSelection> read_selection(Client& client, const Command& command, 
     }
     return page.value("next", Json());
   };
-  const auto read = read_pages(client, messages_question(command, dead), command.timeout, take);
+  const auto read = read_pages(client, messages_question(client, command, dead), command.timeout, take);
   if (!read) return read.error();
   return selection;
 }
@@ -205,9 +210,9 @@ Result<void> check_messages_command(const Command& command) {
 Result<Json> run_messages(const Command& command, const LookOptions& options, const Progress& /*progress*/) {
   const auto& words = command.words;
   if (const auto good = check_messages_command(command); !good) return good.error();
-  if (words.empty()) return list_messages(command, options);
   auto client = connect(command, options);
   if (!client) return client.error();
+  if (words.empty()) return list_messages(*client, command);
   if (words.size() == 1) return resolve_selected(*client, command);
   Question question{"resolve-message", {{"tag", words[1]}, {"retry", words[0] == "retry"}}, true};
   if (command.has("to")) question.args["id"] = command.get("to");
