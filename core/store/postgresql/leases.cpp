@@ -45,7 +45,8 @@ class LeaseBackend final : public Backend {
     if (format_ < 2) return std::vector<Answer>(batch.size(), {.outcome = Outcome::conflict});
     std::vector<Answer> answers(batch.size());
     queue_format(db_, id_, format_);  // behind a pooler the server changes, and the connection stays
-    for (std::size_t i = 0; i < batch.size(); ++i) queue_renewal(db_, std::get<KeepLease>(batch[i]), answers[i]);
+    for (std::size_t i = 0; i < batch.size(); ++i)
+      queue_renewal(db_, std::get<KeepLease>(batch[i]), answers[i]);
     db_.finish();
     return answers;
   } catch (const std::exception& e) {
@@ -79,10 +80,12 @@ void queue_renewal(Connection& db, const KeepLease& keep, Answer& answer) {
       answer.leases.push_back({rows.number(row, 1), node_of(rows.text(row, 2), rows.number(row, 3))});
     }
   });
-  db.queue(kExpireLeases, binary_values(vouched, keep.lease, kVouchedAge, kLeaseTime), [&answer](const Rows& rows) {
-    for (int row = 0; row < rows.count(); ++row)
-      std::erase_if(answer.leases, [&](const Lease& lease) { return lease.number == rows.number(row, 0); });
-  });
+  db.queue(kExpireLeases, binary_values(vouched, keep.lease, kVouchedAge, kLeaseTime),
+           [&answer](const Rows& rows) {
+             for (int row = 0; row < rows.count(); ++row)
+               std::erase_if(answer.leases,
+                             [&](const Lease& lease) { return lease.number == rows.number(row, 0); });
+           });
 }
 
 std::unique_ptr<Backend> postgresql_lease_backend(std::string where, std::string store_id) {

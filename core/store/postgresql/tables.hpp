@@ -24,7 +24,8 @@ CREATE TABLE processhub_nodes (
 
 /// Rows are locked in the order of their uids: batches that meet wait for each other, and never in a circle.
 /// Changes are numbered under a lock, so that a higher number is never seen before a lower one. Nodes of
-/// earlier versions use it, too; their resets name no uid. Except for a save, `revisions` has the partition of the id.
+/// earlier versions use it, too; their resets name no uid. Except for a save, `revisions` has the partition
+/// of the id.
 inline constexpr const char* kPostgresqlJudge = R"sql(
 CREATE OR REPLACE FUNCTION processhub_judge(
   kinds text[], uids text[], ids text[], texts bytea[], epochs bigint[], restart_counts bigint[], nodes text[],
