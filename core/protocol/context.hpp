@@ -60,8 +60,8 @@ struct Context {
 
   NodeId self() const { return identity.self; }
   /// Before an activation or a program's send.
-  Result<void> admit_to_store(Duration patience) const {
-    return identity.store_admits ? identity.store_admits(store::Work::deferred, patience) : Result<void>();
+  Result<void> admit_to_store(store::Work work, Duration patience) const {
+    return identity.store_admits ? identity.store_admits(work, patience) : Result<void>();
   }
   bool gossips() const { return sync.recipients > 0; }
   /// A difference that stays for longer is a loss, and no news under way. To see it and to repair it takes

@@ -222,8 +222,9 @@ struct StoreLoad {
 
 /// What a caller is about to ask of the store.
 enum class Work : std::uint8_t {
-  save,      ///< of an active worker
-  deferred,  ///< an activation or a program's send, which saves may overtake
+  save,  ///< of an active worker
+  activation,
+  send,  ///< of a program
 };
 
 class Store {

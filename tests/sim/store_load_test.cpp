@@ -214,6 +214,25 @@ TEST_CASE(
   CHECK(reached == kReceivers);
 }
 
+TEST_CASE("overload: neither bulk work nor many releases shut out other calls and sends") {
+  constexpr int kMany = 3'000;
+  for (const bool are_releases : {false, true}) {
+    CAPTURE(are_releases);
+    Site site({.entities = {{.type = "tally", .idle = 5s}}});
+    for (int number = 0; number < kMany; ++number) site.add(number, 2min);
+    if (are_releases) site.cluster.run_for(4s);
+    site.slow_down();
+    site.cluster.run_for(4s);
+    const auto envelope = encode(SendEnvelope{"add", encode(Add{})});
+    const auto calls = site.offer(10, 2, [&](int number) {
+      if (number % 2 == 0) return site.add(are_releases ? kMany - number : kMany + number);
+      return &site.cluster.call("a", tally(0), std::string(kSendMessage), envelope, 2s);
+    });
+    site.cluster.run_for(2s);
+    CHECK(good(calls) == 20);
+  }
+}
+
 TEST_CASE("locked rows delay only their own entities, and are retried together") {
   Site site;
   site.add_to_each(101);

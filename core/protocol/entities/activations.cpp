@@ -13,7 +13,6 @@ constexpr Duration kRetryEvery = std::chrono::milliseconds(40);
 constexpr Duration kLongestBackoff = std::chrono::milliseconds(640);
 constexpr Duration kAfterFailedStart = std::chrono::seconds(1);
 constexpr Duration kRegistryIsCurrent = std::chrono::seconds(1);
-constexpr Duration kDoorbellPatience = std::chrono::seconds(3);
 constexpr Duration kObsolete = std::chrono::seconds(3);
 }  // namespace
 
@@ -97,9 +96,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   const auto patience = cause.token != 0 ? until - ctx_.now : store::kEndlessPatience;
   if (patience <= Duration(0)) return {ErrorCode::timeout, "entity '" + id + "' was not activated in time"};
   if (type.spec.kind->durable)
-    if (auto admitted = cause.message == kDoorbell ? admit_doorbell() : ctx_.admit_to_store(patience);
-        !admitted)
-      return admitted;
+    if (auto admitted = ctx_.admit_to_store(store::Work::activation, patience); !admitted) return admitted;
   const auto fits = limits_.admit(id, active_.size());
   if (!fits) return fits.error();
   if (!*fits) return retry_later(id), Result<void>();
@@ -122,13 +119,6 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   cause_ = nullptr;
   return {};
 }
-
-/// Stored work keeps a share, so that patient callers cannot starve it. The poll repeats a refused doorbell.
-Result<void> Activations::admit_doorbell() const {
-  return 4 * rung_.size() <= starting_.size() ? Result<void>() : ctx_.admit_to_store(kDoorbellPatience);
-}
-
-bool Activations::has_room() const { return rung_.size() < kMostStartingForPolls && admit_doorbell(); }
 
 bool Activations::cannot_start(const std::string& id) const {
   const auto type = types_.find(entity_type_in(id));

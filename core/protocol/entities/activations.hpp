@@ -45,8 +45,8 @@ class Activations {
   void retry_later(const std::string& id);
   /// It is quarantined, or its last start here has failed.
   bool cannot_start(const std::string& id) const;
-  /// More may be woken for their messages: few are starting, and the store has time for them.
-  bool has_room() const;
+  /// Few are starting for their messages, so that more may be woken.
+  bool has_room() const { return rung_.size() < kMostStartingForPolls; }
   std::size_t count() const { return active_.size(); }
   /// Releases it from quarantine, and ends its activation here.
   Result<void> restart(const std::string& id);
@@ -86,7 +86,6 @@ class Activations {
 
   void note_no_progress(const std::string& id);
   bool may_activate(const Type& type) const;
-  Result<void> admit_doorbell() const;
   void back_off(const std::string& id, std::string failure);
   void end_durable_ones();
 

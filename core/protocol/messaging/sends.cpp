@@ -26,7 +26,7 @@ void Sends::store(const CallRequest& request, Time until) {
   if (open_.size() >= kMostOpenSends || bytes_ >= kMostOpenSendBytes)
     return ends_.fail(request, ErrorCode::overloaded,
                       "too many sends wait for the store (100,000, or 256 MiB)");
-  if (const auto admitted = ctx_.admit_to_store(until - ctx_.now); !admitted)
+  if (const auto admitted = ctx_.admit_to_store(store::Work::send, until - ctx_.now); !admitted)
     return ends_.fail(request, admitted.error().code, admitted.error().message);
   bytes_ += envelope->body.size();
   open_[++last_] = {request.token, number};

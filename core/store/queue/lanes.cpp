@@ -30,30 +30,55 @@ bool changes_feed(const Request& request) {
   return is_one_of<Claim, Erase, Edit, Reset, Renew, Import>(request);
 }
 
-}  // namespace
-
-Lane Lanes::lane_of(const Request& request) const {
+Lane lane_of(const Request& request) {
   if (is_one_of<KeepLease>(request)) return Lane::lease;
   if (is_one_of<Look>(request) || is_about_notes(request)) return Lane::control;
+  if (is_one_of<Send>(request)) return Lane::sends;
+  if (is_one_of<Release>(request)) return Lane::releases;
   const auto* activate = std::get_if<Activate>(&request);
-  if ((activate != nullptr && activate->patience) || is_one_of<Release, Send>(request)) return Lane::deferred;
-  const auto* id = deferred_ids_.empty() ? nullptr : id_of_activation(request);
-  return id != nullptr && deferred_ids_.contains(*id) ? Lane::deferred : Lane::active;
+  return activate != nullptr && activate->patience ? lane_of_activation(*activate->patience) : Lane::active;
+}
+
+}  // namespace
+
+/// A request follows the deferred ones of its entity. A release that gets a follower is awaited, and changes
+/// its lane.
+Lane Lanes::keep_order(const std::string& id, Lane wanted, std::uint64_t number) {
+  const auto found = deferred_.empty() ? deferred_.end() : deferred_.find(id);
+  if (found == deferred_.end()) {
+    if (wanted != Lane::active) deferred_.emplace(id, Deferred{wanted, 1, number});
+    return wanted;
+  }
+  auto& [lane, count, first] = found->second;
+  if (lane == Lane::releases) {
+    auto& release = *std::ranges::lower_bound(lanes_[lane], first, {},
+                                              [](const Asked& asked) { return asked.ticket.number; });
+    PH_CHECK(count == 1 && release.ticket.number == first);
+    lane = wanted == Lane::patient_activations ? wanted : Lane::activations;
+    lanes_[lane].push_back(std::exchange(release, {.ticket = {.number = first}}));
+    skip_moved_releases();
+  }
+  ++count;
+  return lane;
+}
+
+void Lanes::skip_moved_releases() {
+  auto& releases = lanes_[Lane::releases];
+  while (!releases.empty() && !is_one_of<Release>(releases.front().request)) releases.pop_front();
 }
 
 void Lanes::push(Asked&& asked) {
-  const auto lane = lane_of(asked.request);
-  if (const auto* id = lane == Lane::deferred ? id_of_activation(asked.request) : nullptr)
-    ++deferred_ids_[*id];
+  auto lane = lane_of(asked.request);
+  if (const auto* id = id_of_activation(asked.request)) lane = keep_order(*id, lane, asked.ticket.number);
   if (changes_feed(asked.request)) feed_changes_.push_back(asked.ticket.number);
-  of(lane).push_back(std::move(asked));
+  lanes_[lane].push_back(std::move(asked));
 }
 
 const Asked* Lanes::ready(Lane lane, Time now) const {
   constexpr Duration kControlWaits = std::chrono::milliseconds(250);
-  if (of(lane).empty()) return nullptr;
-  const auto& first = of(lane).front();
-  const auto& active = of(Lane::active);
+  if (lanes_[lane].empty()) return nullptr;
+  const auto& first = lanes_[lane].front();
+  const auto& active = lanes_[Lane::active];
   if (lane == Lane::lease || active.empty() || first.ticket.number <= active.front().ticket.number)
     return &first;
   const bool overtakes = lane == Lane::control && now - first.ticket.asked >= kControlWaits &&
@@ -62,19 +87,23 @@ const Asked* Lanes::ready(Lane lane, Time now) const {
 }
 
 Asked Lanes::pop(Lane lane) {
-  auto asked = std::move(of(lane).front());
-  of(lane).pop_front();
+  auto asked = std::move(lanes_[lane].front());
+  lanes_[lane].pop_front();
   if (changes_feed(asked.request)) {
     PH_CHECK(feed_changes_.front() == asked.ticket.number);
     feed_changes_.pop_front();
   }
-  if (const auto* id = lane == Lane::deferred ? id_of_activation(asked.request) : nullptr)
-    if (const auto found = deferred_ids_.find(*id); --found->second == 0) deferred_ids_.erase(found);
+  if (lane == Lane::releases) skip_moved_releases();
+  if (const auto* id = lane != Lane::active ? id_of_activation(asked.request) : nullptr)
+    if (const auto found = deferred_.find(*id); --found->second.count == 0) deferred_.erase(found);
   return asked;
 }
 
 Time Lanes::oldest() const {
-  return std::min({oldest(Lane::lease), oldest(Lane::control), oldest(Lane::active), oldest(Lane::deferred)});
+  Time first = kNever;
+  for (const auto& lane : lanes_.all)
+    if (!lane.empty()) first = std::min(first, lane.front().ticket.asked);
+  return first;
 }
 
 }  // namespace processhub::store

@@ -14,9 +14,27 @@ namespace processhub::store {
 
 enum class Lane : std::uint8_t {
   lease,
-  control,   ///< polls of the change feed, and notes
-  active,    ///< saves, and all else of workers that run
-  deferred,  ///< activations, releases and programs' sends, and what must follow them
+  control,  ///< polls of the change feed, and notes
+  active,   ///< saves, and all else of workers that run
+  sends,
+  activations,
+  patient_activations,  ///< for bulk work, casts and stored messages
+  releases,
+};
+/// They share equally what the active lane leaves of a batch.
+inline constexpr std::array kDeferredLanes{Lane::sends, Lane::activations, Lane::patient_activations,
+                                           Lane::releases};
+
+inline Lane lane_of_activation(Duration patience) {
+  return patience <= std::chrono::seconds(10) ? Lane::activations : Lane::patient_activations;
+}
+
+template <class T>
+struct ByLane {
+  T& operator[](Lane lane) { return all.at(static_cast<std::size_t>(lane)); }
+  const T& operator[](Lane lane) const { return all.at(static_cast<std::size_t>(lane)); }
+
+  std::array<T, static_cast<std::size_t>(Lane::releases) + 1> all{};
 };
 
 class Lanes {
@@ -25,19 +43,24 @@ class Lanes {
   /// Null: the lane is empty, or its first request must wait for another lane.
   const Asked* ready(Lane lane, Time now) const;
   Asked pop(Lane lane);
-  std::size_t size(Lane lane) const { return of(lane).size(); }
+  std::size_t size(Lane lane) const { return lanes_[lane].size(); }
   /// When the first request of this lane, or of all, has arrived; kNever: none waits.
-  Time oldest(Lane lane) const { return of(lane).empty() ? kNever : of(lane).front().ticket.asked; }
+  Time oldest(Lane lane) const { return lanes_[lane].empty() ? kNever : lanes_[lane].front().ticket.asked; }
   Time oldest() const;
 
  private:
-  std::deque<Asked>& of(Lane lane) { return lanes_.at(static_cast<std::size_t>(lane)); }
-  const std::deque<Asked>& of(Lane lane) const { return lanes_.at(static_cast<std::size_t>(lane)); }
-  Lane lane_of(const Request& request) const;
+  /// The deferred requests of one entity, which are all in one lane.
+  struct Deferred {
+    Lane lane{};
+    std::uint32_t count = 0;
+    std::uint64_t first = 0;  ///< the number of the request that has chosen the lane
+  };
+  Lane keep_order(const std::string& id, Lane wanted, std::uint64_t number);
+  void skip_moved_releases();
 
-  std::array<std::deque<Asked>, 4> lanes_{};
-  HashMap<std::string, std::uint32_t> deferred_ids_{};  ///< how many deferred requests each has
-  std::deque<std::uint64_t> feed_changes_{};            ///< the numbers of those in the active lane
+  ByLane<std::deque<Asked>> lanes_{};
+  HashMap<std::string, Deferred> deferred_{};  ///< by id
+  std::deque<std::uint64_t> feed_changes_{};   ///< the numbers of those in the active lane
 };
 
 }  // namespace processhub::store

@@ -10,7 +10,8 @@ namespace processhub::store {
 namespace {
 
 constexpr std::size_t kBatchBytes = 16U << 20;  // a larger request goes alone
-constexpr std::size_t kDeferredShare = 8;       // of each batch, so that saves cannot starve that lane
+constexpr std::size_t kDeferredShare = 8;       // of each batch, so that saves cannot starve those lanes
+constexpr std::array kGatedLanes{Lane::active, Lane::sends, Lane::activations, Lane::patient_activations};
 constexpr Duration kOutage = std::chrono::seconds(2);
 constexpr Duration kOverloadIsShown = std::chrono::seconds(10);
 
@@ -64,23 +65,18 @@ void RequestQueue::fill(Batch& batch, Time now) {
   if (batch.requests.empty()) {
     filling_ = {.began = now};
     // Alone, so that nothing can delay it or make it fail.
-    if (take(Lane::lease, batch, 1, now) != 0) filling_.is_closed = true;
+    take(Lane::lease, batch, 1, now);
+    filling_.is_closed = !batch.requests.empty();
     if (!filling_.is_closed) parked_.release_due(now, retries_);
   }
   const auto limit = std::min(limit_.requests(), limit_after_refusal_);
   take_retries(batch, limit);
   if (filling_.is_closed || !retries_.empty()) return;
-  active_rate_.expire(now);
-  deferred_rate_.expire(now);
-  const auto reserved = std::min(lanes_.size(Lane::deferred), limit / kDeferredShare);
   take(Lane::control, batch, limit, now);
-  filling_.active += take(Lane::active, batch, limit - reserved, now);
+  take(Lane::active, batch, limit - limit / kDeferredShare, now);
   take(Lane::control, batch, limit, now);
-  filling_.deferred += take(Lane::deferred, batch, limit, now);
-  filling_.leaves_deferred = lanes_.ready(Lane::deferred, now) != nullptr;
-  filling_.active += take(Lane::active, batch, limit, now);
-  filling_.leaves_active = lanes_.size(Lane::active) != 0;
-  if (lanes_.size(Lane::deferred) == 0) dropped_activations_.clear();
+  take_deferred(batch, limit, now);
+  take(Lane::active, batch, limit, now);
   publish();
 }
 
@@ -104,23 +100,37 @@ void RequestQueue::take_retries(Batch& batch, std::size_t limit) {
     add(batch, std::move(retries_.front()));
 }
 
-/// Returns how many it has added.
-std::int64_t RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
+void RequestQueue::take(Lane lane, Batch& batch, std::size_t limit, Time now) {
   const auto before = std::ssize(batch.requests);
-  while (const auto* next = lanes_.ready(lane, now)) {
-    if (!has_room(batch, *next, limit)) break;
-    if (lane == Lane::deferred && drops(*next, now))
+  rates_[lane].expire(now);
+  const auto* next = lanes_.ready(lane, now);
+  for (; next != nullptr && has_room(batch, *next, limit); next = lanes_.ready(lane, now)) {
+    if (lane > Lane::active && drops(lane, *next, now))
       batch.dropped.push_back(lanes_.pop(lane).ticket.then);
     else
       add(batch, lanes_.pop(lane));
   }
-  return std::ssize(batch.requests) - before;
+  filling_.taken[lane] += std::ssize(batch.requests) - before;
+  filling_.lacks_room[lane] = next != nullptr;
+  if (lanes_.size(lane) == 0) dropped_activations_[lane].clear();
+}
+
+/// The lanes take turns, until none adds anything.
+void RequestQueue::take_deferred(Batch& batch, std::size_t limit, Time now) {
+  constexpr std::size_t kTurn = 2;  // an activation and the read of its inbox
+  for (std::size_t fruitless = 0; fruitless < kDeferredLanes.size();) {
+    const auto before = batch.requests.size();
+    take(kDeferredLanes.at(deferred_turn_++ % kDeferredLanes.size()), batch, std::min(before + kTurn, limit),
+         now);
+    fruitless = batch.requests.size() == before ? fruitless + 1 : 0;
+  }
 }
 
 /// In a backlog, work that would end just too late is dropped too: otherwise all that is done would be such
 /// work. A send is dropped only in a backlog, because a sender need not wait for its result.
-bool RequestQueue::drops(const Asked& asked, Time now) {
-  const bool is_backlog = delay_of(Lane::deferred) != Duration(0);
+bool RequestQueue::drops(Lane lane, const Asked& asked, Time now) {
+  auto& dropped = dropped_activations_[lane];
+  const bool is_backlog = delay_of(lane) != Duration(0);
   const auto waited = now - asked.ticket.asked;
   bool is_late = false;
   if (const auto* send = std::get_if<Send>(&asked.request)) {
@@ -128,10 +138,10 @@ bool RequestQueue::drops(const Asked& asked, Time now) {
   } else if (const auto* activate = std::get_if<Activate>(&asked.request)) {
     const auto needed = waited + (is_backlog ? time_after_deferral() : Duration(0));
     is_late = activate->patience && needed > *activate->patience;
-    if (is_late) dropped_activations_.insert(activate->by.id);
-    if (!is_late && !dropped_activations_.empty()) dropped_activations_.erase(activate->by.id);
+    if (is_late) dropped.insert(activate->by.id);
+    if (!is_late && !dropped.empty()) dropped.erase(activate->by.id);
   } else if (const auto* read = std::get_if<ReadInbox>(&asked.request)) {
-    return !dropped_activations_.empty() && dropped_activations_.erase(read->id) != 0;
+    return !dropped.empty() && dropped.erase(read->id) != 0;
   }
   if (is_late && is_backlog) ++shed_;
   return is_late;
@@ -168,10 +178,9 @@ void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
   const auto size = std::ssize(batch.requests);
   limit_.on_batch(size, took);
   if (const auto full = limit_.requests(); limit_after_refusal_ >= full) {
-    if (filling_.leaves_active || std::cmp_greater_equal(filling_.active, full))
-      active_rate_.on_batch(filling_.active, size, took, now);
-    if (filling_.leaves_deferred || std::cmp_greater_equal(filling_.deferred, full))
-      deferred_rate_.on_batch(filling_.deferred, size, took, now);
+    for (const auto lane : kGatedLanes)
+      if (filling_.lacks_room[lane] || std::cmp_greater_equal(filling_.taken[lane], full))
+        rates_[lane].on_batch(filling_.taken[lane], size, took, now);
   }
   limit_after_refusal_ = std::min<std::size_t>(2 * limit_after_refusal_, BatchLimit::kLargest);
   if (batch.tickets.front().is_probe) parked_.release_refused(retries_);
@@ -209,7 +218,7 @@ void RequestQueue::describe(Answer& look, Time now) {
 Duration RequestQueue::delay_of(Lane lane) const {
   const auto size = lanes_.size(lane);
   if (size <= limit_.requests()) return {};
-  return (lane == Lane::active ? active_rate_ : deferred_rate_).time_for(size);
+  return rates_[lane].time_for(size);
 }
 
 /// The batch of an activation, the one that is under way while its handler runs, that of its save, and one to
@@ -218,15 +227,19 @@ Duration RequestQueue::time_after_deferral() const { return delay_of(Lane::activ
 
 void RequestQueue::publish() {
   const auto active = delay_of(Lane::active);
-  gates_.saves.publish(active, 3 * limit_.target());
-  gates_.deferred.publish(std::max(active, delay_of(Lane::deferred)), time_after_deferral());
+  const auto of_save = 3 * limit_.target();
+  const auto of_deferred = time_after_deferral();
+  for (const auto lane : kGatedLanes)
+    gates_.lanes[lane].publish(std::max(active, delay_of(lane)),
+                               lane == Lane::active ? of_save : of_deferred);
 }
 
 StoreLoad RequestQueue::load(Time now) const {
   const auto oldest = std::min(
       {now, filling_.oldest, lanes_.oldest(), retries_.empty() ? now : retries_.front().ticket.asked});
-  return {pushed_ - answered_ - dropped_, answered_, now - oldest,
-          shed_ + gates_.saves.refused() + gates_.deferred.refused()};
+  auto shed = shed_;
+  for (const auto& gate : gates_.lanes.all) shed += gate.refused();
+  return {pushed_ - answered_ - dropped_, answered_, now - oldest, shed};
 }
 
 }  // namespace processhub::store

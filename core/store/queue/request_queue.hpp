@@ -28,11 +28,13 @@ struct Batch {
 class RequestQueue {
  public:
   struct Gates {
-    DelayGate saves{};
-    DelayGate deferred{};
     Result<void> admit(Work work, Duration patience) {
-      return (work == Work::save ? saves : deferred).admit(patience);
+      const auto lane = work == Work::save   ? Lane::active
+                        : work == Work::send ? Lane::sends
+                                             : lane_of_activation(patience);
+      return lanes[lane].admit(patience);
     }
+    ByLane<DelayGate> lanes{};
   };
   explicit RequestQueue(Gates& gates) : gates_(gates) {}
 
@@ -52,18 +54,17 @@ class RequestQueue {
     Time began = kNever;
     Time oldest = kNever;
     std::size_t bytes = 0;
-    std::int64_t active = 0;
-    std::int64_t deferred = 0;
+    ByLane<std::int64_t> taken{};
+    ByLane<bool> lacks_room{};
     bool is_closed = false;
-    bool leaves_active = false;  ///< for lack of room
-    bool leaves_deferred = false;
   };
 
   bool has_room(const Batch& batch, const Asked& next, std::size_t limit) const;
   void add(Batch& batch, Asked&& asked);
   void take_retries(Batch& batch, std::size_t limit);
-  std::int64_t take(Lane lane, Batch& batch, std::size_t limit, Time now);
-  bool drops(const Asked& asked, Time now);
+  void take(Lane lane, Batch& batch, std::size_t limit, Time now);
+  void take_deferred(Batch& batch, std::size_t limit, Time now);
+  bool drops(Lane lane, const Asked& asked, Time now);
   void on_refused(Batch& batch, std::string why, Duration took, Time now);
   void on_done(Batch& batch, Duration took, Time now);
   void describe(Answer& look, Time now);
@@ -75,12 +76,12 @@ class RequestQueue {
   Lanes lanes_{};
   std::deque<Asked> retries_{};  ///< they go before all lanes but that of the lease
   ParkedRequests parked_{};
-  HashSet<std::string> dropped_activations_{};  ///< whose read of the inbox is still in its lane
+  ByLane<HashSet<std::string>> dropped_activations_{};  ///< whose read of the inbox may follow
   Filling filling_{};
   BatchLimit limit_{};
   std::size_t limit_after_refusal_ = BatchLimit::kLargest;
-  DrainRate active_rate_{};
-  DrainRate deferred_rate_{};
+  ByLane<DrainRate> rates_{};
+  std::size_t deferred_turn_ = 0;
   std::uint64_t pushed_ = 0;
   std::uint64_t answered_ = 0;
   std::uint64_t dropped_ = 0;
