@@ -233,6 +233,26 @@ TEST_CASE("overload: neither bulk work nor many releases shut out other calls an
   }
 }
 
+TEST_CASE("overload: a cast waits for its entity's activation, however long that takes") {
+  Site site;
+  site.slow_down();
+  for (int number = 1; number <= 5 * kWrites; ++number) site.add(number, 2min);
+  site.cluster.cast("a", tally(0), "add", encode(Add{}));
+  site.cluster.run_for(15s);
+  CHECK(site.count_of(tally(0)) == 1);
+}
+
+TEST_CASE("overload: a node stores the sends that it has taken before it leaves") {
+  Site site;
+  site.slow_down();
+  const auto envelope = encode(SendEnvelope{"add", encode(Add{})});
+  const auto sends = site.offer(6 * kWrites, 1, [&](int) {
+    return &site.cluster.call("a", "absent", std::string(kSendMessage), envelope, 1h);
+  });
+  CHECK(site.await(&site.cluster.leave("a"))->ok());
+  CHECK(good(sends) == std::ssize(sends));
+}
+
 TEST_CASE("locked rows delay only their own entities, and are retried together") {
   Site site;
   site.add_to_each(101);

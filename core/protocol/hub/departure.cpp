@@ -75,10 +75,16 @@ bool Departure::nobody_stays() const {
 bool Departure::is_ready() {
   const bool passed_on = calls_.held() == 0 || membership_.up_peers().empty();  // or there is nobody for it
   const bool drained = (supervisor_.count() == 0 && !placement_.busy() && requests_.idle() && passed_on &&
-                        links_.clients().all_gone()) ||
+                        links_.clients().all_gone() && has_stored_sends()) ||
                        mutated(Mutation::leaves_at_once);
   if (ctx_.now >= until_ && !rest_ends_) end_rest();
   return rest_ends_ ? supervisor_.count() == 0 || ctx_.now >= until_ : drained && said_farewell();
+}
+
+/// Those up to the end of its last worker. The program may go on sending for ever.
+bool Departure::has_stored_sends() {
+  if (!last_send_) last_send_ = calls_.sends().last();
+  return calls_.sends().has_ended_up_to(*last_send_);
 }
 
 /// What could not be handed over in time ends before the node says that it leaves: then others start it.

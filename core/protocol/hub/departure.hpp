@@ -41,6 +41,7 @@ class Departure {
  private:
   bool nobody_stays() const;
   bool is_ready();
+  bool has_stored_sends();
   bool said_farewell();
   void answer_farewells();
   void end_rest();
@@ -58,6 +59,7 @@ class Departure {
   CallRouter& calls_;
   Topics& topics_;
   Commands& commands_;
+  std::optional<std::uint64_t> last_send_{};
   std::optional<Token> token_{};
   Time until_{kNever};
   bool rest_ends_ = false;        ///< drain_timeout has passed

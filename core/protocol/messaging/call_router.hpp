@@ -48,6 +48,7 @@ class CallRouter {
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
+  const Sends& sends() const { return sends_; }
   OpenCalls& open_calls() { return calls_; }
   /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
   /// send a message on this route, or pass it to this class.

@@ -38,6 +38,7 @@ bool HeldMessages::waits_behind(const CallRequest& request) const {
 bool HeldMessages::is_coming(const std::string& id) const {
   const auto* child = registry_.winner(id);
   if (child == nullptr || child->value->failed) return false;
+  if (child->is_entity()) return membership_.is_up(child->uid.origin);  // it has no row while it starts
   const auto& entries = child->entries();
   return std::any_of(entries.begin(), entries.end(),
                      [this](const Entry& e) { return e.listed() && membership_.is_up(e.node); });

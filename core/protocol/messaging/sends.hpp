@@ -19,6 +19,9 @@ class Sends {
   void store(const CallRequest& request, Time until);
   /// A client's question whether its earlier messages have arrived. True: it has to wait, and is taken.
   bool holds_flush(CallRequest& flush, Time until);
+  /// Sends are numbered from 1.
+  std::uint64_t last() const { return last_; }
+  bool has_ended_up_to(std::uint64_t number) const { return open_.empty() || open_.begin()->first > number; }
   using Flushes = std::vector<std::pair<CallRequest, Time>>;
   /// Answers the caller, and returns the questions that have waited for that.
   Flushes on_stored(const store::Send& send, store::Outcome outcome);
