@@ -296,7 +296,7 @@ TEST_CASE("at max_active_entities, the entity that has been idle longest becomes
   }
   CHECK_FALSE(site.is_active(2));
   CHECK((site.is_active(1) && site.is_active(3)));
-  CHECK(good(site.add_to_each(20)) == 20);
+  CHECK(good(site.add_to_each(200)) == 200);
   CHECK(site.count_of(tally(2)) == 2);
   CHECK(site.count_of("scrap/1") == 1);
 }

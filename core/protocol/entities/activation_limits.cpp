@@ -8,16 +8,26 @@ namespace processhub::protocol {
 namespace {
 constexpr Duration kEvictionTakes = std::chrono::milliseconds(500);
 constexpr Duration kEvictAgain = std::chrono::milliseconds(40);
+constexpr std::size_t kMostWaitingForRoom = 10'000;
 constexpr std::size_t kSmallestSample = 64;
 constexpr std::size_t kMostEvictions = 1'000;  // in one turn of the loop
 }  // namespace
 
-Error ActivationLimits::refusal(const char* what, const char* option, std::uint64_t limit) const {
-  return {ErrorCode::overloaded,
-          std::string(ctx_.self().name()) + what + " (" + option + " is " + std::to_string(limit) + ")"};
+Error ActivationLimits::refusal(const char* what, const char* option, std::uint64_t limit) {
+  last_refusal_ =
+      std::string(ctx_.self().name()) + what + " (" + option + " is " + std::to_string(limit) + ")";
+  refusal_shown_until_ = ctx_.now + std::chrono::seconds(10);
+  return {ErrorCode::overloaded, last_refusal_};
 }
 
-Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active) {
+void ActivationLimits::list(std::vector<Concern>& out) const {
+  if (ctx_.now >= refusal_shown_until_) return;
+  out.push_back({"activations_refused", false, last_refusal_,
+                 "raise that option, or add nodes; an entity that is not durable, or has a timer or an open "
+                 "call, makes no room"});
+}
+
+Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active, std::size_t starting) {
   const auto& config = ctx_.config;
   if (ctx_.now - second_began_ >= std::chrono::seconds(1)) {
     second_began_ = ctx_.now;
@@ -26,7 +36,7 @@ Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active) 
   if (in_this_second_ >= config.activation_rate)
     return refusal(" activates too many entities a second", "activation_rate", config.activation_rate);
   if (active < config.max_active_entities && !has_too_many_bytes()) return ++in_this_second_, true;
-  if (makes_room_for(id)) return false;
+  if (evictable_.size() + starting != 0 && makes_room_for(id)) return false;
   if (has_too_many_bytes())
     return refusal(" has too much state in active entities", "max_active_bytes", config.max_active_bytes);
   return refusal(" has too many active entities", "max_active_entities", config.max_active_entities);
@@ -35,7 +45,7 @@ Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active) 
 /// While all entities are busy it refuses at once, but keeps trying.
 bool ActivationLimits::makes_room_for(const std::string& id) {
   if (waiting_ids_.contains(id)) return true;
-  if (evictable_.empty() || waiting_.size() >= std::max(evictable_.size(), kSmallestSample)) return false;
+  if (waiting_.size() >= kMostWaitingForRoom) return false;
   if (fruitless_since_ == kNever || (due_ == kNever && ctx_.now - last_eviction_ > kEvictionTakes / 2))
     fruitless_since_ = ctx_.now;
   const bool all_are_busy = ctx_.now - fruitless_since_ >= kEvictionTakes;
@@ -73,6 +83,7 @@ void ActivationLimits::forget_waiting() {
 void ActivationLimits::tick() {
   if (ctx_.now < due_) return;
   last_eviction_ = ctx_.now;
+  wanted_ = std::min(wanted_, evictable_.size());
   effect::EvictIdle order{.count = std::min(wanted_, kMostEvictions)};
   wanted_ -= order.count;
   due_ = wanted_ != 0 ? ctx_.now : kNever;

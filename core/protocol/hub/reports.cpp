@@ -134,6 +134,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.quorum.list(out->concerns);
   out->crashes = hub.quarantine.active();
   hub.durables.list(out->concerns);
+  hub.activations.limits().list(out->concerns);
   hub.store_poll.list(out->concerns);
   out->entities = report_entities(hub);
   StaticChildren::list(out->file_changes, out->concerns);
