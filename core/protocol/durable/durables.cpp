@@ -248,6 +248,9 @@ void Durables::on_looked(const store::Answer& news) {
   note_refused(news.refused);
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
   asked_at_ = kNever;
+  for (const auto& finding : news.findings)
+    if (std::ranges::count(findings_, finding.code, &store::Finding::code) == 0)
+      ctx_.log(LogPart::children, LogLevel::warn, finding.text);
   findings_ = findings_of(news);
   if (std::exchange(server_, news.server).value_or(news.server) != news.server) {
     ctx_.log(LogPart::children, LogLevel::warn,

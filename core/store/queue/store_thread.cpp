@@ -1,6 +1,7 @@
 #include "core/store/queue/store_thread.hpp"
 
 #include <algorithm>
+#include <atomic>
 #include <utility>
 
 #include "core/base/check.hpp"
@@ -13,6 +14,7 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 constexpr milliseconds kPause{50};  // before a batch is said again; doubles
+constexpr milliseconds kRenewalIsLate{900};
 constexpr milliseconds kLongestPause{1'000};
 
 bool is_late(const Request& request) {
@@ -26,7 +28,7 @@ void disarm_late_resets(std::vector<Request>& batch) {
     if (is_late(request)) request = Reset{};
 }
 
-/// An outage concerns both connections, and the other one reports it.
+/// The main connection reports an outage, and watch_renewal() a failure of this one alone.
 std::unique_ptr<StoreThread> thread_for_leases(const Backend& backend) {
   auto own = backend.open_for_leases();
   return own ? std::make_unique<StoreThread>(std::move(own), [](const std::string&) {}) : nullptr;
@@ -41,9 +43,61 @@ StoreThread::StoreThread(std::unique_ptr<Backend> backend, Report report)
 
 StoreThread::~StoreThread() { close(); }
 
+/// It may be asked on both connections. The first answer counts.
+struct StoreThread::Renewal {
+  Renewal(Request keep, Then reply) : request(std::move(keep)), then(std::move(reply)) {}
+  void answer(Answer&& given) {
+    if (!is_answered.exchange(true)) then(std::move(given));
+  }
+
+  const Request request;
+  const Then then;
+  const Time asked = boot_now();
+  std::atomic<bool> is_answered{false};
+};
+
 void StoreThread::ask(Request request, Then then) {
   if (leases_ && std::holds_alternative<KeepLease>(request))
-    return leases_->ask(std::move(request), std::move(then));
+    return renew_lease(std::move(request), std::move(then));
+  if (!leases_ || !std::holds_alternative<Look>(request)) return push(std::move(request), std::move(then));
+  push(std::move(request), [this, then = std::move(then)](Answer look) {
+    watch_renewal(look);
+    then(std::move(look));
+  });
+}
+
+void StoreThread::renew_lease(Request&& request, Then&& then) {
+  UniqueLock lock(mutex_);
+  if (renewal_) {
+    lock.unlock();
+    return push(std::move(request), std::move(then));
+  }
+  renewal_ = std::make_shared<Renewal>(request, std::move(then));
+  leases_->push(std::move(request), [this, renewal = renewal_](Answer answer) {
+    {
+      const LockGuard again(mutex_);
+      renewal_ = nullptr;
+    }
+    renewal->answer(std::move(answer));
+  });
+}
+
+/// This connection has just answered a poll. It stands in while the lease's own one is refused or hangs.
+void StoreThread::watch_renewal(Answer& look) {
+  UniqueLock lock(mutex_);
+  const auto renewal = renewal_;
+  lock.unlock();
+  if (!renewal || boot_now() - renewal->asked < kRenewalIsLate) return;
+  if (!renewal->is_answered)
+    return push(Request(renewal->request), [renewal](Answer answer) { renewal->answer(std::move(answer)); });
+  const auto why = leases_->trouble();
+  look.findings.push_back({"store_lease_connection",
+                           "the lease shares the node's main connection to the store, because its own one " +
+                               (why.empty() ? "does not answer" : "fails: " + why),
+                           "allow each node two connections, in the server and in the pooler"});
+}
+
+void StoreThread::push(Request&& request, Then&& then) {
   const auto now = boot_now();
   {
     const LockGuard lock(mutex_);

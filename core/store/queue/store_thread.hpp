@@ -44,6 +44,10 @@ class StoreThread final : public Store {
   StoreLoad load() const override;
 
  private:
+  struct Renewal;
+  void push(Request&& request, Then&& then);
+  void renew_lease(Request&& request, Then&& then);
+  void watch_renewal(Answer& look);
   void run();
   bool wait_for_work(Batch& batch, bool is_sent);
   std::optional<Result<std::vector<Answer>>> carry_out(std::vector<Request>& batch, bool is_sent);
@@ -60,6 +64,7 @@ class StoreThread final : public Store {
   std::condition_variable changed_{};
   RequestQueue queue_ PH_GUARDED_BY(mutex_){gates_};
   std::string trouble_ PH_GUARDED_BY(mutex_){};
+  std::shared_ptr<Renewal> renewal_ PH_GUARDED_BY(mutex_){};  ///< that `leases_` has not answered
   bool is_idle_ PH_GUARDED_BY(mutex_) = false;
   bool closing_ PH_GUARDED_BY(mutex_) = false;
   OpenSnapshots snapshots_{};

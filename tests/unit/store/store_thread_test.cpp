@@ -70,7 +70,41 @@ struct Picky final : Backend {
   std::atomic<bool> locked{true};
 };
 
+/// Its second connection is refused.
+struct OneConnection final : Backend {
+  explicit OneConnection(bool first) : is_first(first) {}
+  Result<std::vector<Answer>> carry_out(const std::vector<Request>& batch) override {
+    if (!is_first) return {ErrorCode::unknown, "too many connections"};
+    return std::vector<Answer>(batch.size());
+  }
+  std::unique_ptr<Backend> open_for_leases() const override {
+    return is_first ? std::make_unique<OneConnection>(false) : nullptr;
+  }
+  std::string id() const override { return "one"; }
+
+  const bool is_first;
+};
+
 }  // namespace
+
+TEST_CASE("store thread: without a connection of its own, the lease uses the main one, and polls say so") {
+  std::atomic<int> renewals{0};
+  StoreThread store(std::make_unique<OneConnection>(true), [](const std::string&) {});
+  const auto answer_to = [&](Request request) {
+    const auto answer = std::make_shared<std::promise<Answer>>();
+    auto future = answer->get_future();
+    store.ask(std::move(request), [answer](Answer given) { answer->set_value(std::move(given)); });
+    REQUIRE(future.wait_for(std::chrono::seconds(30)) == std::future_status::ready);
+    return future.get();
+  };
+  store.ask(KeepLease{}, [&](const Answer&) { ++renewals; });
+  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
+  for (Answer look; look.findings.empty() || !look.findings[0].text.ends_with("too many connections");
+       look = answer_to(Look{}))
+    REQUIRE(std::chrono::steady_clock::now() < deadline);
+  answer_to(KeepLease{});
+  CHECK(renewals == 1);
+}
 
 TEST_CASE("store thread: a request that is refused holds up only later requests for the same child") {
   auto owned = std::make_unique<Picky>();
