@@ -105,7 +105,10 @@ void MemoryTables::put_message(Box box, const Message& message) {
 void MemoryTables::erase_message(Box box, const std::string& receiver, std::uint64_t number) {
   const auto erased = table(box).extract(key_of(receiver, number));
   if (!erased) return;
-  if (box == Box::waiting) strays_.erase(receiver);
+  if (box == Box::waiting) {
+    strays_.erase(receiver);
+    delayed_as_.erase(erased.key());
+  }
   if (box == Box::delayed) due_.erase({erased.mapped().sent + erased.mapped().delay, number, receiver});
 }
 
@@ -145,6 +148,23 @@ void MemoryTables::erase_delayed(const std::string& receiver, std::uint64_t belo
   const auto end = all.lower_bound(key_of(receiver, below));
   for (auto at = all.lower_bound(key_of(receiver, 0)); at != end;)
     erase_message(Box::delayed, receiver, (at++)->second.number);
+}
+
+void MemoryTables::put_delivered(const Message& message, std::uint64_t delayed_as) {
+  put_message(Box::waiting, message);
+  delayed_as_[key_of(message.receiver, message.number)] = delayed_as;
+}
+
+std::uint64_t MemoryTables::first_number(const std::string& receiver, std::uint64_t number) {
+  const auto found = delayed_as_.find(key_of(receiver, number));
+  return found != delayed_as_.end() ? found->second : number;
+}
+
+void MemoryTables::erase_delivered(const std::string& receiver, std::uint64_t behind, std::uint64_t below) {
+  const auto end = delayed_as_.upper_bound(key_of(receiver, kLastNumber));
+  for (auto at = delayed_as_.upper_bound(key_of(receiver, behind)); at != end;)
+    if (const auto& [key, delayed_as] = *at++; delayed_as < below)
+      erase_message(Box::waiting, receiver, std::get<2>(key));
 }
 
 bool MemoryTables::mark_stray(const std::string& receiver, bool stray) {

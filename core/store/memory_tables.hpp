@@ -43,6 +43,9 @@ class MemoryTables : public Tables {
   std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
                                        std::uint32_t most) override;
   void erase_delayed(const std::string& receiver, std::uint64_t below) override;
+  void put_delivered(const Message& message, std::uint64_t delayed_as) override;
+  std::uint64_t first_number(const std::string& receiver, std::uint64_t number) override;
+  void erase_delivered(const std::string& receiver, std::uint64_t behind, std::uint64_t below) override;
   bool mark_stray(const std::string& receiver, bool stray) override;
 
   std::uint64_t settled_of(std::uint64_t caller) override;
@@ -70,7 +73,8 @@ class MemoryTables : public Tables {
   Leases leases_{};
   std::map<std::string, EntityRow> entities_{};
   std::array<Messages, 3> boxes_{};
-  std::set<DueMessage> due_{};  ///< of the delayed messages
+  std::set<DueMessage> due_{};                        ///< of the delayed messages
+  std::map<MessageKey, std::uint64_t> delayed_as_{};  ///< of the waiting messages that were delayed
   std::set<std::string> strays_{};
   std::map<std::pair<std::uint64_t, std::uint64_t>, KnownSend> sends_{};  ///< by caller and number
   std::map<std::uint64_t, EntrySet> sets_{};

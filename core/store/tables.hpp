@@ -116,10 +116,16 @@ class Tables {
   /// How many, up to kMostCounted, and when the oldest was sent.
   virtual std::pair<std::uint64_t, std::uint64_t> count_messages(Box box) = 0;
 
-  // These three need format 3.
+  // These need format 3.
   virtual std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
                                                std::uint32_t most) = 0;
   virtual void erase_delayed(const std::string& receiver, std::uint64_t below) = 0;
+  /// Adds a waiting message that had the number `delayed_as` until it was due.
+  virtual void put_delivered(const Message& message, std::uint64_t delayed_as) = 0;
+  /// The number that a waiting message had while it was delayed; otherwise `number`.
+  virtual std::uint64_t first_number(const std::string& receiver, std::uint64_t number) = 0;
+  /// The waiting messages after the number `behind` that were delayed with a number below `below`.
+  virtual void erase_delivered(const std::string& receiver, std::uint64_t behind, std::uint64_t below) = 0;
   /// False: no message waits for the receiver, or its mark is unchanged.
   virtual bool mark_stray(const std::string& receiver, bool stray) = 0;
 

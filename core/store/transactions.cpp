@@ -146,10 +146,12 @@ Answer Transactions::on(const Commit& commit) {
   for (const auto table : changes->dropped_tables)
     tables_.erase_table(tables_.entry_set_of(by.id, by.is_entity()), table);
   write_entries(by.id, by.is_entity(), changes->entries);
+  const auto stop = has_format_3() ? changes->drops_delayed_below : 0;
+  if (stop != 0) tables_.erase_delayed(by.id, stop);
+  if (stop != 0 && stop != kLastNumber)
+    tables_.erase_delivered(by.id, stop, tables_.first_number(by.id, stop));
   for (const auto& taken : changes->taken)
     if (!mutated(Mutation::keeps_taken_messages)) tables_.erase_message(Box::waiting, by.id, taken.number);
-  if (changes->drops_delayed_below != 0 && has_format_3())
-    tables_.erase_delayed(by.id, changes->drops_delayed_below);
   for (auto message : changes->sent) {
     message.sent = now_;
     enqueue(std::move(message));
@@ -233,7 +235,8 @@ Answer Transactions::on(const DeliverDue& deliver) {
     tables_.erase_message(Box::delayed, receiver, number);
     message.delay = 0;
     message.sent = now_;
-    append(Box::waiting, std::move(message));
+    message.number = draw();
+    tables_.put_delivered(message, number);
     receivers.insert(receiver);
   }
   answer.ids.assign(receivers.begin(), receivers.end());

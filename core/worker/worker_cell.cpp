@@ -34,7 +34,7 @@ void WorkerCell::finish() {
 
 void WorkerCell::stop_self() {
   if (!may_end() || (durable_ && !durable_->admit_effect())) return;
-  if (durable_ && setup().entity) durable_->transactions().on_stop_self();
+  if (durable_ && durable_->existing_transactions() != nullptr) durable_->transactions().on_stop_self();
   end_with(protocol::WorkerExit::stop_self, {});
 }
 

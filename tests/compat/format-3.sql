@@ -61,7 +61,7 @@ CREATE TABLE views (
 CREATE TABLE messages (
   part INTEGER NOT NULL, receiver TEXT NOT NULL, number INTEGER NOT NULL, tag TEXT NOT NULL, name TEXT NOT NULL,
   delay INTEGER NOT NULL, sent INTEGER NOT NULL, attempts INTEGER NOT NULL, retry_at INTEGER NOT NULL,
-  error TEXT NOT NULL, reply_to TEXT, body BLOB NOT NULL, PRIMARY KEY (part, receiver, number));
+  error TEXT NOT NULL, reply_to TEXT, delayed_as INTEGER, body BLOB NOT NULL, PRIMARY KEY (part, receiver, number));
 CREATE TABLE dead_letters (
   part INTEGER NOT NULL, receiver TEXT NOT NULL, number INTEGER NOT NULL, tag TEXT NOT NULL, name TEXT NOT NULL,
   delay INTEGER NOT NULL, sent INTEGER NOT NULL, attempts INTEGER NOT NULL, retry_at INTEGER NOT NULL,
@@ -76,6 +76,7 @@ CREATE INDEX due_messages ON delayed_messages (due, number, part);
 CREATE INDEX polled_inboxes ON inboxes (stray, part, receiver) WHERE waiting > 0;
 CREATE INDEX expiring_keys ON keys (expires);
 CREATE INDEX views_of_type ON views (type, id);
+CREATE INDEX delivered_messages ON messages (part, receiver, delayed_as) WHERE delayed_as IS NOT NULL;
 CREATE TRIGGER messages_total_up AFTER INSERT ON messages BEGIN
   UPDATE counters SET value = value + 1 WHERE name = 'messages';
 END;

@@ -72,9 +72,10 @@ struct Tower {
     await(cluster.call("a", id, std::string(kSendMessage), encode(envelope), 10s));
   }
   /// As if its doorbell were lost.
-  void store_message(const std::string& id) {
-    const auto message =
-        std::make_shared<const store::Message>(store::Message{id, 0, id, "ring", encode(Ring{})});
+  template <class M = Ring>
+  void store_message(const std::string& id, const M& body = {}, std::uint64_t delay = 0) {
+    const auto message = std::make_shared<const store::Message>(store::Message{
+        id, 0, id + std::to_string(callers), std::string(message_name<M>()), encode(body), delay});
     referee().judge(store::Send{++callers, 1, 0, message, 10}, cluster.now());
   }
   void start_child(const std::string& id) {
@@ -142,6 +143,26 @@ TEST_CASE("store formats: a stop discards the delayed messages that were sent be
     tower.start_child("child");
     tower.check_rings_after(10s, [&] { tower.call("bell/sender", Relay{"bell/quits", 10s, 1, true}); });
   });
+}
+
+TEST_CASE("store formats: a stop that is handled late discards only earlier delayed messages") {
+  for (const std::uint32_t format : {2U, 3U}) {
+    for (const std::string id : {"bell/1", "child"}) {
+      INFO("format " << format << ", " << id);
+      Tower tower(format);
+      tower.store_message(id, Ring{1}, 1);
+      tower.store_message(id, Quit{});
+      tower.store_message(id, Ring{2});
+      tower.store_message(id, Ring{3}, 1);
+      const auto all = std::make_shared<const std::string>(store::kPartitions, '1');
+      tower.referee().judge(store::DeliverDue{all, 9}, tower.cluster.now() + 1us);
+      for (int starts = 0; starts < 2; ++starts) {
+        if (id == "child") tower.start_child(id);
+        tower.cluster.run_for(5s);
+      }
+      CHECK(tower.rung == std::vector{2, 3});
+    }
+  }
 }
 
 TEST_CASE("store formats: delayed messages are no part of their receiver's record") {

@@ -311,4 +311,34 @@ inline void check_transaction_histories(Backend& backend, int steps, std::uint32
   CHECK(wanted.outcomes().size() == static_cast<std::size_t>(Outcome::full) + 1);
 }
 
+/// Delayed messages enter the inbox before its receiver takes a stop. The store is new, and its clock runs.
+inline void check_late_stops(const std::function<Answer(const Request&)>& ask) {
+  const auto node = NodeId::of("a", 1);
+  const auto lease = ask(KeepLease{node}).number;
+  const auto left_by_stop = [&](const std::string& id, std::uint64_t delay_of_stop, bool is_sent) {
+    const Writer by{{node, 1}, id, {1, 0, node}, lease};
+    ask(Activate{by});
+    Changes sends{bytes("record")};
+    sends.sent = {{id, 0, "earlier", "m", {}, 2},
+                  {id, 0, "stop", "m", {}, delay_of_stop},
+                  {id, 0, "later", "m", {}, 2}};
+    REQUIRE(ask(Commit{by, 1, std::make_shared<const Changes>(sends)}).outcome == Outcome::done);
+    while (ask(ReadInbox{id}).messages.size() < 3)
+      ask(DeliverDue{std::make_shared<const std::string>(kPartitions, '1'), 9});
+    const auto head = ask(ReadInbox{id}).messages.at(0).number;
+    const Changes stop{.record = bytes("none"),
+                       .empty = true,
+                       .taken = {{head, "stop"}},
+                       .drops_delayed_below = is_sent ? head : kLastNumber};
+    REQUIRE(ask(Commit{by, 2, std::make_shared<const Changes>(stop)}).outcome == Outcome::done);
+    std::string tags;
+    for (const auto& message : ask(ReadInbox{id}).messages) tags += message.tag + ';';
+    return tags;
+  };
+  CHECK(left_by_stop("e/called", 0, false) == "earlier;later;");
+  CHECK(left_by_stop("e/sent", 0, true) == "later;");
+  CHECK(left_by_stop("e/delayed", 1, true) == "later;");
+  CHECK(ask(ReadInbox{"e/called"}).messages.size() == 2);
+}
+
 }  // namespace processhub::store

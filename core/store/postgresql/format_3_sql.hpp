@@ -12,11 +12,13 @@ inline constexpr int kPostgresqlRevision = 1;
 
 inline constexpr const char* kPostgresqlTablesOfFormat3 = R"sql(
 LOCK TABLE processhub_entities IN EXCLUSIVE MODE;
-ALTER TABLE processhub_messages ADD reply_to text, ADD stray boolean NOT NULL DEFAULT false;
+ALTER TABLE processhub_messages ADD reply_to text, ADD stray boolean NOT NULL DEFAULT false, ADD delayed_as bigint;
 ALTER TABLE processhub_dead_letters ADD reply_to text;
 -- Expressions, so that the primary key cannot serve a poll.
 CREATE INDEX processhub_polled_messages ON processhub_messages ((part::int), (receiver || '')) WHERE NOT stray;
 CREATE INDEX processhub_stray_messages ON processhub_messages ((part::int), (receiver || '')) WHERE stray;
+CREATE INDEX processhub_delivered_messages ON processhub_messages ((part::int), (receiver || ''), delayed_as)
+  WHERE delayed_as IS NOT NULL;
 CREATE TABLE processhub_delayed_messages (
   part bigint, receiver text COLLATE "C", number bigint, tag text NOT NULL, name text NOT NULL, body bytea NOT NULL,
   delay bigint NOT NULL, sent bigint NOT NULL, due bigint NOT NULL, reply_to text, PRIMARY KEY (part, receiver, number))
@@ -218,6 +220,7 @@ DECLARE
   missing bigint[] := '{}';
   stored bigint := 0;
   places int[];
+  stops_sent_as bigint[];
   i int;
   n bigint;
   r record;
@@ -268,6 +271,11 @@ BEGIN
   END LOOP;
   IF stored <> 0 THEN PERFORM processhub_add('entities', stored); END IF;
 
+  FOR d IN 1 .. cardinality(discarded_of) LOOP  -- the message that causes a stop may have been delayed itself
+    i := discarded_of[d];
+    stops_sent_as[d] := coalesce((SELECT delayed_as FROM processhub_messages
+      WHERE part = parts[i] AND receiver = ids[i] AND number = discarded_below[d]), discarded_below[d]);
+  END LOOP;
   IF cardinality(taken_of) > 0 THEN
     DELETE FROM processhub_messages m USING (SELECT unnest(taken_of) of, unnest(taken_numbers) number) t
     WHERE applied[t.of] AND m.part = ANY(ARRAY[parts[t.of]]) AND m.receiver = ids[t.of] AND m.number = t.number;
@@ -280,7 +288,12 @@ BEGIN
   END IF;
   FOR d IN 1 .. cardinality(discarded_of) LOOP
     i := discarded_of[d];
-    IF applied[i] THEN PERFORM processhub_drop_delayed(parts[i], ids[i], discarded_below[d]); END IF;
+    CONTINUE WHEN NOT applied[i];
+    PERFORM processhub_drop_delayed(parts[i], ids[i], discarded_below[d]);
+    CONTINUE WHEN discarded_below[d] = 9223372036854775807;  -- no sent message has caused the stop
+    -- After the deletion above, which has waited for a session that was moving these messages.
+    DELETE FROM processhub_messages WHERE part::int = parts[i] AND receiver || '' = ids[i] AND
+      delayed_as < stops_sent_as[d] AND number + 0 > discarded_below[d];
   END LOOP;
   IF cardinality(sent_of) > 0 THEN
     PERFORM processhub_enqueue(ARRAY(SELECT applied[of] FROM unnest(sent_of) of), sent_parts, receivers, tags, names,
@@ -405,8 +418,8 @@ BEGIN
         SELECT *, bool_and(is_free) OVER (PARTITION BY receiver ORDER BY due, number) AND
           sum(size * is_free::int) OVER (ORDER BY due, number) - size < bytes AS moves FROM page) t
       WHERE moves AND m.part = ANY(ARRAY[t.part]) AND m.receiver = t.receiver AND m.number = t.number RETURNING m.*),
-    added AS (INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to)
-      SELECT part, receiver, tag, name, body, 0, now_us, reply_to FROM moved ORDER BY due, number RETURNING receiver)
+    added AS (INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to, delayed_as)
+      SELECT part, receiver, tag, name, body, 0, now_us, reply_to, number FROM moved ORDER BY due, number RETURNING receiver)
     SELECT DISTINCT receiver, NULL::bigint FROM added ORDER BY 1;
   RETURN QUERY SELECT '', (SELECT greatest(due - now_us, 0) FROM processhub_delayed_messages
     WHERE due > 0 AND due <= now_us + ahead AND get_byte(mask, part::int) = ascii('1') ORDER BY due LIMIT 1);

@@ -103,9 +103,9 @@ ALTER TABLE @ RENAME TO old_@;
 CREATE TABLE @ (
   part INTEGER NOT NULL, receiver TEXT NOT NULL, number INTEGER NOT NULL, tag TEXT NOT NULL, name TEXT NOT NULL,
   delay INTEGER NOT NULL, sent INTEGER NOT NULL, attempts INTEGER NOT NULL, retry_at INTEGER NOT NULL,
-  error TEXT NOT NULL, reply_to TEXT, body BLOB NOT NULL, PRIMARY KEY (part, receiver, number));
-INSERT INTO @ SELECT part, receiver, number, tag, name, delay, sent, attempts, retry_at, error, NULL, body
-  FROM old_@ ORDER BY sent;
+  error TEXT NOT NULL, reply_to TEXT,# body BLOB NOT NULL, PRIMARY KEY (part, receiver, number));
+INSERT INTO @ (part, receiver, number, tag, name, delay, sent, attempts, retry_at, error, body)
+  SELECT part, receiver, number, tag, name, delay, sent, attempts, retry_at, error, body FROM old_@ ORDER BY sent;
 DROP TABLE old_@;
 )";
 
@@ -138,7 +138,11 @@ void add_format_2(Sqlite& db) {
 void add_format_3(Sqlite& db) {
   db.run("PRAGMA legacy_alter_table = ON");  // a user's SQL views must not follow the renamed tables
   db.run(kTablesOfFormat3);
-  for (const auto* table : {"messages", "dead_letters"}) run_for_table(db, kMessagesOfFormat3, table);
+  run_for_table(db, kMessagesOfFormat3, "messages", " delayed_as INTEGER,");
+  run_for_table(db, kMessagesOfFormat3, "dead_letters");
+  db.run(
+      "CREATE INDEX delivered_messages ON messages (part, receiver, delayed_as) WHERE delayed_as IS NOT "
+      "NULL");
   for (const auto* table : {"messages", "dead_letters", "delayed_messages"})
     run_for_table(db, kTotalOfTable, table);
   run_for_table(db, kSizesOfInboxes, "messages", "waiting");

@@ -282,6 +282,27 @@ void SqliteTables::erase_delayed(const std::string& receiver, std::uint64_t belo
       .run();
 }
 
+void SqliteTables::put_delivered(const Message& m, std::uint64_t delayed_as) {
+  sql("INSERT INTO messages (part, " PH_MESSAGE_COLUMNS
+      ", delayed_as) VALUES (?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', ?)",
+      part(m.receiver), m.receiver, m.number, m.tag, m.name, Blob{m.body}, m.delay, m.sent, delayed_as)
+      .run();
+}
+
+std::uint64_t SqliteTables::first_number(const std::string& receiver, std::uint64_t number) {
+  return sql("SELECT coalesce((SELECT delayed_as FROM messages WHERE part = ? AND receiver = ? AND number = "
+             "?), ?3)",
+             part(receiver), receiver, number)
+      .only_number();
+}
+
+void SqliteTables::erase_delivered(const std::string& receiver, std::uint64_t behind, std::uint64_t below) {
+  sql("DELETE FROM messages INDEXED BY delivered_messages "
+      "WHERE part = ? AND receiver = ? AND number > ? AND delayed_as < ?",
+      part(receiver), receiver, behind, below)
+      .run();
+}
+
 bool SqliteTables::mark_stray(const std::string& receiver, bool stray) {
   sql("UPDATE inboxes SET stray = ?1 WHERE part = ?2 AND receiver = ?3 AND waiting > 0 AND stray <> ?1",
       flag(stray), part(receiver), receiver)

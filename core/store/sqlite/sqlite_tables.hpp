@@ -44,6 +44,9 @@ class SqliteTables : public Tables {
   std::vector<DueMessage> due_messages(const std::string& partitions, std::uint64_t until,
                                        std::uint32_t most) override;
   void erase_delayed(const std::string& receiver, std::uint64_t below) override;
+  void put_delivered(const Message& message, std::uint64_t delayed_as) override;
+  std::uint64_t first_number(const std::string& receiver, std::uint64_t number) override;
+  void erase_delivered(const std::string& receiver, std::uint64_t behind, std::uint64_t below) override;
   bool mark_stray(const std::string& receiver, bool stray) override;
 
   std::uint64_t settled_of(std::uint64_t caller) override;

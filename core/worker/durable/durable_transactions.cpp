@@ -67,7 +67,10 @@ void DurableTransactions::begin_save() { tables.begin_save(changes_); }
 
 std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {
   tables.end_save(clears);
-  if (clears) changes_.drops_delayed_below = std::exchange(stop_discards_below_, 0);
+  const bool takes_stop =
+      stop_discards_below_ != store::kLastNumber && inbox.has_taken() && inbox.open_number() == 0;
+  if (clears || (takes_stop && !saves_.is_entity()))
+    changes_.drops_delayed_below = std::exchange(stop_discards_below_, 0);
   is_used_ = is_used_ || inbox.has_taken() || !changes_.sent.empty() || tables.last() != 0;
   return is_used_ ? std::optional(tables.last()) : std::nullopt;
 }

@@ -285,6 +285,13 @@ TEST_CASE("postgresql: a locked delayed message holds up the later ones of its r
   CHECK(node.ask(store::ReadInbox{"e/1"}).messages.size() == 2);
 }
 
+TEST_CASE("postgresql: a sent stop discards the earlier delayed messages that wait behind it" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  StoreUser node(server.where());
+  store::check_late_stops([&](const store::Request& request) { return node.ask(request); });
+}
+
 TEST_CASE("postgresql: tables that are read together get smaller pages, and lose no entry" *
           doctest::skip(!is_here())) {
   const Server server;

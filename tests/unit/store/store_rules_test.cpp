@@ -31,7 +31,8 @@ using Ask = std::function<Answer(const Request&)>;
 void on_each(const std::function<void(const Ask&)>& check) {
   SUBCASE("in memory") {
     Referee referee;
-    check([&](const Request& request) { return referee.judge(request, Time(0)); });
+    std::int64_t now = 0;
+    check([&](const Request& request) { return referee.judge(request, Time(++now)); });
   }
   SUBCASE("sqlite") {
     const Folder folder;
@@ -178,6 +179,10 @@ TEST_CASE("store: sqlite keeps entities, entries and messages as the rules do") 
     const Folder folder;
     check_transaction_histories(*open_sqlite(folder.file(), "hub", format).value(), 1'500, format);
   }
+}
+
+TEST_CASE("store: a sent stop discards the earlier delayed messages that wait behind it") {
+  on_each(check_late_stops);
 }
 
 TEST_CASE("store: what is no database, or cannot be written, says so") {
