@@ -408,21 +408,39 @@ RETURNS TABLE (id text, wait bigint) PLPGSQL AS $$
 DECLARE
   now_us bigint := processhub_now();
   mask bytea := selected;
+  held text[] := '{}';  -- receivers with a locked message
+  receivers text[] := '{}';
+  room bigint := most;
+  last_due bigint := 0;
+  last_number bigint := 0;
+  r record;
 BEGIN
-  RETURN QUERY WITH page AS MATERIALIZED (
-      SELECT part, receiver, number, due, octet_length(body) AS size, EXISTS (SELECT FROM processhub_delayed_messages
-        WHERE (part, receiver, number) = (d.part, d.receiver, d.number) FOR UPDATE SKIP LOCKED) AS is_free
-      FROM processhub_delayed_messages d WHERE due > 0 AND due <= now_us AND get_byte(mask, part::int) = ascii('1')
-      ORDER BY due, number LIMIT most),
-    moved AS (DELETE FROM processhub_delayed_messages m USING (
-        SELECT *, bool_and(is_free) OVER (PARTITION BY receiver ORDER BY due, number) AND
-          sum(size * is_free::int) OVER (ORDER BY due, number) - size < bytes AS moves FROM page) t
-      WHERE moves AND m.part = ANY(ARRAY[t.part]) AND m.receiver = t.receiver AND m.number = t.number RETURNING m.*),
-    added AS (INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to, delayed_as)
-      SELECT part, receiver, tag, name, body, 0, now_us, reply_to, number FROM moved ORDER BY due, number RETURNING receiver)
-    SELECT DISTINCT receiver, NULL::bigint FROM added ORDER BY 1;
+  LOOP
+    WITH page AS MATERIALIZED (
+        SELECT part, receiver, number, due, octet_length(body) AS size, EXISTS (SELECT FROM processhub_delayed_messages
+          WHERE (part, receiver, number) = (d.part, d.receiver, d.number) FOR UPDATE SKIP LOCKED) AS is_free
+        FROM processhub_delayed_messages d WHERE due > 0 AND due <= now_us AND (due, number) > (last_due, last_number) AND
+          get_byte(mask, part::int) = ascii('1') AND receiver NOT IN (SELECT unnest(held))
+        ORDER BY due, number LIMIT most),
+      moved AS (DELETE FROM processhub_delayed_messages m USING (
+          SELECT *, count(*) OVER earlier <= room AND sum(size) OVER earlier - size < bytes AS fits
+          FROM (SELECT *, bool_and(is_free) OVER (PARTITION BY receiver ORDER BY due, number) AS may_move FROM page) p
+          WHERE may_move WINDOW earlier AS (ORDER BY due, number)) t
+        WHERE fits AND m.part = ANY(ARRAY[t.part]) AND m.receiver = t.receiver AND m.number = t.number RETURNING m.*, size),
+      added AS (INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to, delayed_as)
+        SELECT part, receiver, tag, name, body, 0, now_us, reply_to, number FROM moved ORDER BY due, number)
+    SELECT array_agg(receiver) AS ids, count(*) AS n, coalesce(sum(size), 0) AS size,
+      ARRAY(SELECT DISTINCT receiver FROM page WHERE NOT is_free) AS locked, (SELECT max(ARRAY[due, number]) FROM page) AS upto
+    INTO r FROM moved;
+    receivers := receivers || r.ids; held := held || r.locked;
+    room := room - r.n; bytes := bytes - r.size;
+    EXIT WHEN cardinality(r.locked) = 0 OR room = 0 OR bytes <= 0;
+    last_due := r.upto[1]; last_number := r.upto[2];
+  END LOOP;
+  RETURN QUERY SELECT DISTINCT unnest(receivers) COLLATE "C", NULL::bigint ORDER BY 1;
   RETURN QUERY SELECT '', (SELECT greatest(due - now_us, 0) FROM processhub_delayed_messages
-    WHERE due > 0 AND due <= now_us + ahead AND get_byte(mask, part::int) = ascii('1') ORDER BY due LIMIT 1);
+    WHERE due > 0 AND due <= now_us + ahead AND get_byte(mask, part::int) = ascii('1') AND
+      receiver NOT IN (SELECT unnest(held)) ORDER BY due LIMIT 1);
 END $$;
 )sql";
 

@@ -31,6 +31,14 @@ SELECT id FROM unnest($1::text[], $2::bigint[], $3::bytea[]) e (id, t, k) JOIN p
 WHERE (SELECT true FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k)) AND NOT EXISTS (
   SELECT FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k) FOR UPDATE SKIP LOCKED))sql";
 
+/// The first message that is a second overdue. It is tested for a lock only if it has the number $1.
+constexpr const char* kOverdueMessage = R"sql(
+SELECT number, receiver, CASE WHEN number = $1 THEN NOT EXISTS (SELECT FROM processhub_delayed_messages
+    WHERE (part, receiver, number) = (d.part, d.receiver, d.number) FOR UPDATE SKIP LOCKED) END,
+  (SELECT format(' by pid %s (%s)', pid, application_name) FROM pg_stat_activity WHERE backend_xid = d.holder LIMIT 1)
+FROM (SELECT part, receiver, number, due, xmax AS holder FROM processhub_delayed_messages WHERE due > 0
+      ORDER BY due, number LIMIT 1) d WHERE due < processhub_now() - 1000000)sql";
+
 /// Sessions of other programs that keep nodes from writing.
 constexpr const char* kPostgresqlLockHolders = R"(
 SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
@@ -113,6 +121,17 @@ bool LockedRows::set_aside(Connection& db, std::uint32_t format, Tasks& tasks) {
     *task.answer = {.outcome = Outcome::locked, .ids = {why}};
   }
   return std::erase_if(tasks, [](const Task& task) { return task.answer->outcome == Outcome::locked; }) != 0;
+}
+
+void LockedRows::queue_overdue(Connection& db, Answer& answer) {
+  db.queue(kOverdueMessage, binary_values(overdue_), [this, &answer](const Rows& rows) {
+    overdue_ = rows.count() != 0 ? rows.number(0, 0) : 0;
+    if (overdue_ == 0 || rows.text(0, 2) != "t") return;
+    answer.findings.push_back({"store_refuses",
+                               "a delayed message for '" + std::string(rows.text(0, 1)) +
+                                   "' is overdue, because its row is locked" + std::string(rows.text(0, 3)),
+                               "end the transaction that holds the lock"});
+  });
 }
 
 void end_stalled_sessions(Connection& db) try {

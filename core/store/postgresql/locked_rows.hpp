@@ -17,8 +17,11 @@ class LockedRows {
   bool are_likely() const { return std::chrono::steady_clock::now() < likely_until_; }
   /// Answers the writes of each child or entity with a locked row, and removes them. False: there are none.
   bool set_aside(Connection& db, std::uint32_t format, Tasks& tasks);
+  /// For a poll in format 3. A delivery skips a locked delayed message, so no refused request reports it.
+  void queue_overdue(Connection& db, Answer& answer);
 
  private:
+  std::uint64_t overdue_ = 0;  ///< the number of the first overdue message at the last poll
   std::chrono::steady_clock::time_point likely_until_{};
 };
 

@@ -250,6 +250,7 @@ class PostgresqlBackend final : public Backend {
     db_.limit_lock_waits("5s");
     queue_format(db_, id_, answer.format);  // behind a pooler the server changes, and the connection stays
     server_.queue(db_, answer);
+    if (format_ >= 3) locked_.queue_overdue(db_, answer);
     if (look.counts && format_ >= 2) totals_.queue(db_, format_, answer);
     const auto alive = static_cast<std::uint64_t>(Referee::kAlive.count());
     const auto node = binary_values(look.node.name(), look.node.incarnation(), alive, id_);

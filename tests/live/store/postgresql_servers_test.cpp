@@ -277,10 +277,13 @@ TEST_CASE("postgresql: a locked delayed message holds up the later ones of its r
   StoreUser node(server.where());
   node.ask_all({node.send("e/1", 9, 1), node.send("e/1", 9, 1), node.send("e/2", 9, 1)});
   const auto holder = server.hold("SELECT FROM processhub_delayed_messages WHERE number = 1 FOR UPDATE");
-  const store::DeliverDue deliver{all_partitions(), 9};
+  const store::DeliverDue deliver{all_partitions(), 2};  // the messages for e/1 fill a page
   CHECK(node.ask(deliver).ids == std::vector<std::string>{"e/2"});
   CHECK_FALSE(node.ask(deliver).more);
+  REQUIRE(eventually([&] { return !node.poll().findings.empty(); }));
+  CHECK(node.poll().findings.at(0).text.ends_with("(psql)"));
   server.end_sessions("PgSleep");
+  CHECK(node.poll().findings.empty());
   node.ask(deliver);
   CHECK(node.ask(store::ReadInbox{"e/1"}).messages.size() == 2);
 }
