@@ -1,6 +1,7 @@
 #include "core/store/postgresql/schema.hpp"
 
 #include <algorithm>
+#include <map>
 #include <stdexcept>
 #include <string_view>
 
@@ -160,6 +161,33 @@ std::vector<NodeId> nodes_not_ready(Connection& db, const Upgrade& upgrade) {
   return nodes;
 }
 
+/// The transactions with a lock that an upgrade would wait for. A node's batch ends soon, unlike its export,
+/// and autovacuum gives way.
+std::map<std::string, std::string> obstacles_to_upgrade(Connection& db) try {
+  const auto rows = db.ask(R"sql(
+SELECT DISTINCT virtualtransaction, format('pid %s (%s)', pid, application_name) FROM pg_locks JOIN pg_stat_activity USING (pid)
+WHERE datname = current_database() AND granted AND usesysid IS NOT NULL AND
+  (application_name <> 'processhub' OR xact_start < now() - interval '2 s') AND
+  (relation IN (to_regclass('processhub_messages'), to_regclass('processhub_dead_letters')) OR
+   relation IN (to_regclass('processhub_children'), to_regclass('processhub_entities')) AND mode <> 'AccessShareLock'))sql");
+  std::map<std::string, std::string> sessions;
+  for (int row = 0; row < rows.count(); ++row) sessions.emplace(rows.text(row, 0), rows.text(row, 1));
+  return sessions;
+} catch (const StatementRefused&) {
+  return {};  // the role may not read pg_locks
+}
+
+/// Names a session that is an obstacle for longer than a short statement; empty if there is none.
+std::string why_upgrade_would_wait(Connection& db) {
+  const auto before = obstacles_to_upgrade(db);
+  if (before.empty()) return {};
+  db.ask("SELECT pg_sleep(0.1)");
+  for (const auto& [transaction, session] : obstacles_to_upgrade(db))
+    if (before.contains(transaction))
+      return "its tables are locked by " + session + "; try again when that transaction has ended";
+  return {};
+}
+
 }  // namespace
 
 std::string for_format(std::string sql, std::uint32_t format) {
@@ -233,12 +261,17 @@ Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade
   if (const auto format = read_format(db, store_id); format < kLatestFormat) {
     if (auto nodes = nodes_not_ready(db, upgrade); !nodes.empty())
       return {.outcome = Outcome::taken, .alive = std::move(nodes)};
+    // The saves of all nodes would queue behind an upgrade that waits for a lock.
+    if (const auto why = why_upgrade_would_wait(db); !why.empty())
+      return {.outcome = Outcome::unknown, .ids = {why}};
     try {
       db.run(upgrade_script(format, kLatestFormat));
     } catch (const std::runtime_error& e) {
       if (!db.is_open()) throw;
-      if (read_format(db, store_id) < kLatestFormat)  // else another node has done it meanwhile
-        return {.outcome = Outcome::unknown, .ids = {e.what()}};
+      if (read_format(db, store_id) < kLatestFormat) {  // else another node has done it meanwhile
+        const auto why = why_upgrade_would_wait(db);
+        return {.outcome = Outcome::unknown, .ids = {e.what() + (why.empty() ? "" : "; " + why)}};
+      }
     }
   }
   db.await_standby();

@@ -110,6 +110,20 @@ TEST_CASE("postgresql: a running node follows an upgrade before its next poll, a
   CHECK(tool.ask(store::Resolve{"tag"}).outcome == Outcome::done);
 }
 
+TEST_CASE("postgresql: an upgrade beside an open reader names it, and waits for no lock" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  const auto where = add_store(server, 2);
+  StoreUser owner(where);
+  const auto reader = server.hold("SELECT FROM processhub_messages", where);
+  const auto refused = owner.ask(store::Upgrade{});
+  REQUIRE(refused.outcome == Outcome::unknown);
+  CHECK(refused.ids.at(0).starts_with("its tables are locked by pid "));  // and not with a lock timeout
+  CHECK(refused.ids.at(0).find("(psql)") != std::string::npos);
+  server.end_sessions("PgSleep");
+  CHECK(owner.ask(store::Upgrade{}).outcome == Outcome::done);
+}
+
 TEST_CASE("postgresql: the owner replaces the functions of format 3 if their revision is lower" *
           doctest::skip(!is_here())) {
   const Server server;
