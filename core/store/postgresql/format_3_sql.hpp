@@ -51,7 +51,9 @@ DO $$ DECLARE name text; BEGIN
     EXECUTE format('CREATE TRIGGER processhub_added AFTER INSERT ON processhub_%s REFERENCING NEW TABLE AS changed '
       'EXECUTE FUNCTION processhub_count_messages(%1$L, 1); '
       'CREATE TRIGGER processhub_removed AFTER DELETE ON processhub_%1$s REFERENCING OLD TABLE AS changed '
-      'EXECUTE FUNCTION processhub_count_messages(%1$L, ''-1'')', name);
+      'EXECUTE FUNCTION processhub_count_messages(%1$L, ''-1''); '
+      'CREATE TRIGGER processhub_emptied AFTER TRUNCATE ON processhub_%1$s '
+      'EXECUTE FUNCTION processhub_reset_count(%1$L)', name);
   END LOOP;
 END $$;
 )sql";
@@ -88,6 +90,16 @@ BEGIN
     WHERE EXISTS (SELECT FROM processhub_messages WHERE stray) AND
       (SELECT true FROM processhub_messages WHERE stray AND part::int = c.part AND receiver || '' = c.receiver LIMIT 1);
   END IF;
+  RETURN NULL;
+END $$;
+
+-- It waits for no node, because nodes may be waiting for the truncated table. Large inboxes are counted again.
+CREATE OR REPLACE FUNCTION processhub_reset_count() RETURNS trigger LANGUAGE plpgsql AS $$
+BEGIN
+  IF NOT pg_table_is_visible(TG_RELID) THEN RETURN NULL; END IF;
+  PERFORM processhub_add(name, -sum(value)::bigint) FROM processhub_counters WHERE name = TG_ARGV[0] GROUP BY name;
+  DELETE FROM processhub_inbox_sizes WHERE slot = 0 AND (part, receiver, counted) IN (
+    SELECT part, receiver, counted FROM processhub_inbox_sizes WHERE slot = 0 FOR UPDATE SKIP LOCKED);
   RETURN NULL;
 END $$;
 

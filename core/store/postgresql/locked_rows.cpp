@@ -26,6 +26,15 @@ SELECT id FROM unnest($1::text[], $2::bigint[], $3::bigint[]) t (id, p, n)
 WHERE (SELECT true FROM processhub_messages WHERE (part, receiver, number) = (p, id, n)) AND
   NOT EXISTS (SELECT FROM processhub_messages WHERE (part, receiver, number) = (p, id, n) FOR UPDATE SKIP LOCKED))sql";
 
+/// The messages that a stop with the number n may discard.
+constexpr const char* kLockedDelayed = R"sql(
+SELECT id FROM unnest($1::text[], $2::bigint[], $3::bigint[]) t (id, p, n)
+WHERE (SELECT true FROM processhub_delayed_messages d WHERE part = p AND receiver = id AND number < n AND NOT EXISTS (
+    SELECT FROM processhub_delayed_messages WHERE (part, receiver, number) = (p, id, d.number) FOR UPDATE SKIP LOCKED) LIMIT 1)
+  OR (SELECT true FROM processhub_messages m WHERE part::int = p AND receiver || '' = id AND delayed_as < n AND
+    number + 0 > n AND NOT EXISTS (
+    SELECT FROM processhub_messages WHERE (part, receiver, number) = (p, id, m.number) FOR UPDATE SKIP LOCKED) LIMIT 1))sql";
+
 constexpr const char* kLockedEntries = R"sql(
 SELECT id FROM unnest($1::text[], $2::bigint[], $3::bytea[]) e (id, t, k) JOIN processhub_entry_sets ON owner = id
 WHERE (SELECT true FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k)) AND NOT EXISTS (
@@ -43,7 +52,7 @@ FROM (SELECT part, receiver, number, due, xmax AS holder FROM processhub_delayed
 constexpr const char* kPostgresqlLockHolders = R"(
 SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
 WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'),
-    to_regclass('processhub_entities'), to_regclass('processhub_messages'))
+    to_regclass('processhub_entities'), to_regclass('processhub_messages'), to_regclass('processhub_delayed_messages'))
   AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
 ORDER BY pid LIMIT 3
 )";
@@ -68,6 +77,21 @@ std::vector<std::string> written_by(const Request& request) {
       request);
   std::erase_if(names, [](const std::string& name) { return !is_text(name); });
   return names;
+}
+
+/// The receivers whose delayed messages are discarded, each with its partition and the number of the stop.
+Connection::Values stops_among(const Tasks& tasks) {
+  BinaryRows stops{BinaryList::text, BinaryList::int8, BinaryList::int8};
+  const auto add = [&stops](const std::string& id, std::uint64_t below) {
+    if (below != 0 && is_text(id)) stops.add(id, partition_of(id), below);
+  };
+  for (const auto& task : tasks) {
+    if (const auto* commit = std::get_if<Commit>(task.request))
+      add(commit->by.id, commit->changes->drops_delayed_below);
+    if (const auto* erase = std::get_if<Erase>(task.request)) add(erase->id, kLastNumber);
+    if (const auto* reset = std::get_if<Reset>(task.request)) add(reset->id, kLastNumber);
+  }
+  return binary_values(stops);
 }
 
 std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Tasks& tasks) {
@@ -103,6 +127,7 @@ std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Ta
     db.queue(kLockedMessages, binary_values(messages), collect);
     db.queue(kLockedEntries, binary_values(entries), collect);
   }
+  if (format >= 3) db.queue(kLockedDelayed, stops_among(tasks), collect);
   db.finish();
   return locked;
 }

@@ -265,7 +265,7 @@ SELECT entities, messages, CASE WHEN messages = 0 THEN 0 WHEN messages <= $4::bi
 FROM (SELECT sum(value * (name = 'entities')::int) AS entities, sum(value * (name = 'messages')::int) AS counted,
     least(sum(value * (name = 'dead_letters')::int), $1::bigint) AS dead,
     least(sum(value * (name = 'delayed_messages')::int), $1) AS delayed FROM processhub_counters) c,
-  -- A counter that TRUNCATE or a partial restore has spoiled must not hide messages from the poll.
+  -- A counter that a partial restore has spoiled must not hide messages from the poll.
   LATERAL (SELECT CASE count(*) WHEN 10 THEN least(greatest(counted, 10), $1) ELSE count(*) END AS messages
     FROM (SELECT FROM processhub_messages ORDER BY part LIMIT 10) m) seen)sql";
 

@@ -295,6 +295,38 @@ TEST_CASE("postgresql: a sent stop discards the earlier delayed messages that wa
   store::check_late_stops([&](const store::Request& request) { return node.ask(request); });
 }
 
+TEST_CASE("postgresql: a stop whose delayed messages are locked gets a verdict of its own" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  StoreUser node(server.where());
+  node.ask_all({node.send("e/due", 9, 1), node.send("e/due"), node.send("e/1", 9, store::kRetention),
+                node.send("child", 9, store::kRetention)});
+  node.ask_all({store::Activate{node.entity("e/due")}, store::Activate{node.entity("e/1")},
+                store::Activate{node.entity("e/free")}, store::claim(1, "child", store::gen(1)),
+                store::DeliverDue{all_partitions(), 9}});
+  const auto holder = server.hold(
+      "SELECT FROM processhub_delayed_messages, processhub_messages WHERE delayed_as = 1 FOR UPDATE");
+  const store::Changes stop{.drops_delayed_below = store::kLastNumber};
+  const auto answers = node.ask_all({node.commit("e/free", 1, stop), node.commit("e/1", 1, stop),
+                                     node.commit("e/due", 1, {.drops_delayed_below = 2}),
+                                     store::Erase{store::uid(1), "child", store::bytes("spec")}});
+  for (std::size_t at = 0; at < answers.size(); ++at)
+    CHECK(answers[at].outcome == (at == 0 ? Outcome::done : Outcome::locked));
+}
+
+TEST_CASE("postgresql: the counts of messages are exact after TRUNCATE" * doctest::skip(!is_here())) {
+  const Server server;
+  StoreUser node(server.where());
+  for (int round = 0; round < 2; ++round) {
+    for (int n = 0; n < 40; ++n) CHECK(node.ask(node.send("e/1", 40)).outcome == Outcome::done);
+    node.ask(node.send("e/2", 9, store::kRetention));
+    const auto totals = node.poll().totals.value_or(store::Totals{});
+    CHECK(totals.messages == 40);
+    CHECK(totals.delayed == 1);
+    server.sql("TRUNCATE processhub_messages, processhub_delayed_messages");
+  }
+}
+
 TEST_CASE("postgresql: tables that are read together get smaller pages, and lose no entry" *
           doctest::skip(!is_here())) {
   const Server server;
