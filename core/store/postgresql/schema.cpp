@@ -6,6 +6,7 @@
 #include <string_view>
 
 #include "core/store/postgresql/binary_list.hpp"
+#include "core/store/postgresql/counts_sql.hpp"
 #include "core/store/postgresql/format_2_sql.hpp"
 #include "core/store/postgresql/format_3_sql.hpp"
 #include "core/store/postgresql/tables.hpp"
