@@ -311,6 +311,14 @@ TEST_CASE("at max_active_entities, a new entity is refused only while all are bu
   CHECK(site.await(site.add(3))->ok());
 }
 
+TEST_CASE("at max_active_entities, an idle entity is found behind many that must stay") {
+  Site site({.max_active_entities = 41});
+  for (int number = 1; number <= 40; ++number)
+    site.cluster.call("a", tally(number), "wait", encode(Wait{}), 5s);
+  site.cluster.run_for(200ms);
+  for (const int number : {41, 42}) CHECK(site.await(site.add(number))->ok());
+}
+
 TEST_CASE("max_active_bytes counts each table entry once, whether it is written or loaded") {
   Site site({.max_active_bytes = 35'000});
   const auto active = [&] {

@@ -94,6 +94,10 @@ void ActivationLimits::tick() {
     due_ = std::min(due_, ctx_.now + kEvictAgain);
   }
   if (order.count == 0) return;
+  // The oldest ones may have a reason to stay, such as a timer. So each fruitless order doubles the next.
+  if (const auto rounds = (ctx_.now - std::min(fruitless_since_, ctx_.now)) / kEvictAgain;
+      rounds < kEvictionTakes / kEvictAgain)
+    order.count = std::min(order.count << rounds, kMostEvictions);
   auto next = evictable_.upper_bound(last_sampled_);
   for (auto left = std::min(evictable_.size(), kSmallestSample + 4 * order.count); left > 0; --left, ++next) {
     if (next == evictable_.end()) next = evictable_.begin();
