@@ -123,6 +123,7 @@ nav:
       - Messaging: internals/messaging.md
       - Durable children: internals/durable.md
       - Entities: internals/entities.md
+      - The store's queue: internals/store-queue.md
       - PostgreSQL: internals/postgresql.md
       - Node driver: internals/node.md
       - Runtime: internals/runtime.md
