@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "processhub/client.hpp"
+#include "processhub/message.hpp"
 #include "tests/live/store/postgresql_server.hpp"
 
 namespace postgresql_overload_test {

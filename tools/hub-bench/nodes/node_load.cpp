@@ -191,7 +191,8 @@ Json NodeProgram::overload(const Json& command) {
   auto peak = anonymous_memory();
   const auto first = next;
   for (const auto since = now_ns(); seconds_since(since) < seconds;) {
-    for (const auto due = first + static_cast<std::uint64_t>(rate * seconds_since(since)); next < due;)
+    const auto due = first + static_cast<std::uint64_t>(rate * seconds_since(since));
+    for (auto sent = next; sent < due; ++sent)
       call().then([answered](const Result<Echoed>& result) { *answered += result ? 1 : 0; });
     peak = std::max(peak, anonymous_memory());
     std::this_thread::sleep_for(std::chrono::milliseconds(5));
