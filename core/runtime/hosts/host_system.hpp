@@ -22,10 +22,11 @@ struct HostCommand {
   std::string path{};
   std::vector<std::string> arguments{};
   std::vector<std::string> variables{};  ///< NAME=VALUE, in addition to the node's
+  bool outlives_thread = false;          ///< another thread than the starting one will use the process
 };
 
-/// The process of a host, with the node's end of its socket. The destructor kills the process. Only the
-/// thread that has started the process uses it.
+/// The process of a host, with the node's end of its socket. The destructor kills the process. One thread
+/// at a time.
 class HostProcess {
  public:
   /// The timeout of the socket, after which a waiting thread checks deadlines.

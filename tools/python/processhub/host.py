@@ -138,14 +138,32 @@ def _keep_descriptors_private(page: mmap.mmap) -> None:
     os.register_at_fork(after_in_child=close_after_fork)
 
 
+def _leave_termination_to_node() -> None:
+    """The node stops or moves the workers first, and then ends the host. Subprocesses would inherit SIG_IGN,
+    and forked ones must still obey `terminate()`, also right after the fork."""
+    def ignore(*_: object) -> None:
+        pass
+
+    def unblock() -> None:
+        signal.pthread_sigmask(signal.SIG_UNBLOCK, [signal.SIGTERM])
+
+    def reset_in_child() -> None:
+        if signal.getsignal(signal.SIGTERM) is ignore:
+            signal.signal(signal.SIGTERM, signal.SIG_DFL)
+        unblock()
+
+    for number in signal.SIGINT, signal.SIGTERM:
+        signal.signal(number, ignore)
+    os.register_at_fork(before=lambda: signal.pthread_sigmask(signal.SIG_BLOCK, [signal.SIGTERM]),
+                        after_in_parent=unblock, after_in_child=reset_in_child)
+
+
 def _serve(sources: list[str]) -> NoReturn:
     faulthandler.enable(SHARED_FILE)
     page = mmap.mmap(SHARED_FILE, SHARED_HEADER)
     _keep_descriptors_private(page)
     os.set_blocking(SOCKET, True)
-    # Ctrl-C reaches the whole process group, and the node still needs its workers to stop or move them.
-    # Subprocesses would inherit SIG_IGN.
-    signal.signal(signal.SIGINT, lambda *_: None)
+    _leave_termination_to_node()
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # print() must reach the log before a crash
     try:

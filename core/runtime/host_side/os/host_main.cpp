@@ -3,6 +3,7 @@
 #include <sys/prctl.h>
 #include <unistd.h>
 
+#include <csignal>
 #include <cstdio>
 #include <cstdlib>
 #include <optional>
@@ -31,9 +32,26 @@ class LinuxHostPlatform final : public HostPlatform {
   std::optional<BlockingPool> blocking_{};
 };
 
+pid_t host_process = 0;
+
+/// The node stops or moves the workers first, and then ends the host. SIG_IGN would be inherited by the
+/// processes that workers start.
+void leave_termination_to_node() {
+  host_process = ::getpid();
+  struct sigaction action {};
+  action.sa_flags = SA_RESTART;
+  action.sa_handler = [](int signal) {
+    if (::getpid() == host_process) return;
+    std::signal(signal, SIG_DFL);  // in a forked copy
+    std::raise(signal);
+  };
+  for (const int signal : {SIGTERM, SIGINT}) ::sigaction(signal, &action, nullptr);
+}
+
 /// Never returns, and destroys nothing: other threads of the workers may run until the process ends.
 void serve_as_host(const WorkerTypes& types) {
   ::prctl(PR_SET_NAME, "processhub-host");
+  leave_termination_to_node();
   for (const int fd : {host::kSocketFd, host::kSharedFd}) ::fcntl(fd, F_SETFD, FD_CLOEXEC);
   host::SocketStream socket{UniqueFd(host::kSocketFd)};
   NodeConnection node(socket);

@@ -49,6 +49,7 @@ struct Launch {
   int socket = -1;
   int shared = -1;
   rlim_t memory = 0;
+  bool ends_with_thread = true;
   pid_t node = ::getpid();
   long open_files = ::sysconf(_SC_OPEN_MAX);
 };
@@ -56,7 +57,8 @@ struct Launch {
 /// In the child of vfork(), which shares the node's memory: only system calls. posix_spawn() cannot set the
 /// signal for the parent's death, nor a limit.
 [[noreturn, gnu::no_sanitize_address, gnu::no_sanitize_thread]] void become_host(const Launch& launch) {
-  ::prctl(PR_SET_PDEATHSIG, SIGKILL);
+  // A forked copy of the node keeps the GroupGuard open.
+  if (launch.ends_with_thread) ::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != launch.node) ::_exit(EXIT_FAILURE);
   ::setpgid(0, 0);  // Ctrl-C is for the node, which then stops its workers in order
   ::syscall(SYS_dup3, launch.socket, host::kSocketFd, 0);
@@ -107,6 +109,14 @@ std::string name_of(int signal) {
   return known != kNames.end() ? known->second : "signal " + std::to_string(signal);
 }
 
+UniqueFd open_pidfd(pid_t process) {
+  return UniqueFd(static_cast<int>(::syscall(SYS_pidfd_open, process, 0)));
+}
+
+void pass_credentials(int socket, int is_on) {
+  ::setsockopt(socket, SOL_SOCKET, SO_PASSCRED, &is_on, sizeof is_on);
+}
+
 }  // namespace
 
 ChildProcess::ChildProcess(const HostCommand& command, std::uint64_t memory) : shared_(make_shared_file()) {
@@ -117,9 +127,13 @@ ChildProcess::ChildProcess(const HostCommand& command, std::uint64_t memory) : s
   const timeval timeout{0, std::chrono::microseconds(kPollInterval).count()};
   for (const int option : {SO_RCVTIMEO, SO_SNDTIMEO})
     checked(::setsockopt(socket_.fd(), SOL_SOCKET, option, &timeout, sizeof timeout), "setsockopt");
+  pass_credentials(socket_.fd(), 1);
 
-  Launch launch{
-      .path = command.path.c_str(), .socket = of_host.get(), .shared = shared_.get(), .memory = memory};
+  Launch launch{.path = command.path.c_str(),
+                .socket = of_host.get(),
+                .shared = shared_.get(),
+                .memory = memory,
+                .ends_with_thread = !command.outlives_thread};
   const auto marker = std::string(host::kHostVariable) + "=1";
   for (const auto& argument : command.arguments) launch.arguments.push_back(argument.c_str());
   launch.variables.push_back(marker.c_str());
@@ -137,32 +151,79 @@ ChildProcess::ChildProcess(const HostCommand& command, std::uint64_t memory) : s
   ::pthread_sigmask(SIG_SETMASK, &before, nullptr);
   errno = error;
   pid_ = checked(child, "vfork");
-  pidfd_.reset(static_cast<int>(::syscall(SYS_pidfd_open, pid_, 0)));
+  pidfd_ = open_pidfd(pid_);
+  try {
+    guards_.emplace_back(pid_);
+  } catch (const std::system_error&) {
+    ChildProcess::end({});
+    throw;
+  }
+}
+
+std::optional<std::size_t> ChildProcess::receive(std::span<char> into) {
+  if (writer_ != 0) return socket_.receive(into);
+  char first = 0;
+  iovec data{&first, 1};
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(ucred))> control{};
+  msghdr message{};
+  message.msg_iov = &data;
+  message.msg_iovlen = 1;
+  message.msg_control = control.data();
+  message.msg_controllen = control.size();
+  const auto count = ::recvmsg(socket_.fd(), &message, MSG_PEEK | MSG_CMSG_CLOEXEC);
+  if (count < 0 && (errno == EAGAIN || errno == EINTR)) return 0;
+  if (count <= 0) return std::nullopt;
+  ucred sender{};
+  if (const auto* header = CMSG_FIRSTHDR(&message); header != nullptr && header->cmsg_type == SCM_CREDENTIALS)
+    std::memcpy(&sender, CMSG_DATA(header), sizeof sender);
+  pass_credentials(socket_.fd(), 0);
+  follow(sender.pid > 0 ? sender.pid : pid_);
+  return socket_.receive(into);
+}
+
+/// A wrapper such as `timeout` puts the host into a process group of its own.
+void ChildProcess::follow(pid_t writer) {
+  writer_ = writer;
+  if (writer == pid_) return;
+  writer_fd_ = open_pidfd(writer);
+  if (const auto group = ::getpgid(writer); group > 1 && group != pid_ && group != ::getpgrp())
+    guards_.emplace_back(group);
 }
 
 /// If the program ignores SIGCHLD, the kernel reaps the process and waitid() fails.
-bool ChildProcess::has_ended() const {
+bool ChildProcess::child_has_ended() const {
   siginfo_t info{};
   return ::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED | WNOHANG | WNOWAIT) != 0 ||
          info.si_pid != 0;
 }
 
-void ChildProcess::abort() {
-  if (!has_ended()) ::kill(pid_, SIGABRT);
+bool ChildProcess::has_ended() const {
+  pollfd exit{writer_fd_.get(), POLLIN, 0};
+  return is_wrapped() ? ::poll(&exit, 1, 0) > 0 : child_has_ended();
 }
 
+void ChildProcess::abort() {
+  if (!has_ended()) ::kill(pid(), SIGABRT);
+}
+
+/// Only its exit status tells how the host behind a wrapper has ended, so the wrapper is awaited too.
 ChildProcess::Remains ChildProcess::end(std::chrono::milliseconds patience) {
   Remains remains;
   if (pid_ == 0) return remains;
   const auto deadline = std::chrono::steady_clock::now() + patience;
-  pollfd exit{exit_fd(), POLLIN, 0};
   constexpr int kPauseMs = 10;
-  while (!has_ended() && std::chrono::steady_clock::now() < deadline) ::poll(&exit, 1, kPauseMs);
+  while (!(has_ended() && child_has_ended()) && std::chrono::steady_clock::now() < deadline) {
+    pollfd exit{has_ended() ? pidfd_.get() : exit_fd(), POLLIN, 0};
+    ::poll(&exit, 1, kPauseMs);
+  }
   const bool is_killed = !has_ended();
-  if (is_killed) ::kill(pid_, SIGKILL);
+  const bool has_status = child_has_ended();
+  if (is_killed) ::kill(pid(), SIGKILL);
+  if (!has_status) ::kill(pid_, SIGKILL);
   ::kill(-pid_, SIGKILL);  // what its workers have started
+  guards_.clear();
   reap(remains);
-  if (is_killed) remains = {"was killed"};
+  if (is_killed || !has_status) remains = {is_killed ? "was killed" : "died"};
   Bytes file(host::Progress::kFileSize, '\0');
   if (::pread(shared_.get(), file.data(), file.size(), 0) > 0) {
     remains.progress = {protocol::load_le<std::uint64_t>(file.data()),
@@ -171,6 +232,7 @@ ChildProcess::Remains ChildProcess::end(std::chrono::milliseconds patience) {
   }
   shared_.reset();
   pidfd_.reset();
+  writer_fd_.reset();
   return remains;
 }
 
@@ -179,10 +241,13 @@ void ChildProcess::reap(Remains& remains) {
   while (::waitid(P_PID, static_cast<id_t>(pid_), &info, WEXITED) != 0 && errno == EINTR) {
   }
   pid_ = 0;
-  const int status = info.si_status;
+  constexpr int kSignalBase = 128;  // of the status with which a shell reports a signal
+  const bool reports_signal = is_wrapped() && info.si_code == CLD_EXITED && info.si_status > kSignalBase &&
+                              info.si_status < kSignalBase + SIGRTMIN;
+  const int status = info.si_status - (reports_signal ? kSignalBase : 0);
   if (info.si_pid == 0) {
     remains.cause = "died";
-  } else if (info.si_code == CLD_EXITED) {
+  } else if (info.si_code == CLD_EXITED && !reports_signal) {
     remains.cause = "exited with status " + std::to_string(status);
   } else {
     remains.cause = "died of " + name_of(status);

@@ -37,9 +37,11 @@ std::optional<HostCommand> own_program_as_host() {
   return program.command;
 }
 
-/// With `exec`, signals and limits reach the host and not a shell.
+/// A simple command replaces the shell, which saves a process for each host.
 HostCommand shell_command(const std::string& command) {
-  return {"/bin/sh", {"sh", "-c", "exec env " + command}};
+  const bool is_simple =
+      command.find_first_of(";&|(\n") == std::string::npos && !command.starts_with("exec ");
+  return {"/bin/sh", {"sh", "-c", (is_simple ? "exec env " : "") + command}};
 }
 
 /// What a host starts inherits the variable, but not the descriptors.

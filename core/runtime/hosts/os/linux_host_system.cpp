@@ -27,7 +27,7 @@ class LinuxHostPoller final : public HostPoller {
   Events wait(HostProcess* process, std::optional<std::chrono::milliseconds> timeout) override {
     std::array<pollfd, 3> sources{{{wake_.get(), POLLIN, 0}, {-1, POLLIN, 0}, {-1, POLLIN, 0}}};
     if (auto* child = static_cast<ChildProcess*>(process)) {
-      sources[1].fd = child->socket().fd();
+      sources[1].fd = child->socket_fd();
       sources[2].fd = child->exit_fd();
     }
     const int ready =
