@@ -112,7 +112,7 @@ TEST_CASE("fuzz: a host that floods, stalls or claims a huge frame is ended") {
   CHECK(why(patient.attack("flood", frames("cancel", 1U))).find("million frames") != std::string::npos);
   CHECK(why(patient.attack("flood", frames("call", 1U, Text("nobody")))).find("mailbox_limit") !=
         std::string::npos);
-  CHECK(why(patient.attack("stall", "\xff\xff\xff\x7f")).find("the limit is") != std::string::npos);
+  CHECK(why(patient.attack("stall", "\xff\xff\xff\x7f?")).find("the limit is") != std::string::npos);
   Lab quick(1s);
   CHECK(why(quick.attack("stall", Bytes("\x10\0\0\0\x91", 5))).find("handler_deadline") != std::string::npos);
   // It asks without reading the results, so the node cannot write.

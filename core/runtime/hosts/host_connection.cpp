@@ -103,6 +103,12 @@ host::Frame HostConnection::read() {
   return host::Frame(*bytes);
 }
 
+std::string HostConnection::oversize() const {
+  if (socket_.oversize() == 0) return {};
+  return "has " + std::to_string(socket_.oversize()) + " bytes, and the limit is " +
+         std::to_string(socket_.longest() - kFrameOverhead);
+}
+
 std::optional<host::Frame> HostConnection::read_unasked(bool is_readable) {
   if (is_readable && !socket_.receive()) throw HostGone();
   const auto bytes = socket_.take_frame();

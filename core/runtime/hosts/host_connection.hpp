@@ -46,6 +46,8 @@ class HostConnection {
   void begin_step();
   // These throw host::Broken. A frame is valid until the next call.
   host::Frame read();
+  /// Empty unless read() has returned only the start of a frame; then "has N bytes, and the limit is M".
+  std::string oversize() const;
   /// Between steps. None: no whole frame has arrived. `is_readable`: the socket is.
   std::optional<host::Frame> read_unasked(bool is_readable);
 

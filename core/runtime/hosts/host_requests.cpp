@@ -89,6 +89,31 @@ void HostedWorker::Requests::serve(Frame& frame) {
   throw host::Broken("sent a frame of the unknown kind '" + shown_text(shortened(frame.kind())) + "'");
 }
 
+/// The errors are those that a worker on a thread meets when such a message has to leave its node.
+void HostedWorker::Requests::refuse_oversize(Frame& start, const std::string& oversize) {
+  const auto kind = start.kind();
+  const Error error{ErrorCode::invalid, "the message is larger than max_message_size: it " + oversize};
+  if (kind == "reply") {
+    finish_call(start.number(),
+                {ErrorCode::no_reply, "the answer is larger than max_message_size: it " + oversize});
+  } else if (kind == "call") {
+    cell_.after({}, [then = continuation(new_callback(start)), error] { then(error); });
+  } else if (kind == "cast" || kind == "broadcast") {
+    const auto to = start.text();
+    const auto name = start.text();
+    cell_.engine().counters().dead_letter();
+    cell_.engine().port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, error.message); });
+  } else if (kind == "send" || kind == "remind" || kind == "publish" || kind == "submit") {
+    host::append_frame(worker_.session_->connection().out(), "result", host::error_of(Result<void>(error)));
+  } else if (kind == "refuse" && delivery_ != nullptr) {
+    processhub::detail::refuse(*delivery_, {ErrorCode::invalid, "the handler's error " + oversize, true});
+  } else if (kind == "table_write" && is_saving_tables_) {
+    failure_ = "an entry of a table " + oversize + " (max_state)";
+  } else {
+    throw host::Broken("sent a frame that " + oversize);
+  }
+}
+
 /// The host throws the same kind of exception again.
 void HostedWorker::Requests::answer(Bytes (Requests::*query)(Frame&), Frame& frame) {
   Result<Bytes> result = Bytes();
@@ -111,11 +136,14 @@ void HostedWorker::Requests::answer(Bytes (Requests::*query)(Frame&), Frame& fra
 
 void HostedWorker::Requests::reply(Frame& frame) {
   const auto number = frame.number();
-  auto result = frame.result();
+  finish_call(number, frame.result());
+}
+
+void HostedWorker::Requests::finish_call(std::uint64_t step, Result<Bytes> result) {
   std::shared_ptr<ReplySink> caller;
-  if (number == step_ && delivery_ != nullptr)
+  if (step == step_ && delivery_ != nullptr)
     caller = std::move(delivery_->reply);
-  else if (auto open = worker_.open_handlers_.extract(number))
+  else if (auto open = worker_.open_handlers_.extract(step))
     caller = std::move(open.mapped().reply);
   if (caller) caller->finish(std::move(result));
 }

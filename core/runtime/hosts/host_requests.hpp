@@ -17,6 +17,8 @@ class HostedWorker::Requests {
 
   /// Throws host::Broken.
   void serve(host::Frame& frame);
+  /// Fails the request whose frame is too long, and of which `start` is left. Throws host::Broken.
+  void refuse_oversize(host::Frame& start, const std::string& oversize);
   /// Of a request that the host has not waited for. It counts as an exception of the worker.
   std::optional<std::string> failure() { return std::move(failure_); }
 
@@ -56,6 +58,7 @@ class HostedWorker::Requests {
   Bytes table_read(Frame& frame);
 
   void answer(Bytes (Requests::*query)(Frame&), Frame& frame);
+  void finish_call(std::uint64_t step, Result<Bytes> result);
   void set_timer(Frame& frame, bool repeats);
   std::uint64_t new_callback(Frame& frame) const;
   std::function<void(Result<Bytes>)> continuation(std::uint64_t callback);

@@ -160,20 +160,23 @@ std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, D
   Requests requests(*this, number, delivery);
   for (;;) {
     auto frame = session_->read();
+    const auto oversize = session_->connection().oversize();
     if (frame.kind() == "done") {
       flags_ = frame.next<std::uint32_t>();
+      if (!oversize.empty() && delivery == nullptr) return "its state " + oversize + " (max_state)";
       state_ = frame.text();
       if ((flags_ & host::kSpawnedWaits) == 0) awaits_spawned_ = true;
       return requests.failure();
     }
     if (frame.kind() == "threw") {
+      if (!oversize.empty()) return "an exception whose text " + oversize;
       auto why = shortened(frame.text(), kLongestError);
       const auto stack = frame.text();
       if (!stack.empty()) cell_.engine().report(protocol::LogLevel::warn, cell_.describe() + " has thrown:");
       session_->log_stack(stack, protocol::LogLevel::warn);
       return why;
     }
-    requests.serve(frame);
+    oversize.empty() ? requests.serve(frame) : requests.refuse_oversize(frame, oversize);
   }
 }
 
