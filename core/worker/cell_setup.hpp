@@ -53,8 +53,9 @@ struct CellSetup : CountsOwners<CellSetup> {
   const bool dedicated;
   const bool hosted;  ///< its object is a HostedObject
   const bool entity;
-  bool all_exclusive = false;           ///< set before its first turn
-  std::atomic<bool> has_thread{false};  ///< `executor_data` is set, and the thread runs
+  bool all_exclusive = false;               ///< set before its first turn
+  std::atomic<bool> has_thread{false};      ///< `executor_data` is set, and the thread runs
+  std::atomic<bool> has_sent_ahead{false};  ///< its turn holds messages that its host may have begun
   const std::shared_ptr<WorkerEngine> engine;
   const WorkerClass* const worker_class;               ///< null: unknown type
   TypeFigures* figures = nullptr;                      ///< set before its first turn; null: unknown type

@@ -3,6 +3,7 @@
 // functions may be called from any thread that the executor or the hub runs.
 #pragma once
 
+#include <atomic>
 #include <chrono>
 #include <compare>
 #include <cstdint>
@@ -55,6 +56,7 @@ struct Runner {
   std::uint64_t thread = 0;
   int cpu_clock = 0;  ///< of that thread
 
+  const std::atomic<bool>* others_wait = nullptr;      ///< for this thread; null unless it serves a host
   mutable std::shared_ptr<CallerReply> spare_reply{};  ///< its turns reuse it, so a call allocates none
 };
 
@@ -100,8 +102,6 @@ class WorkerExecutor : public WorkerClock {
   virtual void on_turn_end(const WorkerCell& /*cell*/, std::uint32_t /*messages*/) {}
   /// The class whose objects stand in for those of `real` in a host. Null: there are no hosts. Loop thread.
   virtual const WorkerClass* hosted_class(const WorkerClass& /*real*/) { return nullptr; }
-  /// Kills the host of a worker that does not return from its code.
-  virtual void interrupt(const WorkerCell& /*hosted*/) {}
 };
 
 }  // namespace processhub::runtime

@@ -34,6 +34,8 @@ class HostedObject : public Worker {
   virtual bool has_run_ahead() const = 0;
   /// Forgets the rest of them. Returns how many a host that has died may have begun.
   virtual std::uint32_t end_batch() = 0;
+  /// Waits for the next of those messages, and ignores its outcome: the worker has been given up. May throw.
+  virtual void ignore_next() = 0;
 };
 
 }  // namespace processhub::runtime

@@ -326,9 +326,9 @@ void check_stop_deadline(const CellPtr& cell) {
   }
   if (cell->state != CellState::running) return;
   const auto limit = std::chrono::duration_cast<std::chrono::milliseconds>(shutdown_timeout_of(*cell));
-  if (cell->setup().hosted && cell->setup().executor_data)
-    engine.executor().interrupt(*cell);
-  else if (give_up(shard, *cell, "did not stop within " + std::to_string(limit.count()) + " ms"))
+  // Messages that were sent ahead could not go to the next activation, so the stop waits for the handler.
+  const bool may_give_up = !cell->setup().has_sent_ahead || cell->stop_reason == StopReason::user;
+  if (may_give_up && give_up(shard, *cell, "did not stop within " + std::to_string(limit.count()) + " ms"))
     return;
   shard.unlock();
   engine.executor().arm(
@@ -389,8 +389,11 @@ bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& wh
   engine.counters().stuck();
   protocol::event::WorkerDown down{cell.serial(), protocol::WorkerExit::stopped, why, remove_cell(cell)};
   cell.fail_open_calls({ErrorCode::unknown, cell.describe() + " " + why, cell.activity()->is_interrupted});
-  engine.report(protocol::LogLevel::error,
-                cell.describe() + " " + why + (runner ? "; its thread is left behind" : ""));
+  const auto* rest = cell.setup().hosted
+                         ? "; its host stays busy until it returns, at most for handler_deadline"
+                     : runner ? "; its thread is left behind"
+                              : "";
+  engine.report(protocol::LogLevel::error, cell.describe() + " " + why + rest);
   engine.notify(std::move(down));
   return true;
 }

@@ -220,6 +220,8 @@ bool WorkerTurn::may_go_on(std::uint32_t items) {
   }
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
     return false;
+  if (runner_->others_wait != nullptr) [[unlikely]]
+    return !has_had_its_share(items) && ((items == 0 && !began_) || engine_.gate().may_run());
   const bool looked = items == 0 ? !began_ : items % kLookAtClockEvery != 0;
   return looked || (engine_.gate().may_run() && !took_long());
 }

@@ -73,6 +73,7 @@ class WorkerTurn {
   bool may_share_batch(const MailItem& item) const;
   MailQueue send_ahead(const MailItem& first);
   bool run_hosted(MailItem& first);
+  bool has_had_its_share(std::uint32_t items);
   bool give_back(protocol::PostedMessage& message, CallerReply* answer);
   std::optional<TurnEnd> begin_durable_turn(Durable& durable);
   TurnEnd answer_retries();

@@ -34,16 +34,18 @@ MailQueue WorkerTurn::send_ahead(const MailItem& first) {
 
 bool WorkerTurn::run_hosted(MailItem& first) {
   auto ahead = send_ahead(first);
+  if (ahead.empty()) return run_item(first);
+  cell_->setup().has_sent_ahead = true;
   bool fine = run_item(first);
-  if (ahead.empty()) return fine;
   auto& object = *cell_->hosted_object();
-  for (; fine && object.has_run_ahead(); ++items_) {
+  for (; fine && object.has_run_ahead() && !cell_->given_up(); ++items_) {
     PH_CHECK(!ahead.empty());
     auto item = ahead.pop_front();
     fine = run_item(*item);
     MailStock::empty(*item);
     used_.push_back(std::move(item));
   }
+  while (fine && object.has_run_ahead()) fine = guarded({"a handler"}, [&] { object.ignore_next(); });
   // A message is handled at most once, so these must not reach the next activation.
   auto begun = object.end_batch();
   PH_CHECK(begun <= ahead.size() && (begun == 0 || !fine));
@@ -51,8 +53,22 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   for (; begun > 0; --begun)
     engine_.discard(*cell_, std::get<protocol::PostedMessage>(ahead.pop_front()->work),
                     {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
-  cell_->turn().put_back(std::move(ahead));
+  if (!cell_->given_up()) cell_->turn().put_back(std::exchange(ahead, {}));
+  cell_->setup().has_sent_ahead = false;
+  if (!cell_->given_up()) return fine;
+  ahead.append(cell_->turn().unload_batch());  // it may have been given up just before they were put back
+  for (auto& message : ahead.take_messages())
+    engine_.discard(*cell_, message,
+                    {ErrorCode::unknown, cell_->describe() + " was stopped in a long handler"});
   return fine;
+}
+
+/// The workers of a host share its thread, so one slow handler ends the turn if another worker waits.
+/// Otherwise several handlers share the save at the end of a turn.
+bool WorkerTurn::has_had_its_share(std::uint32_t items) {
+  constexpr std::uint32_t kSharedBySave = 16;
+  return took_long() && items > 0 &&
+         (runner_->others_wait->load(std::memory_order_relaxed) || items >= kSharedBySave);
 }
 
 /// True: the host has died through no fault of this message, and the next activation gets it.

@@ -149,7 +149,9 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
 WorkerTurn::Step WorkerTurn::run_reminders(Durable& durable) {
   if (!durable.reminders.has_timer_fired || !cell_->takes_stored_work()) return Step::done;
   auto& book = durable.reminders.book();
+  const auto before = handled_;
   for (const auto& key : book.due(cell_->wall_clock())) {
+    if (runner_->others_wait != nullptr && has_had_its_share(handled_ - before)) return Step::done;
     if (!cell_->takes_stored_work() || engine_.closing() || !engine_.gate().may_run()) return Step::done;
     const auto* reminder = book.find(key);
     if (reminder == nullptr) continue;

@@ -188,6 +188,7 @@ void ThreadExecutor::run_dedicated_thread(const CellPtr& cell, ThreadRoster::Id 
 
 /// The timer thread, or shut_down() after that thread has ended.
 void ThreadExecutor::abandon(const Runner& runner) {
+  if (runner.others_wait != nullptr) return;  // a host's thread returns at handler_deadline
   roster_.abandon(runner.thread);
   if (runner.lane == Runner::kNoLane || engine_->closing()) return;
   const auto& owner = lanes_[runner.lane].owner;

@@ -62,7 +62,6 @@ class ThreadExecutor final : public WorkerExecutor {
     profile_.end_turn(cell, own_cpu_clock(), messages);
   }
   const WorkerClass* hosted_class(const WorkerClass& real) override { return hosts_.proxy_of(real); }
-  void interrupt(const WorkerCell& hosted) override { HostSeat::host_of(hosted).interrupt(hosted.serial()); }
 
  private:
   using Clock = std::chrono::steady_clock;

@@ -28,6 +28,7 @@ void Host::schedule(CellPtr cell) {
   UniqueLock lock(mutex_);
   if (closed_at_ != SteadyTime::max()) return;
   queue_.push_back(std::move(cell));
+  others_wait_.store(true, std::memory_order_relaxed);
   if (!std::exchange(is_asleep_, false)) return;
   lock.unlock();
   poller_->wake();
@@ -54,10 +55,10 @@ HostInfo Host::info() const {
 void Host::run() {
   constexpr std::uint32_t kLongerTurns = 4;  // each costs a round trip to the process
   Runner runner{std::min(setup_.engine.limits().turn_batch, UINT32_MAX / kLongerTurns) * kLongerTurns};
+  runner.others_wait = &others_wait_;
   runner.cpu_clock = own_cpu_clock();
   while (auto cell = next_cell()) {
     PH_CHECK(cell->setup().hosted && seats > 0);
-    running_ = cell->serial();
     WorkerTurn(setup_.engine, std::move(cell), &runner).run();
     if (session_ && !session_->death()) session_->serve_unasked(false, false);
     check_session();
@@ -74,6 +75,7 @@ CellPtr Host::next_cell() {
     if (is_asleep_) continue;
     auto cell = std::move(queue_.front());
     queue_.pop_front();
+    others_wait_.store(!queue_.empty(), std::memory_order_relaxed);
     return cell;
   }
 }
@@ -150,7 +152,6 @@ void Host::start_session() {
 }
 
 void Host::check_step() const {
-  if (interrupted_ == running_) throw HostStalled("did not stop a worker within its shutdown_timeout");
   const LockGuard lock(mutex_);
   if (setup_.system.now() - setup_.config.shutdown_timeout / 2 > closed_at_)
     throw HostStalled("did not return while its hub was being destroyed");

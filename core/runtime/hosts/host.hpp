@@ -36,8 +36,6 @@ class Host {
 
   // -- any thread
   void schedule(CellPtr cell);
-  /// Kills the process if this worker stays in its code.
-  void interrupt(std::uint64_t serial) { interrupted_ = serial; }
   /// The thread ends the process and returns. A step that is under way gets half of shutdown_timeout.
   void close();
   HostInfo info() const;
@@ -65,7 +63,7 @@ class Host {
 
   const Setup setup_;
   const std::unique_ptr<HostPoller> poller_;
-  std::atomic<std::uint64_t> interrupted_{0};
+  std::atomic<bool> others_wait_{false};  ///< the queue is not empty
 
   mutable Mutex mutex_{};
   std::deque<CellPtr> queue_ PH_GUARDED_BY(mutex_){};
@@ -75,7 +73,6 @@ class Host {
 
   // Of the thread.
   std::shared_ptr<HostSession> session_{};
-  std::uint64_t running_ = 0;  ///< the serial of the worker whose turn it is
   SteadyTime started_at_{};
   SteadyTime next_start_{};
   std::string start_error_{};             ///< reported again until next_start_

@@ -106,6 +106,13 @@ std::uint32_t HostedWorker::end_batch() {
   return static_cast<std::uint32_t>(begun);
 }
 
+void HostedWorker::ignore_next() {
+  PH_CHECK(has_run_ahead());
+  Delivery nobody{};
+  await(batch_.next++, &nobody);
+  if ((flags_ & host::kSkipsRest) != 0) batch_.end = batch_.next;
+}
+
 void HostedWorker::handle(Delivery& delivery) {
   if (!has_run_ahead()) {
     auto& messages = batch_.messages;

@@ -45,6 +45,7 @@ class HostedWorker final : public HostedObject {
   void send_ahead(const protocol::PostedMessage& message) override;
   bool has_run_ahead() const override { return batch_.next < batch_.end; }
   std::uint32_t end_batch() override;
+  void ignore_next() override;
 
  private:
   class Requests;

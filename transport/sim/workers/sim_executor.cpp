@@ -80,10 +80,6 @@ const WorkerClass* SimExecutor::hosted_class(const WorkerClass& real) {
   return hosts_->proxy_of(real);
 }
 
-void SimExecutor::interrupt(const WorkerCell& hosted) {
-  runtime::HostSeat::host_of(hosted).interrupt(hosted.serial());
-}
-
 void SimExecutor::take_turn(std::uint64_t serial) {
   const auto cell = engine_->find(serial);
   if (!cell || cell->state != CellState::queued) return;

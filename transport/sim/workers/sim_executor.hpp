@@ -57,7 +57,6 @@ class SimExecutor final : public runtime::WorkerExecutor {
   void disarm(const runtime::WorkerTimer& timer) override { timers_.erase(timer); }
   bool run_blocking(std::function<void()> work) override;
   const WorkerClass* hosted_class(const WorkerClass& real) override;
-  void interrupt(const runtime::WorkerCell& hosted) override;
 
  private:
   bool is(const runtime::WorkerCell& cell, std::string_view type) const;
