@@ -225,6 +225,11 @@ struct EntityResized {
   std::uint64_t serial = 0;
   std::uint64_t bytes = 0;
 };
+/// This node has lost its last working host for a worker type, or has one again.
+struct HostReadiness {
+  std::string type{};
+  bool is_ready = false;
+};
 /// The answer to AskToMove.
 struct MoveConsent {
   std::uint64_t serial = 0;
@@ -309,14 +314,14 @@ inline CastChild cast_of(const CallView& cast) {
 }  // namespace event
 
 template <class... Requests>
-using EventWith =
-    OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-          event::SendRefused, event::TimerDue, event::CallChild, event::SendMessages, event::SendAnswers,
-          event::CastChild, event::Broadcast, event::PublishTopic, event::SubscribeTopic,
-          event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
-          event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
-          event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange,
-          event::CrashReported, event::MoveConsent, event::EntityResized, event::Submitted<Requests>...>;
+using EventWith = OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp,
+                        event::LinkDown, event::SendRefused, event::TimerDue, event::CallChild,
+                        event::SendMessages, event::SendAnswers, event::CastChild, event::Broadcast,
+                        event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic, event::WorkerUp,
+                        event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
+                        event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
+                        event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
+                        event::EntityResized, event::HostReadiness, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

@@ -25,6 +25,7 @@ Heartbeat Announcer::heartbeat() {
   h.status_version = self.status_version;
   h.joined = self.joined;
   h.store = self.store;
+  h.unready = self.unready;
   h.refutation = self.refutation;
   h.published = publications_.flushed_seq();
   h.freeze = maintenance_.freeze();

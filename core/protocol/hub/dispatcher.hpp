@@ -70,6 +70,7 @@ class Dispatcher {
   }
   void on(event::MoveConsent& e) { hub_.placement.on(e); }
   void on(event::EntityResized& e) { hub_.activations.limits().on(e); }
+  void on(event::HostReadiness& e) { hub_.membership.set_host_ready(hash64(e.type), e.is_ready); }
   void on(event::WorkerPrepared& e) { hub_.supervisor.on(e); }
   void on(event::WorkerDown& e) {
     hub_.topics.on_worker_down(e.serial, e.leftovers);

@@ -91,8 +91,9 @@ void Membership::refresh_digest() {
                         });
   const bool other_view = view_.refresh(self_, all_know ? options_ : 0);
   const auto before = std::exchange(without_store_, without_store());
+  const auto withdrawn_before = std::exchange(withdrawn_, withdrawn_types());
   if (other_view) events_.publish_heartbeat();
-  if (other_view || without_store_ != before) events_.on_view_changed();
+  if (other_view || without_store_ != before || withdrawn_ != withdrawn_before) events_.on_view_changed();
 }
 
 HubView Membership::eligible_view() const {
@@ -116,6 +117,29 @@ TypeOffers Membership::offers(const HubView& view) const {
   for (const auto& member : view.members)
     out.add(member.id, member.id == ctx_.self() ? self_.types : members().at(member.id).record.types);
   for (const auto node : without_store()) out.lose_store(node);
+  for (const auto& one : withdrawn_types()) out.withdraw(one);
+  return out;
+}
+
+/// If no member has a working host for a type, its children wait where they are.
+std::vector<WithdrawnType> Membership::withdrawn_types() const {
+  const auto is_served = [this](std::uint64_t type) {
+    const auto serves = [type](const MemberRecord& r) {
+      return r.status == MemberStatus::synced && protocol::offers(r.types, type) &&
+             !std::ranges::binary_search(r.unready, type);
+    };
+    return serves(self_) || std::any_of(members().begin(), members().end(), [&](const auto& m) {
+             return is_up(m.second) && serves(m.second.record);
+           });
+  };
+  std::vector<WithdrawnType> out;
+  const auto add = [&](const MemberRecord& r) {
+    for (const auto type : r.unready)
+      if (is_served(type)) out.emplace_back(r.id, type);
+  };
+  add(self_);
+  for (const auto& [id, m] : members())
+    if (is_up(m)) add(m.record);
   return out;
 }
 
@@ -349,6 +373,16 @@ void Membership::set_status(MemberStatus status) {
 void Membership::set_store_reach(StoreReach reach) {
   if (self_.store == reach) return;
   self_.store = reach;
+  ++self_.status_version;
+  events_.publish_heartbeat();
+  refresh_digest();
+}
+
+void Membership::set_host_ready(std::uint64_t type, bool is_ready) {
+  auto& unready = self_.unready;
+  const auto at = std::ranges::lower_bound(unready, type);
+  if (is_ready == (at == unready.end() || *at != type)) return;
+  is_ready ? unready.erase(at) : unready.insert(at, type);
   ++self_.status_version;
   events_.publish_heartbeat();
   refresh_digest();

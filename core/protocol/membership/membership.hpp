@@ -74,6 +74,8 @@ class Membership final : private SuspicionEvents {
   }
   /// Owners of durable children may differ by that.
   void set_store_reach(StoreReach reach);
+  /// Whether this node has a working host for the type with this hash. Owners may differ by that.
+  void set_host_ready(std::uint64_t type, bool is_ready);
   MemberStatus status() const { return self_.status; }
   bool joined() const { return self_.status != MemberStatus::joining; }
   MemberRecord self_record() const { return self_; }
@@ -144,6 +146,7 @@ class Membership final : private SuspicionEvents {
   void make_up(Member& member);
   void tell_members(NodeId peer);
   void refresh_digest();
+  std::vector<WithdrawnType> withdrawn_types() const;
   void learn(const MemberRecord& record);
   void discover();
 
@@ -159,6 +162,7 @@ class Membership final : private SuspicionEvents {
   JoinRequests joins_;
   std::map<NodeId, Challenge> challengers_{};  ///< old life -> newcomer that waits for the verdict on it
   std::vector<NodeId> without_store_{};        ///< as the owners of children know it
+  std::vector<WithdrawnType> withdrawn_{};     ///< likewise
   std::uint64_t options_ = 0;                  ///< as in AgreedView::refresh
   std::uint64_t changes_ = 0;
   Time heartbeat_due_{};

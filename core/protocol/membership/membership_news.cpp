@@ -31,6 +31,7 @@ void Membership::on(NodeId from, const Heartbeat& h) {
   const bool new_status = h.status_version > m.record.status_version;
   if (new_status) {
     m.record.store = h.store;
+    m.record.unready = h.unready;
     m.record.status_version = h.status_version;
     m.record.status = h.status;
     m.record.joined = h.joined;

@@ -260,10 +260,13 @@ void Placement::on(NodeId from, const MoveRequest& request) {
     }
     if (local->state == LocalState::stopping || local->ended || local->resting) continue;
     if (is_deferred(*local, from)) continue;
-    // One that starts may have come with a state a moment ago: it is asked for again when it runs.
+    // One that starts may have come with a state a moment ago: it is asked for again when it runs. Without a
+    // host and without a state, there is nothing to wait for.
+    const bool has_nothing =
+        local->reason != RunReason::move && owners_.has_withdrawn(ctx_.self(), *child->spec->spec.kind);
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||
-                      local->state == LocalState::starting);
+                      (local->state == LocalState::starting && !has_nothing));
     if (hot && handover_.give(*local, from) != Handover::Giving::begun) continue;
     if (hot && roles_.goes_on_as_passive(*child, *local, from)) continue;  // only its role moves
     if (hot) news_.leaving(item.uid, from);

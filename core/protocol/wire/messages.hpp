@@ -50,9 +50,10 @@ struct MemberRecord {
   OfferedTypes types{};                   ///< of workers, that it can make
   std::uint64_t joined = 0;               ///< as it was synced: one more than all it knew
   StoreReach store = StoreReach::unsure;
-  std::uint64_t options = 0;  ///< digest of the cluster-wide ones in its configuration
+  std::uint64_t options = 0;             ///< digest of the cluster-wide ones in its configuration
+  std::vector<std::uint64_t> unready{};  ///< hashes of the types for which it has no working host, sorted
   PROCESSHUB_FIELDS(id, router, pub, weight, zone, roles, status, status_version, refutation, declares, types,
-                    joined, store, options)
+                    joined, store, options, unready)
 };
 
 /// What is remembered of an id that was declared as a static child: (spec hash, stopped) by (version,
@@ -162,8 +163,9 @@ struct Heartbeat {
   std::uint64_t joined = 0;     ///< as in MemberRecord
   std::uint64_t freeze = 0;     ///< the highest known; odd: redistribution is held
   StoreReach store = StoreReach::unsure;
+  std::vector<std::uint64_t> unready{};  ///< as in MemberRecord
   PROCESSHUB_FIELDS(view_digest, table_version, table_digest, spec_digest, status, status_version, refutation,
-                    number, published, joined, freeze, store)
+                    number, published, joined, freeze, store, unready)
 };
 
 /// New, removed and changed specs.

@@ -70,6 +70,15 @@ void TypeOffers::lose_store(NodeId node) {
   if (found != by_node_.end() && found->second) std::erase(*found->second, hash64(kStoreOffer));
 }
 
+void TypeOffers::withdraw(const WithdrawnType& one) {
+  withdrawn_.push_back(one);
+  const auto found = by_node_.find(one.first);
+  if (found == by_node_.end() || !found->second) return;
+  for (const auto offer : {one.second, trait_offer(one.second, TypeTrait::entity),
+                           trait_offer(one.second, TypeTrait::durable_entity)})
+    std::erase(*found->second, offer);
+}
+
 bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::string_view store_of_a) {
   if (store_of_a.empty() || !a || !offers_store(b)) return false;
   const auto b_has = [&](std::string_view text) {

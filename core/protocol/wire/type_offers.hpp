@@ -7,6 +7,7 @@
 #include <memory>
 #include <optional>
 #include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/api/entity_declarations.hpp"
@@ -62,12 +63,17 @@ inline bool offers(const OfferedTypes& types, std::uint64_t offer) {
   return types && std::binary_search(types->begin(), types->end(), offer);
 }
 
+/// A member, and the hash of a type whose children it leaves to others because it has no working host.
+using WithdrawnType = std::pair<NodeId, std::uint64_t>;
+
 class TypeOffers {
  public:
   void add(NodeId node, OfferedTypes types) { by_node_[node] = std::move(types); }
   /// It does not reach its store, and others do.
   void lose_store(NodeId node);
   const std::vector<NodeId>& without_store() const { return without_store_; }
+  void withdraw(const WithdrawnType& one);
+  const std::vector<WithdrawnType>& withdrawn() const { return withdrawn_; }
   /// All members have the same types: nothing to look up.
   bool alike() const {
     return std::all_of(by_node_.begin(), by_node_.end(),
@@ -90,6 +96,7 @@ class TypeOffers {
  private:
   std::map<NodeId, OfferedTypes> by_node_{};
   std::vector<NodeId> without_store_{};  ///< by lose_store()
+  std::vector<WithdrawnType> withdrawn_{};
 };
 
 }  // namespace processhub::protocol

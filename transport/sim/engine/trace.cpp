@@ -202,6 +202,9 @@ struct EventText {
   std::string operator()(const event::EntityResized& e) {
     return fmt::format("worker {} has {} bytes", e.serial, e.bytes);
   }
+  std::string operator()(const event::HostReadiness& e) {
+    return fmt::format("type {} has {} working host", e.type, e.is_ready ? "a" : "no");
+  }
   std::string operator()(const event::MoveConsent& e) {
     return fmt::format("worker {} {}", e.serial, e.given ? "may move" : "defers its move");
   }

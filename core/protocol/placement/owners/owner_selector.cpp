@@ -53,13 +53,14 @@ void OwnerSelector::set_view(HubView view) {
   note_newcomers(view);
   view_ = std::move(view);
   auto offers = membership_.offers(view_);
-  const bool same_stores = offers.without_store() == offers_.without_store();
+  const bool same_offers =
+      offers.without_store() == offers_.without_store() && offers.withdrawn() == offers_.withdrawn();
   offers_ = std::move(offers);
   alike_ = offers_.alike();
   ask({}, [&](auto& d) { d.prepare(view_); });
   zones_.prepare(view_);
   const auto replicas = std::max<std::size_t>(1, strategies_.redundancy->replicas(view_));
-  only_members_changed_ = only_members_changed_ && replicas == replicas_ && same_stores;
+  only_members_changed_ = only_members_changed_ && replicas == replicas_ && same_offers;
   replicas_ = replicas;
   balancer_.on_view_changed(view_);
 }
@@ -145,6 +146,11 @@ bool OwnerSelector::is_able(NodeId node, const ChildSpec& kind) const {
 
 bool OwnerSelector::has_store(NodeId node) const { return offers_.has(node, store_offer()); }
 
+bool OwnerSelector::has_withdrawn(NodeId node, const ChildSpec& kind) const {
+  const auto& all = offers_.withdrawn();
+  return !all.empty() && std::ranges::count(all, WithdrawnType(node, hash64(kind.type))) != 0;
+}
+
 /// Nobody could run it, whatever its role.
 bool OwnerSelector::is_foreign(const ChildSpec& kind) const {
   return offers_.nobody_has(hash64(kind.type)) || (kind.durable && offers_.nobody_has(store_offer()));
@@ -225,6 +231,7 @@ Result<NodeId> OwnerSelector::target(std::string_view name, const Child& child) 
 
 /// Why the node can never run it under this view; empty: it could.
 std::string OwnerSelector::unable(NodeId node, const ChildSpec& kind) const {
+  if (has_withdrawn(node, kind)) return "has no working host for the type '" + kind.type + "'";
   if (!offers_.has(node, hash64(kind.type))) return "has no worker type '" + kind.type + "'";
   if (kind.durable && !has_store(node)) return "has no store";
   if (!has_role(node, kind.requires_role)) return "lacks the role '" + kind.requires_role + "'";

@@ -60,6 +60,8 @@ class OwnerSelector {
   Result<void> check(const ChildSpec& spec) const;
   /// The member of this name, if it may run such a child; else why not.
   Result<NodeId> target(std::string_view name, const Child& child) const;
+  /// The node leaves such children to others, because it has no working host.
+  bool has_withdrawn(NodeId node, const ChildSpec& kind) const;
   /// What the nodes lack that would be needed to run it.
   std::string nobody_has(const ChildSpec& spec) const;
   /// Who may run it in which order, and who may not and why.
