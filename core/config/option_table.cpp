@@ -158,6 +158,12 @@ const std::array kHubOptions{
            "command that starts a host with further worker types, such as python3 -m processhub.host FILE"},
     Option{"max_hosts", &H::max_hosts, Unit::count,
            "how many host processes this node runs; half of them may serve a single child", 1},
+    Option{"hosts_per_type", &H::hosts_per_type, Unit::text,
+           "how many hosts share the children of a type, optionally per type: 1,model=4; 0: one, started on "
+           "demand"},
+    Option{"host_load_deadline", &H::host_load_deadline, Unit::duration,
+           "replaces a shorter handler_deadline while a host starts, or constructs, loads or starts a worker",
+           100},
     Option{"handler_deadline", &H::handler_deadline, Unit::duration,
            "a host that stays in a worker's code for longer is killed", 100},
     Option{"host_memory", &H::host_memory, Unit::bytes, "a host that allocates more ends; 0: no limit"},

@@ -4,6 +4,7 @@
 #include <map>
 #include <set>
 
+#include "core/api/host_counts.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/draft.hpp"
 #include "core/config/forms/values.hpp"
@@ -147,6 +148,11 @@ Found host_memory(const HubConfig& c) {
   return problem("host_memory", expected("0, or at least 64MiB", format_size(c.host_memory)).message);
 }
 
+Found host_counts(const HubConfig& c) {
+  const auto counts = HostCounts::parse(c.hosts_per_type, c.max_hosts);
+  return counts ? Found() : problem("hosts_per_type", counts.error().message);
+}
+
 Found times(const HubConfig& c) {
   if (c.heartbeat_interval * 2 > c.suspect_after) {
     return problem("heartbeat_interval", "expected at most half of suspect_after (" +
@@ -227,7 +233,7 @@ std::string name_problem(std::string_view name) {
 
 std::optional<Problem> find_problem(const HubConfig& config) {
   for (const auto& check : {each_option, names, addresses, wildcards, keys, exposure, times, threads,
-                            children, hooks, gateway, tracing, host_memory}) {
+                            children, hooks, gateway, tracing, host_memory, host_counts}) {
     if (auto found = check(config)) return found;
   }
   return std::nullopt;

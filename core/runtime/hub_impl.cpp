@@ -31,10 +31,14 @@ std::string default_name() {
          std::to_string(runtime::random_number() % 1'000'000);
 }
 
-Result<void> prepare_hosts(WorkerTypes& types, const HubConfig& config) {
+/// Returns the first host of host_command, if there is one.
+Result<std::unique_ptr<runtime::HostConnection>> prepare_hosts(WorkerTypes& types, const HubConfig& config) {
   if (config.on_native_crash == "isolate" && !runtime::own_program_as_host())
     return {ErrorCode::invalid, std::string("on_native_crash is isolate, but ") + runtime::kNeedsRunIfHost};
-  return runtime::add_types_of_host_command(types, config);
+  auto first = runtime::start_first_host(types, config);
+  if (!first) return first;
+  if (auto known = runtime::check_host_counts(types, config); !known) return known.error();
+  return first;
 }
 
 }  // namespace
@@ -61,7 +65,8 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (config.name.empty()) config.name = default_name();
   if (auto valid = config.validate(); !valid) return valid.error();
   if (!parts.types.error().empty()) return {ErrorCode::invalid, parts.types.error()};
-  if (auto hosts = prepare_hosts(parts.types, config); !hosts) return hosts.error();
+  auto first_host = prepare_hosts(parts.types, config);
+  if (!first_host) return first_host.error();
   const auto entities = declared_entities(parts.types, config);
   if (!entities) return entities.error();
   const runtime::SignalsBlocked for_our_threads;
@@ -83,6 +88,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (auto made = impl->make_http_parts(config); !made) return made.error();
   auto node = impl->make_node(std::move(config));
   if (!node) return node.error();
+  (*node)->start_hosts(std::move(*first_host));
   impl->use(std::move(*node));
   if (impl->gateway_) impl->gateway_->open();
   return impl;

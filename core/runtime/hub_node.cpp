@@ -175,6 +175,14 @@ HubNode::~HubNode() {
   storage_.close();
 }
 
+void HubNode::start_hosts(std::unique_ptr<HostConnection> first) {
+  std::vector<const WorkerClass*> types;
+  for (const auto& name : shared_.types->names()) types.push_back(shared_.types->find(name).get());
+  auto& hosts = host_.threads().hosts();
+  hosts.keep_hosts(host_.engine(), types, std::move(first));
+  hosts.await_kept_hosts();
+}
+
 void HubNode::start() { loop_.start(); }
 
 void HubNode::stop(StopWorkers how) {

@@ -57,6 +57,8 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   HubNode(const HubNode&) = delete;
   HubNode& operator=(const HubNode&) = delete;
 
+  /// Before start(), so that the node joins with its hosts ready. `first`: as in HostPool::keep_hosts().
+  void start_hosts(std::unique_ptr<HostConnection> first);
   void start();
   void stop(StopWorkers how);
   /// After stop(with_state).

@@ -25,6 +25,8 @@ class ExecutorData {
  public:
   virtual ~ExecutorData() = default;
   virtual void schedule(CellPtr cell) = 0;
+  /// In a turn that is about to construct the object. False: not yet, and the executor schedules it again.
+  virtual bool admits_object(const CellPtr& /*cell*/) { return true; }
   /// The hub ends.
   virtual void close() {}
 };

@@ -120,6 +120,20 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   executor.schedule(cell);
 }
 
+bool awaits_host(const CellPtr& cell) {
+  if (!cell->setup().hosted || cell->constructed() || cell->setup().executor_data->admits_object(cell))
+    return false;
+  auto shard = lock_shard_of(*cell);
+  PH_CHECK(cell->state == CellState::running);
+  auto& activity = *cell->activity();
+  activity.runner = nullptr;
+  activity.large_batch = false;
+  activity.due().prepend(activity.turn.unload_batch());
+  cell->state = CellState::queued;
+  if (cell->stopping) cell->engine().queue(shard, cell);
+  return true;
+}
+
 // -- exclusive handlers
 
 void begin_exclusive(WorkerCell& cell) {

@@ -24,6 +24,9 @@ bool claim_turn_to_end(WorkerCell& cell, const Runner& runner);
 bool take_more_mail(WorkerCell& cell, MailQueue& used);
 /// Ends the turn. The worker is idle then, or scheduled again if something waits.
 void release_turn(const CellPtr& cell, MailQueue used);
+/// Before an object is constructed. True: its host is not ready, so the turn has ended. The worker stays
+/// queued, as at a closed gate.
+bool awaits_host(const CellPtr& cell);
 
 // -- exclusive handlers
 

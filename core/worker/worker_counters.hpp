@@ -41,6 +41,19 @@ struct HostInfo {
   std::uint64_t restarts = 0;
   std::string last_death{};  ///< "died of SIGSEGV"
   std::chrono::steady_clock::time_point died_at{};
+  bool is_late = false;       ///< it has no process, and its workers go elsewhere if they can
+  std::string start_error{};  ///< empty unless its last start has failed
+
+  // Of its process.
+  std::string replaced_file{};  ///< that it has loaded in another version than the node's; empty: none
+  std::string running{};        ///< the child whose code has been running for a while; empty: none
+  Duration running_for{};
+
+  void forget_process() {
+    pid = 0;
+    replaced_file.clear();
+    running.clear();
+  }
 };
 
 /// The present load of the workers of a node.

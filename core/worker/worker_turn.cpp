@@ -167,6 +167,7 @@ TurnEnd WorkerTurn::run_steps() {
   if (durable != nullptr)
     if (const auto end = begin_durable_turn(*durable)) return *end;
   if (!cell_->begun.up && !cell_->stopping) {
+    if (awaits_host(cell_)) return TurnEnd::again;
     began_ = true;
     const auto step = cell_->constructed() ? begin_worker() : start_worker();
     if (step == Step::given_up) return come_back_late();
@@ -176,6 +177,7 @@ TurnEnd WorkerTurn::run_steps() {
   auto step = Step::done;
   if (cell_->passivated() &&
       (cell_->turn().has_items() || (durable != nullptr && cell_->has_stored_work())) && may_go_on(0)) {
+    if (awaits_host(cell_)) return TurnEnd::again;
     began_ = true;
     step = activate();
   }

@@ -38,7 +38,8 @@ class StartTest(WithNode):
 
     def test_hello_describes_files_and_modules(self):
         node = self.spawn(ROOT / 'examples/tally/tally.py', 'hosted_workers', cwd=HERE)
-        kind, version, (tally, probe) = node.receive()
+        kind, version, (tally, probe), files = node.receive()
+        self.assertLessEqual({'tally', 'hosted_workers'}, dict(files).keys())
         self.assertEqual((kind, version), ('hello', 1))
         schemas = [unpackb(handler.pop(5)) for handler in tally[1]]
         self.assertEqual(schemas[0]['schema'], {'type': 'object', 'properties': {'by': {'type': 'integer'}}})

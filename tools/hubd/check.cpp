@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/host_counts.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/api/store_id.hpp"
 #include "core/base/text/strings.hpp"
@@ -44,6 +45,9 @@ HubConfig silent(HubConfig hub) {
   hub.store.clear();
   hub.crash_file.clear();
   hub.log_level = "off";
+  // A node may be running beside the check, and its hosts may need most of the memory.
+  const auto counts = HostCounts::parse(std::exchange(hub.hosts_per_type, "0"), hub.max_hosts).value();
+  for (const auto& [type, count] : counts.by_type) hub.hosts_per_type += "," + type + "=0";
   return hub;
 }
 

@@ -156,6 +156,9 @@ struct HubConfig {
 
   std::uint64_t max_active_bytes = 0;  ///< stored size of the active entities on this node; 0: no limit
 
+  std::string hosts_per_type = "1";  ///< hosts that share the children of a type, such as "2" or "1,model=4"
+  ms host_load_deadline{120'000};    ///< for the start of a host, and for the start of a worker in it
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/hash.hpp"
 #include "core/protocol/hub/child_wiring.hpp"
 
 namespace processhub::protocol {

@@ -61,7 +61,7 @@ const WorkerHost& workers_of(const AdminAsked& r) {
 Json troubles_of_workers(const AdminHub& hub) {
   Json out{{"stuck_workers", Json::array()}, {"hosts", Json::array()}};
   if (hub.workers() == nullptr) return out;
-  const auto& threads = hub.workers()->threads();
+  auto& threads = hub.workers()->threads();
   for (const auto& one : threads.stuck())
     out["stuck_workers"].push_back(
         {{"id", one.id}, {"ms", one.took / std::chrono::milliseconds(1)}, {"inline", one.is_inline}});

@@ -80,7 +80,7 @@ ThreadExecutor::ThreadExecutor(const HubConfig& config)
     : pool_(config.pool_threads > 0 ? config.pool_threads
                                     : std::max(2U, std::thread::hardware_concurrency())),
       blocking_(config.blocking_threads),
-      hosts_(config, linux_host_system(roster_)),
+      hosts_(config, pool_.threads(), linux_host_system(roster_)),
       lanes_(pool_.threads()) {}
 
 void ThreadExecutor::run(WorkerEngine& engine) {

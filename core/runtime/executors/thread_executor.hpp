@@ -37,7 +37,7 @@ class ThreadExecutor final : public WorkerExecutor {
   WorkerLoad load() const;
   /// Any thread.
   std::vector<StuckWorker> stuck() const;
-  const HostPool& hosts() const { return hosts_; }
+  HostPool& hosts() { return hosts_; }
   WorkerProfile& profile() { return profile_; }
   std::vector<WorkerTimer> timers_of(std::uint64_t serial) { return timers_.of_worker(serial); }
 

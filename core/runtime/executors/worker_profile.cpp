@@ -16,7 +16,7 @@ std::chrono::nanoseconds cpu_time(clockid_t clock) {
 
 clockid_t clock_of_turn(const WorkerCell& cell, clockid_t thread) {
   const auto& setup = cell.setup();
-  const auto host = setup.hosted && setup.has_thread ? HostSeat::host_of(cell).pid() : 0;
+  const auto host = setup.hosted && setup.has_thread ? HostSeat::of(cell).host().pid() : 0;
   clockid_t clock{};
   return host != 0 && ::clock_getcpuclockid(host, &clock) == 0 ? clock : thread;
 }

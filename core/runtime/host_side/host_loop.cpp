@@ -117,7 +117,7 @@ class HostLoop {
 
 void run_host(const WorkerTypes& types, NodeConnection& node, HostPlatform& platform,
               const std::function<void()>& exit) {
-  node.write("hello", host::kVersion, describe(types));
+  node.write("hello", host::kVersion, describe(types), platform.code_files());
   try {
     host::Frame welcome(node.read());
     HostFacilities host(node, platform, welcome);

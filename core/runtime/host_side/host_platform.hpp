@@ -5,8 +5,10 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
+#include <vector>
 
 #include "core/base/clock.hpp"
+#include "core/runtime/hosts/host_frames.hpp"
 
 namespace processhub::runtime {
 
@@ -15,6 +17,7 @@ class HostPlatform {
   virtual ~HostPlatform() = default;
   virtual SteadyTime steady_now() const = 0;
   virtual std::chrono::system_clock::time_point wall_now() const = 0;
+  virtual std::vector<host::CodeFile> code_files() const { return {}; }
   /// Records the step where the node can read it after the host's death. Main thread.
   virtual void begin_step(std::uint64_t step) = 0;
   /// Sets the object that a crash of the calling thread is blamed on, and returns the previous one. 0: none.

@@ -1,12 +1,13 @@
 #include "core/runtime/hosts/host.hpp"
 
 #include <algorithm>
-#include <stdexcept>
 #include <utility>
 
 #include "core/base/check.hpp"
 #include "core/base/cpu_clock.hpp"
 #include "core/base/text/shown_text.hpp"
+#include "core/base/text/strings.hpp"
+#include "core/runtime/hosts/host_seat.hpp"
 #include "core/runtime/hosts/hosted_worker.hpp"
 #include "core/worker/worker_turn.hpp"
 
@@ -14,14 +15,19 @@ namespace processhub::runtime {
 
 namespace {
 constexpr std::chrono::milliseconds kUnusedFor{30'000};
+constexpr std::chrono::milliseconds kSlowRestart{
+    2'000};  // leaves a waiting call time to be answered elsewhere
 }  // namespace
 
-Host::Host(Setup setup)
-    : setup_(std::move(setup)), poller_(setup_.system.make_poller()), info_{setup_.type, setup_.child} {}
+Host::Host(Setup setup, std::unique_ptr<HostConnection> started)
+    : setup_(std::move(setup)),
+      poller_(setup_.system.make_poller()),
+      info_{setup_.type, setup_.child},
+      launcher_(setup_.system, setup_.command, setup_.config),
+      started_(std::move(started)) {}
 
 std::string Host::name() const {
-  return setup_.child.empty() ? "the host of type '" + setup_.type + "'"
-                              : "the host of child '" + setup_.child + "'";
+  return is_shared() ? "the host of type '" + setup_.type + "'" : "the host of child '" + setup_.child + "'";
 }
 
 void Host::schedule(CellPtr cell) {
@@ -48,22 +54,42 @@ HostInfo Host::info() const {
   lock.unlock();
   info.workers = seats;
   info.memory_limit = setup_.config.host_memory;
+  info.is_late = state() == State::late;
   if (info.pid != 0) info.memory = setup_.system.resident_memory(info.pid);
   return info;
 }
+
+void Host::set_state(State state) {
+  if (state_.exchange(state) != state) setup_.owner.on_state_changed(*this);
+}
+
+// -- turns
 
 void Host::run() {
   constexpr std::uint32_t kLongerTurns = 4;  // each costs a round trip to the process
   Runner runner{std::min(setup_.engine.limits().turn_batch, UINT32_MAX / kLongerTurns) * kLongerTurns};
   runner.others_wait = &others_wait_;
   runner.cpu_clock = own_cpu_clock();
-  while (auto cell = next_cell()) {
-    PH_CHECK(cell->setup().hosted && seats > 0);
-    WorkerTurn(setup_.engine, std::move(cell), &runner).run();
-    if (session_ && !session_->death()) session_->serve_unasked(false, false);
-    check_session();
-  }
+  if (started_) begin_session(std::move(started_));
+  while (auto cell = next_cell()) run_turn(std::move(cell), runner);
+  held_.clear();  // they own this object
+  launcher_.cancel();
   if (session_) std::exchange(session_, nullptr)->close();
+}
+
+void Host::run_turn(CellPtr cell, const Runner& runner) {
+  if (auto& seat = HostSeat::of(*cell); &seat.host() != this) return seat.schedule(cell);
+  PH_CHECK(cell->setup().hosted && seats > 0);
+  if (!held_.empty()) held_.erase(cell->serial());
+  running_ = cell.get();
+  WorkerTurn(setup_.engine, std::move(cell), &runner).run();
+  running_ = nullptr;
+  if (std::exchange(is_step_shown_, false)) {
+    const LockGuard lock(mutex_);
+    info_.running.clear();
+  }
+  if (session_ && !session_->death()) session_->serve_unasked(false, false);
+  check_session();
 }
 
 /// Null once it is closed.
@@ -81,14 +107,18 @@ CellPtr Host::next_cell() {
 }
 
 void Host::wait() {
-  const bool is_unused = !session_ || session_->objects() == 0;
+  if (!session_ && (setup_.is_kept || !held_.empty() || launcher_.process() != nullptr))
+    return wait_for_start();
+  const bool is_unused = !setup_.is_kept && (!session_ || session_->objects() == 0);
   const auto events = poller_->wait(session_ ? &session_->connection().process() : nullptr,
                                     is_unused ? std::optional(kUnusedFor) : std::nullopt);
   if (events.timed_out) {
     if (session_) std::exchange(session_, nullptr)->close();
-    setup_.retire();
+    set_state(State::unstarted);
+    setup_.owner.on_unused(*this);
     const LockGuard lock(mutex_);
-    info_.pid = 0;
+    info_.forget_process();
+    info_.start_error.clear();
     return;
   }
   if (!events.is_readable && !events.has_exited) return;
@@ -96,65 +126,94 @@ void Host::wait() {
   check_session();
 }
 
-/// Deaths that count for no child would otherwise repeat without a pause.
-void Host::check_session() {
-  if (!session_ || !session_->death()) return;
-  const auto death = *std::exchange(session_, nullptr)->death();
-  const auto& config = setup_.config;
-  const auto now = setup_.system.now();
-  if (now - started_at_ > config.max_seconds) unexplained_deaths_ = 0;
-  if (constexpr std::uint32_t kMostDoublings = 20; death.suspect == 0 && !death.from_outside) {
-    const auto pause = config.restart_backoff * ((1 << std::min(unexplained_deaths_++, kMostDoublings)) - 1);
-    next_start_ = now + std::min(pause, config.restart_backoff_max);
-  }
-}
-
-void Host::count_death(const std::string& cause) {
-  ++setup_.deaths;
-  const LockGuard lock(mutex_);
-  info_.pid = 0;
-  ++info_.restarts;
-  info_.last_death = cause;
-  info_.died_at = setup_.system.now();
-}
-
-std::shared_ptr<HostSession> Host::session() {
-  check_session();
-  if (session_) return session_;
-  if (start_error_.empty() || setup_.system.now() >= next_start_) start_session();
-  if (!session_) throw std::runtime_error(start_error_);
-  return session_;
-}
-
-void Host::start_session() {
-  PH_CHECK(!session_);
-  while (setup_.system.now() < next_start_) {
-    check_step();
-    setup_.system.sleep_until(std::min(next_start_, setup_.system.now() + HostProcess::kPollInterval));
-  }
-  started_at_ = setup_.system.now();
-  auto connection =
-      HostConnection::open(setup_.system, setup_.command, setup_.config, [this] { check_step(); });
-  start_error_ = connection ? "" : connection.error().message;
-  if (!connection) {  // the other children of the type need not each wait for the same failure
-    const auto now = setup_.system.now();
-    next_start_ = now + std::max<SteadyTime::duration>(now - started_at_, HostProcess::kPollInterval);
-    return;
-  }
-  const auto pid = (*connection)->process().pid();
-  session_ = std::make_shared<HostSession>(
-      HostSession::Owner{setup_.engine, name(), setup_.child.empty(), setup_.isolate,
-                         &HostedWorker::on_notice, [this](const std::string& cause) { count_death(cause); }},
-      std::move(*connection));
-  setup_.engine.report(protocol::LogLevel::debug, name() + " is process " + std::to_string(pid));
-  const LockGuard lock(mutex_);
-  info_.pid = pid;
-}
-
-void Host::check_step() const {
+void Host::check_step(SteadyTime::duration time) {
   const LockGuard lock(mutex_);
   if (setup_.system.now() - setup_.config.shutdown_timeout / 2 > closed_at_)
     throw HostStalled("did not return while its hub was being destroyed");
+  if (running_ == nullptr) return;
+  if (!std::exchange(is_step_shown_, true)) info_.running = running_->id();
+  info_.running_for = std::chrono::duration_cast<Duration>(time);
+}
+
+// -- the process
+
+void Host::wait_for_start() {
+  if (launcher_.process() == nullptr) advance_start(false);
+  if (session_) return;
+  const auto events = poller_->wait(launcher_.process(), HostProcess::kPollInterval);
+  if (launcher_.process() != nullptr) advance_start(events.is_readable || events.has_exited);
+  if (session_) return;
+  if (state() == State::restarting && setup_.is_kept && setup_.system.now() - lost_at_ >= kSlowRestart)
+    set_state(State::late);
+  check_held();
+}
+
+void Host::advance_start(bool is_readable) {
+  auto started = launcher_.advance(is_readable);
+  if (started && *started) begin_session(std::move(*started));
+  if (started) return;
+  const auto& why = started.error().message;
+  UniqueLock lock(mutex_);
+  const bool is_new = std::exchange(info_.start_error, why) != why;
+  lock.unlock();
+  if (is_new)
+    setup_.engine.report(protocol::LogLevel::error, name() + " does not start, and is tried again: " + why);
+  set_state(State::late);
+}
+
+void Host::begin_session(std::unique_ptr<HostConnection> connection) {
+  PH_CHECK(!session_);
+  const auto pid = connection->process().pid();
+  const auto replaced = shown_text(shortened(setup_.owner.find_replaced(*this, connection->code_files())));
+  connection->set_watch([this](SteadyTime::duration time) { check_step(time); });
+  session_ = std::make_shared<HostSession>(static_cast<HostSession::Owner&>(*this), setup_.engine,
+                                           &HostedWorker::on_notice, std::move(connection));
+  setup_.engine.report(state() == State::late ? protocol::LogLevel::info : protocol::LogLevel::debug,
+                       name() + " is ready, as process " + std::to_string(pid));
+  if (!replaced.empty())
+    setup_.engine.report(
+        protocol::LogLevel::warn,
+        name() + " has loaded another version of '" + replaced +
+            "' than this node has started with; restart the node, so that it runs one version");
+  {
+    const LockGuard lock(mutex_);
+    info_.pid = pid;
+    info_.start_error.clear();
+    info_.replaced_file = replaced;
+  }
+  set_state(State::ready);
+  for (auto& [serial, cell] : std::exchange(held_, {})) schedule(std::move(cell));
+}
+
+/// A passivated worker can be frozen for a move without an object.
+void Host::check_held() {
+  if (setup_.system.now() < check_held_at_) return;
+  check_held_at_ = setup_.system.now() + HostProcess::kPollInterval;
+  bool may_move = state() == State::late && is_shared();
+  std::erase_if(held_, [&](const auto& held) {
+    const auto& cell = held.second;
+    may_move = may_move && setup_.owner.move_to_ready_host(*this, cell);
+    if (!may_move && cell->freeze.how == Freeze::no) return false;
+    HostSeat::of(*cell).schedule(cell);
+    return true;
+  });
+}
+
+void Host::check_session() {
+  if (!session_ || !session_->death()) return;
+  const auto death = *std::exchange(session_, nullptr)->death();
+  launcher_.note_death(death.suspect == 0 && !death.from_outside);
+  lost_at_ = setup_.system.now();
+  set_state(State::restarting);
+}
+
+void Host::on_death(const std::string& cause) {
+  setup_.owner.on_death();
+  const LockGuard lock(mutex_);
+  info_.forget_process();
+  ++info_.restarts;
+  info_.last_death = cause;
+  info_.died_at = setup_.system.now();
 }
 
 }  // namespace processhub::runtime

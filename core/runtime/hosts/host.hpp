@@ -1,40 +1,68 @@
 // Host: one host as its node sees it: a run queue of workers, a thread that runs their turns, and the process
-// that has their objects. The process is started when a worker needs it, also after a crash, and ends when it
-// has been empty for a while.
+// that has their objects. A worker that needs a new object waits until the process is ready, so a failed
+// start of the process is never the worker's failure.
 #pragma once
 
 #include <atomic>
 #include <cstdint>
 #include <deque>
-#include <functional>
+#include <map>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "core/base/mutex.hpp"
+#include "core/runtime/hosts/host_launcher.hpp"
 #include "core/runtime/hosts/host_session.hpp"
 #include "core/worker/worker_counters.hpp"
 
 namespace processhub::runtime {
 
-class Host {
+class Host;
+
+/// What a Host reports to its pool, and asks of it. Called on the host's thread.
+class HostOwner {
+ public:
+  virtual ~HostOwner() = default;
+  virtual void on_state_changed(const Host& host) = 0;
+  /// It has been unused for a while, and may be closed.
+  virtual void on_unused(const Host& host) = 0;
+  virtual void on_death() = 0;
+  /// The name of a file that differs from the one that the node has started with; empty: none does.
+  virtual std::string find_replaced(const Host& host, const std::vector<host::CodeFile>& files) = 0;
+  /// Gives a worker without an object to another host of its type. False: none is ready.
+  virtual bool move_to_ready_host(const Host& from, const CellPtr& cell) = 0;
+  /// As in HostSession::Owner.
+  virtual bool isolate(const Host& from, const std::string& child) = 0;
+};
+
+class Host final : private HostSession::Owner {
  public:
   struct Setup {
     HostSystem& system;
     WorkerEngine& engine;
     const HubConfig& config;
+    HostOwner& owner;
     HostCommand command{};
+    bool is_foreign = false;  ///< the command is host_command
     std::string type{};
-    std::string child{};  ///< empty: all children of the type share it
-    /// As in HostSession::Owner.
-    std::function<bool(const std::string& id)> isolate{};
-    /// It has been unused for a while, and may be closed.
-    std::function<void()> retire{};
-    std::atomic<std::uint64_t>& deaths;  ///< of all hosts
+    std::string child{};       ///< empty: children of the type share it
+    std::uint32_t number = 0;  ///< among the shared hosts of the type
+    bool is_kept = false;      ///< it runs also without workers
   };
-  /// Throws std::system_error.
-  explicit Host(Setup setup);
+  enum class State : std::uint8_t {
+    unstarted,  ///< it has not been ready yet, and no start has failed
+    ready,
+    restarting,
+    late,  ///< its last start has failed, or it is kept and its restart is slow
+  };
+
+  /// `started`: null, or a process that has sent its hello. Throws std::system_error.
+  Host(Setup setup, std::unique_ptr<HostConnection> started);
 
   // -- any thread
+  const Setup& setup() const { return setup_; }
+  State state() const { return state_; }
   void schedule(CellPtr cell);
   /// The thread ends the process and returns. A step that is under way gets half of shutdown_timeout.
   void close();
@@ -49,20 +77,32 @@ class Host {
 
   // -- its thread
   void run();
-  /// Starts the process if there is none. Throws if that fails.
-  std::shared_ptr<HostSession> session();
+  /// Null while no process is ready.
+  std::shared_ptr<HostSession> session() const { return session_ && !session_->death() ? session_ : nullptr; }
+  /// The worker gets its next turn when a process is ready, here or in another host.
+  void hold(const CellPtr& cell) { held_.emplace(cell->serial(), cell); }
 
  private:
+  // -- HostSession::Owner
+  std::string name() const override;
+  bool is_shared() const override { return setup_.child.empty(); }
+  bool isolate(const std::string& child) override { return setup_.owner.isolate(*this, child); }
+  void on_death(const std::string& cause) override;
+
   CellPtr next_cell();
+  void run_turn(CellPtr cell, const Runner& runner);
   void wait();
+  void wait_for_start();
+  void advance_start(bool is_readable);
+  void begin_session(std::unique_ptr<HostConnection> connection);
   void check_session();
-  void count_death(const std::string& cause);
-  void start_session();
-  void check_step() const;
-  std::string name() const;
+  void check_held();
+  void check_step(SteadyTime::duration time);
+  void set_state(State state);
 
   const Setup setup_;
   const std::unique_ptr<HostPoller> poller_;
+  std::atomic<State> state_{State::unstarted};
   std::atomic<bool> others_wait_{false};  ///< the queue is not empty
 
   mutable Mutex mutex_{};
@@ -72,11 +112,14 @@ class Host {
   HostInfo info_ PH_GUARDED_BY(mutex_);
 
   // Of the thread.
+  HostLauncher launcher_;
+  std::unique_ptr<HostConnection> started_;  ///< until the thread runs
   std::shared_ptr<HostSession> session_{};
-  SteadyTime started_at_{};
-  SteadyTime next_start_{};
-  std::string start_error_{};             ///< reported again until next_start_
-  std::uint32_t unexplained_deaths_ = 0;  ///< in a row
+  std::map<std::uint64_t, CellPtr> held_{};  ///< by serial
+  SteadyTime check_held_at_{};
+  SteadyTime lost_at_{};                 ///< its last process
+  const WorkerCell* running_ = nullptr;  ///< whose turn it is
+  bool is_step_shown_ = false;           ///< in `info_`
 };
 
 }  // namespace processhub::runtime

@@ -11,7 +11,6 @@ namespace processhub::runtime {
 
 namespace {
 
-constexpr std::chrono::milliseconds kShortestStart{30'000};  // an import may load a model
 constexpr std::chrono::milliseconds kExitTime{1'000};
 constexpr std::size_t kFrameOverhead = 64 * 1024;
 constexpr std::uint64_t kMostFrames = 1'000'000;
@@ -27,42 +26,42 @@ std::string last_words(std::string_view stack) {
 
 }  // namespace
 
-HostConnection::HostConnection(HostSystem& system, const HostCommand& command, const HubConfig& config,
-                               Watch watch)
+HostConnection::HostConnection(HostSystem& system, const HostCommand& command, const HubConfig& config)
     : system_(system),
       process_(system.start_process(command, config.host_memory)),
       socket_(process_->socket(), std::max(config.max_message_size, config.max_state) + kFrameOverhead),
-      watch_(std::move(watch)),
-      deadline_(std::max(config.handler_deadline, kShortestStart)) {}
+      handler_deadline_(config.handler_deadline),
+      load_deadline_(config.host_load_deadline) {}
 
-Result<std::unique_ptr<HostConnection>> HostConnection::open(HostSystem& system, const HostCommand& command,
-                                                             const HubConfig& config, Watch watch) {
-  std::unique_ptr<HostConnection> connection;
-  try {
-    connection = std::make_unique<HostConnection>(system, command, config, std::move(watch));
-    connection->read_hello();
-    connection->deadline_ = config.handler_deadline;
-    return connection;
-  } catch (const std::system_error& e) {
-    return {ErrorCode::system, std::string("the host cannot be started: ") + e.what()};
-  } catch (const HostGone&) {
-    const auto remains = connection->end(kExitTime);
-    return {ErrorCode::invalid, "the host " + remains.cause + " at its start" + last_words(remains.stack)};
-  } catch (const host::Broken& e) {
-    return {ErrorCode::invalid, std::string("at its start the host ") + e.what()};
-  }
+Result<std::unique_ptr<HostConnection>> HostConnection::start(HostSystem& system, const HostCommand& command,
+                                                              const HubConfig& config) try {
+  return std::make_unique<HostConnection>(system, command, config);
+} catch (const std::system_error& e) {
+  return {ErrorCode::system, std::string("the host cannot be started: ") + e.what()};
 }
 
-void HostConnection::read_hello() {
-  auto hello = read();
+Result<bool> HostConnection::poll_hello(bool should_receive) try {
+  auto hello = read_unasked(should_receive);
+  hello ? read_hello(*hello) : check_wait();
+  return hello.has_value();
+} catch (const HostGone&) {
+  const auto remains = end(kExitTime);
+  return {ErrorCode::invalid, "the host " + remains.cause + " at its start" + last_words(remains.stack)};
+} catch (const std::runtime_error& e) {
+  return {ErrorCode::invalid, std::string("at its start the host ") + e.what()};
+}
+
+void HostConnection::read_hello(host::Frame& hello) {
   if (hello.kind() != "hello") throw host::Broken("sent no hello");
   if (const auto version = hello.number(); version != host::kVersion)
     throw host::Broken("asked for version " + std::to_string(version) +
                        " of the host protocol, and this node has " + std::to_string(host::kVersion));
   types_ = hello.next<std::vector<host::TypeInfo>>();
+  code_files_ = hello.next<std::vector<host::CodeFile>>();
 }
 
-void HostConnection::begin_step() {
+void HostConnection::begin_step(bool loads) {
+  loads_ = loads;
   frames_ = bytes_ = 0;
   waited_ = {};
   checked_at_ = {};
@@ -76,10 +75,11 @@ void HostConnection::check_wait() {
     waited_ += std::min<SteadyTime::duration>(now - last, 2 * HostProcess::kPollInterval);
   if (waited_ < HostProcess::kPollInterval) return;
   if (process_->has_ended()) throw HostGone();  // a process that it has started holds the socket open
-  if (waited_ >= deadline_)
-    throw HostStalled("did not answer within " + std::to_string(deadline_.count()) +
-                      " ms (handler_deadline)");
-  if (watch_) watch_();
+  const bool may_load = loads_ && load_deadline_ >= handler_deadline_;
+  if (const auto deadline = may_load ? load_deadline_ : handler_deadline_; waited_ >= deadline)
+    throw HostStalled("did not answer within " + std::to_string(deadline.count()) +
+                      (may_load ? " ms (host_load_deadline)" : " ms (handler_deadline)"));
+  if (watch_) watch_(waited_);
 }
 
 /// A host that has died may have sent frames before, so only reading reports its end.

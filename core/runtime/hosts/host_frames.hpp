@@ -1,7 +1,6 @@
 // The frames between a node and its host; see docs/reference/host-protocol.md. The C++ host also uses these:
 //
 //   both ways   trace, bin           of the next step, or of the requests that follow in this step
-//   to the host welcome has three more elements: mailbox_limit, blocking_threads, blocking_queue
 //   requests    warn, text
 //               table_write, table, key, value or nil
 //   with result submit, callback, request as request_codec.hpp writes it; an `answer` step follows
@@ -100,6 +99,13 @@ struct TypeInfo {
   bool takes_any_message = false;
   bool restores = false;
   PROCESSHUB_FIELDS(name, handlers, has_state, merges, takes_any_message, restores)
+};
+
+/// A file with code that a process has loaded. Two hosts that differ in a version run different code.
+struct CodeFile {
+  std::string name{};
+  std::string version{};
+  PROCESSHUB_FIELDS(name, version)
 };
 
 struct Message {

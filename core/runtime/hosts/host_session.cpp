@@ -24,9 +24,9 @@ std::uint64_t new_object_number() {
 
 }  // namespace
 
-HostSession::HostSession(Owner owner, std::unique_ptr<HostConnection> connection)
-    : owner_(std::move(owner)), connection_(std::move(connection)) {
-  const auto& engine = owner_.engine;
+HostSession::HostSession(Owner& owner, WorkerEngine& engine, OnNotice on_notice,
+                         std::unique_ptr<HostConnection> connection)
+    : owner_(owner), engine_(engine), on_notice_(on_notice), connection_(std::move(connection)) {
   const auto& limits = engine.limits();
   host::append_frame(connection_->out(), "welcome", engine.hub_id(), engine.self().name(),
                      engine.self().incarnation(), limits.mailbox_limit, limits.blocking_threads,
@@ -73,9 +73,8 @@ void HostSession::on_wake(host::Frame& wake) {
 }
 
 void HostSession::notify(std::uint64_t object, std::uint64_t serial) {
-  if (const auto cell = owner_.engine.find(serial))
-    owner_.engine.enqueue(cell,
-                          Posted{nullptr, [object, on_notice = owner_.on_notice] { on_notice(object); }});
+  if (const auto cell = engine_.find(serial))
+    engine_.enqueue(cell, Posted{nullptr, [object, on_notice = on_notice_] { on_notice(object); }});
 }
 
 void HostSession::fail(const std::exception& fault, std::uint64_t step, std::uint64_t object) {
@@ -89,21 +88,21 @@ void HostSession::fail(const std::exception& fault, std::uint64_t step, std::uin
       connection_->process().end(is_gone || is_stalled ? kLastWords : std::chrono::milliseconds(0));
   connection_.reset();
   auto blame = blame_for({remains.progress, step, object, objects_.size() == 1 ? objects_.begin()->first : 0,
-                          owner_.is_shared, is_gone && remains.from_outside, !is_gone && !is_stalled});
+                          owner_.is_shared(), is_gone && remains.from_outside, !is_gone && !is_stalled});
   const auto blamed = objects_.find(blame.object);
-  const auto cell = blamed != objects_.end() ? owner_.engine.find(blamed->second.serial) : nullptr;
+  const auto cell = blamed != objects_.end() ? engine_.find(blamed->second.serial) : nullptr;
   if (!cell) blame = {};
   // Without a host of its own it would crash its neighbours for ever.
-  const bool is_isolated = cell && owner_.is_shared && owner_.isolate(cell->id());
+  const bool is_isolated = cell && owner_.is_shared() && owner_.isolate(cell->id());
   auto cause = is_gone ? remains.cause : std::string(fault.what());
   if (is_gone && remains.stack.starts_with("out of memory")) cause = "ran out of memory (host_memory)";
   death_ = Death{cause, remains.progress.step, blame.is_proven ? blame.object : 0,
                  blame.is_certain || !is_isolated, is_gone && remains.from_outside};
   owner_.on_death(cause);
   const auto culprit = !cell ? "" : (blame.is_proven ? " in " : " while it ran ") + cell->describe();
-  owner_.engine.report(protocol::LogLevel::error, owner_.name + ", process " + std::to_string(pid) + ", " +
-                                                      cause + culprit +
-                                                      "; workers in it: " + std::to_string(objects_.size()));
+  engine_.report(protocol::LogLevel::error, owner_.name() + ", process " + std::to_string(pid) + ", " +
+                                                cause + culprit +
+                                                "; workers in it: " + std::to_string(objects_.size()));
   log_stack(remains.stack, protocol::LogLevel::error);
   for (const auto& [number, one] : objects_) notify(number, one.serial);
 }
@@ -122,7 +121,7 @@ void HostSession::log_stack(std::string_view stack, protocol::LogLevel level) co
   int count = 0;
   for (std::string line; count < kMostLines && std::getline(lines, line);) {
     if (line.empty()) continue;
-    owner_.engine.report(level, "  " + shown_text(shortened(line, kLongestLine)));
+    engine_.report(level, "  " + shown_text(shortened(line, kLongestLine)));
     ++count;
   }
 }

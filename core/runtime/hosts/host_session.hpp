@@ -3,7 +3,6 @@
 #pragma once
 
 #include <cstdint>
-#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -18,17 +17,20 @@ namespace processhub::runtime {
 
 class HostSession {
  public:
-  struct Owner {
-    WorkerEngine& engine;
-    std::string name{};  ///< "the host of type 'x'"
-    bool is_shared = false;
+  /// It outlives the process.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    /// "the host of type 'x'"
+    virtual std::string name() const = 0;
+    virtual bool is_shared() const = 0;
     /// Gives this child a host of its own. False: there is no room.
-    std::function<bool(const std::string& id)> isolate{};
-    /// Runs as a turn of the worker, when its object has asked for one or has lost its host.
-    std::function<void(std::uint64_t object)> on_notice{};
+    virtual bool isolate(const std::string& child) = 0;
     /// Runs before any worker or caller learns that the host has died.
-    std::function<void(const std::string& cause)> on_death{};
+    virtual void on_death(const std::string& cause) = 0;
   };
+  /// Runs as a turn of the worker, when its object has asked for one or has lost its host.
+  using OnNotice = void (*)(std::uint64_t object);
   struct Death {
     std::string cause{};  ///< "died of SIGSEGV"
     std::uint64_t last_step = 0;
@@ -37,7 +39,8 @@ class HostSession {
     bool from_outside = false;
   };
 
-  HostSession(Owner owner, std::unique_ptr<HostConnection> connection);
+  HostSession(Owner& owner, WorkerEngine& engine, OnNotice on_notice,
+              std::unique_ptr<HostConnection> connection);
 
   const std::optional<Death>& death() const { return death_; }
   /// False after its death or close(), and on any thread but the host's.
@@ -75,7 +78,9 @@ class HostSession {
   void on_wake(host::Frame& wake);
   void notify(std::uint64_t object, std::uint64_t serial);
 
-  const Owner owner_;
+  Owner& owner_;
+  WorkerEngine& engine_;
+  const OnNotice on_notice_;
   const std::thread::id thread_ = std::this_thread::get_id();
   std::unique_ptr<HostConnection> connection_;
   std::map<std::uint64_t, Object> objects_{};

@@ -71,9 +71,10 @@ class HostSystem {
  public:
   virtual ~HostSystem() = default;
   virtual SteadyTime now() const = 0;
-  virtual void sleep_until(SteadyTime time) = 0;
   /// `is_foreign`: the option host_command; otherwise the node's own program.
   virtual Result<HostCommand> command(const HubConfig& config, bool is_foreign) const = 0;
+  /// The program and the libraries of this process.
+  virtual std::vector<host::CodeFile> code_files() const { return {}; }
   /// In bytes; 0 if it is not known.
   virtual std::uint64_t resident_memory(int pid) const = 0;
 

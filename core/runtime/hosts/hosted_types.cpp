@@ -1,7 +1,10 @@
 #include "core/runtime/hosts/hosted_types.hpp"
 
+#include <stdexcept>
+#include <utility>
+
 #include "core/base/text/shown_text.hpp"
-#include "core/runtime/hosts/host_pool.hpp"
+#include "core/runtime/hosts/host_seat.hpp"
 #include "core/runtime/hosts/hosted_worker.hpp"
 
 namespace processhub::runtime {
@@ -14,10 +17,13 @@ void pass_to_host(Worker& worker, Delivery& delivery) { proxy(worker).handle(del
 
 void restore_in_host(Worker& worker, std::string_view state) { proxy(worker).restore(state); }
 
-/// A factory runs in the first turn of its worker.
+/// In a turn of the worker. There is no session only if the host has died earlier in that turn.
 std::unique_ptr<Worker> make_in_host(const Bytes& args) {
   auto& cell = static_cast<WorkerCell&>(*running_code.turn);
-  return std::make_unique<HostedWorker>(cell, HostSeat::host_of(cell).session(), args);
+  auto session = HostSeat::of(cell).host().session();
+  if (session) return std::make_unique<HostedWorker>(cell, std::move(session), args);
+  cell.setup().host_loss = HostLoss{};
+  throw std::runtime_error("its host has died");
 }
 
 WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, bool takes_any_message) {
@@ -60,17 +66,21 @@ WorkerClass proxy_class(const WorkerClass& real) {
   return with_proxy_functions(real, real.save != nullptr, real.merge != nullptr, real.raw != nullptr);
 }
 
-Result<void> add_offered_types(WorkerTypes& types, HostSystem& system, const HostCommand& command,
-                               const HubConfig& config) {
+Result<std::unique_ptr<HostConnection>> add_offered_types(WorkerTypes& types, HostSystem& system,
+                                                          const HostCommand& command,
+                                                          const HubConfig& config) {
   const auto refuse = [](const std::string& why) {
     return Error{ErrorCode::invalid, "host_command: " + why};
   };
-  const auto connection = HostConnection::open(system, command, config, nullptr);
+  auto connection = HostConnection::start(system, command, config);
   if (!connection) return refuse(connection.error().message);
-  (*connection)->end(std::chrono::seconds(1));
+  Result<bool> is_ready = false;
+  while (is_ready && !*is_ready) is_ready = (*connection)->poll_hello(true);
+  if (!is_ready) return refuse(is_ready.error().message);
   if ((*connection)->types().empty()) return refuse("the host offers no worker type");
   for (const auto& offered : (*connection)->types()) types.add(class_of(offered));
-  return types.error().empty() ? Result<void>() : refuse(shown_text(types.error()));
+  if (!types.error().empty()) return refuse(shown_text(types.error()));
+  return connection;
 }
 
 }  // namespace processhub::runtime

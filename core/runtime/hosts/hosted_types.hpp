@@ -1,7 +1,7 @@
 // The worker classes that stand in for those of a host. Their objects are HostedWorkers.
 #pragma once
 
-#include "core/runtime/hosts/host_system.hpp"
+#include "core/runtime/hosts/host_connection.hpp"
 #include "processhub/config.hpp"
 #include "processhub/worker.hpp"
 
@@ -10,8 +10,9 @@ namespace processhub::runtime {
 /// It takes the same messages as `real`, and has a state if that has one.
 WorkerClass proxy_class(const WorkerClass& real);
 
-/// Starts a host once, and registers the types that it offers.
-Result<void> add_offered_types(WorkerTypes& types, HostSystem& system, const HostCommand& command,
-                               const HubConfig& config);
+/// Starts a host, registers the types that it offers, and returns it.
+Result<std::unique_ptr<HostConnection>> add_offered_types(WorkerTypes& types, HostSystem& system,
+                                                          const HostCommand& command,
+                                                          const HubConfig& config);
 
 }  // namespace processhub::runtime

@@ -148,10 +148,10 @@ std::uint64_t HostedWorker::begin_steps(std::uint64_t count) {
   return session_->number_steps(count);
 }
 
-void HostedWorker::await(std::uint64_t number, Delivery* delivery) {
+void HostedWorker::await(std::uint64_t number, Delivery* delivery, bool loads) {
   std::optional<std::string> thrown;
   try {
-    session_->connection().begin_step();
+    session_->connection().begin_step(loads);
     thrown = serve_until_end(number, delivery);
   } catch (const std::exception& fault) {
     session_->fail(fault, number, object_);

@@ -23,7 +23,7 @@ class HostedWorker final : public HostedObject {
   HostedWorker(WorkerCell& cell, std::shared_ptr<HostSession> session, const Bytes& args);
   ~HostedWorker() override;
 
-  /// For HostSession::Owner.
+  /// A HostSession::OnNotice.
   static void on_notice(std::uint64_t object);
 
   // -- what WorkerClass calls
@@ -71,11 +71,11 @@ class HostedWorker final : public HostedObject {
   void step(std::string_view kind, const Fields&... fields) {
     const auto number = begin_steps(1);
     host::append_frame(session_->connection().out(), kind, number, object_, fields...);
-    await(number, nullptr);
+    await(number, nullptr, kind == "create" || kind == "load" || kind == "start");
   }
   void resume();
   std::uint64_t begin_steps(std::uint64_t count);
-  void await(std::uint64_t number, Delivery* delivery);
+  void await(std::uint64_t number, Delivery* delivery, bool loads = false);
   std::optional<std::string> serve_until_end(std::uint64_t number, Delivery* delivery);
   [[noreturn]] void lose(std::uint64_t step);
   static bool has_tables();

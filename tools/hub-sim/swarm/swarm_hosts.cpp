@@ -24,6 +24,12 @@ void SwarmHosts::change(Plan& plan) {
   if (rng_.chance(0.3)) plan.faults.worker.passivate_after = Duration(200'000);
   plan.options.emplace_back("handler_deadline", "2s");
   if (rng_.chance(0.5)) plan.options.emplace_back("max_hosts", "6");  // three types, and three children
+  plan.options.emplace_back("host_load_deadline", "3s");
+  if (rng_.chance(0.4)) faults.start_failure = rng_.pick(std::vector{0.1, 0.6});
+  if (rng_.chance(0.3)) faults.slow_start = 0.3;
+  if (rng_.chance(0.6))
+    plan.options.emplace_back(
+        "hosts_per_type", rng_.pick(std::vector{"2", "counter=1,ledger=1,explorer=1", "counter=2,ledger=2"}));
 }
 
 void SwarmHosts::change_start(Words& words) {

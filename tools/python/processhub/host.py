@@ -26,6 +26,7 @@ from typing import Any, Callable, NoReturn
 
 from processhub.activation import Environment
 from processhub.channel import Channel, frame
+from processhub.code_files import code_files
 from processhub.decorators import TYPE_MARK
 from processhub.steps import Steps, describe_exception
 from processhub.worker_type import WorkerType, types_by_name
@@ -172,7 +173,8 @@ def _serve(sources: list[str]) -> NoReturn:
         _report(describe_exception(error)[1] + _one_line(error))
         _exit(1)
     channel = Channel(_read, _write)
-    channel.send_now(frame('hello', PROTOCOL_VERSION, [one.describe() for one in types.values()]))
+    offered = [one.describe() for one in types.values()]
+    channel.send_now(frame('hello', PROTOCOL_VERSION, offered, code_files()))
     node = channel.receive()[2]
     steps = Steps(types, Environment(channel, node, lambda: datetime.now(timezone.utc), _run_on_thread), page)
     while True:

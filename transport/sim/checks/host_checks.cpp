@@ -13,6 +13,8 @@ void check_hosted_worker_down(SimCluster& cluster, NodeId node, const protocol::
   if (down.is_bystander && activation.host == HostFate::alive)
     cluster.report("I27",
                    fmt::format("{} ended as a bystander, although its host did not die: {}", name, down.why));
+  if (down.why.find("the host ") != std::string::npos)
+    cluster.report("I27", fmt::format("{} is blamed for the start of its host: {}", name, down.why));
   if (!died_with_host) return;
   if (activation.host == HostFate::bystander && !(down.is_bystander && down.is_uncounted))
     cluster.report("I27", fmt::format("{} is blamed for a fault that it did not cause: {}", name, down.why));

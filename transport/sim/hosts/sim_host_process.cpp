@@ -34,6 +34,12 @@ const SimHostProcess* SimHostProcess::current() { return current_host_process; }
 
 void SimHostProcess::run_main() {
   current_host_process = this;
+  constexpr Duration kSlowStart{4'000'000};
+  const auto& faults = machine_.faults.host;
+  if (machine_.rng.chance(faults.slow_start))
+    main_.wait(machine_.rng.between(Duration(0), kSlowStart), [this] { return has_ended(); });
+  if (faults.failing_node == machine_.node || machine_.rng.chance(faults.start_failure))
+    return die("exited with status 1", 0);
   runtime::run_host(machine_.types, connection_, *this, [this] {
     die("exited with status 0", 0);
     while (!blocking_.empty()) std::exchange(blocking_, {}).clear();  // a destructor may add work

@@ -37,6 +37,7 @@ struct HostMachine {
   Rng& rng;
   const WorkerFaults& faults;
   std::function<std::unique_ptr<HostObserver>()> make_observer{};
+  std::string node{};  ///< its name
   WorkerTypes types{};
   int last_pid = 0;
   std::uint64_t frames = 0;  ///< sent so far, in both directions

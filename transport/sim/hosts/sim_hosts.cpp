@@ -1,11 +1,13 @@
 #include "transport/sim/hosts/sim_hosts.hpp"
 
-#include <stdexcept>
+#include <array>
 #include <utility>
 
 namespace processhub::sim {
 
 namespace {
+
+constexpr std::uint32_t kPoolThreads = 2;
 
 class SimHostPoller final : public runtime::HostPoller {
  public:
@@ -37,12 +39,6 @@ class SimHostSystem final : public runtime::HostSystem {
   SimHostSystem(HostMachine& machine, std::list<SimThread>& threads) : machine_(machine), threads_(threads) {}
 
   SteadyTime now() const override { return SteadyTime(machine_.scheduler.now()); }
-  /// Time stands still while a node is killed, so the exception ends the caller's loop.
-  void sleep_until(SteadyTime time) override {
-    auto& thread = SimThread::current();
-    thread.wait(std::chrono::ceil<Duration>(time - now()), [] { return false; });
-    if (thread.is_finishing()) throw std::runtime_error("the node was killed");
-  }
   Result<runtime::HostCommand> command(const HubConfig& /*config*/, bool /*is_foreign*/) const override {
     return runtime::HostCommand{};
   }
@@ -67,10 +63,14 @@ class SimHostSystem final : public runtime::HostSystem {
 }  // namespace
 
 SimHosts::SimHosts(const HubConfig& config, HostMachine machine)
-    : machine_(std::move(machine)), pool_(config, std::make_unique<SimHostSystem>(machine_, threads_)) {}
+    : machine_(std::move(machine)),
+      pool_(config, kPoolThreads, std::make_unique<SimHostSystem>(machine_, threads_)) {}
 
-const WorkerClass* SimHosts::proxy_of(const WorkerClass& real) {
-  if (!machine_.types.find(real.type)) machine_.types.add(real);
+const WorkerClass* SimHosts::proxy_of(const WorkerClass& real, runtime::WorkerEngine& engine) {
+  if (!machine_.types.find(real.type)) {
+    machine_.types.add(real);
+    pool_.keep_hosts(engine, std::array{&real}, nullptr);
+  }
   return pool_.proxy_of(real);
 }
 

@@ -13,8 +13,8 @@ class SimHosts {
  public:
   SimHosts(const HubConfig& config, HostMachine machine);
 
-  /// Registers `real` in the hosts, and returns the class of its proxies.
-  const WorkerClass* proxy_of(const WorkerClass& real);
+  /// Registers `real` in the hosts, starts those that are kept for it, and returns the class of its proxies.
+  const WorkerClass* proxy_of(const WorkerClass& real, runtime::WorkerEngine& engine);
   runtime::HostPool& pool() { return pool_; }
   /// Ends all threads and processes without passing virtual time. The engine must be closed.
   void kill();

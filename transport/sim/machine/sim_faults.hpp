@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -20,6 +21,9 @@ struct HostFaults {
   double crash = 0;            ///< a step or a blocking function segfaults
   double hang = 0;             ///< a step never returns
   double garbage = 0;          ///< a step sends a frame that breaks the protocol
+  double start_failure = 0;    ///< a host exits before its hello
+  double slow_start = 0;       ///< a host takes up to four seconds until its hello
+  std::optional<std::string> failing_node{};  ///< no host starts on the node of this name
 };
 
 struct WorkerFaults {

@@ -75,9 +75,10 @@ const WorkerClass* SimExecutor::hosted_class(const WorkerClass& real) {
   if (!hosts_) {
     const auto make_log = [this] { return std::make_unique<HostLog>(*options_.log, options_.scheduler); };
     hosts_ = std::make_unique<SimHosts>(
-        *options_.config, HostMachine{options_.scheduler, tasks_, options_.rng, options_.faults, make_log});
+        *options_.config, HostMachine{options_.scheduler, tasks_, options_.rng, options_.faults, make_log,
+                                      options_.config->name});
   }
-  return hosts_->proxy_of(real);
+  return hosts_->proxy_of(real, *engine_);
 }
 
 void SimExecutor::take_turn(std::uint64_t serial) {

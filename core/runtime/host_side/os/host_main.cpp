@@ -13,6 +13,7 @@
 #include "core/runtime/host_side/host_loop.hpp"
 #include "core/runtime/host_side/os/host_crash.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
+#include "core/runtime/hosts/os/mapped_code_files.hpp"
 #include "core/runtime/hosts/os/socket_stream.hpp"
 #include "processhub/host.hpp"
 
@@ -23,6 +24,7 @@ class LinuxHostPlatform final : public HostPlatform {
  public:
   SteadyTime steady_now() const override { return std::chrono::steady_clock::now(); }
   std::chrono::system_clock::time_point wall_now() const override { return std::chrono::system_clock::now(); }
+  std::vector<host::CodeFile> code_files() const override { return mapped_code_files(); }
   void begin_step(std::uint64_t step) override { note_step_begun(step); }
   std::uint64_t exchange_blamed(std::uint64_t object) override { return exchange_blamed_object(object); }
   void open_blocking_pool(std::uint32_t threads) override { blocking_.emplace(threads); }

@@ -5,7 +5,9 @@
 #include <cstdlib>
 #include <utility>
 
+#include "core/api/host_counts.hpp"
 #include "core/base/mutex.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/runtime/hosts/host_frames.hpp"
 #include "core/runtime/hosts/hosted_types.hpp"
 #include "core/runtime/hosts/os/linux_host_system.hpp"
@@ -53,10 +55,36 @@ bool is_started_as_host() {
          shared.st_size == host::Progress::kFileSize;
 }
 
+Result<std::unique_ptr<HostConnection>> start_first_host(WorkerTypes& types, const HubConfig& config) {
+  if (config.host_command.empty()) return std::unique_ptr<HostConnection>();
+  // Never destroyed: the connection reads its clock, possibly while the program exits.
+  static auto& system = *linux_host_system(*new ThreadRoster).release();
+  auto command = shell_command(config.host_command);
+  command.outlives_thread = true;
+  return add_offered_types(types, system, command, config);
+}
+
 Result<void> add_types_of_host_command(WorkerTypes& types, const HubConfig& config) {
-  if (config.host_command.empty()) return {};
-  ThreadRoster unused;
-  return add_offered_types(types, *linux_host_system(unused), shell_command(config.host_command), config);
+  const auto first = start_first_host(types, config);
+  if (!first) return first.error();
+  if (*first) (*first)->end(std::chrono::seconds(1));
+  return check_host_counts(types, config);
+}
+
+Result<void> check_host_counts(const WorkerTypes& types, const HubConfig& config) {
+  const auto counts = HostCounts::parse(config.hosts_per_type, config.max_hosts);
+  const auto refuse = [](const std::string& why) {
+    return Error{ErrorCode::invalid, "hosts_per_type: " + why};
+  };
+  if (!counts) return refuse(counts.error().message);
+  for (const auto& [name, count] : counts->by_type) {
+    const auto type = types.find(name);
+    if (!type)
+      return refuse("there is no worker type '" + shortened(name) +
+                    "'; there are: " + listed(types.names(), [](const auto& one) { return one; }));
+    if (!type->needs_host && !own_program_as_host()) return refuse(kNeedsRunIfHost);
+  }
+  return {};
 }
 
 }  // namespace processhub::runtime

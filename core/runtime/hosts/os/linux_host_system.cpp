@@ -7,11 +7,11 @@
 #include <array>
 #include <fstream>
 #include <system_error>
-#include <thread>
 #include <utility>
 
 #include "core/runtime/hosts/os/child_process.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
+#include "core/runtime/hosts/os/mapped_code_files.hpp"
 
 namespace processhub::runtime {
 
@@ -45,12 +45,12 @@ class LinuxHostSystem final : public HostSystem {
   explicit LinuxHostSystem(ThreadRoster& roster) : roster_(roster) {}
 
   SteadyTime now() const override { return std::chrono::steady_clock::now(); }
-  void sleep_until(SteadyTime time) override { std::this_thread::sleep_until(time); }
   Result<HostCommand> command(const HubConfig& config, bool is_foreign) const override {
     if (is_foreign) return shell_command(config.host_command);
     if (auto own = own_program_as_host()) return std::move(*own);
     return {ErrorCode::start_failed, kNeedsRunIfHost};
   }
+  std::vector<host::CodeFile> code_files() const override { return mapped_code_files(); }
   std::uint64_t resident_memory(int pid) const override {
     std::uint64_t size = 0;
     std::uint64_t resident = 0;
