@@ -48,11 +48,18 @@ struct HostInfo {
   std::string replaced_file{};  ///< that it has loaded in another version than the node's; empty: none
   std::string running{};        ///< the child whose code has been running for a while; empty: none
   Duration running_for{};
+  /// All threads for blocking functions are in use, and another function waits.
+  struct Blocked {
+    std::string child{};        ///< that uses most of them
+    std::uint32_t threads = 0;  ///< of that child; 0: no function waits
+    std::chrono::steady_clock::time_point since{};
+  } blocked{};
 
   void forget_process() {
     pid = 0;
     replaced_file.clear();
     running.clear();
+    blocked = {};
   }
 };
 

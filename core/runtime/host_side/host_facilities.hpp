@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 
+#include "core/runtime/host_side/blocking_watch.hpp"
 #include "core/runtime/host_side/host_platform.hpp"
 #include "core/runtime/host_side/node_connection.hpp"
 
@@ -19,7 +20,8 @@ struct HostFacilities {
         self(read_node(welcome)),
         mailbox_limit(welcome.next<std::uint32_t>()),
         blocking_threads(welcome.next<std::uint32_t>()),
-        blocking_queue(welcome.next<std::uint32_t>()) {}
+        blocking_queue(welcome.next<std::uint32_t>()),
+        blocking_watch(connection, welcome.flag() ? blocking_threads : 0) {}
 
   NodeConnection& node;
   HostPlatform& platform;
@@ -28,6 +30,7 @@ struct HostFacilities {
   const std::uint32_t mailbox_limit;
   const std::uint32_t blocking_threads;
   const std::uint32_t blocking_queue;
+  BlockingWatch blocking_watch;
   std::atomic<std::uint64_t> blocking_jobs{0};
 
  private:

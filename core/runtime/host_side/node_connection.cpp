@@ -23,13 +23,6 @@ void NodeConnection::flush() {
 
 void NodeConnection::flush_finished() { send_all({out_.data(), finished_.exchange(0)}); }
 
-void NodeConnection::wake(std::uint64_t object) {
-  Bytes frame;
-  host::append_frame(frame, "wake", object);
-  const LockGuard lock(sending_);
-  send_all(frame);
-}
-
 std::string_view NodeConnection::read() {
   flush();
   for (;;) {

@@ -44,8 +44,14 @@ class NodeConnection {
   /// Sends the frames of the steps that have ended, so that their callers are answered. Async-signal-safe.
   void flush_finished();
 
-  /// Any thread.
-  void wake(std::uint64_t object);
+  /// For a frame that belongs to no step. Any thread.
+  template <class... Fields>
+  void send_now(std::string_view kind, const Fields&... fields) {
+    Bytes frame;
+    host::append_frame(frame, kind, fields...);
+    const LockGuard lock(sending_);
+    send_all(frame);
+  }
 
  private:
   static constexpr std::size_t kFullBuffer = 64 * 1024;

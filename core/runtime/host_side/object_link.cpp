@@ -15,7 +15,7 @@ bool ObjectLink::enqueue(std::function<void()> action, bool by_handle, std::opti
   const LockGuard lock(mutex_);
   if (ended() || (by_handle && (is_closed_for_move_ || posted_.size() >= host_.mailbox_limit))) return false;
   posted_.push_back({std::move(action), handler});
-  if (!std::exchange(is_woken_, true)) host_.node.wake(object_);
+  if (!std::exchange(is_woken_, true)) host_.node.send_now("wake", object_);
   return true;
 }
 
@@ -65,8 +65,10 @@ class ObjectLink::BlockingJob {
   void run() {
     const BlamedObject blamed(link_->host_.platform, link_->object_);
     const TraceScope scope(trace_);
+    link_->host_.blocking_watch.on_begun(link_->child_);
     if (!link_->ended()) work_();
     work_ = nullptr;  // it may refer to the object
+    link_->host_.blocking_watch.on_ended(link_->child_);
   }
 
   const WaitPtr wait;
@@ -81,11 +83,15 @@ Result<ObjectLink::WaitPtr> ObjectLink::run_blocking(std::function<void()> work)
   if (host_.blocking_jobs >= std::uint64_t{host_.blocking_threads} + host_.blocking_queue)
     return blocking_pool_is_full(host_.blocking_threads, host_.blocking_queue);
   const auto job = std::make_shared<BlockingJob>(*this, std::move(work));
-  const auto start = [this, job] { return host_.platform.run_blocking([job] { job->run(); }); };
+  const auto start = [this, job] {
+    host_.blocking_watch.on_queued();
+    return host_.platform.run_blocking([job] { job->run(); });
+  };
   const auto start_later = [start, job] {
     if (!start()) job->run();  // it is too late to refuse it
   };
   if (await_save_(start_later) || start()) return job->wait;
+  host_.blocking_watch.on_dropped();
   return {ErrorCode::system, "there is no thread for blocking work"};
 }
 

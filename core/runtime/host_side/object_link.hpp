@@ -21,6 +21,7 @@ class ObjectLink final : public PinningLink {
       : PinningLink(context, host.mailbox_limit, false),
         host_(host),
         object_(object),
+        child_(context.id()),
         await_save_(std::move(await_save)) {}
 
   bool post(std::function<void()> action) override { return enqueue(std::move(action), true); }
@@ -54,6 +55,7 @@ class ObjectLink final : public PinningLink {
 
   HostFacilities& host_;
   const std::uint64_t object_;
+  const std::string child_;
   const AwaitSave await_save_;
   std::set<std::uint64_t> undone_{};  ///< steps of the object only
   std::deque<Action> posted_ PH_GUARDED_BY(mutex_){};

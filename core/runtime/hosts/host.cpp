@@ -207,6 +207,11 @@ void Host::check_session() {
   set_state(State::restarting);
 }
 
+void Host::on_blocked(std::string_view child, std::uint32_t threads) {
+  const LockGuard lock(mutex_);
+  info_.blocked = {shown_text(shortened(child)), threads, setup_.system.now()};
+}
+
 void Host::on_death(const std::string& cause) {
   setup_.owner.on_death();
   const LockGuard lock(mutex_);

@@ -34,6 +34,7 @@ class HostOwner {
   virtual bool move_to_ready_host(const Host& from, const CellPtr& cell) = 0;
   /// As in HostSession::Owner.
   virtual bool isolate(const Host& from, const std::string& child) = 0;
+  virtual std::uint32_t count_death_of(const std::string& child) = 0;
 };
 
 class Host final : private HostSession::Owner {
@@ -87,6 +88,10 @@ class Host final : private HostSession::Owner {
   std::string name() const override;
   bool is_shared() const override { return setup_.child.empty(); }
   bool isolate(const std::string& child) override { return setup_.owner.isolate(*this, child); }
+  std::uint32_t count_death_of(const std::string& child) override {
+    return setup_.owner.count_death_of(child);
+  }
+  void on_blocked(std::string_view child, std::uint32_t threads) override;
   void on_death(const std::string& cause) override;
 
   CellPtr next_cell();

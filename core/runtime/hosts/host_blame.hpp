@@ -1,8 +1,11 @@
 // Decides whose fault the death of a host is.
 #pragma once
 
+#include <charconv>
 #include <cstddef>
 #include <cstdint>
+#include <span>
+#include <string_view>
 
 #include "core/runtime/hosts/host_frames.hpp"
 
@@ -34,5 +37,35 @@ inline Blame blame_for(const DeathFacts& death) {
     object = death.progress.blamed == host::Progress::kNobody ? 0 : death.progress.blamed;
   return {object, object != 0, false};
 }
+
+/// For a host that can only write the stack of the faulting thread, as Python's faulthandler does. The result
+/// is as in Progress::blamed.
+inline std::uint64_t blamed_in_stack(std::string_view stack) {
+  constexpr std::string_view kMark = " in <object ";
+  std::uint64_t object = 0;
+  if (const auto at = stack.rfind(kMark); at != std::string_view::npos)
+    std::from_chars(stack.data() + at + kMark.size(), stack.end(), object);
+  if (object != 0) return object;
+  const auto has = [&](std::string_view text) { return stack.find(text) != std::string_view::npos; };
+  const bool may_be_other_thread = has(" in _bootstrap\n") || has("\n  ...\n");
+  return stack.starts_with("Fatal Python error") && may_be_other_thread ? host::Progress::kNobody : 0;
+}
+
+/// An object that was in a step or had a waiting handler, when its host died without a proven culprit.
+struct BusyObject {
+  std::uint64_t object = 0;
+  std::uint32_t deaths = 0;  ///< such deaths that its child has seen recently, with this one
+};
+
+/// A durable child's message runs again after such a death, and may cause the next one. So the child that is
+/// busy each time first gets a host of its own, and is then blamed. Ties go to the earlier element.
+inline BusyObject likeliest_cause(std::span<const BusyObject> busy) {
+  BusyObject likeliest;
+  for (const auto& one : busy)
+    if (one.deaths > likeliest.deaths) likeliest = one;
+  return likeliest;
+}
+inline constexpr std::uint32_t kDeathsToIsolate = 2;
+inline constexpr std::uint32_t kDeathsToBlame = 3;  ///< in a shared host, when there is no room for another
 
 }  // namespace processhub::runtime

@@ -143,6 +143,13 @@ bool HostPool::isolate(const Host& from, const std::string& child) {
   return hosts_.contains(key) || add(key, HostPurpose::one_child, setup.engine, setup.is_foreign).ok();
 }
 
+std::uint32_t HostPool::count_death_of(const std::string& child) {
+  const auto now = std::chrono::duration_cast<Time>(system_->now().time_since_epoch());
+  const LockGuard lock(mutex_);
+  while (now >= deaths_of_child_.next_deadline()) deaths_of_child_.expire(deaths_of_child_.next_deadline());
+  return ++deaths_of_child_.use(child, now);
+}
+
 // -- adding and removing hosts
 
 HostCensus HostPool::census() const {

@@ -16,6 +16,7 @@
 
 #include "core/api/host_counts.hpp"
 #include "core/base/mutex.hpp"
+#include "core/base/recent_map.hpp"
 #include "core/runtime/hosts/host_room.hpp"
 #include "core/runtime/hosts/host_seat.hpp"
 
@@ -56,6 +57,7 @@ class HostPool final : private HostOwner {
   std::string find_replaced(const Host& host, const std::vector<host::CodeFile>& files) override;
   bool move_to_ready_host(const Host& from, const CellPtr& cell) override;
   bool isolate(const Host& from, const std::string& child) override;
+  std::uint32_t count_death_of(const std::string& child) override;
 
   Result<std::unique_ptr<HostSeat>> seat(const WorkerCell& cell);
   Result<HostPtr> choose_shared(const WorkerCell& cell, std::uint32_t most) PH_REQUIRES(mutex_);
@@ -81,6 +83,7 @@ class HostPool final : private HostOwner {
   std::set<std::string> unready_ PH_GUARDED_BY(mutex_){};  ///< the types that the core was notified of
   /// What the node has started with: its own files, and those of the first host of host_command.
   std::array<std::optional<FileVersions>, 2> first_versions_ PH_GUARDED_BY(mutex_){};
+  RecentMap<std::string, std::uint32_t> deaths_of_child_ PH_GUARDED_BY(mutex_){std::chrono::minutes(10)};
   bool is_closed_ PH_GUARDED_BY(mutex_) = false;
 };
 

@@ -26,6 +26,12 @@ class HostSession {
     virtual bool is_shared() const = 0;
     /// Gives this child a host of its own. False: there is no room.
     virtual bool isolate(const std::string& child) = 0;
+    /// Counts a death without a proven culprit during which this child was busy, and returns the recent
+    /// count.
+    virtual std::uint32_t count_death_of(const std::string& child) = 0;
+    /// All threads for blocking functions are in use, `threads` of them by this child, and another function
+    /// waits. 0: that is over.
+    virtual void on_blocked(std::string_view child, std::uint32_t threads) = 0;
     /// Runs before any worker or caller learns that the host has died.
     virtual void on_death(const std::string& cause) = 0;
   };
@@ -49,7 +55,8 @@ class HostSession {
   HostConnection& connection() { return *connection_; }
   std::size_t objects() const { return objects_.size(); }
 
-  std::uint64_t add_object(std::uint64_t serial);
+  std::uint64_t add_object(const WorkerCell& cell);
+  void set_handler_waits(std::uint64_t object, bool waits) { objects_.at(object).handler_waits = waits; }
   void remove_object(std::uint64_t object) { objects_.erase(object); }
   bool is_woken(std::uint64_t object) const;
   void clear_wake(std::uint64_t object) { objects_.at(object).is_woken = false; }
@@ -72,10 +79,15 @@ class HostSession {
  private:
   struct Object {
     std::uint64_t serial = 0;
+    std::string child{};
+    bool handler_waits = false;
     bool is_woken = false;  ///< a `resume` step is due
     std::uint64_t extra_wakes = 0;
   };
+  bool take_unasked(host::Frame& frame);
   void on_wake(host::Frame& wake);
+  BusyObject count_death_of_busy(std::uint64_t running);
+  Blame judge(const DeathFacts& facts);
   void notify(std::uint64_t object, std::uint64_t serial);
 
   Owner& owner_;

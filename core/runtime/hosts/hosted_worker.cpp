@@ -13,7 +13,7 @@
 namespace processhub::runtime {
 
 HostedWorker::HostedWorker(WorkerCell& cell, std::shared_ptr<HostSession> session, const Bytes& args)
-    : cell_(cell), session_(std::move(session)), object_(session_->add_object(cell.serial())) {
+    : cell_(cell), session_(std::move(session)), object_(session_->add_object(cell)) {
   cell.setup().host_loss.reset();  // a worker that is being passivated outlives the death of its host
   try {
     step("create", cell.id(), cell.worker_class()->type, host::Binary{args}, cell.recovered(),
@@ -169,7 +169,9 @@ std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, D
     auto frame = session_->read();
     const auto oversize = session_->connection().oversize();
     if (frame.kind() == "done") {
-      flags_ = frame.next<std::uint32_t>();
+      const auto before = std::exchange(flags_, frame.next<std::uint32_t>());
+      if (((before ^ flags_) & host::kHandlerWaits) != 0)
+        session_->set_handler_waits(object_, (flags_ & host::kHandlerWaits) != 0);
       if (!oversize.empty() && delivery == nullptr) return "its state " + oversize + " (max_state)";
       state_ = frame.text();
       if ((flags_ & host::kSpawnedWaits) == 0) awaits_spawned_ = true;
@@ -192,6 +194,9 @@ void HostedWorker::lose(std::uint64_t step) {
   const auto& death = *session_->death();
   const bool is_suspect = death.suspect == object_;
   const bool had_begun = step != host::Progress::kNobody && death.last_step >= step;
+  // One handler must fail, or a durable worker would repeat all of them for ever.
+  if (is_suspect && death.counts && !had_begun && !open_handlers_.empty())
+    running_code.handler = open_handlers_.begin()->second.run;
   cell_.setup().host_loss = HostLoss{is_suspect, is_suspect && death.counts, had_begun};
   throw std::runtime_error("its host " + death.cause);
 }

@@ -8,6 +8,7 @@ from datetime import datetime
 from typing import Any, Callable, NamedTuple
 
 from processhub.binding import Misfit
+from processhub.blocking import Job
 from processhub.channel import Channel, decode_error, encode_error, frame, padded
 from processhub.coroutines import Pending, Task, complete
 from processhub.encoding import NIL, decode, encoder
@@ -26,7 +27,8 @@ class Environment:
     channel: Channel
     node: str
     now: Callable[[], datetime]
-    run_on_thread: Callable[[Callable[[], None]], object]
+    run_on_thread: Callable[[Job], object]
+    abandon_threads: Callable[[int], object] = lambda object_number: None
     encode: Callable[[Any], bytes] = dataclasses.field(default_factory=encoder)
 
 
@@ -204,6 +206,8 @@ class Activation:
             self._destroyed = True
         for group in self._handler_tasks, self._timer_tasks, self._background_tasks:
             self._close(group, list(group))
+        if self._blocking_count:
+            self.environment.abandon_threads(self._number)
         self._after_save.clear()
         self._timers.clear()
         self._calls.clear()
@@ -283,7 +287,7 @@ class Activation:
                 self._hand_over(_Outcome(handler, pending, None, error))
 
         def start() -> None:
-            self.environment.run_on_thread(run)
+            self.environment.run_on_thread(Job(run, self._number, self.id))
             self._blocking_count += 1
 
         self._when_saved(start, for_blocking=True)

@@ -9,7 +9,6 @@ To run a worker without a node, use processhub.testing. See docs/guide/python-wo
 
 import contextlib
 import faulthandler
-import functools
 import importlib
 import importlib.machinery
 import importlib.util
@@ -22,10 +21,11 @@ import sys
 import traceback
 from datetime import datetime, timezone
 from types import ModuleType
-from typing import Any, Callable, NoReturn
+from typing import Any, NoReturn
 
 from processhub.activation import Environment
-from processhub.channel import Channel, frame
+from processhub.blocking import BlockingThreads
+from processhub.channel import Channel, frame, padded
 from processhub.code_files import code_files
 from processhub.decorators import TYPE_MARK
 from processhub.steps import Steps, describe_exception
@@ -67,14 +67,15 @@ def _write(data: bytes) -> None:
         _exit(0)
 
 
-@functools.cache
-def _thread_pool() -> Any:
-    from concurrent.futures import ThreadPoolExecutor  # slow to import, and many hosts never need it
-    return ThreadPoolExecutor(BLOCKING_THREADS, 'blocking')
+def _environment(channel: Channel, welcome: list[Any]) -> Environment:
+    _, _, node, _, _, limit, _, takes_reports = padded(welcome, 8)
 
+    def report(child: str, threads: int) -> None:
+        if takes_reports:
+            channel.send_now(frame('blocked', child, threads))
 
-def _run_on_thread(job: Callable[[], None]) -> None:
-    _thread_pool().submit(job)
+    threads = BlockingThreads(limit or BLOCKING_THREADS, report)
+    return Environment(channel, node, lambda: datetime.now(timezone.utc), threads.submit, threads.abandon)
 
 
 def _import_file(given: str) -> ModuleType:
@@ -160,7 +161,7 @@ def _leave_termination_to_node() -> None:
 
 
 def _serve(sources: list[str]) -> NoReturn:
-    faulthandler.enable(SHARED_FILE)
+    faulthandler.enable(SHARED_FILE, all_threads=False)  # the node blames the object in this stack
     page = mmap.mmap(SHARED_FILE, SHARED_HEADER)
     _keep_descriptors_private(page)
     os.set_blocking(SOCKET, True)
@@ -175,8 +176,7 @@ def _serve(sources: list[str]) -> NoReturn:
     channel = Channel(_read, _write)
     offered = [one.describe() for one in types.values()]
     channel.send_now(frame('hello', PROTOCOL_VERSION, offered, code_files()))
-    node = channel.receive()[2]
-    steps = Steps(types, Environment(channel, node, lambda: datetime.now(timezone.utc), _run_on_thread), page)
+    steps = Steps(types, _environment(channel, channel.receive()), page)
     while True:
         steps.run(channel.receive())
 

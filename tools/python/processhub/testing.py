@@ -81,7 +81,8 @@ class Node:
         self._events: list[tuple[datetime, int, Callable[[], Any]]] = []
         self._frames: list[list[Any]] = []  # of the current step
         self._current: Child | None = None
-        environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now, _run_to_end)
+        environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now,
+                                  lambda job: _run_to_end(job.run))
         self._steps = Steps(self._types, environment, bytearray(8))
 
     # -- children

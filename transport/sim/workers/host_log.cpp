@@ -35,7 +35,7 @@ void HostLog::on_step_begun(std::uint64_t step) {
   std::erase(log_.activations[message->second.activation].unbegun, message->second.number);
 }
 
-/// The only child of a host may be blamed for any death.
+/// The only child of a host may be blamed for any death, and any child for its third one without a culprit.
 void HostLog::on_death(std::uint64_t culprit) {
   has_died_ = true;
   ++log_.host_deaths;
@@ -43,8 +43,12 @@ void HostLog::on_death(std::uint64_t culprit) {
   const auto id_of = [this](const auto& entry) { return log_.activations[entry.second].id; };
   const bool is_shared =
       std::ranges::adjacent_find(activations_, std::not_equal_to(), id_of) != activations_.end();
-  for (const auto& [object, index] : activations_)
-    log_.activations[index].host = is_shared && object != culprit ? HostFate::bystander : HostFate::unjudged;
+  for (const auto& [object, index] : activations_) {
+    auto& activation = log_.activations[index];
+    const bool is_suspect =
+        culprit != 0 ? object == culprit : ++log_.kills_seen[{activation.node, activation.id}] >= 3;
+    activation.host = is_shared && !is_suspect ? HostFate::bystander : HostFate::unjudged;
+  }
 }
 
 }  // namespace processhub::sim

@@ -58,6 +58,8 @@ struct WorkerLog {
   std::vector<Activation> activations{};
   std::vector<Handled> handled{};
   std::uint64_t host_deaths = 0;
+  std::map<std::pair<NodeId, std::string>, std::uint32_t>
+      kills_seen{};  ///< host deaths without a culprit, by child
 
   /// A start on `node` begins; its number.
   std::size_t begin(NodeId node, const protocol::effect::StartWorker& start, Time now);
