@@ -23,6 +23,13 @@ Json host_json(const HostInfo& host) {
               {"restarts", host.restarts}, {"last_death", host.last_death}};
   if (host.restarts != 0)
     out["last_death_ms"] = (std::chrono::steady_clock::now() - host.died_at) / std::chrono::milliseconds(1);
+  if (host.is_late) out["start_error"] = host.start_error;
+  if (!host.replaced_file.empty()) out["replaced_file"] = host.replaced_file;
+  if (!host.running.empty()) out["running"] = {{"child", host.running}, {"ms", in_ms(host.running_for)}};
+  if (const auto& blocked = host.blocked; blocked.threads != 0)
+    out["blocked"] = {{"child", blocked.child},
+                      {"threads", blocked.threads},
+                      {"ms", in_ms(std::chrono::steady_clock::now() - blocked.since)}};
   return out;
 }
 

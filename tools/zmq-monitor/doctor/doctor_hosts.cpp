@@ -1,4 +1,5 @@
 // The part of the doctor that judges hosts: the processes that run workers with `executor = process`.
+#include <algorithm>
 #include <map>
 
 #include "tools/zmq-monitor/doctor/findings.hpp"
@@ -8,6 +9,7 @@ namespace processhub::monitor {
 namespace {
 
 constexpr double kNearMemoryLimit = 0.8;
+constexpr double kLongWait_ms = 3'000;  // less than the default timeout of a call
 constexpr double kMiB = 1 << 20;
 
 std::string name_of_host(const Json& host) {
@@ -16,7 +18,52 @@ std::string name_of_host(const Json& host) {
                        : "the host of child '" + child + "'";
 }
 
+/// A long handler that delays no other worker is what a host of its own is for.
+bool delays_neighbours(const Json& host) {
+  return host.value("workers", 0) > 1 &&
+         host.value("running", Json::object()).value("ms", 0.0) >= kLongWait_ms;
+}
+
+void check_waits(const std::string& node, const Json& host, Findings& out) {
+  if (delays_neighbours(host)) {
+    const auto& running = host.at("running");
+    out.happened(
+        0, {Severity::critical, "host_busy", node,
+            "child '" + running.value("child", "") + "' has been in one handler for " +
+                number(running.value("ms", 0.0) / 1000) + " s, and the other workers in " +
+                name_of_host(host) + " wait",
+            "move the slow work into a blocking function, or raise hosts_per_type; the host is ended at "
+            "handler_deadline"});
+  }
+  if (const auto blocked = host.value("blocked", Json::object()); blocked.value("ms", 0.0) >= kLongWait_ms) {
+    out.critical("host_blocking_threads", node,
+                 "no blocking function has ended in " + name_of_host(host) + " for " +
+                     number(blocked.value("ms", 0.0) / 1000) + " s, and others wait for a thread; child '" +
+                     blocked.value("child", "") + "' uses " + number(blocked.value("threads", 0.0)) +
+                     " of the threads",
+                 "give its blocking functions a timeout, or raise blocking_threads; kill -9 " +
+                     number(host.value("pid", 0.0)) + " restarts the host with its workers");
+  }
+}
+
+void check_start(const std::string& node, const Json& host, Findings& out) {
+  if (const auto why = host.value("start_error", ""); !why.empty())
+    out.critical(
+        "host_start", node, name_of_host(host) + " does not start: " + why,
+        "fix the cause; the node keeps trying, and the host's children wait or run elsewhere meanwhile");
+  else if (host.contains("start_error"))
+    out.warn("host_start", node, name_of_host(host) + " is still restarting",
+             "its children wait or run elsewhere until it is ready, at most for host_load_deadline");
+  if (host.contains("replaced_file"))
+    out.warn("host_version", node,
+             name_of_host(host) + " has loaded another version of '" + host.value("replaced_file", "") +
+                 "' than its node has started with",
+             "restart the node, so that it runs one version; install new versions in a new folder");
+}
+
 void check_host(const std::string& node, const Json& host, Findings& out) {
+  check_waits(node, host, out);
+  check_start(node, host, out);
   const auto memory = host.value("memory", 0.0);
   const auto limit = host.value("memory_limit", 0.0);
   const auto uses = name_of_host(host) + " uses " + number(memory / kMiB);
@@ -34,6 +81,11 @@ void check_host(const std::string& node, const Json& host, Findings& out) {
 }
 
 }  // namespace
+
+bool has_stalled_host(const NodeLook& node) {
+  const auto hosts = node.answer(kInspect).value("hosts", Json::array());
+  return std::any_of(hosts.begin(), hosts.end(), delays_neighbours);
+}
 
 void check_hosts(const Examination& of, Findings& out) {
   std::map<std::string, Json> isolated;

@@ -78,7 +78,8 @@ bool calls_time_out(const Examination& of) {
 
 void check_backlog(const NodeLook& node, const NodeLook& before, const Examination& of, Findings& out) {
   const auto [child, seconds] = furthest_behind(node);
-  if (seconds < kCallWaits_s || furthest_behind(before).second <= 0 || waits_for_stuck_worker(node, child))
+  if (seconds < kCallWaits_s || furthest_behind(before).second <= 0 || waits_for_stuck_worker(node, child) ||
+      has_stalled_host(node))
     return;
   const bool in_vain = calls_time_out(of);
   out.add(in_vain ? Severity::critical : Severity::warning, "backlog", node.name,
