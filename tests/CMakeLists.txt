@@ -118,6 +118,16 @@ if(TARGET hubd AND TARGET plugin_chat)
   endforeach()
 endif()
 
+if(TARGET hubd)
+  foreach(name IN ITEMS start end blame)
+    add_test(NAME live/host_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
+      WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/hosts")
+    set_tests_properties(live/host_${name} PROPERTIES LABELS live TIMEOUT 180 ${ph_test_environment})
+    set_property(TEST live/host_${name} APPEND PROPERTY ENVIRONMENT "PH_BUILD=${PROJECT_BINARY_DIR}"
+      "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python:${CMAKE_CURRENT_SOURCE_DIR}/live/http")
+  endforeach()
+endif()
+
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Only `tools/dev mutation` builds it, and not under sanitizers, where it
 # would only be slower.

@@ -82,6 +82,39 @@ TEST_CASE("simulated hosts: a host's death during a passivation does not excuse 
                       check_each_message_begins_once);
 }
 
+TEST_CASE(
+    "simulated hosts: a node whose hosts do not start leaves their children to others, and none fails") {
+  for (const std::string migration : {"cold_swap", "hot_swap"}) {
+    CAPTURE(migration);
+    auto plan = Plan::parse(
+                    "fault hosts true\noption store simulated\noption hosts_per_type counter=2,ledger=1\n"
+                    "option migration " +
+                    migration + R"(
+0us boot a seeds a
+0us boot b seeds a
+3s start a hosted c1..c8 l1..l8/ledger/////durable
+20s end)")
+                    .value();
+    plan.faults.worker.host.failing_node = "b";
+    Life life(plan, {.quiet_steady = {}}, {});
+    for (const auto& action : plan.actions) life.act(action.at, action.words);
+    life.run_to(plan.active);
+    const auto running_on = [&](std::string_view node) {
+      return std::ranges::count_if(life.cluster().workers().activations, [&](const Activation& one) {
+        return one.up && one.live() && one.node.name() == node;
+      });
+    };
+    CHECK(has_started(life.cluster()));
+    CHECK(running_on("a") == 16);
+    life.stop_faults();
+    CHECK(life.cluster().run_until([&] { return running_on("b") > 0; }, std::chrono::seconds(10)));
+    life.end(plan);
+    if (!life.unbroken()) FAIL_CHECK(life.cluster().violations().front().what);
+    for (const auto& one : life.cluster().workers().activations)
+      CHECK(one.exit == protocol::WorkerExit::stopped);
+  }
+}
+
 TEST_CASE("simulated hosts: a seed with hosts always gives the same history") {
   const auto trace_hash = [](std::uint64_t seed) {
     TraceTail tail(0);

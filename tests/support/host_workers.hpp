@@ -64,6 +64,10 @@ class FaultyCounter final : public Worker {
   counter_messages::Total get(const counter_messages::Get&) const { return total_; }
   int pid(const Pid&) const { return ::getpid(); }
   Task<> fault(const Fault& m) {
+    if (m.kind == "kill_aside") {
+      co_await ctx().sleep(std::chrono::milliseconds(1));
+      co_await ctx().blocking([] { commit_fault("kill"); });
+    }
     if (m.kind != "blocking") co_return commit_fault(m.kind);
     co_await ctx().blocking([] { commit_fault("segv"); });
   }

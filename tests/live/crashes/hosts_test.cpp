@@ -91,6 +91,29 @@ TEST_CASE("hosts: with isolate, a bug that many children share costs one node") 
   CHECK(eventually([&] { return hosted() == ids.size() - 1; }));
 }
 
+TEST_CASE("hosts: an isolated type keeps the concurrency of its threads") {
+  CrashLab lab;
+  lab.start({"--on_native_crash", "isolate", "--pool_threads", "3"}, {}, {"a", "b"});
+  for (int i = 0; i < 12; ++i) {
+    const Names flags{"--executor", i < 4 ? "dedicated" : "pooled"};
+    REQUIRE(lab.ask(CrashLab::starting("x" + std::to_string(i), "null", "handler", flags)).exit ==
+            live::done);
+  }
+  lab.send({"cast", "x0", "go"});
+  lab.await_death();
+  std::size_t own = 0, shared = 0;
+  REQUIRE(eventually([&] {
+    std::size_t workers = own = shared = 0;
+    for (const auto& host : lab.monitor({"--json", "hosts"}).json()) {
+      workers += host.value("workers", 0U);
+      ++(host.value("child", "").empty() ? shared : own);
+    }
+    return workers == 12;
+  }));
+  CHECK(own == 4);
+  CHECK(shared == 3);
+}
+
 TEST_CASE("hosts: a program that does not call run_if_host refuses the executor") {
   CrashLab lab;
   lab.cluster.set_program(live::program_path("faulty_node"));

@@ -34,6 +34,7 @@ std::string read(const std::string& path) {
 std::string other_value(const config::Option& option) {
   using config::Unit;
   const std::map<std::string_view, std::string> special{{"host_memory", "300MiB"},
+                                                        {"hosts_per_type", "2,model=4"},
                                                         {"gateway", "127.0.0.1:4712"},
                                                         {"gateway_origin", "https://shop.example"},
                                                         {"otlp_endpoint", "http://127.0.0.1:4318"},

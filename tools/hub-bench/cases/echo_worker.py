@@ -12,5 +12,9 @@ class Echo:
         return {'text': text}
 
     @processhub.handler
+    def compute(self) -> dict[str, str]:
+        return {'text': str(sum(number * number for number in range(20_000)))}
+
+    @processhub.handler
     def segfault(self) -> None:
         signal.raise_signal(signal.SIGSEGV)

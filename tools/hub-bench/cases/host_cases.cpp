@@ -14,6 +14,10 @@ struct Segfault {
   PROCESSHUB_FIELDS()
 };
 
+struct Compute {
+  PROCESSHUB_FIELDS()
+};
+
 class Echo final : public Worker {
  public:
   static void handlers(Handlers<Echo>& h) { h.on<&Echo::echo>().on<&Echo::segfault>(); }
@@ -117,10 +121,43 @@ void hosts(Bench& bench) {
   for (const auto& subject : subjects) report(bench, subject, subjects.front());
 }
 
+/// Calls a second to four workers that compute in Python.
+double computing_rate(const Bench& bench, std::uint32_t host_count) {
+  constexpr std::uint64_t kWorkers = 4;
+  HubConfig config;
+  config.log_level = "off";
+  config.host_command = python_host_command();
+  config.hosts_per_type = std::to_string(host_count);
+  auto hub = checked(Hub::start(config, {}));
+  for (std::uint64_t i = 0; i < kWorkers; ++i)
+    checked(hub.ensure_child({.id = std::to_string(i), .type = "python_echo"}).get());
+  std::uint64_t next = 0;
+  const auto call = [&] { return hub.call<Echoed>(std::to_string(next++ % kWorkers), Compute{}); };
+  return pipeline(bench.amount(2'000), 4 * kWorkers, call);
+}
+
+void several_hosts(Bench& bench) {
+  if (python_host_command().empty()) return;
+  Row one{"Python workers that compute, one host", "1/s", Better::higher};
+  Row two{"Python workers that compute, two hosts", "1/s", Better::higher};
+  for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
+    one.samples.push_back(computing_rate(bench, 1));
+    two.samples.push_back(computing_rate(bench, 2));
+  }
+  two.floor = median(one.samples);
+  two.budget = *two.floor * 1.7;
+  two.note = "the floor is one host";
+  bench.report().add(std::move(one));
+  bench.report().add(std::move(two));
+}
+
 }  // namespace
 
 WorkerTypes hosted_types() { return WorkerTypes().add<Echo>("echo"); }
 
-void add_host_cases(std::vector<Case>& cases) { cases.push_back({"hosts", true, hosts}); }
+void add_host_cases(std::vector<Case>& cases) {
+  cases.push_back({"hosts", true, hosts});
+  cases.push_back({"several-hosts", true, several_hosts});
+}
 
 }  // namespace processhub::hub_bench

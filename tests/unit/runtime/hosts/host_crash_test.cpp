@@ -106,19 +106,19 @@ TEST_CASE("host crash: kill -9 fails no call to a durable child") {
   CHECK(node.ask("a", Pid{}) != host);
 }
 
-TEST_CASE("host crash: a stop ends a handler that does not return") {
-  HostedHub node;
-  node.start({.id = "a", .shutdown_timeout = 100ms});
-  const auto host = node.ask("a", Pid{});
-  const auto looping = node.hub->call<void>("a", Fault{"loop"}, kPatience);
-  const auto is_running = [&] {
-    std::string pid, name, state;
-    std::ifstream("/proc/" + std::to_string(host) + "/stat") >> pid >> name >> state;
-    return state == "R";
-  };
-  REQUIRE(eventually(is_running));
-  CHECK(node.hub->stop_child("a").get().value());
-  CHECK_FALSE(looping.get());
+TEST_CASE("host crash: a message that gets its host killed is not repeated for ever, also without room") {
+  for (const auto* kind : {"kill", "kill_aside"}) {
+    for (const std::uint32_t max_hosts : {1, 2}) {
+      CAPTURE(std::string(kind));
+      CAPTURE(max_hosts);
+      HostedHub node([&](HubConfig& c) { c.max_hosts = max_hosts; });
+      for (const auto* id : {"greedy", "neighbour"}) node.start({.id = id, .durable = true});
+      CHECK(node.crash("greedy", kind).code == ErrorCode::worker_crashed);
+      CHECK(node.total("greedy") == 0);
+      CHECK(node.total("neighbour") == 0);
+      CHECK(node.metric("host_restarts_total") <= 3);
+    }
+  }
 }
 
 TEST_CASE("hosts: their number is bounded, and a crash counts when there is no room for another") {
@@ -163,6 +163,23 @@ TEST_CASE("hosts: who is blamed") {
   CHECK(
       blame_for({.progress = {7}, .step = 7, .object = 2, .only_object = 2, .from_outside = true}).is_proven);
   CHECK(blame_for({.only_object = 2, .from_outside = true}).object == 0);
+}
+
+TEST_CASE("hosts: who is blamed by a Python stack, and by repeated deaths") {
+  using runtime::blamed_in_stack;
+  constexpr auto kNobody = runtime::host::Progress::kNobody;
+  const std::string start = "Fatal Python error: Segmentation fault\n\n  File \"a.py\", line 1 in bug\n";
+  const std::string thread = "  File \"threading.py\", line 995 in _bootstrap\n";
+  CHECK(blamed_in_stack(start) == 0);
+  CHECK(blamed_in_stack(start + "  File \"blocking.py\", line 9 in <object 17>\n" + thread) == 17);
+  CHECK(blamed_in_stack(start + thread) == kNobody);
+  CHECK(blamed_in_stack(start + "  ...\n") == kNobody);
+  CHECK(blamed_in_stack("out of memory\n" + thread) == 0);
+  CHECK(blamed_in_stack(" in <object ") == 0);
+
+  const std::vector<runtime::BusyObject> busy{{5, 1}, {6, 2}, {7, 2}};
+  CHECK(runtime::likeliest_cause(busy).object == 6);
+  CHECK(runtime::likeliest_cause({}).object == 0);
 }
 
 /// Calls durable children without a pause, and counts what they answer.
