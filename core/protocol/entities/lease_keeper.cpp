@@ -27,7 +27,7 @@ void LeaseKeeper::drop() {
 void LeaseKeeper::tick() {
   if (ctx_.now < due_) return;
   PH_CHECK(started_);
-  const auto without_store = membership_.without_store();
+  const auto without_store = membership_.offers().without_store();
   // Only the connection for leases may still work. The other nodes must get the entities then.
   if (std::ranges::count(without_store, ctx_.self()) != 0)
     return static_cast<void>(due_ = ctx_.now + kRenewEvery / 10);

@@ -90,10 +90,9 @@ void Membership::refresh_digest() {
                           return protocol::is_up(m.second) && m.second.record.options == 0;
                         });
   const bool other_view = view_.refresh(self_, all_know ? options_ : 0);
-  const auto before = std::exchange(without_store_, without_store());
-  const auto withdrawn_before = std::exchange(withdrawn_, withdrawn_types());
+  const bool other_offers = offers_.refresh();
   if (other_view) events_.publish_heartbeat();
-  if (other_view || without_store_ != before || withdrawn_ != withdrawn_before) events_.on_view_changed();
+  if (other_view || other_offers) events_.on_view_changed();
 }
 
 HubView Membership::eligible_view() const {
@@ -110,51 +109,6 @@ HubView Membership::eligible_view() const {
   std::sort(view.members.begin(), view.members.end(),
             [](const auto& a, const auto& b) { return a.id < b.id; });
   return view;
-}
-
-TypeOffers Membership::offers(const HubView& view) const {
-  TypeOffers out;
-  for (const auto& member : view.members)
-    out.add(member.id, member.id == ctx_.self() ? self_.types : members().at(member.id).record.types);
-  for (const auto node : without_store()) out.lose_store(node);
-  for (const auto& one : withdrawn_types()) out.withdraw(one);
-  return out;
-}
-
-/// If no member has a working host for a type, its children wait where they are.
-std::vector<WithdrawnType> Membership::withdrawn_types() const {
-  const auto is_served = [this](std::uint64_t type) {
-    const auto serves = [type](const MemberRecord& r) {
-      return r.status == MemberStatus::synced && protocol::offers(r.types, type) &&
-             !std::ranges::binary_search(r.unready, type);
-    };
-    return serves(self_) || std::any_of(members().begin(), members().end(), [&](const auto& m) {
-             return is_up(m.second) && serves(m.second.record);
-           });
-  };
-  std::vector<WithdrawnType> out;
-  const auto add = [&](const MemberRecord& r) {
-    for (const auto type : r.unready)
-      if (is_served(type)) out.emplace_back(r.id, type);
-  };
-  add(self_);
-  for (const auto& [id, m] : members())
-    if (is_up(m)) add(m.record);
-  return out;
-}
-
-/// A store that nobody reaches is lost to nobody: its children wait where they are.
-std::vector<NodeId> Membership::without_store() const {
-  bool others = self_.store == StoreReach::steady;
-  std::vector<NodeId> lost;
-  if (self_.store == StoreReach::lost) lost.push_back(self_.id);
-  for (const auto& [id, m] : members()) {
-    if (!is_up(m)) continue;
-    others = others || m.record.store == StoreReach::steady;
-    if (m.record.store == StoreReach::lost) lost.push_back(id);
-  }
-  if (!others) lost.clear();
-  return lost;
 }
 
 std::vector<NodeInfo> Membership::infos() const {

@@ -17,6 +17,7 @@
 #include "core/protocol/membership/agreed_view.hpp"
 #include "core/protocol/membership/join_requests.hpp"
 #include "core/protocol/membership/member_table.hpp"
+#include "core/protocol/membership/offer_table.hpp"
 #include "core/protocol/membership/seed_search.hpp"
 #include "core/protocol/membership/suspicions.hpp"
 #include "core/protocol/node_map.hpp"
@@ -122,12 +123,9 @@ class Membership final : private SuspicionEvents {
   /// All members of the view announced this very view.
   bool agreed() const { return view_.agreed(); }
   HubView eligible_view() const;
-  /// The worker types of the members of an eligible_view().
-  TypeOffers offers(const HubView& view) const;
+  const OfferTable& offers() const { return offers_; }
   std::optional<NodeId> find_hash(std::uint64_t node_hash) const { return members_.find_hash(node_hash); }
   std::vector<NodeInfo> infos() const;
-  /// The nodes that have lost the store while another one reaches it.
-  std::vector<NodeId> without_store() const;
 
  private:
   // -- SuspicionEvents
@@ -146,7 +144,6 @@ class Membership final : private SuspicionEvents {
   void make_up(Member& member);
   void tell_members(NodeId peer);
   void refresh_digest();
-  std::vector<WithdrawnType> withdrawn_types() const;
   void learn(const MemberRecord& record);
   void discover();
 
@@ -155,14 +152,13 @@ class Membership final : private SuspicionEvents {
   MembershipEvents& events_;
   MemberRecord self_{};
   MemberTable members_;
+  OfferTable offers_{self_, members_};
   AgreedView view_{};
   Suspicions suspicions_;
   Seeds seeds_{};  ///< configured, without our own address
   SeedSearch search_;
   JoinRequests joins_;
   std::map<NodeId, Challenge> challengers_{};  ///< old life -> newcomer that waits for the verdict on it
-  std::vector<NodeId> without_store_{};        ///< as the owners of children know it
-  std::vector<WithdrawnType> withdrawn_{};     ///< likewise
   std::uint64_t options_ = 0;                  ///< as in AgreedView::refresh
   std::uint64_t changes_ = 0;
   Time heartbeat_due_{};

@@ -52,7 +52,7 @@ void OwnerSelector::ask(std::string_view child, Ask ask) const {
 void OwnerSelector::set_view(HubView view) {
   note_newcomers(view);
   view_ = std::move(view);
-  auto offers = membership_.offers(view_);
+  auto offers = membership_.offers().of(view_);
   const bool same_offers =
       offers.without_store() == offers_.without_store() && offers.withdrawn() == offers_.withdrawn();
   offers_ = std::move(offers);

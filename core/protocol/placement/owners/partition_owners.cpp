@@ -11,7 +11,7 @@ namespace processhub::protocol {
 PartitionOwners::Known& PartitionOwners::known() const {
   if (known_) return *known_;
   auto& known = known_.emplace(Known{membership_.eligible_view()});
-  known.offers = membership_.offers(known.view);
+  known.offers = membership_.offers().of(known.view);
   std::set<std::uint64_t> declared;
   const auto declare = [&](const OfferedTypes& types) {
     if (types) declared.insert(types->begin(), types->end());
