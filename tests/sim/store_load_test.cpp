@@ -253,6 +253,18 @@ TEST_CASE("overload: a node stores the sends that it has taken before it leaves"
   CHECK(good(sends) == std::ssize(sends));
 }
 
+TEST_CASE("overload: a leave fails if drain_timeout passes before its sends are stored") {
+  Site site({.drain_timeout = 1s});
+  site.slow_down();
+  const auto envelope = encode(SendEnvelope{"add", encode(Add{})});
+  const auto sends = site.offer(6 * kWrites, 1, [&](int) {
+    return &site.cluster.call("a", "absent", std::string(kSendMessage), envelope, 1h);
+  });
+  const auto* left = site.await(&site.cluster.leave("a"));
+  REQUIRE(good(sends) < std::ssize(sends));
+  CHECK_FALSE(left->ok());
+}
+
 TEST_CASE("locked rows delay only their own entities, and are retried together") {
   Site site;
   site.add_to_each(101);

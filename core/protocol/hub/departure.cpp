@@ -91,7 +91,12 @@ bool Departure::has_stored_sends() {
 void Departure::end_rest() {
   rest_ends_ = true;
   until_ = ctx_.now + kLastWait;
-  if (supervisor_.count() == 0) return;
+  if (supervisor_.count() == 0 && has_stored_sends()) return;
+  if (supervisor_.count() == 0) {
+    left_as_ = Error{ErrorCode::timeout, "sent messages could not be stored within drain_timeout"};
+    return ctx_.log(LogPart::hub, LogLevel::warn,
+                    "drain_timeout passed with sent messages that are not stored");
+  }
   const auto left = children_text(supervisor_.count());
   left_as_ = Error{ErrorCode::timeout, left + " could not be handed over within drain_timeout"};
   ctx_.log(LogPart::hub, LogLevel::warn, "drain_timeout passed with " + left + " left");

@@ -1,6 +1,7 @@
 #include "core/protocol/messaging/sends.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <limits>
 
 #include "core/api/sending.hpp"
@@ -63,7 +64,11 @@ Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome)
                    "repeats, check the sender's clock",
                    true};
   ends_.end_here(CallToken(open.call), std::move(result));
-  return std::move(open.flushes);
+  // Sends can end out of order, and a flush waits for all that came before it.
+  const auto later = open_.lower_bound(send.token);
+  if (later == open_.begin()) return std::move(open.flushes);
+  std::ranges::move(open.flushes, std::back_inserter(std::prev(later)->second.flushes));
+  return {};
 }
 
 }  // namespace processhub::protocol
