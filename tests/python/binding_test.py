@@ -80,10 +80,9 @@ class BindingTest(unittest.TestCase):
                             (Item | int | None, Item('a')),
                             (datetime, datetime(2030, 1, 1, tzinfo=timezone.utc)), (Literal['a'], 'a'),
                             (NewType('Id', int), 4), (Any, [{'a': None}]), (list, [1, 'a']), (dict, {1: 2})]:
-            for for_state in False, True:
-                with self.subTest(hint=hint, for_state=for_state):
-                    read = Readers(for_state).of(hint)(decode(encoder()(value)))
-                    self.assertEqual((read, type(read)), (value, type(value)))
+            with self.subTest(hint=hint):
+                read = Readers().of(hint)(decode(encoder()(value)))
+                self.assertEqual((read, type(read)), (value, type(value)))
 
     def test_conversions(self):
         for hint, given, value in (int, 2.0, 2), (float, 2, 2.0), (bytes, 'a\udcff', b'a\xff'):

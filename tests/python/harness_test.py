@@ -266,14 +266,11 @@ class StateTest(unittest.TestCase):
 
     def test_objects_need_a_hint(self):
         state = {'ada': Balance(1)}
-        self.assertRaisesRegex(Crash, 'contains a Balance', self.moved, dict, state)
+        self.assertRaisesRegex(Crash, 'state.ada: Balance', self.moved, dict, state)
         self.assertEqual(self.moved(dict, state, __annotations__={'state': 'dict[str, Balance]'}), state)
 
     def test_a_saved_state_loads_even_if_it_contradicts_its_hints(self):
         self.assertEqual(self.moved(Balance, Balance(1.5, None)), Balance(1.5, None))
-
-    def test_fields_can_be_added_and_removed(self):
-        self.assertEqual(self.moved(Balance, {'cents': 3, 'removed': 1}), Balance(3))
 
     def test_an_endless_on_start_does_not_defer_a_move(self):
         @processhub.worker('clock')

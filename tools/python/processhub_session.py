@@ -15,8 +15,8 @@ import msgpack
 import zmq
 from zmq.utils.monitor import recv_monitor_message
 
+from processhub.encoding import _simplify, decode
 from processhub.times import EPOCH as EPOCH  # noqa: F401
-from processhub.times import _encode_time
 from processhub.times import to_datetime as to_datetime  # noqa: F401
 from processhub.topics import matches as matches  # noqa: F401
 
@@ -40,11 +40,11 @@ _part = struct.Struct('<HI')
 
 def pack(value: Any) -> bytes:
     """As the nodes write: text and bytes alike are msgpack strings."""
-    return msgpack.packb(value, use_bin_type=False, unicode_errors='surrogateescape', default=_encode_time)
+    return msgpack.packb(value, use_bin_type=False, unicode_errors='surrogateescape', default=_simplify)
 
 
 def unpack(data: bytes) -> Any:
-    return msgpack.unpackb(data, raw=False, strict_map_key=False, unicode_errors='surrogateescape')
+    return decode(data)
 
 
 def envelope(message: str, body: Any, after: float) -> list[Any]:

@@ -16,6 +16,7 @@ from typing import TYPE_CHECKING
 from processhub.context import Context as Context  # noqa: F401
 from processhub.context import Generation as Generation  # noqa: F401
 from processhub.coroutines import Pending as Pending  # noqa: F401
+from processhub.custom_types import register_codec as register_codec  # noqa: F401
 from processhub.decorators import handler as handler  # noqa: F401
 from processhub.decorators import worker as worker  # noqa: F401
 from processhub.errors import CODES as CODES  # noqa: F401

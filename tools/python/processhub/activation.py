@@ -9,11 +9,12 @@ from typing import Any, Callable, NamedTuple
 
 from processhub.binding import Misfit
 from processhub.blocking import Job
-from processhub.channel import Channel, decode_error, encode_error, frame, padded
+from processhub.channel import Channel, decode_error, encode_error, frame, padded, printable
 from processhub.coroutines import Pending, Task, complete
 from processhub.encoding import NIL, decode, encoder
 from processhub.errors import Error
 from processhub.restoring import Snapshot
+from processhub.state import State
 from processhub.worker_type import WorkerType
 
 # The flags of `done`.
@@ -81,6 +82,7 @@ class Activation:
         self._closing = False  # abandoned coroutines are being closed, and may not make requests
         self._constant_flags = HAS_MAY_MOVE if worker_type.has_may_move else 0
         self.worker = worker_type.construct(args)
+        self.state = State(worker_type.state, self.worker)
 
     def flags(self) -> int:
         flags = self._constant_flags
@@ -181,6 +183,12 @@ class Activation:
         for one in due:
             complete(one.pending, one.value, one.error)
 
+    def save(self, for_store: bool) -> bytes:
+        data = self.state.encode(self.worker, for_store and self._durable is not False)
+        while self.type.state.warnings:
+            self._channel.queue(('warn', printable(self.type.state.warnings.pop(0))))
+        return data
+
     def restore(self, state: bytes) -> None:
         """Also ends the timers and coroutines of the failed handler, as recreating the worker would."""
         failed = self._last_message
@@ -189,7 +197,7 @@ class Activation:
         self._after_save = {callback: one for callback, one in self._after_save.items() if one[0] != failed}
         self._close(self._timer_tasks, [task for task in self._timer_tasks if task.handler == failed])
         snapshot, self._snapshot = self._snapshot, None
-        self.type.restore_state(self.worker, state, snapshot, self._encode)
+        self.state.restore(self.worker, state, snapshot)
 
     def _close(self, group: dict[Task, None], tasks: list[Task]) -> None:
         self._closing = True

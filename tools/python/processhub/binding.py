@@ -12,6 +12,7 @@ from datetime import datetime
 from types import GenericAlias, NoneType, UnionType
 from typing import Any, Callable
 
+from processhub.custom_types import codec_of, element_class, is_array_hint, to_array
 from processhub.encoding import TEXT_ERRORS, decode
 from processhub.times import to_datetime
 
@@ -20,7 +21,10 @@ LONGEST_QUOTE = 60
 
 Reader = Callable[[Any], Any]
 
-_COLLECTIONS = {list: list, set: set, frozenset: frozenset, collections.abc.Sequence: list}
+_COLLECTIONS = {list: list, set: set, frozenset: frozenset, collections.abc.Sequence: list,
+                collections.deque: collections.deque}
+MAPPINGS = {dict: dict, collections.abc.Mapping: dict, collections.Counter: collections.Counter,
+            collections.OrderedDict: collections.OrderedDict}
 
 
 class Misfit(ValueError):
@@ -53,6 +57,43 @@ def hints_of(owner: Any) -> dict[str, Any]:
     return {name: resolve(hint) for name, hint in typing.get_type_hints(owner).items()}
 
 
+def is_named_tuple(cls: Any) -> bool:
+    return isinstance(cls, type) and issubclass(cls, tuple) and hasattr(cls, '_fields')
+
+
+def is_typed_dict(cls: Any) -> bool:
+    """Unlike typing.is_typeddict, this also recognizes those of typing_extensions."""
+    return isinstance(cls, type) and issubclass(cls, dict) and hasattr(cls, '__required_keys__')
+
+
+def is_record(cls: Any) -> bool:
+    return isinstance(cls, type) and (dataclasses.is_dataclass(cls) or is_named_tuple(cls))
+
+
+def fields_of(cls: Any) -> tuple[dict[str, Any], list[str]]:
+    """The hints of a dataclass, NamedTuple or TypedDict by field, and the fields that must be given."""
+    hints = hints_of(cls)
+    if is_typed_dict(cls):
+        return hints, [name for name in hints if name in cls.__required_keys__]
+    if is_named_tuple(cls):
+        return ({name: hints.get(name, Any) for name in cls._fields},
+                [name for name in cls._fields if name not in cls._field_defaults])
+    members = dataclasses.fields(cls)
+    return ({one.name: hints[one.name] for one in members},
+            [one.name for one in members if one.init and one.default is dataclasses.MISSING
+             and one.default_factory is dataclasses.MISSING])
+
+
+def key_and_item(arguments: tuple[Any, ...]) -> tuple[Any, ...]:
+    """The hints inside a mapping. A Counter names only its key."""
+    return (*arguments, Any, Any)[:2]
+
+
+def unsupported(hint: Any) -> TypeError:
+    return TypeError(f'{hint!r} is not a supported type; see processhub.register_codec and '
+                     'docs/reference/python-types.md')
+
+
 def _quote(value: Any) -> str:
     return repr(value)[:LONGEST_QUOTE]
 
@@ -63,10 +104,12 @@ def _expected(what: str, value: Any) -> Misfit:
 
 def _by_label(value: Any) -> dict[str, Any] | None:
     """The fields of a labelled C++ struct by name, or None for any other value."""
-    if type(value) is not list or not value or type(value[-1]) is not dict or len(value[-1]) != 1:
+    if type(value) not in (list, tuple) or not value or not isinstance(value[-1], dict):
         return None
     names = value[-1].get(LABEL)
-    if type(names) is not list or len(names) != len(value) - 1 or any(type(n) is not str for n in names):
+    if len(value[-1]) != 1 or not isinstance(names, (list, tuple)) or len(names) != len(value) - 1:
+        return None
+    if any(type(name) is not str for name in names):
         return None
     return dict(zip(names, value))
 
@@ -126,6 +169,20 @@ def _enum(cls: type[enum.Enum]) -> Reader:
     return read
 
 
+def _converted(read_form: Reader, convert: Callable[[Any], Any], cls: type) -> Reader:
+    def read(value: Any) -> Any:
+        form = read_form(value)
+        try:
+            return convert(form)
+        except MemoryError:
+            raise
+        except Exception as error:  # such as decimal.InvalidOperation, or anything from a user's codec
+            detail = error if isinstance(error, ValueError) else type(error).__name__
+            raise Misfit(f'{_quote(value)} is not a valid {cls.__name__}: {detail}') from error
+
+    return read
+
+
 def _literal(allowed: tuple[Any, ...]) -> Reader:
     def read(value: Any) -> Any:
         if not any(type(value) is type(one) and value == one for one in allowed):
@@ -167,12 +224,12 @@ def _tuple(elements: list[Reader]) -> Reader:
     return read
 
 
-def _mapping(read_key: Reader, read_item: Reader) -> Reader:
+def _mapping(cls: type, read_key: Reader, read_item: Reader) -> Reader:
     def read(value: Any) -> Any:
-        entries = value if type(value) is dict else _by_label(value)
+        entries = value if isinstance(value, dict) else _by_label(value)
         if entries is None:
             raise _expected('a dict', value)
-        result = {}
+        result = cls()
         for key, item in entries.items():
             try:
                 result[read_key(key)] = read_item(item)
@@ -205,11 +262,11 @@ def _first_that_fits(hints: list[Any], readers: list[Reader]) -> Reader:
 
 
 class Fields:
-    """The parameters of a function or the fields of a dataclass, to which maps and arrays are bound."""
+    """The parameters of a function or the fields of a class, to which maps and arrays are bound."""
 
     def __init__(self, readers: 'Readers', hints: dict[str, Any], required: list[str]) -> None:
         self._readers = {name: readers.of_field(name, hint) for name, hint in hints.items()}
-        self._required, self._skips_unknown = required, readers.for_state
+        self._required = required
         self._names = tuple(hints)
         # A value that has exactly its field's scalar type needs no reader, which is the common case.
         self._scalars = {name: hint for name, hint in hints.items() if hint in _SCALARS}
@@ -226,13 +283,11 @@ class Fields:
 
     def bind(self, value: Any) -> dict[str, Any]:
         """Returns keyword arguments. May reuse `value` for them."""
-        if type(value) is list:
-            labelled = _by_label(value) if value and type(value[-1]) is dict else None
+        if type(value) in (list, tuple):
+            labelled = _by_label(value) if value and isinstance(value[-1], dict) else None
             value = dict(zip(self._names, value)) if labelled is None else self._known(labelled)
-        elif type(value) is not dict:
+        elif not isinstance(value, dict):
             raise _expected('a map or a list of fields', value)
-        elif self._skips_unknown:
-            value = self._known(value)
         scalars = self._scalars
         for name, item in value.items():
             if type(item) is not scalars.get(name):
@@ -261,16 +316,10 @@ class Fields:
 
 
 class Readers:
-    """Compiles hints. Raises TypeError for a hint that msgpack cannot carry.
+    """Compiles hints. Raises TypeError for a hint that msgpack cannot carry."""
 
-    `for_state`: unknown fields are skipped, and scalars are not checked. Python does not enforce hints when a
-    handler assigns to the state, and a state that was saved must remain loadable.
-    """
-
-    def __init__(self, for_state: bool = False) -> None:
-        self.for_state = for_state
-        self._dataclasses: dict[type, Reader] = {}
-        self._strict = Readers() if for_state else self
+    def __init__(self) -> None:
+        self._classes: dict[type, Reader] = {}
 
     def of_parameters(self, method: Callable[..., Any]) -> Fields:
         parameters = list(inspect.signature(method).parameters.values())[1:]
@@ -289,44 +338,49 @@ class Readers:
 
     def of(self, hint: Any) -> Reader:
         if hint in _SCALARS:
-            return _unchanged if self.for_state else _SCALARS[hint]
+            return _SCALARS[hint]
         if hint is Any or hint is object:
             return _unchanged
         if isinstance(hint, typing.NewType):  # type: ignore[arg-type]
             return self.of(hint.__supertype__)
         reader = self._of_structure(typing.get_origin(hint) or hint, typing.get_args(hint))
         if reader is None:
-            raise TypeError(f'{hint!r} is not a supported type; see docs/guide/python-workers.md')
-        return _optional(reader) if self.for_state else reader
+            raise unsupported(hint)
+        return reader
 
     def _of_structure(self, cls: Any, arguments: tuple[Any, ...]) -> Reader | None:
         if cls in (typing.Union, UnionType):
             return self._of_union(arguments)
         if cls is typing.Literal:
-            return _unchanged if self.for_state else _literal(arguments)
+            return _literal(arguments)
+        if codec := codec_of(cls):
+            return _converted(self.of(codec.hint), codec.decode, cls)
+        if is_array_hint(cls):
+            element = element_class(arguments)
+            return _converted(_unchanged, lambda value: to_array(value, element), cls)
         if cls is tuple and arguments and arguments[-1] is not ...:
             return _tuple([self.of(one) for one in arguments])
         if cls is tuple or cls in _COLLECTIONS:
             return _collection(_COLLECTIONS.get(cls, tuple), self.of(arguments[0] if arguments else Any))
-        if cls in (dict, collections.abc.Mapping):
-            return _mapping(*map(self.of, arguments or (Any, Any)))
+        if cls in MAPPINGS:
+            return _mapping(MAPPINGS[cls], *map(self.of, key_and_item(arguments)))
         if cls is datetime:
             return _read_datetime
         if isinstance(cls, enum.EnumMeta):
             return _enum(typing.cast(type[enum.Enum], cls))
-        if dataclasses.is_dataclass(cls):
-            return self._dataclasses.get(cls) or self._of_dataclass(cls)
+        if is_record(cls) or is_typed_dict(cls):
+            return self._classes.get(cls) or self._of_class(cls)
         return None
 
     def _of_union(self, arguments: tuple[Any, ...]) -> Reader:
         hints = [one for one in arguments if one is not NoneType]
         if len(hints) == 1:
             return _optional(self.of(hints[0]))
-        reader = _first_that_fits(hints, [self._strict.of(one) for one in hints])
+        reader = _first_that_fits(hints, [self.of(one) for one in hints])
         return reader if len(hints) == len(arguments) else _optional(reader)
 
-    def _of_dataclass(self, cls: Any) -> Reader:
-        members, hints = dataclasses.fields(cls), hints_of(cls)
+    def _of_class(self, cls: Any) -> Reader:
+        members = dataclasses.fields(cls) if dataclasses.is_dataclass(cls) else ()
         assigned_later = [one.name for one in members if not one.init]
 
         def read(value: Any) -> Any:
@@ -340,12 +394,10 @@ class Readers:
                 object.__setattr__(result, name, item)  # the class may be frozen
             return result
 
-        self._dataclasses[cls] = read  # before its fields are compiled, because they may contain the class
-        required = [one.name for one in members if one.init and one.default is dataclasses.MISSING
-                    and one.default_factory is dataclasses.MISSING]
+        self._classes[cls] = read  # before its fields are compiled, because they may contain the class
         try:
-            fields = Fields(self, {one.name: hints[one.name] for one in members}, required)
+            fields = Fields(self, *fields_of(cls))
         except Exception:
-            self._dataclasses.clear()  # other readers may refer to the incomplete one
+            self._classes.clear()  # other readers may refer to the incomplete one
             raise
         return read

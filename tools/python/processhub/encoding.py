@@ -1,12 +1,15 @@
-"""Encodes a worker's messages, answers and state as msgpack, and decodes msgpack to plain values."""
+"""Encodes a worker's messages and answers as msgpack, and decodes msgpack to plain values."""
 
 import dataclasses
 import enum
 import functools
+from collections import deque
+from datetime import datetime
 from typing import Any, Callable
 
 import msgpack
 
+from processhub.custom_types import NATIVE, Codec, codec_of, is_array_class
 from processhub.times import _encode_time
 
 NIL = b'\xc0'
@@ -21,34 +24,46 @@ def _field_names(cls: type) -> tuple[str, ...] | None:
 
 
 def _simplify(value: Any) -> Any:
-    names = _field_names(value.__class__)
+    cls = value.__class__
+    if codec := codec_of(cls):
+        return _encode_with(codec, value)
+    names = _field_names(cls)
     if names is not None:
         return {name: getattr(value, name) for name in names}
     if isinstance(value, enum.Enum):
         return value.value
-    if isinstance(value, (set, frozenset)):
+    if isinstance(value, (set, frozenset, deque)):
         return list(value)
+    for base in cls.__mro__:
+        if codec := codec_of(base):
+            return _encode_with(codec, value)
+        if base is datetime:  # which is also a date
+            break
+        if is_array_class(base) and value.dtype.kind not in 'mM':  # times would be numbers without a unit
+            return value.tolist()
     return _encode_time(value)
 
 
-def _refuse(value: Any) -> Any:
-    if isinstance(value, int):
-        raise OverflowError('an integer in the state has more than 64 bits')
-    raise TypeError(f'the state contains a {type(value).__name__}, which cannot be loaded without a type '
-                    'hint: make the state a dataclass, or annotate `state` in the class')
+def _encode_with(codec: Codec, value: Any) -> Any:
+    result = codec.encode(value)  # msgpack does not call `default` again for what it returns
+    return result if result is None or isinstance(result, NATIVE) else _simplify(result)
 
 
 def encoder() -> Encoder:
-    """Encodes plain values, dataclasses (as maps), enums, sets and datetimes. For one thread."""
+    """Encodes messages, answers and args: docs/reference/python-types.md. For one thread."""
     return msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_simplify).pack
 
 
-def encode_plain(state: Any) -> bytes:
-    """For a state without type hints. Refuses objects that would be loaded as maps or numbers."""
-    return msgpack.packb(state, use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_refuse)
+class _MapKey(dict[Any, Any]):
+    """A decoded map that is the key of another map."""
+
+    def __hash__(self) -> int:  # type: ignore[override]
+        return hash(frozenset(self.items()))
 
 
 def _hashable(key: Any) -> Any:
+    if isinstance(key, dict):
+        return _MapKey({name: _hashable(item) for name, item in key.items()})
     return tuple(map(_hashable, key)) if isinstance(key, list) else key
 
 
@@ -58,6 +73,6 @@ def decode(data: bytes) -> Any:
         return None
     try:
         return msgpack.unpackb(data, strict_map_key=False, unicode_errors=TEXT_ERRORS)
-    except TypeError:  # a map has tuples as keys
+    except TypeError:  # a map has arrays or maps as keys
         return msgpack.unpackb(data, strict_map_key=False, unicode_errors=TEXT_ERRORS,
                                object_pairs_hook=lambda pairs: {_hashable(k): v for k, v in pairs})

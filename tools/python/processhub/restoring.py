@@ -1,13 +1,28 @@
 """Undoes changes to a worker's state in place, because suspended coroutines hold references into it."""
 
 import dataclasses
+from collections import deque
 from typing import Any, Collection
+
+from processhub.binding import is_named_tuple
+from processhub.custom_types import is_array_class
 
 _SCALARS = frozenset({int, float, str, bytes, bool, type(None)})
 
 
 def _fields(value: Any) -> dict[str, Any]:
     return {field.name: getattr(value, field.name, None) for field in dataclasses.fields(value)}
+
+
+def _have_equal_fields(one: Any, other: Any) -> bool:
+    try:
+        return _fields(one) == _fields(other)
+    except ValueError:  # numpy compares arrays by element
+        return False
+
+
+def _fits_array(live: Any, wanted: Any) -> bool:
+    return live.flags.writeable and (live.shape, live.dtype) == (wanted.shape, wanted.dtype)
 
 
 def _refill(container: Any, content: Any) -> None:
@@ -19,6 +34,13 @@ def _refill(container: Any, content: Any) -> None:
             container[key] = value
     elif isinstance(container, list):
         container[:] = content
+    elif isinstance(container, deque):
+        if list(map(id, container)) != list(map(id, content)):
+            container.clear()
+            container.extend(content)
+    elif is_array_class(type(container)):
+        if _fits_array(container, content):
+            container[...] = content
     elif isinstance(container, set):
         if container != content:
             container.clear()
@@ -43,9 +65,12 @@ class Snapshot:
 
     def _copy(self, value: Any) -> Collection[Any]:
         """Returns the elements of the value."""
-        if isinstance(value, (list, set)):
+        if isinstance(value, (list, set, deque)):
             self._copies[id(value)] = value, value.copy()
             return value
+        if is_array_class(type(value)):
+            self._copies[id(value)] = value, value.copy()
+            return ()
         if isinstance(value, dict) or dataclasses.is_dataclass(value):
             content = dict(value) if isinstance(value, dict) else _fields(value)
             self._copies[id(value)] = value, content
@@ -59,6 +84,10 @@ class Snapshot:
         return self._state
 
 
+def _assign_elements(live: Collection[Any], wanted: Collection[Any], reused: set[int]) -> list[Any]:
+    return [*(assign(old, new, reused) for old, new in zip(live, wanted)), *list(wanted)[len(live):]]
+
+
 def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
     """Returns a value equal to `wanted`, which reuses the containers of `live` by key, index and field.
     `reused` collects their ids: a container that is in two places can take only one value."""
@@ -69,14 +98,19 @@ def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
     if isinstance(live, dict) and isinstance(wanted, dict):
         content = {key: assign(live.get(key), value, reused) for key, value in wanted.items()}
     elif isinstance(live, (list, tuple)) and isinstance(wanted, (list, tuple)):
-        content = [*(assign(old, new, reused) for old, new in zip(live, wanted)), *wanted[len(live):]]
+        content = _assign_elements(live, wanted, reused)
         if isinstance(live, tuple) or isinstance(wanted, tuple):
-            return type(wanted)(content)
+            cls: Any = type(wanted)
+            return cls._make(content) if is_named_tuple(cls) else cls(content)
+    elif isinstance(live, deque) and isinstance(wanted, deque) and live.maxlen == wanted.maxlen:
+        content = _assign_elements(live, wanted, reused)
+    elif type(live) is type(wanted) and is_array_class(type(live)) and _fits_array(live, wanted):
+        content = wanted
     elif isinstance(live, set) and isinstance(wanted, set):
         content = wanted
     elif type(live) is type(wanted) and dataclasses.is_dataclass(live):
         if live.__dataclass_params__.frozen:  # it may be a shared constant
-            return live if _fields(live) == _fields(wanted) else wanted
+            return live if _have_equal_fields(live, wanted) else wanted
         fields = _fields(live)
         content = {name: assign(fields[name], value, reused) for name, value in _fields(wanted).items()}
     else:

@@ -1,6 +1,6 @@
 """JSON schemas of a handler's message and answer, from its type hints."""
 
-import dataclasses
+import collections
 import enum
 import inspect
 import typing
@@ -8,7 +8,8 @@ from datetime import datetime
 from types import NoneType, UnionType
 from typing import Any, Callable
 
-from processhub.binding import hints_of
+from processhub.binding import MAPPINGS, fields_of, hints_of, is_named_tuple, is_record, is_typed_dict
+from processhub.custom_types import codec_of, is_array_hint
 
 Schema = dict[str, Any]
 
@@ -21,25 +22,31 @@ def _record(hints: dict[str, Any], outer: tuple[type, ...]) -> Schema:
 
 
 def _schema(hint: Any, outer: tuple[type, ...]) -> Schema:
-    """`outer`: the dataclasses around it. One that contains itself accepts anything there."""
+    """`outer`: the classes around it. One that contains itself accepts anything there."""
     origin, parts = typing.get_origin(hint), typing.get_args(hint)
     if origin is typing.Literal:
         return {'enum': list(parts)}
     if origin in (typing.Union, UnionType):
         return {'anyOf': [_schema(part, outer) for part in parts]}
-    if origin is dict and parts:
+    if isinstance(origin or hint, type) and (codec := codec_of(origin or hint)):
+        return _schema(codec.hint, outer)
+    if is_array_hint(origin or hint):
+        return {'type': 'array'}
+    if origin in MAPPINGS and len(parts) == 2:
         return {'type': 'object', 'additionalProperties': _schema(parts[1], outer)}
     if origin is tuple and ... not in parts:
         return {'type': 'array', 'prefixItems': [_schema(part, outer) for part in parts]}
-    if origin in (list, set, frozenset, tuple) and parts:
+    if origin in (list, set, frozenset, tuple, collections.deque) and parts:
         return {'type': 'array', 'items': _schema(parts[0], outer)}
     if origin is not None or not isinstance(hint, type):
         return {}
     if issubclass(hint, enum.Enum):
         return {'enum': [member.name for member in hint]}
-    if dataclasses.is_dataclass(hint) and hint not in outer:
-        hints = hints_of(hint)
-        return _record({field.name: hints[field.name] for field in dataclasses.fields(hint)}, (*outer, hint))
+    if (is_record(hint) or is_typed_dict(hint)) and hint not in outer:
+        record = _record(fields_of(hint)[0], (*outer, hint))
+        if is_named_tuple(hint):
+            return {'type': 'array', 'prefixItems': list(record['properties'].values())}
+        return record
     return {'type': _SCALARS[hint]} if hint in _SCALARS else {}
 
 

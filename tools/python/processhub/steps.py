@@ -108,13 +108,13 @@ class Steps:
             case 'restore':
                 activation.restore(first)
             case 'save':
-                state = worker_type.encode_state(worker, self._environment.encode)
+                state = activation.save(first)
             case 'load':
-                worker_type.load_state(worker, first)
+                activation.state.load(worker, first)
             case 'start' | 'stop' | 'role':
                 activation.run_hook(f'on_{kind}', first)
             case 'merge':
-                if (other := worker_type.decode_state(worker, first)) is not None:
+                if (other := activation.state.decode(first)) is not None:
                     activation.run_hook('merge_state', other)
             case 'may_move':
                 flags = DEFERS_MOVE if worker_type.has_may_move and not worker.may_move() else 0

@@ -62,7 +62,8 @@ class Node:
     `casts`, `sends`, `broadcasts` and `publications` list what the workers emitted; each Message is also
     delivered if its receiver runs here. `refusals` lists the errors of messages without a caller that did
     not fit a handler, and `errors` those that their handlers raised. `dead_letters` lists the sent messages
-    and reminders whose transactional handler failed in every attempt.
+    and reminders whose transactional handler failed in every attempt. `warnings` lists what a node would log
+    about the workers' states.
     """
 
     def __init__(self, *classes: type, now: datetime = START) -> None:
@@ -74,6 +75,7 @@ class Node:
         self.refusals: list[Error] = []
         self.errors: list[Error] = []
         self.dead_letters: list[Message] = []
+        self.warnings: list[str] = []
         self._types, self._encode = types_by_name(classes), encoder()
         self._children: dict[str, Child] = {}
         self._mocks: dict[str, Callable[[str, Any], Any]] = {}
@@ -386,8 +388,12 @@ class Node:
         assert self._current is not None  # the host writes only during a step
         while data:
             end = LENGTH.size + LENGTH.unpack_from(data)[0]
-            self._frames.append(decode(data[LENGTH.size:end]))
-            self._current.object.track(self._frames[-1])
+            request = decode(data[LENGTH.size:end])
+            if request[0] == 'warn':
+                self.warnings.append(request[1])
+            else:
+                self._frames.append(request)
+                self._current.object.track(request)
             data = data[end:]
 
     def _result(self) -> bytes:

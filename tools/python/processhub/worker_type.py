@@ -1,14 +1,13 @@
 """What a host knows of a worker class: its handlers, its constructor and the form of its state."""
 
-import dataclasses
 import inspect
 from typing import Any, Callable, Iterable
 
-from processhub.binding import Fields, Misfit, Reader, Readers, hints_of
+from processhub.binding import Fields, Misfit, Readers, hints_of
 from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, HandlerOptions
-from processhub.encoding import Encoder, decode, encode_plain
-from processhub.restoring import Snapshot, assign
+from processhub.encoding import encoder
 from processhub.schemas import schemas_of
+from processhub.state import StateType
 
 SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
 CONTRADICTIONS = ('transactional', 'reentrant'), ('transactional', 'reads'), ('exclusive', 'reentrant')
@@ -23,11 +22,6 @@ def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fiel
         return readers.of_parameters(method)
     except (TypeError, NameError) as error:
         raise TypeError(f'{where}: {error}') from None
-
-
-def _set_state(worker: Any, state: Any) -> None:
-    if state is not getattr(worker, 'state', None):  # a worker without a state does not get the attribute
-        worker.state = state
 
 
 class Handler:
@@ -67,8 +61,7 @@ class WorkerType:
         for hook in SYNCHRONOUS_HOOKS:
             if _is_coroutine(getattr(cls, hook, None)):
                 raise TypeError(f'{cls.__name__}.{hook} cannot be `async def`')
-        self._state_readers = Readers(for_state=True)
-        self._annotated_state = self._find_state_annotation()
+        self.state = StateType(cls.__name__, self._find_state_annotation())
 
     def _find_handlers(self, readers: Readers) -> dict[str, Handler]:
         # An override without the decorator keeps the options of the method that it overrides.
@@ -81,19 +74,20 @@ class WorkerType:
                 raise TypeError(f"{self._class.__name__} has two handlers for the message '{handler.name}'")
         return handlers
 
-    def _find_state_annotation(self) -> Reader | None:
+    def _find_state_annotation(self) -> Any:
         for base in self._class.__mro__:
             if 'state' in (annotations := inspect.get_annotations(base)):
                 # Other annotations of the class may name what is imported only for type checkers.
                 only_state = type(base.__name__, (), {'__annotations__': {'state': annotations['state']},
                                                       '__module__': base.__module__})
-                return self._state_readers.of_field('state', hints_of(only_state)['state'])
+                return hints_of(only_state)['state']
         return None
 
     def describe(self) -> list[Any]:
         """For the `hello`. Every type has a state, because only the constructor shows whether it has none."""
+        encode = encoder()
         handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive, False,
-                     encode_plain(schemas_of(one.function)), one.transactional, one.reentrant]
+                     encode(schemas_of(one.function)), one.transactional, one.reentrant]
                     for one in self.handlers.values()]
         return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False, True]
 
@@ -110,44 +104,7 @@ class WorkerType:
             arguments = self._args.bind_encoded(args)
         except Misfit as misfit:
             raise ValueError(f'args: {misfit}') from None
-        worker = self._class(**arguments)
-        self._state_reader(worker)  # an unsupported hint must fail before a state is saved with it
-        return worker
-
-    def _state_reader(self, worker: Any) -> Reader | None:
-        state = getattr(worker, 'state', None)
-        if self._annotated_state is None and dataclasses.is_dataclass(state):
-            return self._state_readers.of(type(state))
-        return self._annotated_state
-
-    def encode_state(self, worker: Any, encode: Encoder) -> bytes:
-        state = getattr(worker, 'state', None)
-        return encode(state) if self._state_reader(worker) else encode_plain(state)
-
-    def decode_state(self, worker: Any, data: bytes) -> Any:
-        """None if the state was saved by an object without `state`."""
-        state, read = decode(data), self._state_reader(worker)
-        try:
-            return read(state) if read and state is not None else state
-        except Misfit as misfit:
-            raise ValueError(f'state: {misfit}') from None
-
-    def load_state(self, worker: Any, data: bytes) -> None:
-        state, initial = self.decode_state(worker, data), getattr(worker, 'state', None)
-        if isinstance(initial, dict) and type(initial) is not dict and isinstance(state, dict):
-            initial.clear()  # a defaultdict or Counter keeps its class
-            initial.update(state)
-        elif state is not None:
-            worker.state = state
-
-    def restore_state(self, worker: Any, data: bytes, snapshot: Snapshot | None, encode: Encoder) -> None:
-        if not data:
-            raise ValueError('there is no state to restore')
-        if snapshot:
-            _set_state(worker, snapshot.roll_back())
-            if self.encode_state(worker, encode) == data:
-                return
-        _set_state(worker, assign(getattr(worker, 'state', None), self.decode_state(worker, data), set()))
+        return self._class(**arguments)
 
 
 def types_by_name(classes: Iterable[type]) -> dict[str, WorkerType]:

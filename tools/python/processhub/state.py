@@ -1,0 +1,140 @@
+"""Saves, loads and restores `self.state` of a worker: docs/reference/python-types.md."""
+
+import sys
+from types import NoneType
+from typing import Any
+
+from processhub.binding import Misfit, is_record
+from processhub.encoding import NIL, decode
+from processhub.restoring import Snapshot, assign
+from processhub.state_codecs import StateCodecs, allows_none
+from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
+from processhub.unknown_fields import complete
+
+# msgpack writes 511 levels. Reading a level takes more frames than writing it, and what was saved must load.
+READER_FRAMES = 511 * 8
+
+
+class StateType:
+    """What the states of one worker class share. `annotation` is None if the class has none for `state`.
+    `warnings` are for the node's log; each kind is reported once."""
+
+    def __init__(self, class_name: str, annotation: Any) -> None:
+        self.warnings: list[str] = []
+        self.class_name, self.codecs = class_name, StateCodecs(self.warnings.append)
+        self.has_converted = self.has_warned_of_no_state = False
+        self.allows_none = annotation is not None and allows_none(annotation)
+        try:
+            self.annotated = None if annotation is None else self.codecs.of(annotation)
+        except TypeError as error:
+            raise TypeError(f"field 'state': {error}") from None
+
+
+class State:
+    """The encoding of one worker's state. For the thread that runs the steps.
+
+    Without an annotation, the hint is the class of the constructor's state, because a new object has nothing
+    else to load by. Raises TypeError if that class has an unsupported hint.
+    """
+
+    def __init__(self, shared: StateType, worker: Any) -> None:
+        self._shared, self._initial = shared, type(getattr(worker, 'state', None))
+        self._codec = shared.annotated or (shared.codecs.of(self._initial) if is_record(self._initial)
+                                           else PLAIN)
+        self._unknown = shared.codecs.unknown
+        self._newer: tuple[Any, Any] | None = None  # the last form, with and without unknown fields
+
+    def encode(self, worker: Any, is_durable: bool = False) -> bytes:
+        """Raises ValueError for a state that would be loaded differently."""
+        state = getattr(worker, 'state', None)
+        if state is None:
+            return self._encode_none(worker, is_durable)
+        try:
+            data = self._pack(self._codec.write(state))
+            if self._newer:
+                known = decode(data)
+                full = complete(*self._newer, known)
+                self._newer, data = (full, known), pack(full)
+            return data
+        except Misfit as misfit:
+            raise ValueError(f'cannot save state{misfit.path}: {misfit.why}') from None
+        except RecursionError:
+            raise ValueError('cannot save state: it contains itself, or is nested too deeply') from None
+        finally:
+            if self._unknown:  # a union has read a form, to see whether it needs a tag
+                self._unknown.clear()
+
+    def _encode_none(self, worker: Any, is_durable: bool) -> bytes:
+        shared = self._shared
+        if self._initial is not NoneType and not shared.allows_none:
+            raise ValueError("cannot save state: None would be loaded as the constructor's state; annotate "
+                             f'`state: {self._initial.__name__} | None` in the class')
+        if is_durable and not (shared.has_warned_of_no_state or shared.annotated or hasattr(worker, 'state')):
+            shared.has_warned_of_no_state = True
+            shared.warnings.append(f'the class {shared.class_name} is durable but has no self.state, so none '
+                                   'of its attributes are saved; if that is intended, set self.state = None')
+        self._newer = None
+        return NIL
+
+    def _pack(self, form: Any) -> bytes:
+        shared = self._shared
+        if type(form) is Converted and form.cls is self._initial and form.loaded_as is dict:
+            form = dict(form.form)  # `load` keeps this class
+        if shared.has_converted:
+            return pack(form)
+        try:
+            return packers.exact(form)
+        except PACK_ERRORS:
+            data = pack(form)
+        shared.has_converted = True  # the search is too slow for every save
+        for path, cls, loaded_as in conversions(form):
+            if self._codec is not PLAIN or loaded_as not in (list, dict):
+                shared.warnings.append(f'state{path} has the type {cls.__name__}, but will be loaded as '
+                                       f'{loaded_as.__name__}; convert it, or name its type in a hint')
+                break
+        return data
+
+    def decode(self, data: bytes) -> Any:
+        """None if the state was None, or was saved by an object without `state`."""
+        return self._read(data)[0]
+
+    def _read(self, data: bytes) -> tuple[Any, tuple[Any, Any] | None]:
+        limit = sys.getrecursionlimit()
+        sys.setrecursionlimit(limit + READER_FRAMES)
+        try:
+            state = self._codec.read(decode(data))
+            if not self._unknown:
+                return state, None
+            full = pack(self._codec.write(state))
+            self._unknown.clear()
+            known = pack(self._codec.write(state))
+            return state, None if full == known else (decode(full), decode(known))
+        except Misfit as misfit:
+            raise ValueError(f'cannot load state{misfit.path}: {misfit.why}') from None
+        finally:
+            self._unknown.clear()
+            sys.setrecursionlimit(limit)
+
+    def load(self, worker: Any, data: bytes) -> None:
+        state, self._newer = self._read(data)
+        initial = getattr(worker, 'state', None)
+        if isinstance(initial, dict) and type(initial) is not dict and type(state) is dict:
+            initial.clear()  # a defaultdict or Counter keeps its class
+            initial.update(state)
+        elif state is not None or self._shared.allows_none and initial is not None:
+            worker.state = state
+
+    def restore(self, worker: Any, data: bytes, snapshot: Snapshot | None) -> None:
+        if not data:
+            raise ValueError('there is no state to restore')
+        if snapshot:
+            _set_state(worker, snapshot.roll_back())
+            if self.encode(worker) == data:
+                return
+        stored, self._newer = self._read(data)
+        _set_state(worker, assign(getattr(worker, 'state', None), stored, set()))
+
+
+def _set_state(worker: Any, state: Any) -> None:
+    if state is not getattr(worker, 'state', None):  # a worker without a state does not get the attribute
+        worker.state = state
