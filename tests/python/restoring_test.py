@@ -4,8 +4,11 @@ import collections
 import copy
 import unittest
 from dataclasses import dataclass
+from typing import Any, NamedTuple
 
-import support  # noqa: F401
+import numpy
+
+from state_support import typed
 from processhub.restoring import Snapshot, assign
 
 
@@ -41,6 +44,15 @@ def change(shop):
     shop.price = Price(2)
 
 
+class Layer(NamedTuple):
+    weights: Any
+    recent: collections.deque
+
+
+def make_model():
+    return [Layer(numpy.zeros(2), collections.deque([[1]], maxlen=2)), Price(numpy.ones(2))]
+
+
 class RestoringTest(unittest.TestCase):
     def check(self, shop, before):
         self.assertEqual(repr(shop), repr(make_shop()))  # also the order of keys
@@ -65,3 +77,14 @@ class RestoringTest(unittest.TestCase):
         shop.orders['b'].reverse()
         shop.orders = {}
         self.check(snapshot.roll_back(), before)
+
+    def test_arrays_deques_and_named_tuples(self):
+        for takes_snapshot in True, False:
+            model = make_model()
+            snapshot, (weights, recent) = Snapshot(model), model[0]
+            weights += 1
+            recent.extend([[2], [3]])
+            restored = snapshot.roll_back() if takes_snapshot else assign(model, make_model(), set())
+            self.assertEqual(typed(restored), typed(make_model()))
+            self.assertIs(restored[0].weights, weights)
+            self.assertIs(restored[0].recent, recent)

@@ -1,0 +1,53 @@
+"""Saves and loads states as a host does, and compares values with their types."""
+
+import collections
+import dataclasses
+
+import numpy
+
+import support  # noqa: F401
+from processhub.state import State, StateType
+
+
+class Keeper:
+    """A worker and the encoding of its state. `hint` is the annotation of `state`, if there is one."""
+
+    def __init__(self, hint=None, initial=None):
+        self.state, self.type = initial, StateType('Keeper', hint)
+        self.encoding = State(self.type, self)
+
+    def save(self):
+        return self.encoding.encode(self)
+
+    def load(self, data):
+        self.encoding.load(self, data)
+        return self.state
+
+
+def saved(hint, value):
+    keeper = Keeper(hint)
+    keeper.state = value
+    return keeper.save()
+
+
+def reloaded(hint, value):
+    return Keeper(hint).load(saved(hint, value))
+
+
+def typed(value):
+    """Equal for two values only if they are equal and have the same types at every depth."""
+    if dataclasses.is_dataclass(value):
+        content = tuple(typed(getattr(value, field.name)) for field in dataclasses.fields(value))
+    elif isinstance(value, dict):
+        content = tuple((typed(key), typed(item)) for key, item in value.items())
+    elif isinstance(value, (set, frozenset)):
+        content = frozenset(map(typed, value))
+    elif isinstance(value, (list, tuple, collections.deque)):
+        content = getattr(value, 'maxlen', None), tuple(map(typed, value))
+    elif isinstance(value, numpy.ndarray):
+        content = value.dtype.str, value.shape, value.tobytes(), value.flags.writeable
+    elif isinstance(value, (float, numpy.floating)) or type(value).__name__ == 'Decimal':
+        content = repr(value)  # NaN, -0.0 and trailing zeros
+    else:
+        content = value
+    return type(value), content
