@@ -1,0 +1,135 @@
+"""States between versions: of ProcessHub, and of the worker's classes."""
+
+import json
+import unittest
+from dataclasses import dataclass, field, make_dataclass, replace
+from typing import NamedTuple, TypedDict
+
+from msgpack import packb, unpackb
+
+from state_support import Keeper, saved, typed
+from support import HERE
+from processhub.binding import Readers
+from processhub.encoding import decode
+from processhub.restoring import Snapshot
+from processhub.state import State
+from released_states import FAULTY, TAGGED, UNTAGGED, Dog
+
+RELEASED = {name: bytes.fromhex(text)
+            for name, text in json.loads((HERE / 'released_states.json').read_text()).items()}
+
+
+class ReleaseTest(unittest.TestCase):
+    def test_what_the_release_stored_is_loaded(self):
+        for name, (hint, value) in {**UNTAGGED, **TAGGED, 'key': FAULTY['key']}.items():
+            with self.subTest(name):
+                self.assertEqual(typed(Keeper(hint).load(RELEASED[name])), typed(value))
+        self.assertEqual(Keeper(list[Dog]).load(RELEASED['subclass']), [Dog([])])
+
+    def test_a_state_without_tags_has_the_bytes_of_the_release(self):
+        for name, (hint, value) in UNTAGGED.items():
+            with self.subTest(name):
+                self.assertEqual(saved(hint, value), RELEASED[name])
+
+    def test_a_reader_that_knows_no_tags_skips_them(self):
+        """The release reads the alternatives of a union with the readers of messages."""
+        for hint, value, expected in [(*TAGGED['classes'], TAGGED['classes'][1]),
+                                      (*FAULTY['subclass'], [Dog([])])]:
+            self.assertEqual(Readers().of(hint)(decode(saved(hint, value))), expected)
+
+
+@dataclass(frozen=True)
+class Line:
+    sku: str
+    count: int = 1
+
+
+@dataclass
+class Refund:
+    sku: str
+
+
+@dataclass
+class Order:
+    lines: list[Line] = field(default_factory=list)
+    by_name: dict[str, Line] = field(default_factory=dict)
+    paid: int = 0
+
+
+NewLine = make_dataclass('Line', [('sku', str), ('count', int), ('note', str, '')], frozen=True)
+
+
+def line(sku, count=1, **newer):
+    return {'sku': sku, 'count': count, **newer}
+
+
+class UnknownFieldsTest(unittest.TestCase):
+    def setUp(self):
+        self.stored = {'lines': [line('a', note='A'), line('b', note='B'), line('c', note='C')],
+                       'by_name': {'d': line('d', note='D')}, 'paid': 0, 'coupon': {'code': [1]}}
+        self.keeper = Keeper(initial=Order())
+        self.order = self.keeper.load(packb(self.stored))
+
+    def check(self, **changed):
+        self.assertEqual(unpackb(self.keeper.save()), {**self.stored, **changed})
+
+    def test_they_survive_changes(self):
+        self.check()
+        self.order.lines[1] = replace(self.order.lines[1], count=2)
+        self.order.by_name = {'e': Line('e'), 'd': Line('d', 3)}
+        self.keeper.state = replace(self.order, paid=5)
+        self.check(paid=5, lines=[line('a', note='A'), line('b', 2, note='B'), line('c', note='C')],
+                   by_name={'e': line('e'), 'd': line('d', 3, note='D')})
+
+    def test_they_follow_their_element(self):
+        self.order.lines[:] = self.order.lines[2], self.order.lines[1], Line('new')
+        self.check(lines=[line('c', note='C'), line('b', note='B'), line('new')])
+        self.order.lines[0] = Line('c', 2)
+        self.check(lines=[line('c', 2, note='C'), line('b', note='B'), line('new')])
+
+    def test_they_are_not_given_to_another_element(self):
+        self.order.lines[:] = Line('b', 2), self.order.lines[2]
+        del self.order.by_name['d']
+        self.check(lines=[line('b', 2), line('c', note='C')], by_name={})
+        self.order.by_name['d'] = Line('d')
+        self.check(lines=[line('b', 2), line('c', note='C')], by_name={'d': line('d')})
+
+    def test_they_survive_a_restore(self):
+        data = self.keeper.save()
+        for takes_snapshot in True, False:
+            snapshot = Snapshot(self.order) if takes_snapshot else None
+            self.order.lines.clear()
+            self.keeper.save()  # as for `hubctl inspect`
+            self.keeper.encoding.restore(self.keeper, data, snapshot)
+            self.assertIs(self.keeper.state, self.order)
+            self.check()
+
+    def test_another_worker_of_the_class_does_not_get_them(self):
+        other = Keeper(initial=Order())
+        other.encoding = State(self.keeper.type, other)
+        other.state = self.order
+        self.assertNotIn(b'note', other.save())
+
+    def test_in_sets_keys_and_unions(self):
+        def hint(cls):
+            return tuple[set[cls], dict[cls, int], list[Refund | cls]]
+
+        lines = [NewLine(sku, 1, sku.upper()) for sku in 'abcdefgh']
+        keeper = Keeper(hint(Line))
+        members, counts, events = keeper.load(saved(hint(NewLine), ({*lines}, {lines[0]: 1}, lines[:2])))
+        members.remove(Line('a'))
+        counts[Line('a')] += 1
+        events[:] = Refund('a'), Line('b', 2)
+        self.assertEqual(Keeper(hint(NewLine)).load(keeper.save()),
+                         ({*lines[1:]}, {lines[0]: 2}, [Refund('a'), NewLine('b', 2, 'B')]))
+
+    def test_in_named_tuples_and_typed_dicts(self):
+        for cls in NamedTuple('Line', [('sku', str), ('count', int)]), TypedDict('Line', {'sku': str}):
+            keeper = Keeper(list[cls])
+            keeper.load(packb([line('a', note='A')]))
+            self.assertEqual(unpackb(keeper.save()), [line('a', note='A')])
+
+    def test_a_new_field_gets_its_default_or_is_missing(self):
+        self.assertEqual(Keeper(Order).load(packb({'lines': [{'sku': 'a'}]})), Order([Line('a', 1)]))
+        self.assertRaisesRegex(ValueError, r'cannot load state.lines\[0\].sku: is missing',
+                               Keeper(Order).load, packb({'lines': [{}]}))
