@@ -82,6 +82,7 @@ nav:
       - reference/cpp-api.md
       - reference/errors.md
       - reference/field-types.md
+      - reference/python-types.md
       - reference/hooks.md
       - reference/options.md
       - reference/stores.md
