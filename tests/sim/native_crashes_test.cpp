@@ -91,6 +91,27 @@ TEST_CASE("native crash: ensure costs no second node, and a restart or a stop le
   }
 }
 
+TEST_CASE("native crash: a reporter that is late or hangs costs no second node") {
+  for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
+    CAPTURE(seed);
+    auto given = options(seed, Notes::nowhere);
+    if (seed > kSeeds / 2) given.config.synchronization.name = "gossip";
+    Lab lab(given);
+    lab.crashes.set_reporter_faults({.late = 1, .hang = seed % 2 == 0 ? 1.0 : 0.0});
+    for (const auto* id : {"x", "y"}) lab.ensure({.id = id, .type = "counter"});
+    lab.cluster.cast("a", "x", std::string(NativeCrashes::kMessage), {});
+    for (int second = 0; second < 15; ++second) {
+      lab.cluster.run_for(1s);
+      for (const auto& name : kNodes) lab.cluster.cast(name, "x", std::string(NativeCrashes::kMessage), {});
+    }
+    CHECK(lab.cluster.running_nodes().size() == kNodes.size() - 1);
+    CHECK(lab.run_on() == 1);
+    const auto& call = lab.cluster.call(lab.survivor(), "y", "get", {}, 5s);
+    lab.cluster.run_for(1s);
+    CHECK(call.ok());
+  }
+}
+
 TEST_CASE("native crash: a quarantined parent does not run while its family is stopped") {
   Lab lab(options(1, Notes::nowhere));
   lab.ensure({.id = "parent", .type = "counter"});
@@ -120,7 +141,8 @@ TEST_CASE("native crash: the mark outlives all nodes, and holds the child until 
   }
 }
 
-TEST_CASE("isolate: a bug that many children share costs one node, and the others keep their state") {
+TEST_CASE(
+    "isolate: a bug that children meet one after another costs one node, and the others keep their state") {
   for (std::uint64_t seed = 1; seed <= kSeeds; ++seed) {
     CAPTURE(seed);
     auto given = options(seed, Notes::in_store);

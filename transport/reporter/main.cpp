@@ -1,6 +1,7 @@
-// processhub-report: started by a node whose worker has crashed it, while that node waits. It notifies the
-// other nodes and the store, so that nobody starts the child again. It is a fresh process because the node's
-// memory may be corrupt and its locks held.
+// processhub-report: started by a node whose worker has crashed it, while that node waits. It sends the crash
+// mark with its stack to the other nodes and the store, so that nobody starts the child again even if the
+// node's own publication of the mark is lost. It is a fresh process because the node's memory may be corrupt
+// and its locks held.
 #include <sys/syscall.h>
 #include <unistd.h>
 
@@ -30,7 +31,7 @@ using namespace runtime;
 using protocol::CrashMark;
 
 /// It may outlive its node: a store can be locked until the node has died.
-constexpr unsigned kLifetimeSeconds = 10;
+constexpr unsigned kLifetimeSeconds = 20;
 constexpr std::chrono::milliseconds kPatience{2'000};
 constexpr std::size_t kMostConnections = 16;
 
@@ -56,6 +57,7 @@ CrashMark mark_of(const CrashContacts& contacts, std::span<char*> argv) {
       shown_text(argv[kPlaceArgument]),
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count())};
   if (argv.size() > kUidArgument) mark.uid = store::uid_of(argv[kUidArgument]);
+  if (argv.size() > kTimeArgument) mark.time_us = std::strtoull(argv[kTimeArgument], nullptr, 10);
   if (contacts.isolates) mark.isolated_type = argv[kTypeArgument];
   std::istringstream frames(argv[kStackArgument]);
   for (std::string frame; std::getline(frames, frame);) mark.stack.push_back(shown_text(frame));

@@ -80,8 +80,10 @@ void ZmqTransport::on_ready(Source source, ConnectionId id, Turn& turn) {
     case Source::router_monitor:
       return read_server_monitor(router_);
     // Nothing to read, but new subscriptions must take effect before the next publication.
-    case Source::publisher:
+    case Source::publisher: {
+      const CrashHandoff::Use use(publisher_handoff_);
       return process_mailbox(publisher_.socket);
+    }
     case Source::publisher_monitor:
       return read_server_monitor(publisher_);
     case Source::connection:

@@ -174,7 +174,15 @@ SendStatus ZmqTransport::reply(RouteId route, std::string_view frame) {
 
 SendStatus ZmqTransport::publish(std::string_view frame) {
   if (!publisher_.socket || refuse_oversize(frame)) return SendStatus::unroutable;
-  return send_frame(publisher_.socket, frame);
+  const CrashHandoff::Use use(publisher_handoff_);
+  return send_frame_without_halt(publisher_.socket, frame);
+}
+
+/// A constant message needs no memory from malloc, whose lock the faulting thread may hold.
+bool ZmqTransport::publish_crash(std::string_view frame) {
+  publisher_handoff_.take();
+  return publisher_.socket &&
+         zmq_send_const(publisher_.socket.handle(), frame.data(), frame.size(), ZMQ_DONTWAIT) >= 0;
 }
 
 void ZmqTransport::close() {
@@ -185,7 +193,10 @@ void ZmqTransport::close() {
   timers_.clear();
   readers_.clear();
   close_server(router_);
-  close_server(publisher_);
+  {
+    const CrashHandoff::Use use(publisher_handoff_);
+    close_server(publisher_);
+  }
   context_.shutdown();  // ends the ZAP thread
   if (zap_) counters_.denied_keys = zap_->denied();
   zap_.reset();

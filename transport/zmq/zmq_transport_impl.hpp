@@ -11,6 +11,7 @@
 #include <vector>
 #include <zmq.hpp>
 
+#include "core/runtime/crash/crash_publisher.hpp"
 #include "processhub/transport.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
 #include "transport/zmq/capacity.hpp"
@@ -19,6 +20,7 @@
 #include "transport/zmq/security/curve_settings.hpp"
 #include "transport/zmq/security/socket_options.hpp"
 #include "transport/zmq/security/zap_handler.hpp"
+#include "transport/zmq/sockets/crash_handoff.hpp"
 #include "transport/zmq/sockets/event_poll.hpp"
 #include "transport/zmq/sockets/repeats.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
@@ -42,7 +44,7 @@ enum class Source : std::uint8_t {
 /// may be closed, or be another one's, which its own port shows.
 bool came_to(const std::string& endpoint, int fd);
 
-class ZmqTransport final : public Transport {
+class ZmqTransport final : public Transport, public runtime::CrashPublisher {
  public:
   /// Throws zmq::error_t or std::system_error if there are no descriptors left.
   ZmqTransport(const HubConfig& config, std::optional<CurveSettings> curve);
@@ -62,6 +64,7 @@ class ZmqTransport final : public Transport {
   std::vector<ConnectionInfo> connections() const override;
   void wake() override { wake_up_.give(); }
   void close() override;
+  bool publish_crash(std::string_view frame) override;
 
   ZmqCounters counters() const;
 
@@ -146,6 +149,7 @@ class ZmqTransport final : public Transport {
 
   Server router_{};
   Server publisher_{};
+  CrashHandoff publisher_handoff_{};  ///< guards the socket of `publisher_`, once it is bound
   RouteTable routes_;
   ProvenKeys keys_{};
   ConnectionTable connections_{};

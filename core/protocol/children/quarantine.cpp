@@ -36,8 +36,11 @@ void Quarantine::merge(CrashMark mark, NodeId from) {
   if (!known.uid) known.uid = mark.uid;  // a node of 0.2.0 forwards a mark without it
   const bool was_released = !fresh && known.released;
   if (!fresh && std::pair(mark.released, mark.stopped) <= std::pair(known.released, known.stopped)) {
-    if (known.released || !known.stack.empty()) return;
-    known.stack = std::move(mark.stack);  // a peer was faster than the reporter
+    if (known.released || !known.stack.empty() || mark.stack.empty()) return;
+    // The crashed node's publication and forwarded marks have no stack. The reporter brings it later.
+    auto without_stack = note_text(known);
+    known.stack = std::move(mark.stack);
+    if (started_) persist({known.note().name, note_text(known), std::move(without_stack)});
     return log_stack(known);
   }
   known.released = mark.released;

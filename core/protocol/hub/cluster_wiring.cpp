@@ -101,8 +101,8 @@ void ClusterWiring::on_quorum(bool has) {
 
 void ClusterWiring::on_peer_message(NodeId peer, Message message) { dispatcher_.handle(peer, message); }
 
-/// Not left to the callback pool like other requests: users' callbacks may block that, and the reporter has a
-/// second.
+/// Not left to the callback pool like other requests: users' callbacks may block that, and the report must
+/// arrive before the takeover.
 Result<void> ClusterWiring::take_crash_report(const Principal& who, std::string_view report) {
   auto mark = decode_body<CrashMark>(report);
   if (!mark || mark->released) return {ErrorCode::invalid, "crashed: the argument is no crash mark"};

@@ -31,31 +31,70 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::steady_clock;
 
-/// The other nodes give up a silent node after about two seconds.
-constexpr milliseconds kWholeReport{1'000};
-constexpr milliseconds kOneStep{250};
+/// How long a dying node waits for its reporter. A service manager or the end of a container kills the
+/// reporter with the node.
+constexpr milliseconds kWholeReport{10'000};
+/// Without a reporter nothing confirms the publication, which libzmq's thread has yet to send. By default the
+/// members wait as long for a silent node.
+constexpr milliseconds kUnconfirmedReport{2'000};
+/// A step is abandoned at the last of these timer signals. Signals that the thread had no processor for are
+/// merged into one, so a step does not expire while the thread waits for its turn on a busy machine.
+constexpr milliseconds kFirstStepSignal{250};
+constexpr milliseconds kNextStepSignal{20};
+constexpr int kStepSignals = 6;
 
 constinit thread_local sigjmp_buf* step_exit = nullptr;
+constinit thread_local std::atomic<int> step_signals{0};
 
-/// Runs a step that may fault on corrupt memory, or wait for a lock that a halted thread holds. After
-/// kOneStep a timer sends this thread a SIGSEGV, which ends the step like a fault.
+/// Sends a signal to the calling thread. It makes system calls, because glibc's wrappers may allocate.
+class ThreadTimer {
+ public:
+  explicit ThreadTimer(int signal) {
+    sigevent event{};
+    event.sigev_notify = SIGEV_THREAD_ID;
+    event.sigev_signo = signal;
+    event._sigev_un._tid = ::gettid();
+    ::syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &id_);
+  }
+  ThreadTimer(const ThreadTimer&) = delete;
+  ThreadTimer& operator=(const ThreadTimer&) = delete;
+  ~ThreadTimer() { ::syscall(SYS_timer_delete, id_); }
+
+  /// A `first` of zero stops the timer.
+  void set(milliseconds first, milliseconds interval = {}) const {
+    const auto spec = [](milliseconds time) {
+      return timespec{time.count() / 1'000, time.count() % 1'000 * 1'000'000};
+    };
+    const itimerspec times{spec(interval), spec(first)};
+    ::syscall(SYS_timer_settime, id_, 0, &times, nullptr);
+  }
+
+ private:
+  int id_ = -1;
+};
+
+/// Runs a step that may fault on corrupt memory, or wait for a lock that a halted thread holds. A timer sends
+/// this thread SIGSEGV, which ends the step like a fault.
 template <class Step>
 [[gnu::noinline]] void try_step(const Step& step) {
-  sigevent event{};
-  event.sigev_notify = SIGEV_THREAD_ID;
-  event.sigev_signo = SIGSEGV;
-  event._sigev_un._tid = ::gettid();
-  int timer = -1;
-  ::syscall(SYS_timer_create, CLOCK_MONOTONIC, &event, &timer);  // glibc's wrapper may allocate
-  const itimerspec limit{{}, {0, std::chrono::nanoseconds(kOneStep).count()}};
+  const ThreadTimer timer(SIGSEGV);
   sigjmp_buf exit;
   if (sigsetjmp(exit, 1) == 0) {
+    step_signals = 0;
     step_exit = &exit;
-    ::syscall(SYS_timer_settime, timer, 0, &limit, nullptr);
+    timer.set(kFirstStepSignal, kNextStepSignal);
     step();
   }
-  ::syscall(SYS_timer_delete, timer);
+  timer.set({});
   step_exit = nullptr;
+}
+
+/// True: the signal came from the timer of a step, which continues. Does not return if the calling thread's
+/// step has faulted or expired: the report then continues with the next step.
+bool handle_signal_in_step(const siginfo_t& info) {
+  if (step_exit == nullptr) return false;
+  if (info.si_code != SI_TIMER || ++step_signals >= kStepSignals) siglongjmp(*step_exit, 1);
+  return true;
 }
 
 void print(CrashNote& note, const CrashSite* site) {
@@ -81,38 +120,50 @@ void print(CrashNote& note, const CrashSite* site) {
   argv[kStackArgument] = note.stack.c_str();
   argv[kTypeArgument] = note.type.c_str();
   argv[kUidArgument] = note.uid.c_str();
+  argv[kTimeArgument] = note.time.c_str();
+  // vfork() returns only when the child has read the program, and only SIGKILL interrupts that wait.
+  const ThreadTimer limit(SIGKILL);
+  limit.set(kWholeReport);
   const pid_t reporter = ::vfork();  // NOLINT(clang-analyzer-security.insecureAPI.vfork)
   if (reporter != 0) return reporter;
   // NOLINTBEGIN(clang-analyzer-unix.Vfork): the child has its own table of descriptors
   ::dup2(site.contacts_fd(), STDIN_FILENO);
   ::fcntl(STDIN_FILENO, F_SETFD, 0);
+  ::syscall(SYS_close_range, STDERR_FILENO + 1, ~0U, 0);  // the node's sockets must close when it dies
   ::execve(argv[0], const_cast<char* const*>(argv.data()), environ);
   // NOLINTEND(clang-analyzer-unix.Vfork)
   ::_exit(EXIT_FAILURE);
 }
 
-}  // namespace
-
-void leave_failed_report_step() {
-  if (step_exit != nullptr) siglongjmp(*step_exit, 1);
+/// False: the reporter has failed, or has not ended in time.
+bool wait_for_reporter(pid_t reporter, steady_clock::time_point deadline) {
+  int status = 0;
+  // If the program ignores SIGCHLD, waitpid() fails once the reporter has ended.
+  while (::waitpid(reporter, &status, WNOHANG) == 0) {
+    if (steady_clock::now() >= deadline) return false;
+    ::poll(nullptr, 0, 1);
+  }
+  return status == 0;
 }
 
+/// Runs on the faulting thread, whatever state the process is in. `note` has its cause. If `blamed` has no
+/// site, no child is blamed, and the note is only printed.
 void report_crash(CrashNote& note, const RunningCode& blamed, const void* handler_return) {
-  const auto deadline = steady_clock::now() + kWholeReport;
+  const auto began = steady_clock::now();
   const auto blocked = all_signals_but_faults();  // a SIGPIPE from standard error must not end the report
   ::pthread_sigmask(SIG_SETMASK, &blocked, nullptr);
   if (blamed.site != nullptr) try_step([&] { note.blame(blamed); });
+  const auto* site = note.child.view().empty() ? nullptr : blamed.site;
+  // First, because the members' failure detectors do not wait for the stack or the reporter.
+  bool published = false;
+  if (site != nullptr) try_step([&] { published = site->publish(note); });
   try_step([&] { note.walk_stack(); });
   try_step([&] { note.name_frames(handler_return); });
-  const bool reports = !note.child.view().empty() && blamed.site->problem().empty();
-  const pid_t reporter = reports ? start_reporter(note, *blamed.site) : -1;
+  const pid_t reporter = site != nullptr && site->problem().empty() ? start_reporter(note, *site) : -1;
   try_step([&] { print(note, blamed.site); });
-  // If the program ignores SIGCHLD, waitpid() fails once the reporter has ended.
-  while (reporter > 0 && ::waitpid(reporter, nullptr, WNOHANG) == 0 && steady_clock::now() < deadline)
-    ::poll(nullptr, 0, 1);
+  if (reporter > 0 && wait_for_reporter(reporter, began + kWholeReport)) return;
+  while (published && steady_clock::now() < began + kUnconfirmedReport) ::poll(nullptr, 0, 1);
 }
-
-namespace {
 
 constexpr std::array kFatalSignals{SIGSEGV, SIGBUS, SIGFPE, SIGILL, SIGABRT};
 
@@ -170,7 +221,7 @@ void call_earlier_handler(int signal, siginfo_t* info, void* context) {
 }
 
 void on_fatal_signal(int signal, siginfo_t* info, void* context) {
-  leave_failed_report_step();
+  if (handle_signal_in_step(*info)) return;
   const int saved_errno = errno;
   const bool own = is_own_fault(signal, *info);
   const auto& earlier = earlier_actions[signal];

@@ -5,8 +5,10 @@
 #include <execinfo.h>
 #include <link.h>
 
+#include <chrono>
 #include <span>
 
+#include "core/base/text/shown_text.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
 
 namespace processhub::runtime {
@@ -43,6 +45,16 @@ void add_frame(Text& text, const char* address) {
       .add(")");
 }
 
+/// shown_text() allocates. It leaves this text as it is, so the published mark and the reporter's are equal.
+template <class Text>
+void add_printable(Text& text, std::string_view raw) {
+  while (!raw.empty()) {
+    const auto piece = shown_detail::first_of(raw);
+    text.add(piece.valid && !shown_detail::is_hidden(piece.code) ? piece.bytes : "?");
+    raw.remove_prefix(piece.bytes.size());
+  }
+}
+
 }  // namespace
 
 void CrashNote::prepare() {
@@ -61,14 +73,21 @@ void CrashNote::describe_signal(int signal, const siginfo_t& info) {
 void CrashNote::describe_exit(int status) { cause.add("exit(").add_number(status).add(")"); }
 
 void CrashNote::blame(const RunningCode& code) {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  time_us = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
+  time.add_number(time_us);
   place.add(code.place.name);
-  fingerprint.add_number(protocol::spec_fingerprint(*code.child->spec.kind), 16);
+  fingerprint_value = protocol::spec_fingerprint(*code.child->spec.kind);
+  fingerprint.add_number(fingerprint_value, 16);
   type.add(code.child->spec.kind->type);
   child.add(code.child->spec.id);
   const auto& [origin, counter] = code.child->uid;
   uid.add(origin.name()).add("/").add_number(origin.incarnation()).add("#").add_number(counter);
-  if (const auto* message = code.place.message != nullptr ? code.place.message : code.raw_message)
-    place.add(" (message '").add(std::string_view(*message).substr(0, kLongestMessage)).add("')");
+  uid_value = code.child->uid;
+  const auto* message = code.place.message != nullptr ? code.place.message : code.raw_message;
+  if (message == nullptr) return;
+  add_printable(place.add(" (message '"), std::string_view(*message).substr(0, kLongestMessage));
+  place.add("')");
 }
 
 /// Abseil's own walk needs frame pointers.

@@ -46,7 +46,11 @@ struct CrashNote {
   FixedText<24> fingerprint{};
   FixedText<96> cause{};
   FixedText<320> place{};
+  FixedText<24> time{};
   FixedText<8192> stack{};
+  Uid uid_value{};
+  std::uint64_t fingerprint_value = 0;
+  std::uint64_t time_us = 0;                    ///< wall clock
   std::array<void*, kMostFrames + 8> frames{};  ///< return addresses, beginning with those of the handler
 
   /// Loads what the other members need. Once, outside of any signal handler.

@@ -12,7 +12,10 @@
 #include <string_view>
 #include <utility>
 
+#include "core/base/dying.hpp"
+#include "core/protocol/wire/crash_publication.hpp"
 #include "core/protocol/wire/note_text.hpp"
+#include "core/runtime/crash/crash_note.hpp"
 
 namespace processhub::runtime {
 
@@ -74,6 +77,7 @@ CrashSite::CrashSite(const HubConfig& config, NodeId node, bool keeps_notes)
                 config.on_native_crash == "isolate"},
       fd_(in_memory_file(contacts_)) {
   if (fd_ < 0) problem_ = std::string("memfd_create: ") + std::strerror(errno);
+  publication_.reserve(protocol::kCrashPublicationCapacity);
   static const auto folder = folder_of_library();
   // In a build tree, or installed.
   for (const auto& path : {folder / kReporter, folder / PROCESSHUB_REPORTER_FOLDER / kReporter})
@@ -106,8 +110,23 @@ void CrashSite::set_members(const std::vector<NodeInfo>& nodes) {
   // dup3() replaces the file atomically, so a crash never finds half of it.
   const int fd = in_memory_file(next);
   if (fd < 0) return;  // tried again with the next snapshot
-  if (::dup3(fd, fd_, O_CLOEXEC) >= 0) contacts_ = std::move(next);
+  if (::dup3(fd, fd_, O_CLOEXEC) >= 0) contacts_.members = std::move(next.members);
   ::close(fd);
+}
+
+void CrashSite::set_publisher(CrashPublisher* publisher) {
+  publisher_ = publisher;
+  if (process_is_dying) wait_for_process_end();  // the faulting thread may be using the previous publisher
+}
+
+bool CrashSite::publish(const CrashNote& note) const {
+  auto* publisher = publisher_.load();
+  if (publisher == nullptr) return false;
+  protocol::write_crash_publication(
+      publication_, contacts_.hub_id,
+      {contacts_.node, note.child.view(), note.fingerprint_value, note.cause.view(), note.place.view(),
+       note.time_us, contacts_.isolates ? note.type.view() : std::string_view(), note.uid_value});
+  return publisher->publish_crash(publication_);
 }
 
 }  // namespace processhub::runtime

@@ -4,15 +4,19 @@
 
 #include <sys/types.h>
 
+#include <atomic>
 #include <string>
 #include <vector>
 
 #include "core/protocol/wire/codec.hpp"
+#include "core/runtime/crash/crash_publisher.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/ids.hpp"
 
 namespace processhub::runtime {
+
+struct CrashNote;
 
 // What a crashing node hands to its reporter, the program `processhub-report`. The crash is described by the
 // arguments; whom to notify is read from standard input.
@@ -25,7 +29,8 @@ enum ReporterArgument : unsigned {
   kPlaceArgument,
   kStackArgument,  ///< a line for each frame
   kTypeArgument,
-  kUidArgument,  ///< as Uid::str() writes it
+  kUidArgument,   ///< as Uid::str() writes it
+  kTimeArgument,  ///< CrashMark::time_us, in decimal digits
   kReporterArguments
 };
 
@@ -51,7 +56,9 @@ class CrashSite {
   CrashSite& operator=(const CrashSite&) = delete;
 
   void set_members(const std::vector<NodeInfo>& nodes);
-  /// Why a crash could not be reported; empty: it can.
+  /// Null: the node has no transport that can publish a crash, or no longer. Any thread.
+  void set_publisher(CrashPublisher* publisher);
+  /// Why the reporter could not be started; empty: it can.
   const std::string& problem() const { return problem_; }
 
   // Async-signal-safe.
@@ -61,6 +68,10 @@ class CrashSite {
   /// An in-memory file with the CrashContacts.
   int contacts_fd() const { return fd_; }
 
+  /// Publishes the crash mark to the members. On the faulting thread, where it may block or fault. False:
+  /// nothing is sent.
+  bool publish(const CrashNote& note) const;
+
  private:
   const pid_t process_;
   const std::string node_;
@@ -68,6 +79,8 @@ class CrashSite {
   std::string problem_{};
   CrashContacts contacts_;
   int fd_ = -1;
+  std::atomic<CrashPublisher*> publisher_{nullptr};
+  mutable Bytes publication_{};  ///< reserved in advance; only the faulting thread writes it
 };
 
 }  // namespace processhub::runtime

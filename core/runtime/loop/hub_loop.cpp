@@ -7,6 +7,13 @@ namespace processhub::runtime {
 HubLoop::~HubLoop() {
   stop(StopWorkers::at_once);
   join();
+  if (world_.crash_site != nullptr) world_.crash_site->set_publisher(nullptr);
+}
+
+void HubLoop::start() {
+  if (world_.crash_site != nullptr)
+    world_.crash_site->set_publisher(dynamic_cast<CrashPublisher*>(&world_.node.transport));
+  thread_.start();
 }
 
 void HubLoop::stop(StopWorkers how) {

@@ -43,7 +43,7 @@ class HubLoop final : private LoopOutput {
   HubLoop(const HubLoop&) = delete;
   HubLoop& operator=(const HubLoop&) = delete;
 
-  void start() { thread_.start(); }
+  void start();
   /// Any thread: the loop ends its turn, stops the workers, answers everything open with `stopped`, and ends.
   /// The first call counts.
   void stop(StopWorkers how);

@@ -2,7 +2,6 @@
 #include <doctest/doctest.h>
 
 #include <csignal>
-#include <filesystem>
 #include <string>
 
 #include "tests/live/crashes/crash_lab.hpp"
@@ -71,18 +70,9 @@ TEST_CASE("blame: with crash_handler = off a fault is left to the system") {
 }
 
 TEST_CASE("blame: a node without the reporter says so when it starts") {
-  namespace fs = std::filesystem;
   CrashLab lab;
-  const auto& folder = lab.cluster.directory().path();
-  for (const auto& file : fs::directory_iterator(fs::path(live::program_path("hubd")).parent_path()))
-    if (file.path().filename().string().starts_with("libprocesshub.so"))
-      fs::copy(file, folder / file.path().filename(), fs::copy_options::copy_symlinks);
-  const auto script =
-      lab.cluster.directory().write("hubd", "#!/bin/sh\nLD_LIBRARY_PATH=" + folder.string() + " exec " +
-                                                live::program_path("hubd") + " \"$@\"\n");
-  fs::permissions(script, fs::perms::owner_all);
   lab.cluster.start("with");
-  lab.cluster.set_program(script);
+  lab.use_copy_of_library();
   lab.cluster.start("without");
   CHECK_MESSAGE(lab.cluster.logs("without", "processhub-report is neither in"), lab.cluster.log("without"));
   REQUIRE(lab.cluster.logs("with", " listens on "));

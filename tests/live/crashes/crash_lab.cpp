@@ -4,6 +4,7 @@
 #include <sys/resource.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <utility>
 
 namespace live {
@@ -23,6 +24,22 @@ void CrashLab::start(Names flags, Names hubctl_flags, const Names& nodes) {
   hubctl_flags_ = hubctl_flags;
   cluster.set_flags(std::move(flags), std::move(hubctl_flags));
   cluster.start(nodes);
+}
+
+std::string CrashLab::write_script(const std::string& name, const std::string& commands) const {
+  auto path = cluster.directory().write(name, "#!/bin/sh\n" + commands + "\n");
+  std::filesystem::permissions(path, std::filesystem::perms::owner_all);
+  return path;
+}
+
+void CrashLab::use_copy_of_library() {
+  namespace fs = std::filesystem;
+  const auto& folder = cluster.directory().path();
+  for (const auto& file : fs::directory_iterator(fs::path(program_path("hubd")).parent_path()))
+    if (file.path().filename().string().starts_with("libprocesshub.so"))
+      fs::copy(file, folder / file.path().filename(), fs::copy_options::copy_symlinks);
+  cluster.set_program(write_script(
+      "hubd", "LD_LIBRARY_PATH=" + folder.string() + " exec " + program_path("hubd") + " \"$@\""));
 }
 
 Answer CrashLab::monitor(Names arguments) const {

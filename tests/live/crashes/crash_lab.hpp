@@ -27,6 +27,10 @@ class CrashLab {
 
   /// `flags` are added to those of every node.
   void start(Names flags = {}, Names hubctl_flags = {}, const Names& nodes = {"a", "b", "c"});
+  /// Writes an executable shell script into the cluster's directory, and returns its path.
+  std::string write_script(const std::string& name, const std::string& commands) const;
+  /// Later nodes load the library from the cluster's directory, and so look for their reporter there.
+  void use_copy_of_library();
   /// For durable children.
   Names with_store() const { return {"--store", "sqlite:" + (cluster.directory().path() / "db").string()}; }
 

@@ -4,6 +4,8 @@
 
 #include <fmt/format.h>
 
+#include "core/protocol/wire/crash_publication.hpp"
+
 namespace processhub::sim {
 
 using namespace protocol;
@@ -38,6 +40,9 @@ void NativeCrashes::on_event(const SimNode& node, const Event& event) {
 }
 
 void NativeCrashes::on_life(const SimNode& node) {
+  // A dying node is only paused here, and a scenario may resume all paused nodes.
+  if (const auto id = node.id(); node.life() == NodeLife::up && dying_.contains(id))
+    cluster_.scheduler().after(Duration(0), [=, this] { report_and_die(id); });
   if (!node.running() || !booted_.insert(node.id()).second || node.notes() == nullptr) return;
   for (auto& crash : crashes_)
     if (crash.stored_in == node.notes()) crash.informed.emplace(node.id(), cluster_.now());
@@ -59,9 +64,30 @@ void NativeCrashes::crash(NodeId node, std::uint64_t serial, const char* place) 
   dying_[node].uid = worker->second->uid;
   if (process->config().on_native_crash == "isolate") dying_[node].isolated_type = spec.kind->type;
   crashes_.push_back({spec.id, node, now, dying_[node].spec});
+  publish(*process, dying_[node]);
   cluster_.pause(node.name());
-  cluster_.scheduler().after(rng_.between(std::chrono::milliseconds(25), std::chrono::milliseconds(125)),
-                             [=, this] { report_and_die(node); });
+  start_reporter(node);
+}
+
+void NativeCrashes::publish(const SimNode& process, const CrashMark& mark) {
+  Bytes frame;
+  write_crash_publication(
+      frame, process.config().hub_id,
+      {mark.node, mark.child, mark.spec, mark.cause, mark.place, mark.time_us, mark.isolated_type, mark.uid});
+  cluster_.network().publish(process.host(), std::move(frame));
+}
+
+void NativeCrashes::start_reporter(NodeId node) {
+  using std::chrono::milliseconds;
+  constexpr milliseconds kNodeLimit{10'000};
+  if (rng_.chance(reporter_faults_.hang)) {
+    cluster_.scheduler().after(kNodeLimit, [=, this] {
+      if (dying_.erase(node) != 0 && cluster_.find(node) != nullptr) cluster_.crash(node.name());
+    });
+    return;
+  }
+  const auto latest = rng_.chance(reporter_faults_.late) ? kNodeLimit : milliseconds(125);
+  cluster_.scheduler().after(rng_.between(milliseconds(25), latest), [=, this] { report_and_die(node); });
 }
 
 void NativeCrashes::report_and_die(NodeId node) {

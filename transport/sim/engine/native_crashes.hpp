@@ -1,6 +1,7 @@
 // NativeCrashes: workers whose code ends their node, and the reporter of that node. A worker crashes on the
-// message "segv", and one with the tag "fragile" by itself soon after its start. Its node then stands still,
-// its reporter notifies the members that it can reach and the store, and the node dies.
+// message "segv", and one with the tag "fragile" by itself soon after its start. Its node then publishes
+// the crash mark and stands still, its reporter notifies the members that it can reach and the store, and the
+// node dies. The reporter may be later than the failure detector, or hang until the node's limit.
 #pragma once
 
 #include <cstdint>
@@ -30,7 +31,14 @@ class NativeCrashes final : public ClusterObserver {
   static constexpr std::string_view kMessage = "segv";
   static constexpr std::string_view kTag = "fragile";
 
+  /// Chances for each crash.
+  struct ReporterFaults {
+    double late = 0.1;
+    double hang = 0.05;
+  };
+
   explicit NativeCrashes(SimCluster& cluster);
+  void set_reporter_faults(ReporterFaults faults) { reporter_faults_ = faults; }
   /// No worker crashes any more, and the nodes that are dying die now.
   void end();
   const std::vector<NativeCrash>& all() const { return crashes_; }
@@ -42,10 +50,13 @@ class NativeCrashes final : public ClusterObserver {
  private:
   void crash_later(Duration delay, NodeId node, std::uint64_t serial, const char* place);
   void crash(NodeId node, std::uint64_t serial, const char* place);
+  void publish(const SimNode& process, const protocol::CrashMark& mark);
+  void start_reporter(NodeId node);
   void report_and_die(NodeId node);
 
   SimCluster& cluster_;
   Rng rng_;
+  ReporterFaults reporter_faults_{};
   std::vector<NativeCrash> crashes_{};
   std::map<NodeId, protocol::CrashMark> dying_{};
   /// The workers that have not been told to stop, by node and serial.

@@ -12,7 +12,6 @@ bool send_part(zmq::socket_t& socket, std::string_view part, int flags) {
 // libzmq looks into a socket's mailbox only now and then while sending: "no room" may be old news. Ask, then
 // try again.
 bool send_first_part(zmq::socket_t& socket, std::string_view part, int flags) {
-  halt_if_dying();
   if (send_part(socket, part, flags)) return true;
   process_mailbox(socket);
   return send_part(socket, part, flags);
@@ -34,10 +33,16 @@ void process_mailbox(zmq::socket_t& socket) {
 }
 
 SendStatus send_frame(zmq::socket_t& socket, std::string_view frame) {
+  halt_if_dying();
+  return send_frame_without_halt(socket, frame);
+}
+
+SendStatus send_frame_without_halt(zmq::socket_t& socket, std::string_view frame) {
   return send_first_part(socket, frame, 0) ? SendStatus::ok : failure();
 }
 
 SendStatus send_to(zmq::socket_t& socket, std::string_view identity, std::string_view frame) {
+  halt_if_dying();
   if (!send_first_part(socket, identity, ZMQ_SNDMORE)) return failure();
   // Room was checked with the identity; if the connection ends in between, the frame goes where it would have
   // gone anyway.

@@ -27,6 +27,8 @@ void process_mailbox(zmq::socket_t& socket);
 
 /// One copy, into the message. A single-frame socket: DEALER or PUB.
 SendStatus send_frame(zmq::socket_t& socket, std::string_view frame);
+/// The same for a caller that has checked `process_is_dying`, and must not halt now.
+SendStatus send_frame_without_halt(zmq::socket_t& socket, std::string_view frame);
 /// A ROUTER.
 SendStatus send_to(zmq::socket_t& socket, std::string_view identity, std::string_view frame);
 
