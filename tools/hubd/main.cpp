@@ -19,6 +19,7 @@
 #include "tools/hubd/check.hpp"
 #include "tools/hubd/daemon.hpp"
 #include "tools/hubd/host_mode.hpp"
+#include "tools/hubd/init_process.hpp"
 #include "tools/hubd/reload.hpp"
 #include "tools/hubd/service_manager.hpp"
 
@@ -122,6 +123,7 @@ int main(int argc, char** argv) {
     std::fputs(text.c_str(), stdout);
     return hubd::kOk;
   }
+  hubd::fork_if_init();
   tune_heap();
   hubd::Signals signals;
   hubd::ServiceManager manager;
