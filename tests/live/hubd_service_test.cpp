@@ -132,20 +132,26 @@ TEST_CASE("systemd: the watchdog hears from the loop, and not while that is stuc
   CHECK(probe(port, "/live") == "200 ok\n");
 }
 
-TEST_CASE("systemd: its own checker has nothing against the unit file") {
+TEST_CASE("systemd: its own checker has nothing against the unit file and the manual's drop-ins") {
+  // Each block of the page that begins with [Service] becomes a drop-in.
+  constexpr const char* kVerify =
+      R"(cd "$1" && sed "s|/usr/bin/hubd|$2|" "$3/tools/hubd/processhub@.service" \
+      >processhub@.service && systemd-analyze --man=no verify ./processhub@.service &&
+    mkdir processhub@.service.d &&
+    awk '/^```/ { file = "" }
+         /^\[Service\]$/ { file = "processhub@.service.d/" (++n) ".conf" }
+         file { print >file }' "$3/docs/operations/hardening.md" &&
+    ls processhub@.service.d && systemd-analyze --man=no verify ./processhub@.service)";
   const live::TempDir directory;
-  const auto checked = live::run_program({"/bin/sh", "-c",
-                                          "sed 's|/usr/bin/hubd|" + live::program_path("hubd") +
-                                              "|' \"" PH_SOURCE_DIR "/tools/hubd/processhub@.service\" > " +
-                                              (directory.path() / "processhub@.service").string() +
-                                              " && exec systemd-analyze --man=no verify " +
-                                              (directory.path() / "processhub@.service").string()});
+  const auto checked = live::run_program(
+      {"/bin/sh", "-c", kVerify, "sh", directory.path(), live::program_path("hubd"), PH_SOURCE_DIR});
   if (checked.exit == 127) {
     MESSAGE("skipped: there is no systemd-analyze");
     return;
   }
   CHECK_MESSAGE(checked.exit == 0, checked.err);
   CHECK(checked.err == "");
+  CHECK(checked.out == "1.conf\n2.conf\n");
 }
 
 TEST_CASE("probes: a node is ready while it takes part in its cluster") {

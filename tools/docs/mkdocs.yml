@@ -69,6 +69,7 @@ nav:
           - operations/running-a-cluster.md
           - operations/production.md
           - operations/containers.md
+          - operations/hardening.md
           - operations/security.md
           - operations/monitoring.md
           - operations/troubleshooting.md
