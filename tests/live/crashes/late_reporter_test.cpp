@@ -43,7 +43,7 @@ class LateReporterLab : public CrashLab {
   /// "x" in quarantine. Returns the name of the crashed node.
   std::string crash_and_check_takeover(const std::string& bug, const std::string& place) {
     REQUIRE(ask(starting("x", bug, place)).exit == live::done);
-    const auto crashed = node_of("x");
+    auto crashed = node_of("x");
     REQUIRE(ask({"start", "bystander", "--type", "counter"}).exit == live::done);
     if (node_of("bystander") != crashed) REQUIRE(ask({"migrate", "bystander", crashed}).exit == live::done);
     send({"call", "x", place == "inline" ? "go_inline" : "go"});
