@@ -26,6 +26,8 @@ Step next_step(const RunningFacts& f) {
   if (f.marked_failed != failed) return settle_failure(f);
   // There is nothing to hand over: its owner shows it as failed from now on.
   if (failed && f.has_owners && !f.owned) return stop(StopReason::move);
+  if (f.lacks_host && f.has_owners && !f.owned)
+    return stop(StopReason::move, "stopped, its host does not start");
   if (f.replica && f.has_owners) return next_step(*f.replica);
   // While somebody may run it, the new owner asks for it.
   if (f.has_owners || !f.leaving) return {};

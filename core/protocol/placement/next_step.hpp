@@ -76,6 +76,7 @@ struct RunningFacts {
   bool leaving = false;                            ///< this node, and it keeps nothing
   bool newcomer_expected = false;                  ///< that may own it in a moment
   std::optional<ReplicaFacts> replica{};           ///< it is one of several instances
+  bool lacks_host = false;                         ///< it waits for a host that does not start
 };
 Step next_step(const RunningFacts& f);
 

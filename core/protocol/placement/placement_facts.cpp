@@ -26,10 +26,18 @@ RunningFacts PlacementFacts::running(const Child& child, const LocalChild& local
                 : membership_.is_up(origin) ? RunningFacts::there
                                             : RunningFacts::gone;
   }
+  f.lacks_host = lacks_host(local) && !moves_held();
   f.leaving = exits();
   f.newcomer_expected = f.leaving && !f.has_owners && membership_.newcomer_expected();
   if (roles_.replicated(child) && f.has_owners) f.replica = replica(child, local);
   return f;
+}
+
+bool PlacementFacts::lacks_host(const LocalChild& local) const {
+  const bool may_have_state =
+      local.reason == RunReason::move && handover_.hot() && !local.durable() && !local.is_entity();
+  return local.state == LocalState::starting && !may_have_state &&
+         owners_.has_withdrawn(ctx_.self(), *local.spec->spec.kind);
 }
 
 ReplicaFacts PlacementFacts::replica(const Child& child, const LocalChild& local) const {

@@ -90,6 +90,9 @@ class PlacementFacts {
   ReservedFacts reserved(const Child& child, std::uint64_t epoch) const;
   /// The state of a durable child is in the store, so it is never handed over.
   bool hands_over(const Child& child) const { return handover_.hot() && !child.durable(); }
+  /// It cannot start here because this node has withdrawn its type, and it has no state that a stop would
+  /// lose.
+  bool lacks_host(const LocalChild& local) const;
   bool is_wanted_by(const Child& child, NodeId node) const;
   bool still_here(const Child& child, NodeId to) const;
   bool may_stay(const Uid& uid) const;

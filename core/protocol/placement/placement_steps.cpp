@@ -59,9 +59,12 @@ void Placement::evaluate_activation(Child& child, LocalChild* local) {
   }
   const auto owner = facts_.partitions().owner_of(id);
   const bool leaves = membership_.status() == MemberStatus::leaving;
-  if (owner == ctx_.self() || (!leaves && !child.durable())) return deferrals_.forget(child.uid);
+  const bool lacks_host = facts_.lacks_host(*local);
+  if (owner == ctx_.self() || (!leaves && !child.durable() && !lacks_host))
+    return deferrals_.forget(child.uid);
   if (!facts_.knows_owners() || (!leaves && facts_.moves_held())) return wait(child);
   if (!owner) return facts_.exits() ? supervisor_.stop(child.uid, StopReason::shutdown) : wait(child);
+  if (lacks_host) return supervisor_.stop(child.uid, StopReason::move);
   deferrals_.set_exiting(facts_.exits());
   if (local->state == LocalState::starting || is_deferred(*local, owner)) return wait(child);
   supervisor_.stop_at_rest(child.uid, handover_.hot());
@@ -260,13 +263,10 @@ void Placement::on(NodeId from, const MoveRequest& request) {
     }
     if (local->state == LocalState::stopping || local->ended || local->resting) continue;
     if (is_deferred(*local, from)) continue;
-    // One that starts may have come with a state a moment ago: it is asked for again when it runs. Without a
-    // host and without a state, there is nothing to wait for.
-    const bool has_nothing =
-        local->reason != RunReason::move && owners_.has_withdrawn(ctx_.self(), *child->spec->spec.kind);
+    // One that starts may have come with a state a moment ago: it is asked for again when it runs.
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||
-                      (local->state == LocalState::starting && !has_nothing));
+                      local->state == LocalState::starting);
     if (hot && handover_.give(*local, from) != Handover::Giving::begun) continue;
     if (hot && roles_.goes_on_as_passive(*child, *local, from)) continue;  // only its role moves
     if (hot) news_.leaving(item.uid, from);

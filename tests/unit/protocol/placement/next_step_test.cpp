@@ -112,6 +112,9 @@ TEST_CASE("next step: a child that runs here") {
     no_owners not_owned leaving                 -> stop (shutdown)
     no_owners not_owned leaving newcomer        -> wait
     not_owned leaving                           -> nothing
+    starting lacks_host                         -> nothing
+    starting lacks_host not_owned               -> stop (move)
+    starting lacks_host no_owners not_owned     -> nothing
     replica_to_demote                           -> demote
     replica_to_demote no_owners                 -> nothing
     replica_to_demote winner=b                  -> merge into b
@@ -128,6 +131,7 @@ TEST_CASE("next step: a child that runs here") {
                        {"asked_here", [](auto& f) { f.starter = RunningFacts::here_too; }},
                        {"starter_gone", [](auto& f) { f.starter = RunningFacts::gone; }},
                        {"leaving", [](auto& f) { f.leaving = true; }},
+                       {"lacks_host", [](auto& f) { f.lacks_host = true; }},
                        {"newcomer", [](auto& f) { f.newcomer_expected = true; }},
                        {"replica_to_demote", [](auto& f) { f.replica = ReplicaFacts{.outdated = true}; }}});
 }
