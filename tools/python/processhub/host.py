@@ -18,6 +18,7 @@ import os
 import signal
 import stat
 import sys
+import time
 import traceback
 from datetime import datetime, timezone
 from types import ModuleType
@@ -168,6 +169,7 @@ def _serve(sources: list[str]) -> NoReturn:
     _leave_termination_to_node()
     if isinstance(sys.stdout, io.TextIOWrapper):
         sys.stdout.reconfigure(line_buffering=True)  # print() must reach the log before a crash
+    began = time.time()
     try:
         types = load_types(sources)
     except Exception as error:
@@ -175,7 +177,7 @@ def _serve(sources: list[str]) -> NoReturn:
         _exit(1)
     channel = Channel(_read, _write)
     offered = [one.describe() for one in types.values()]
-    channel.send_now(frame('hello', PROTOCOL_VERSION, offered, code_files()))
+    channel.send_now(frame('hello', PROTOCOL_VERSION, offered, code_files(began)))
     steps = Steps(types, _environment(channel, channel.receive()), page)
     while True:
         steps.run(channel.receive())
