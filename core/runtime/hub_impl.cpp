@@ -88,7 +88,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (auto made = impl->make_http_parts(config); !made) return made.error();
   auto node = impl->make_node(std::move(config));
   if (!node) return node.error();
-  (*node)->start_hosts(std::move(*first_host));
+  if (auto hosts = (*node)->start_hosts(std::move(*first_host)); !hosts) return hosts.error();
   impl->use(std::move(*node));
   if (impl->gateway_) impl->gateway_->open();
   return impl;

@@ -8,8 +8,10 @@
 #include "core/protocol/messaging/direct_calls.hpp"
 #include "core/runtime/calls/traced_call.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
+#include "core/runtime/hosts/hosted_types.hpp"
 #include "core/runtime/identity.hpp"
 #include "core/runtime/loop/no_network.hpp"
+#include "core/runtime/operate/signals.hpp"
 
 namespace processhub::runtime {
 
@@ -130,7 +132,7 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
                                      (endpoint_.empty() ? " without a network" : network));
   if (crash_site_ && !crash_site_->problem().empty())
     shared_.log.warn(LogPart::hub,
-                     "a worker that crashes this node cannot be reported, and may crash the next node too: " +
+                     "the crash of a worker on this node cannot be stored, and its stack is not sent: " +
                          crash_site_->problem());
 }
 
@@ -175,12 +177,14 @@ HubNode::~HubNode() {
   storage_.close();
 }
 
-void HubNode::start_hosts(std::unique_ptr<HostConnection> first) {
+Result<void> HubNode::start_hosts(std::unique_ptr<HostConnection> first) {
   std::vector<const WorkerClass*> types;
   for (const auto& name : shared_.types->names()) types.push_back(shared_.types->find(name).get());
   auto& hosts = host_.threads().hosts();
   hosts.keep_hosts(host_.engine(), types, std::move(first));
-  hosts.await_kept_hosts();
+  while (!hosts.await_kept_hosts(std::chrono::seconds(1)))
+    if (is_termination_pending()) return {ErrorCode::stopped, kStartInterrupted};
+  return {};
 }
 
 void HubNode::start() { loop_.start(); }

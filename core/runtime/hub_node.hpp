@@ -58,7 +58,7 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   HubNode& operator=(const HubNode&) = delete;
 
   /// Before start(), so that the node joins with its hosts ready. `first`: as in HostPool::keep_hosts().
-  void start_hosts(std::unique_ptr<HostConnection> first);
+  Result<void> start_hosts(std::unique_ptr<HostConnection> first);
   void start();
   void stop(StopWorkers how);
   /// After stop(with_state).

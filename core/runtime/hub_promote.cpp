@@ -74,7 +74,7 @@ Result<void> Hub::Impl::replace_node(std::string name, std::string endpoint) {
   const runtime::SignalsBlocked for_our_threads;
   auto next = make_node(std::move(config));
   if (!next) return next.error();
-  (*next)->start_hosts(nullptr);
+  if (auto hosts = (*next)->start_hosts(nullptr); !hosts) return hosts;
 
   before.stop(runtime::StopWorkers::with_state);
   auto legacy = before.take_legacy();

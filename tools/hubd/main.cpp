@@ -93,6 +93,8 @@ void tune_heap() {
 int run(const NodeConfig& config, const config::Places& places, hubd::Signals& signals,
         hubd::ServiceManager& manager, hubd::Reload::Read read_again) {
   auto daemon = hubd::Daemon::start(config, places);
+  // SIGTERM during a slow start is an ordinary stop.
+  if (!daemon && daemon.error().code == ErrorCode::stopped) return complain(daemon.error(), hubd::kOk);
   if (!daemon) return complain(daemon.error());
   for (const auto& address : daemon->addresses()) std::printf("%s\n", address.c_str());
   std::fflush(stdout);

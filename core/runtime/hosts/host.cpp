@@ -54,7 +54,7 @@ HostInfo Host::info() const {
   lock.unlock();
   info.workers = seats;
   info.memory_limit = setup_.config.host_memory;
-  info.is_late = state() == State::late;
+  info.is_late = is_late();
   if (info.pid != 0) info.memory = setup_.system.resident_memory(info.pid);
   return info;
 }
@@ -144,7 +144,7 @@ void Host::wait_for_start() {
   if (launcher_.process() != nullptr) advance_start(events.is_readable || events.has_exited);
   if (session_) return;
   if (state() == State::restarting && setup_.is_kept && setup_.system.now() - lost_at_ >= kSlowRestart)
-    set_state(State::late);
+    set_state(State::slow);
   check_held();
 }
 
@@ -158,7 +158,7 @@ void Host::advance_start(bool is_readable) {
   lock.unlock();
   if (is_new)
     setup_.engine.report(protocol::LogLevel::error, name() + " does not start, and is tried again: " + why);
-  set_state(State::late);
+  set_state(State::failing);
 }
 
 void Host::begin_session(std::unique_ptr<HostConnection> connection) {
@@ -168,7 +168,7 @@ void Host::begin_session(std::unique_ptr<HostConnection> connection) {
   connection->set_watch([this](SteadyTime::duration time) { check_step(time); });
   session_ = std::make_shared<HostSession>(static_cast<HostSession::Owner&>(*this), setup_.engine,
                                            &HostedWorker::on_notice, std::move(connection));
-  setup_.engine.report(state() == State::late ? protocol::LogLevel::info : protocol::LogLevel::debug,
+  setup_.engine.report(is_late() ? protocol::LogLevel::info : protocol::LogLevel::debug,
                        name() + " is ready, as process " + std::to_string(pid));
   if (!replaced.empty())
     setup_.engine.report(
@@ -189,7 +189,7 @@ void Host::begin_session(std::unique_ptr<HostConnection> connection) {
 void Host::check_held() {
   if (setup_.system.now() < check_held_at_) return;
   check_held_at_ = setup_.system.now() + HostProcess::kPollInterval;
-  bool may_move = state() == State::late && is_shared();
+  bool may_move = is_late();
   std::erase_if(held_, [&](const auto& held) {
     const auto& cell = held.second;
     may_move = may_move && setup_.owner.move_to_ready_host(*this, cell);

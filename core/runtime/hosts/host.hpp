@@ -55,7 +55,8 @@ class Host final : private HostSession::Owner {
     unstarted,  ///< it has not been ready yet, and no start has failed
     ready,
     restarting,
-    late,  ///< its last start has failed, or it is kept and its restart is slow
+    slow,     ///< it is kept, and has been restarting for a while
+    failing,  ///< its last start has failed
   };
 
   /// `started`: null, or a process that has sent its hello. Throws std::system_error.
@@ -64,6 +65,8 @@ class Host final : private HostSession::Owner {
   // -- any thread
   const Setup& setup() const { return setup_; }
   State state() const { return state_; }
+  /// Its workers go to another host of the type, if one is ready.
+  bool is_late() const { return state() >= State::slow; }
   void schedule(CellPtr cell);
   /// The thread ends the process and returns. A step that is under way gets half of shutdown_timeout.
   void close();

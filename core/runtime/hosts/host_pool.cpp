@@ -20,7 +20,8 @@ std::shared_ptr<Host> least_used(const std::vector<std::shared_ptr<Host>>& hosts
   return best;
 }
 
-bool is_timely(Host::State state) { return state != Host::State::late; }
+bool is_timely(Host::State state) { return state < Host::State::slow; }
+bool may_start(Host::State state) { return state != Host::State::failing; }
 
 }  // namespace
 
@@ -40,12 +41,11 @@ void HostPool::keep_hosts(WorkerEngine& engine, std::span<const WorkerClass* con
   const LockGuard lock(mutex_);
   if (first) remember_versions(true, first->code_files());
   for (std::uint32_t number = 0; number < config_.max_hosts; ++number) {
-    const auto purpose = number == 0 ? HostPurpose::first_of_type : HostPurpose::further_of_type;
     for (const auto* type : types) {
       const Key key{type->type, {}, number};
       if (!is_kept(type->type, type->needs_host, number) || hosts_.contains(key)) continue;
-      const auto added = has_room(purpose, census(), config_.max_hosts)
-                             ? add(key, purpose, engine, type->needs_host,
+      const auto added = hosts_.size() < config_.max_hosts
+                             ? add(key, HostPurpose::needed, engine, type->needs_host,
                                    type->needs_host ? std::exchange(first, nullptr) : nullptr)
                              : Error{ErrorCode::overloaded, "max_hosts leaves no room"};
       if (!added)
@@ -56,12 +56,13 @@ void HostPool::keep_hosts(WorkerEngine& engine, std::span<const WorkerClass* con
   }
 }
 
-void HostPool::await_kept_hosts() {
+bool HostPool::await_kept_hosts(std::chrono::milliseconds patience) {
   const auto is_awaited = [](const auto& one) {
     return one.second->setup().is_kept && one.second->state() == Host::State::unstarted;
   };
   UniqueLock lock(mutex_);
-  while (std::ranges::any_of(hosts_, is_awaited)) state_changed_.wait(lock);
+  return state_changed_.wait_for(
+      lock, patience, [&]() PH_REQUIRES(mutex_) { return std::ranges::none_of(hosts_, is_awaited); });
 }
 
 const WorkerClass* HostPool::proxy_of(const WorkerClass& real) {
@@ -97,9 +98,10 @@ Result<std::unique_ptr<HostSeat>> HostPool::seat(const WorkerCell& cell) {
   const bool is_isolated = !kind.hosted && !type.needs_host;
   const Key own{type.type, cell.id(), 0};
   const LockGuard lock(mutex_);
-  if (const auto found = hosts_.find(own); found != hosts_.end())
+  const auto found = hosts_.find(own);
+  if (found != hosts_.end() && may_start(found->second->state()))
     return std::make_unique<HostSeat>(found->second);
-  if (is_isolated && kind.executor == Executor::dedicated)
+  if (found == hosts_.end() && is_isolated && kind.executor == Executor::dedicated)
     if (const auto host = add(own, HostPurpose::one_child, cell.engine(), false))
       return std::make_unique<HostSeat>(*host);
   const auto host = choose_shared(cell, std::max(counts_.of(type.type), is_isolated ? pool_threads_ : 1));
@@ -115,8 +117,8 @@ Result<HostPool::HostPtr> HostPool::choose_shared(const WorkerCell& cell, std::u
   if (best && (best->seats == 0 || hosts.size() >= most)) return best;
   std::uint32_t number = 0;
   while (hosts_.contains({type.type, {}, number})) ++number;
-  auto added = add({type.type, {}, number}, best ? HostPurpose::further_of_type : HostPurpose::first_of_type,
-                   cell.engine(), type.needs_host);
+  auto added = add({type.type, {}, number}, best ? HostPurpose::further : HostPurpose::needed, cell.engine(),
+                   type.needs_host);
   if (!added && best) return best;
   return added;
 }
@@ -140,7 +142,8 @@ bool HostPool::isolate(const Host& from, const std::string& child) {
   const auto& setup = from.setup();
   const Key key{setup.type, child, 0};
   const LockGuard lock(mutex_);
-  return hosts_.contains(key) || add(key, HostPurpose::one_child, setup.engine, setup.is_foreign).ok();
+  if (const auto found = hosts_.find(key); found != hosts_.end()) return may_start(found->second->state());
+  return add(key, HostPurpose::one_child, setup.engine, setup.is_foreign).ok();
 }
 
 std::uint32_t HostPool::count_death_of(const std::string& child) {
@@ -162,7 +165,7 @@ HostCensus HostPool::census() const {
 bool HostPool::make_room(HostPurpose purpose) {
   while (!has_room(purpose, census(), config_.max_hosts)) {
     const bool needs_child_place = !has_room(purpose, {0, census().of_children}, config_.max_hosts);
-    const auto find_unused = [&](bool may_be_kept) {
+    const auto find_unused = [&](bool may_be_kept) PH_REQUIRES(mutex_) {
       return std::ranges::find_if(hosts_, [&](const auto& one) {
         const auto& setup = one.second->setup();
         return one.second->seats == 0 && (may_be_kept || !setup.is_kept) &&
@@ -170,7 +173,7 @@ bool HostPool::make_room(HostPurpose purpose) {
       });
     };
     auto unused = find_unused(false);
-    if (unused == hosts_.end() && purpose != HostPurpose::further_of_type) unused = find_unused(true);
+    if (unused == hosts_.end() && purpose != HostPurpose::further) unused = find_unused(true);
     if (unused == hosts_.end()) return false;
     const auto closed = std::move(hosts_.extract(unused).mapped());
     closed->close();
@@ -217,12 +220,13 @@ void HostPool::on_state_changed(const Host& host) {
   report_readiness(host.setup());
 }
 
-/// Only kept hosts count: a type whose hosts start on demand may also have children on threads. The lock
-/// keeps the reports in order.
+/// Only kept hosts count: a type whose hosts start on demand may also have children on threads. A slow
+/// restart does not count: the child that has caused it would move too, and crash the hosts of the other
+/// nodes. The lock keeps the reports in order.
 void HostPool::report_readiness(const Host::Setup& changed) {
   if (is_closed_ || !is_kept(changed.type, changed.is_foreign, 0)) return;
   const auto hosts = shared_hosts(changed.type);
-  const bool is_ready = hosts.empty() || least_used(hosts, is_timely) != nullptr;
+  const bool is_ready = hosts.empty() || least_used(hosts, may_start) != nullptr;
   if (is_ready ? unready_.erase(changed.type) != 0 : unready_.insert(changed.type).second)
     changed.engine.notify(protocol::event::HostReadiness{changed.type, is_ready});
 }

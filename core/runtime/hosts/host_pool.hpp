@@ -31,8 +31,8 @@ class HostPool final : private HostOwner {
   /// hosts_per_type names. `first`: null, or a process of host_command that has sent its hello.
   void keep_hosts(WorkerEngine& engine, std::span<const WorkerClass* const> types,
                   std::unique_ptr<HostConnection> first);
-  /// Blocks until each of them is ready, or has failed to start.
-  void await_kept_hosts();
+  /// Blocks until each of them is ready, or has failed to start. False: `patience` has passed.
+  bool await_kept_hosts(std::chrono::milliseconds patience);
 
   /// The class that stands in for `real` in this node. Loop thread.
   const WorkerClass* proxy_of(const WorkerClass& real);

@@ -67,15 +67,18 @@ WorkerClass proxy_class(const WorkerClass& real) {
 }
 
 Result<std::unique_ptr<HostConnection>> add_offered_types(WorkerTypes& types, HostSystem& system,
-                                                          const HostCommand& command,
-                                                          const HubConfig& config) {
+                                                          const HostCommand& command, const HubConfig& config,
+                                                          bool (*is_interrupted)()) {
   const auto refuse = [](const std::string& why) {
     return Error{ErrorCode::invalid, "host_command: " + why};
   };
   auto connection = HostConnection::start(system, command, config);
   if (!connection) return refuse(connection.error().message);
   Result<bool> is_ready = false;
-  while (is_ready && !*is_ready) is_ready = (*connection)->poll_hello(true);
+  for (const auto slow = system.now() + std::chrono::seconds(1); is_ready && !*is_ready;) {
+    if (system.now() > slow && is_interrupted()) return {ErrorCode::stopped, kStartInterrupted};
+    is_ready = (*connection)->poll_hello(true);
+  }
   if (!is_ready) return refuse(is_ready.error().message);
   if ((*connection)->types().empty()) return refuse("the host offers no worker type");
   for (const auto& offered : (*connection)->types()) types.add(class_of(offered));

@@ -10,9 +10,12 @@ namespace processhub::runtime {
 /// It takes the same messages as `real`, and has a state if that has one.
 WorkerClass proxy_class(const WorkerClass& real);
 
-/// Starts a host, registers the types that it offers, and returns it.
+inline constexpr const char* kStartInterrupted = "a signal has ended the wait for a host";
+
+/// Starts a host, registers the types that it offers, and returns it. `is_interrupted` is asked once the
+/// start has taken a second.
 Result<std::unique_ptr<HostConnection>> add_offered_types(WorkerTypes& types, HostSystem& system,
-                                                          const HostCommand& command,
-                                                          const HubConfig& config);
+                                                          const HostCommand& command, const HubConfig& config,
+                                                          bool (*is_interrupted)());
 
 }  // namespace processhub::runtime

@@ -149,6 +149,12 @@ void Bell::ring() {
   [[maybe_unused]] const auto put = ::write(fd_, &one, sizeof one);
 }
 
+bool is_termination_pending() {
+  sigset_t pending{};
+  ::sigpending(&pending);
+  return ::sigismember(&pending, SIGTERM) == 1 || ::sigismember(&pending, SIGINT) == 1;
+}
+
 bool wait_for_termination_signal(const Bell& bell) {
   const TerminationSignals signals;
   std::array<pollfd, 2> fds{{{signals.fd(), POLLIN, 0}, {bell.fd(), POLLIN, 0}}};

@@ -48,6 +48,9 @@ class Bell {
   int fd_;
 };
 
+/// True if SIGTERM or SIGINT has arrived, and is blocked. It stays pending.
+bool is_termination_pending();
+
 /// Blocks until the process gets SIGTERM or SIGINT (true) or the bell rings (false), whichever thread gets
 /// it. A handler of the program's own stays: it may get the signal first, on another thread.
 bool wait_for_termination_signal(const Bell& bell);

@@ -58,7 +58,7 @@ TEST_CASE("hosts: a host that is stuck in a handler ends with its node") {
   CHECK(eventually([&] { return has_ended(host); }));
 }
 
-TEST_CASE("hosts: with isolate, a bug that many children share costs one node") {
+TEST_CASE("hosts: with isolate, a bug that children meet one after another costs one node") {
   CrashLab lab;
   auto flags = lab.with_store();
   flags.insert(flags.end(), {"--on_native_crash", "isolate"});

@@ -4,8 +4,9 @@ import concurrent.futures
 import os
 import shutil
 import signal
+import subprocess
 
-from lab import HostsTest
+from lab import PATIENCE, HostsTest
 from nodes import BUILD, eventually
 
 IDS = [f'm{i}' for i in range(12)]
@@ -48,6 +49,66 @@ class StartTest(HostsTest):
         (self.folder / 'broken-b').unlink()
         eventually(lambda: self.nodes_of(IDS) == {'a', 'b'})
         self.assertEqual({self.call(one, 'add', by=0) for one in durable}, {7})
+
+    def test_entities_that_wait_for_a_host_leave_when_its_start_fails(self):
+        for durable in 'true', 'false':
+            with self.subTest(durable=durable):
+                self.setUp()
+                (self.folder / 'node.ini').write_text(f'[entity.model]\ndurable = {durable}\n')
+                for name in 'ab':
+                    self.start_node(name, f'--config={self.folder}/node.ini')
+                (self.folder / 'broken-b').touch()
+                self.fifo('import-b')
+                os.kill(*self.hosts_on('b'), signal.SIGKILL)
+                with self.await_reader('import-b'):
+                    for one in IDS:
+                        self.client.cast(f'model/{one}', 'add', {'by': 7})
+                    eventually(lambda: any(one['workers'] for one in self.monitor('hosts') if not one['pid']))
+                self.assertEqual({self.call(f'model/{one}', 'add', by=0) for one in IDS}, {7})
+
+    def test_a_slow_restart_moves_no_child(self):
+        for name in 'ab':
+            self.start_node(name)
+        places = {one: self.call(one, 'where')['node'] for one in self.start_children(IDS)}
+        self.fifo('import-b')
+        os.kill(*self.hosts_on('b'), signal.SIGKILL)
+        with self.await_reader('import-b'):
+            self.await_doctor('is still restarting')
+            on_a, = (host['workers'] for host in self.monitor('hosts') if host['node'] == 'a')
+            self.assertEqual(on_a, list(places.values()).count('a'))
+
+    def test_a_child_whose_own_host_does_not_start_returns_to_the_shared_one(self):
+        self.start_node('a')
+        self.start_children(['bad', 'good'])
+        self.client.cast('bad', 'segfault_aside', {'after': 'nothing'})
+        own = eventually(lambda: [one['pid'] for one in self.monitor('hosts') if one['child'] and one['pid']])
+        shared = self.call('good', 'where')['pid']
+        (self.folder / 'broken-a').touch()
+        os.kill(*own, signal.SIGKILL)
+        self.await_doctor('host_start')
+        self.assertEqual(self.call('bad', 'where')['pid'], shared)
+
+    def test_sigterm_ends_a_node_whose_host_is_loading(self):
+        self.fifo('import-a')
+        node = self.enterContext(subprocess.Popen(
+            [BUILD / 'hubd', '--listen=tcp://127.0.0.1:0', f'--host_command={self.host_command("a")}']))
+        with self.await_reader('import-a'):
+            node.terminate()
+            self.assertEqual(node.wait(PATIENCE), 0)
+
+    def test_a_file_that_is_replaced_during_the_first_import_is_reported(self):
+        self.fifo('import-a')
+        with concurrent.futures.ThreadPoolExecutor() as threads:
+            starting = threads.submit(self.start_node, 'a', '--hosts_per_type=2')
+            with self.await_reader('import-a'):
+                os.unlink(self.folder / 'import-a')
+                began = os.stat(self.folder).st_ctime
+                source = self.folder / 'model.py'
+                text = source.read_text() + 'VERSION = 2\n'
+                # The clock of files is coarse.
+                eventually(lambda: source.write_text(text) and source.stat().st_ctime > began)
+            starting.result()
+        self.await_doctor("another version of 'model'")
 
     def test_children_wait_for_the_only_host_and_can_be_stopped_meanwhile(self):
         self.start_node('a')

@@ -33,7 +33,7 @@ void check_waits(const std::string& node, const Json& host, Findings& out) {
                 number(running.value("ms", 0.0) / 1000) + " s, and the other workers in " +
                 name_of_host(host) + " wait",
             "move the slow work into a blocking function, or raise hosts_per_type; the host is ended at "
-            "handler_deadline"});
+            "handler_deadline, or at host_load_deadline if the child is starting"});
   }
   if (const auto blocked = host.value("blocked", Json::object()); blocked.value("ms", 0.0) >= kLongWait_ms) {
     out.critical("host_blocking_threads", node,
@@ -84,7 +84,9 @@ void check_host(const std::string& node, const Json& host, Findings& out) {
 
 bool has_stalled_host(const NodeLook& node) {
   const auto hosts = node.answer(kInspect).value("hosts", Json::array());
-  return std::any_of(hosts.begin(), hosts.end(), delays_neighbours);
+  return std::any_of(hosts.begin(), hosts.end(), [](const Json& host) {
+    return delays_neighbours(host) || host.contains("start_error");
+  });
 }
 
 void check_hosts(const Examination& of, Findings& out) {

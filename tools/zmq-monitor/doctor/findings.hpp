@@ -87,7 +87,7 @@ void check_connections(const Examination& of, Findings& out);
 void check_messages(const NodeLook& node, const Examination& of, Findings& out);
 void check_children(const Examination& of, Findings& out);
 void check_native_crashes(const Examination& of, Findings& out);
-/// One worker holds up the others in its host, so their backlog is not their fault.
+/// A host is late, or one worker holds up the others, so their backlog is not their fault.
 bool has_stalled_host(const NodeLook& node);
 /// Hosts that have died, do not start, are held up or near host_memory, and types that were isolated after a
 /// crash.

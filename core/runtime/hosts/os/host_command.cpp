@@ -11,6 +11,7 @@
 #include "core/runtime/hosts/host_frames.hpp"
 #include "core/runtime/hosts/hosted_types.hpp"
 #include "core/runtime/hosts/os/linux_host_system.hpp"
+#include "core/runtime/operate/signals.hpp"
 
 namespace processhub::runtime {
 
@@ -61,7 +62,8 @@ Result<std::unique_ptr<HostConnection>> start_first_host(WorkerTypes& types, con
   static auto& system = *linux_host_system(*new ThreadRoster).release();
   auto command = shell_command(config.host_command);
   command.outlives_thread = true;
-  return add_offered_types(types, system, command, config);
+  const SignalsBlocked so_that_they_stay_pending;
+  return add_offered_types(types, system, command, config, &is_termination_pending);
 }
 
 Result<void> add_types_of_host_command(WorkerTypes& types, const HubConfig& config) {

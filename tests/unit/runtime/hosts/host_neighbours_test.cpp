@@ -199,12 +199,12 @@ TEST_CASE("host neighbours: hosts_per_type is read as people write it, or refuse
 
 TEST_CASE("host neighbours: further hosts leave room for the first host of another type") {
   using enum runtime::HostPurpose;
-  CHECK(runtime::has_room(further_of_type, {27, 0}, 32));
-  CHECK_FALSE(runtime::has_room(further_of_type, {28, 0}, 32));
+  CHECK(runtime::has_room(further, {27, 0}, 32));
+  CHECK_FALSE(runtime::has_room(further, {28, 0}, 32));
   CHECK_FALSE(runtime::has_room(one_child, {28, 0}, 32));
   CHECK_FALSE(runtime::has_room(one_child, {17, 16}, 32));
-  CHECK(runtime::has_room(first_of_type, {31, 16}, 32));
-  CHECK_FALSE(runtime::has_room(first_of_type, {32, 0}, 32));
+  CHECK(runtime::has_room(needed, {31, 16}, 32));
+  CHECK_FALSE(runtime::has_room(needed, {32, 0}, 32));
 }
 
 }  // namespace
