@@ -18,7 +18,7 @@ TypeOffers OfferTable::of(const HubView& view) const {
 std::vector<WithdrawnType> OfferTable::withdrawn_types() const {
   const auto is_served = [this](std::uint64_t type) {
     const auto serves = [type](const MemberRecord& r) {
-      return r.status == MemberStatus::synced && protocol::offers(r.types, type) &&
+      return r.status == MemberStatus::synced && (!r.types || offers(r.types, type)) &&
              !std::ranges::binary_search(r.unready, type);
     };
     return serves(self_) || std::any_of(members_.all().begin(), members_.all().end(), [&](const auto& m) {

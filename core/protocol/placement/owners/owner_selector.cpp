@@ -56,7 +56,7 @@ void OwnerSelector::set_view(HubView view) {
   const bool same_offers =
       offers.without_store() == offers_.without_store() && offers.withdrawn() == offers_.withdrawn();
   offers_ = std::move(offers);
-  alike_ = offers_.alike();
+  alike_ = offers_.alike() && offers_.withdrawn().empty();
   ask({}, [&](auto& d) { d.prepare(view_); });
   zones_.prepare(view_);
   const auto replicas = std::max<std::size_t>(1, strategies_.redundancy->replicas(view_));
@@ -140,7 +140,7 @@ void OwnerSelector::find(const ChildKey& key, const ChildSpec& kind, std::vector
 }
 
 bool OwnerSelector::is_able(NodeId node, const ChildSpec& kind) const {
-  if (!has_role(node, kind.requires_role)) return false;
+  if (!has_role(node, kind.requires_role) || has_withdrawn(node, kind)) return false;
   return alike_ || (offers_.has(node, hash64(kind.type)) && (!kind.durable || has_store(node)));
 }
 
