@@ -71,6 +71,11 @@ class Host final : private HostSession::Owner {
   /// The thread ends the process and returns. A step that is under way gets half of shutdown_timeout.
   void close();
   HostInfo info() const;
+  /// The code of this child has been running for a while.
+  bool is_held_by(const std::string& child) const {
+    const LockGuard lock(mutex_);
+    return info_.running == child;
+  }
   /// 0: it has no process.
   int pid() const {
     const LockGuard lock(mutex_);

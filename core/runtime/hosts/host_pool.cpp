@@ -91,7 +91,8 @@ bool HostPool::schedule(const CellPtr& cell, const Runner& runner) {
   return true;
 }
 
-/// A worker of an isolated type keeps the concurrency that it had on threads, as far as there is room.
+/// A worker of an isolated type keeps the concurrency that it had on threads, as far as there is room. The
+/// successor of a worker that was given up does not wait behind it.
 Result<std::unique_ptr<HostSeat>> HostPool::seat(const WorkerCell& cell) {
   const auto& type = *cell.worker_class();
   const auto& kind = *cell.spec_record().spec.kind;
@@ -99,10 +100,13 @@ Result<std::unique_ptr<HostSeat>> HostPool::seat(const WorkerCell& cell) {
   const Key own{type.type, cell.id(), 0};
   const LockGuard lock(mutex_);
   const auto found = hosts_.find(own);
-  if (found != hosts_.end() && may_start(found->second->state()))
+  if (found != hosts_.end() && may_start(found->second->state()) && !found->second->is_held_by(cell.id()))
     return std::make_unique<HostSeat>(found->second);
-  if (found == hosts_.end() && is_isolated && kind.executor == Executor::dedicated)
-    if (const auto host = add(own, HostPurpose::one_child, cell.engine(), false))
+  const auto is_held = [&](const HostPtr& host) { return host->is_held_by(cell.id()); };
+  const bool wants_own = (is_isolated && kind.executor == Executor::dedicated) ||
+                         std::ranges::any_of(shared_hosts(type.type), is_held);
+  if (found == hosts_.end() && wants_own)
+    if (const auto host = add(own, HostPurpose::one_child, cell.engine(), type.needs_host))
       return std::make_unique<HostSeat>(*host);
   const auto host = choose_shared(cell, std::max(counts_.of(type.type), is_isolated ? pool_threads_ : 1));
   if (!host) return host.error();
