@@ -12,4 +12,4 @@ target_compile_options(ph_core PRIVATE -ftls-model=initial-exec -fno-semantic-in
 if(CMAKE_SYSTEM_PROCESSOR STREQUAL "x86_64")
   target_compile_options(ph_core PRIVATE -mprfchw)  # else base/prefetch.hpp only asks to read
 endif()
-ph_compile_for_size(ph_core "^(config|runtime/(admin|crash|operate)|protocol/quorum)/|^api/(msgpack_json|schemas)")
+ph_compile_for_size(ph_core "^(config|runtime/(admin|crash|operate)|protocol/quorum)/|^api/(masking|msgpack_json|schemas)")

@@ -5,12 +5,12 @@
 #include <string>
 #include <utility>
 
+#include "core/api/masking.hpp"
 #include "core/base/mutex.hpp"
 #include "core/protocol/report.hpp"
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
-#include "core/runtime/admin/masking.hpp"
 #include "core/runtime/operate/tap.hpp"
 #include "core/runtime/views/journal.hpp"
 #include "core/store/store.hpp"

@@ -1,5 +1,5 @@
 // A masked field is hidden in each of its encodings, and under each of its names.
-#include "core/runtime/admin/masking.hpp"
+#include "core/api/masking.hpp"
 
 #include <doctest/doctest.h>
 

@@ -1,4 +1,4 @@
-#include "core/runtime/admin/masking.hpp"
+#include "core/api/masking.hpp"
 
 #include <algorithm>
 #include <optional>
