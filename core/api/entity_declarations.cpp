@@ -18,6 +18,8 @@ std::string mistake_in_entity(const std::string& name, const EntityOptions& opti
   if (const auto good = check_stored_name("its name", name); !good) return good.error().message;
   if (name.find('/') != std::string::npos) return "its name must not contain '/', which separates the key";
   if (options.idle.count() <= 0) return "idle must be above 0";
+  if (options.expire_after && options.expire_after->count() <= 0) return "expire_after must be above 0";
+  if (options.expire_after && !options.durable) return "expire_after needs durable = true";
   if (options.hosted && options.executor == Executor::dedicated)
     return "a hosted entity has no dedicated thread";
   if (options.durable && !type->save)
@@ -33,9 +35,12 @@ Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const Hub
     if (const auto& options = types.find(name)->entity) all[name] = *options;
   for (const auto& choice : config.entities) {
     auto& options = all[choice.type];
-    options = {choice.durable.value_or(options.durable), choice.idle.value_or(options.idle),
-               choice.reentrant.value_or(options.reentrant), choice.executor.value_or(options.executor),
-               choice.hosted || (options.hosted && !choice.executor)};
+    options = {choice.durable.value_or(options.durable),
+               choice.idle.value_or(options.idle),
+               choice.reentrant.value_or(options.reentrant),
+               choice.executor.value_or(options.executor),
+               choice.hosted || (options.hosted && !choice.executor),
+               choice.expire_after ? choice.expire_after : options.expire_after};
   }
   for (const auto& [name, options] : all)
     if (auto mistake = mistake_in_entity(name, options, types); !mistake.empty())

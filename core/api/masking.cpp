@@ -153,6 +153,10 @@ void mask_state(Json& state, const Masks& names, const WorkerClass* type) {
   Masker(names, true).apply_or_hide(state, type != nullptr ? type->state_shape : nullptr);
 }
 
+void mask_view(Json& view, const Masks& names, ShapeOf shape) {
+  Masker(names, shape != nullptr).apply(view, shape);
+}
+
 void mask_body(Json& body, const Masks& names, const WorkerClass& type, std::string_view message) {
   const auto* handler = type.find(message);
   Masker(names).apply_or_hide(body, handler != nullptr ? handler->message_shape : nullptr);

@@ -22,6 +22,7 @@ void mask(Json& json, const Masks& names);
 
 void mask_args(Json& args, const Masks& names, const WorkerClass* type);
 void mask_state(Json& state, const Masks& names, const WorkerClass* type);
+void mask_view(Json& view, const Masks& names, processhub::detail::ShapeOf shape);
 void mask_body(Json& body, const Masks& names, const WorkerClass& type, std::string_view message);
 /// For a receiver whose class is not known, such as a child that has not been started.
 void mask_body_of_any_class(Json& body, const Masks& names, const WorkerTypes& types,

@@ -10,7 +10,8 @@ namespace processhub {
 namespace {
 
 constexpr std::array kNames{std::pair(Right::read, "read"), std::pair(Right::call, "call"),
-                            std::pair(Right::operate, "operate"), std::pair(Right::node, "node")};
+                            std::pair(Right::operate, "operate"), std::pair(Right::node, "node"),
+                            std::pair(Right::query, "query")};
 
 std::string begins(const Rights& rights) {
   return listed(rights.ids, [](const std::string& begin) { return begin + "*"; });
@@ -29,8 +30,10 @@ std::string_view to_string(Right right) {
 
 bool Rights::has(Right right) const {
   return listed.empty() || right == Right::read ||
-         std::any_of(listed.begin(), listed.end(),
-                     [&](Right given) { return given == right || given == Right::node; });
+         std::any_of(listed.begin(), listed.end(), [&](Right given) {
+           return given == right || given == Right::node ||
+                  (given == Right::operate && right == Right::query);
+         });
 }
 
 bool Rights::reaches(std::string_view id) const {

@@ -20,6 +20,7 @@ enum class Right : std::uint8_t {
   call,     ///< send messages to children, publish and subscribe
   operate,  ///< change children and nodes; see the contents of messages, metadata and stored states
   node,     ///< be a node, of the key's own name
+  query,    ///< read views, and list entities; `operate` includes it
 };
 std::string_view to_string(Right right);
 
@@ -41,6 +42,8 @@ struct Principal {
 
   /// "ops (10.0.0.7)"
   std::string str() const;
+  /// Whose idempotency keys it uses, such as "token:shop". Empty for all who have no name.
+  std::string key_scope() const { return key.empty() ? key : std::string(credential) + ':' + key; }
   friend bool operator==(const Principal&, const Principal&) = default;
 };
 /// Null: the sender is not identified, and may do nothing.

@@ -37,6 +37,10 @@ inline constexpr const char* kInterruptedByStop = "a stop of the entity has inte
 inline constexpr const char* kSendNeedsStore = "send needs a store, and this node has none (option store)";
 
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);
+/// Those of the call that carries the envelope.
+inline CallOptions call_options_of(const SendOptions& options) {
+  return {.timeout = options.timeout, .idempotency_key = options.idempotency_key};
+}
 Result<void> check_send(std::string_view to, const SendEnvelope& envelope);
 /// A sampled trace is stored with a sent message as the end of its tag.
 std::string tag_with_trace(std::string tag, const Trace& trace);

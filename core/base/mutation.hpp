@@ -72,6 +72,8 @@ enum class Mutation : std::uint8_t {
   leaves_bucket_early,          ///< a message leaves its bucket before it is in the mailbox
   direct_call_overtakes,        ///< a call takes the direct path although earlier messages are queued
   repeats_host_step,            ///< a step that a host had begun is run again after the host's crash
+  forgets_keys,                 ///< an activation does not see the idempotency keys in the store
+  keeps_first_view,             ///< only the first save of an activation writes its view
 };
 
 #ifdef PROCESSHUB_MUTATIONS

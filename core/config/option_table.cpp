@@ -147,6 +147,8 @@ const std::array kHubOptions{
            "how often the handler of a sent message may fail before the message is a dead letter", 1},
     Option{"send_backoff", &H::send_backoff, Unit::duration,
            "pause before the second attempt at a sent message; it doubles, up to a minute", 1},
+    Option{"key_retention", &H::key_retention, Unit::duration,
+           "how long the store keeps an idempotency key and its answer, at least", 1},
     Option{"crash_handler", &H::crash_handler, Unit::flag,
            "report a worker that crashes the process, so that no other node starts it"},
     Option{"crash_file", &H::crash_file, Unit::file,

@@ -10,7 +10,7 @@
 namespace processhub::config {
 namespace {
 
-constexpr std::array kRights{Right::read, Right::call, Right::operate, Right::node};
+constexpr std::array kRights{Right::read, Right::call, Right::query, Right::operate, Right::node};
 
 Result<Right> right_of(const std::string& word) {
   const auto name = lower_case(word);

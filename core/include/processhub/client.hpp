@@ -7,7 +7,8 @@
 // one runs callbacks of futures; neither ever runs in the caller. Movable; the destructor does as close().
 // Errors: every request ends once, no later than its deadline. `delivered(error)` tells what is known of the
 // message. A request that no node could be found for in time ends `refused` and was not sent; one that was
-// under way when its connection ended ends `node_down` or `unknown`. Nothing is ever sent twice.
+// under way when its connection ended ends `node_down` or `unknown`. The client retries a call
+// only if its receiver deduplicates it, or with CallOptions::retry.
 // Order: what one thread sends to one child arrives in that order, unless a connection breaks. A node that
 // leaves waits until its clients have gone to another one: no call fails, nothing is lost.
 // Forks: in a process that is forked from this one every request ends `stopped` at once; connect anew there.
@@ -106,6 +107,15 @@ class PROCESSHUB_API Client {
     return send_raw(id, message_name<M>(), detail::encode_labelled(message), options);
   }
   Future<void> send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options = {});
+  /// As Hub::find. It needs the right `query`, and returns only the ids that this client's key reaches. A
+  /// masked field is "***" if it is a text, and otherwise has its default value.
+  template <class V = NoView>
+  Future<ViewPage<V>> find(std::string_view type, const FindOptions& options = {}) {
+    auto [id, message, body] = detail::find_call_for<V>(type, options);
+    auto found = std::make_shared<detail::TypedCall<ViewPage<V>, &detail::decode_page<V>>>();
+    call_then(id, message, std::move(body), {.timeout = options.timeout}, false, found);
+    return Future<ViewPage<V>>(std::move(found));
+  }
   /// To every child with the tag, each once; in no order with other messages. Errors: overloaded, stopped.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {

@@ -159,6 +159,8 @@ struct HubConfig {
   std::string hosts_per_type = "1";  ///< hosts that share the children of a type, such as "2" or "1,model=4"
   ms host_load_deadline{120'000};    ///< for the start of a host, and for the start of a worker in it
 
+  ms key_retention = std::chrono::hours(24);  ///< of idempotency keys, by the store's clock
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

@@ -17,6 +17,9 @@ struct EntityOptions {
   bool reentrant = false;                                    ///< only the handlers that say so are exclusive
   Executor executor = Executor::pooled;
   bool hosted = false;  ///< as in ChildSpec
+  /// A dormant durable entity is erased when it has not been saved for so long, unless a message or a
+  /// reminder waits for it. None: it stays.
+  std::optional<std::chrono::milliseconds> expire_after{};
 };
 
 /// A section [entity.TYPE]: it declares a registered type an entity type. What it sets overrides the code.
@@ -27,6 +30,7 @@ struct EntityChoice {
   std::optional<bool> reentrant{};
   std::optional<Executor> executor{};
   bool hosted = false;  ///< `executor = process`
+  std::optional<std::chrono::milliseconds> expire_after{};
   friend bool operator==(const EntityChoice&, const EntityChoice&) = default;
 };
 

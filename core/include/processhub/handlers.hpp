@@ -47,6 +47,15 @@ struct HandlerEntry {
   bool never_fails = false;  ///< it cannot answer with an error
 };
 
+/// How a worker class makes its view.
+struct ViewEntry {
+  /// The view as msgpack with the names of its fields; empty: this worker has no row. Null: the class has no
+  /// view.
+  Bytes (*encode)(Worker&) = nullptr;
+  detail::ShapeOf shape = nullptr;  ///< null: not known
+  Bytes schema{};                   ///< of a class in another language: its JSON schema, as msgpack
+};
+
 /// Marks a handler that may run on the thread where the message arrives; it must return within a millisecond.
 struct InlineHandler {};
 inline constexpr InlineHandler run_inline{};
@@ -227,6 +236,22 @@ struct SingleFunction {
   constexpr SingleFunction(F) {}  // NOLINT(google-explicit-constructor): it is a template argument
 };
 
+template <class V>
+struct ViewIn {
+  using Type = V;
+  static Bytes encode(const V& view) { return encode_named(view); }
+};
+template <class V>
+struct ViewIn<std::optional<V>> {
+  using Type = V;
+  static Bytes encode(const std::optional<V>& view) { return view ? encode_named(*view) : Bytes(); }
+};
+
+template <class W, class Returned, auto Method>
+Bytes encode_view(Worker& worker) {
+  return ViewIn<Returned>::encode((static_cast<const W&>(worker).*Method)());
+}
+
 template <class W, auto Method>
 void invoke_raw(Worker& worker, Delivery& d) {
   Result<Bytes> result = (static_cast<W&>(worker).*Method)(d.message, d.body);
@@ -277,6 +302,22 @@ class Handlers {
     return *this;
   }
 
+  /// `V f() const` or `std::optional<V> f() const`, where V has PROCESSHUB_FIELDS: the row that a durable
+  /// worker saves with its state, for find() and SQL. It must depend on nothing but the state and the id.
+  template <auto Method>
+  Handlers& view() {
+    constexpr bool is_const = std::is_invocable_v<decltype(Method), const W&>;
+    static_assert(is_const, "a view is V f() const or std::optional<V> f() const");
+    if constexpr (is_const) {
+      using Returned = std::remove_cvref_t<std::invoke_result_t<decltype(Method), const W&>>;
+      using View = typename detail::ViewIn<Returned>::Type;
+      static_assert(detail::HasFields<View>, "a view is a struct with PROCESSHUB_FIELDS");
+      view_ = {&detail::encode_view<W, Returned, Method>, &detail::shape_of<View>};
+      incomplete_.inspect<View>();
+    }
+    return *this;
+  }
+
   std::vector<HandlerEntry> entries{};
   HandlerFn raw() const { return raw_; }
 
@@ -317,6 +358,7 @@ class Handlers {
   }
 
   HandlerFn raw_ = nullptr;
+  ViewEntry view_{};
   bool all_transactional_ = false;
   bool all_exclusive_ = false;
   detail::IncompleteTypes incomplete_{};

@@ -28,6 +28,7 @@
 #include "processhub/status.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/trace.hpp"
+#include "processhub/view.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub {
@@ -37,11 +38,11 @@ struct Metrics;
 
 namespace detail {
 /// A call's future and the way its answer gets there, in one piece of memory.
-template <class R>
+template <class R, Result<R> (*kDecode)(const Result<Bytes>&) = &decode_answer<R>>
 class TypedCall final : public FutureState<R>, public CallSink {
  public:
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
-    auto result = decode_answer<R>(answer);
+    auto result = kDecode(answer);
     if (!may_run_callbacks) return this->complete_quietly(result);
     this->complete(std::move(result));
     return true;
@@ -199,6 +200,16 @@ class PROCESSHUB_API Hub {
     return send_raw(id, message_name<M>(), detail::encode_labelled(message), options);
   }
   Future<void> send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options = {});
+  /// One page of the views of a worker type, from the store; it activates nobody. Without V it reads only
+  /// ids, and then needs no view unless there is a filter. Errors: invalid (the type, a field, a value),
+  /// refused (no store of format 3), overloaded, timeout, system (the store is unavailable).
+  template <class V = NoView>
+  Future<ViewPage<V>> find(std::string_view type, const FindOptions& options = {}) {
+    auto [id, message, body] = detail::find_call_for<V>(type, options);
+    auto found = std::make_shared<detail::TypedCall<ViewPage<V>, &detail::decode_page<V>>>();
+    call_then(id, message, std::move(body), {.timeout = options.timeout}, found);
+    return Future<ViewPage<V>>(std::move(found));
+  }
   /// To every child with the tag, each once. Errors only if the command queue is full.
   template <class M>
   Result<void> broadcast(std::string_view tag, const M& message) {

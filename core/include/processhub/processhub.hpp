@@ -28,4 +28,5 @@
 #include "processhub/to.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/trace.hpp"
+#include "processhub/view.hpp"
 #include "processhub/worker.hpp"

@@ -76,7 +76,8 @@ struct Error {
   /// It is what the handler of a call answered, whatever the code may mean elsewhere: the message was
   /// handled.
   bool answered = false;
-  /// The application's own code, such as "overdrawn". Empty in the library's errors.
+  /// The application's own code, such as "overdrawn". The library's errors have none, except for
+  /// "key_reused" and "key_unsupported".
   std::string reason{};
 
   /// An error for a handler to answer with.

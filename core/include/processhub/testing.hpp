@@ -212,6 +212,12 @@ class PROCESSHUB_API Cluster {
                            SendOptions options = {}) {
     return begin_send_raw(node, id, message_name<M>(), detail::encode_labelled(message), options);
   }
+  /// As Hub::find: steps time until the page is there.
+  template <class V = NoView>
+  Result<ViewPage<V>> find(std::string_view node, std::string_view type, const FindOptions& options = {}) {
+    auto [id, message, body] = detail::find_call_for<V>(type, options);
+    return detail::decode_page<V>(call_raw(node, id, message, std::move(body), options.timeout));
+  }
   Result<Bytes> call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                          std::chrono::milliseconds timeout = std::chrono::seconds(5));
   Result<void> cast_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,

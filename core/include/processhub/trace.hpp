@@ -53,6 +53,9 @@ struct CallOptions {
   /// of all attempts.
   bool retry = false;
   To to{};  ///< which instance, where a child has several: the active one
+  /// Up to 255 bytes. A durable receiver runs its handler once for each key, and gives every later call with
+  /// that key the same answer, for key_retention. Any other receiver refuses the call. Empty: no key.
+  std::string_view idempotency_key{};
 };
 
 /// The trace of what this thread does now: in a handler, and in the continuation of a call made there, that

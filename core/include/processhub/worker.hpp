@@ -46,6 +46,7 @@ struct WorkerClass {
   detail::ShapeOf state_shape = nullptr;  ///< null: not known
   /// Sets the state of a running worker back to what `record` has returned. Null: it cannot.
   void (*restore)(Worker&, std::string_view) = nullptr;
+  ViewEntry view{};
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -201,6 +202,7 @@ class PROCESSHUB_API WorkerTypes {
       c.handlers = std::move(handlers.entries);
       c.has_handlers = callable;
       c.raw = handlers.raw();
+      c.view = handlers.view_;
       c.may_defer_moves = &detail::may_override_may_move<W>;
       set_factory<W>(c, std::move(factory), handlers.incomplete_);
       set_state<W>(c, handlers.incomplete_);

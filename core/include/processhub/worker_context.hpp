@@ -31,6 +31,7 @@
 #include "processhub/task.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/trace.hpp"
+#include "processhub/view.hpp"
 
 namespace processhub {
 
@@ -205,6 +206,24 @@ class PROCESSHUB_API WorkerContext {
     }
     return Asked<InstanceAnswers<Answer>>(state);
   }
+  /// As Hub::find. It sees this worker's earlier changes, except those of an open transaction.
+  template <class V = NoView, class Options = FindOptions>
+  Asked<ViewPage<V>> find(std::string_view type, Options&& options) {
+    static_assert(detail::kMayBeAwaitedUnnamed<Options>,
+                  "g++ 12 destroys what stands in braces inside co_await twice: give it a name, "
+                  "`const ph::FindOptions open{...}; co_await ctx().find<V>(type, open)`");
+    auto [id, message, body] = detail::find_call_for<V>(type, options);
+    const auto state = std::make_shared<detail::AskedState<ViewPage<V>>>(*this);
+    call_raw(id, message, std::move(body), {.timeout = options.timeout},
+             [state](const Result<Bytes>& page) { state->finish(detail::decode_page<V>(page)); });
+    return Asked<ViewPage<V>>(state);
+  }
+  template <class V = NoView>
+  Asked<ViewPage<V>> find(std::string_view type) {
+    const FindOptions all;
+    return find<V>(type, all);
+  }
+
   /// `co_await ctx().sleep(20ms);`
   detail::SleepAwait sleep(std::chrono::milliseconds delay);
 
@@ -349,7 +368,8 @@ class PROCESSHUB_API WorkerContext {
   /// std::logic_error.
   detail::SavedAwait saved();
   /// An idempotency key: the same in each attempt to handle this call, sent message or reminder, until its
-  /// handler has answered. Empty otherwise, and in children that are not durable.
+  /// handler has answered. Empty otherwise, and in children that are not durable. If the call has an
+  /// idempotency key, it is derived from that key.
   virtual std::string call_id() const { return {}; }
   /// A message to itself, kept with the state: it comes once, also after all nodes were gone meanwhile. The
   /// same name takes the place of an earlier one. Throws std::logic_error if the child is not durable.
