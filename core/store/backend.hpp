@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <stdexcept>
 #include <string>
 #include <utility>
 #include <vector>
@@ -40,6 +41,15 @@ class Rewinds {
   std::uint64_t count_ = 0;
 };
 
+/// A connection for queries. Each read is a transaction of its own; after one has thrown, it is useless.
+class Reader : public Snapshot {
+ public:
+  /// By boot_now(). A read that takes longer throws.
+  Time deadline = kNever;
+  /// Any thread: reads throw soon, from now on.
+  virtual void interrupt() = 0;
+};
+
 /// One thread uses it.
 class Backend {
  public:
@@ -57,6 +67,10 @@ class Backend {
   /// On a connection of its own. Any thread.
   virtual Result<std::unique_ptr<Snapshot>> open_snapshot() const {
     return {ErrorCode::invalid, "this store has no snapshots"};
+  }
+  /// Any thread. Throws what goes wrong.
+  virtual std::unique_ptr<Reader> open_reader() const {
+    throw std::logic_error("this store takes no queries");
   }
   /// A backend with a connection of its own, which gets only KeepLease. Null: the store has a single writer.
   virtual std::unique_ptr<Backend> open_for_leases() const { return nullptr; }

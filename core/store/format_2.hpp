@@ -10,6 +10,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/idempotency.hpp"
 #include "core/base/hash.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
@@ -64,6 +65,29 @@ struct Writer {
   bool is_entity() const { return lease != 0; }
 };
 
+/// Format 3: an idempotency key of one receiver.
+struct Key {
+  KeyName name{};
+  std::uint64_t request = 0;    ///< request_hash()
+  std::uint64_t retention = 0;  ///< when it is written: how long the store keeps it
+  ErrorCode outcome{};          ///< 0: `answer` is a value; otherwise it is the text of an error
+  Bytes answer{};
+};
+struct KeyRow {
+  std::string receiver{};
+  bool of_send = false;
+  Key key{};
+  std::uint64_t expires = 0;
+};
+
+/// Format 3: the row of a child or entity in the table of views.
+struct View {
+  std::string id{};
+  std::string type{};
+  std::uint64_t shape = 0;  ///< ViewType::shape()
+  std::string json{};       ///< in a save, empty deletes the row
+};
+
 struct Message {
   std::string receiver{};
   std::uint64_t number = 0;  ///< drawn by the store; gives the order
@@ -72,9 +96,17 @@ struct Message {
   Bytes body{};
   std::uint64_t delay = 0;  ///< counted from `sent`
   std::uint64_t sent = 0;
-  std::uint32_t attempts = 0;  ///< that have failed
-  std::uint64_t retry_at = 0;  ///< by the receiver's wall clock
-  std::string error{};         ///< of the last attempt
+  std::uint32_t attempts = 0;        ///< that have failed
+  std::uint64_t retry_at = 0;        ///< by the receiver's wall clock
+  std::string error{};               ///< of the last attempt
+  std::shared_ptr<const Key> key{};  ///< only when it is sent: it is dropped if the receiver has this key
+
+  /// The delay is no part of the request, because a retry may compute it again.
+  void set_key(std::string_view caller, std::string_view given, Duration retention) {
+    key = std::make_shared<const Key>(Key{{std::string(caller), Bytes(given)},
+                                          request_hash(name, body),
+                                          static_cast<std::uint64_t>(retention.count())});
+  }
 };
 
 struct TakenMessage {
@@ -101,7 +133,7 @@ struct Changes {
   std::shared_ptr<const Bytes> record{};
   std::uint64_t next_reminder = 0;  ///< of an entity; 0: none
   bool empty = false;               ///< of an entity: the record has no state, only the memory of calls …
-  std::uint64_t newest_call = 0;    ///< … up to this number
+  std::uint64_t newest_call = 0;    ///< … which ends at this number in any record of an entity
   bool drops_entries = false;       ///< all of them, before the next two apply
   std::vector<std::uint32_t> dropped_tables{};
   std::vector<TableEntry> entries{};  ///< each key once
@@ -109,6 +141,8 @@ struct Changes {
   std::vector<TakenMessage> taken{};
   /// Format 3: the delayed messages for the writer with lower numbers are deleted, before `sent` applies.
   std::uint64_t drops_delayed_below = 0;
+  std::vector<Key> keys{};             ///< format 3: of calls, each name once
+  std::shared_ptr<const View> view{};  ///< format 3; null: it is unchanged
 };
 
 /// A save as a transaction. `conflict`: the row lacks the previous revision, or a taken message is gone.
@@ -161,6 +195,8 @@ struct ReadEntries {
 };
 
 /// A message that no save sends. `full`: the inbox is. `unknown`: its number is too old to be deduplicated.
+/// `taken`: its key was used for another message. `more`: it is a repeat, and was not stored again.
+/// `conflict`: it has a key, and the store has format 2.
 struct Send {
   std::uint64_t caller = 0;
   std::uint64_t number = 0;
@@ -263,6 +299,11 @@ struct Contents {
   std::vector<Owner> owners{};
   std::vector<Message> messages{};  ///< in order
   std::vector<Message> dead_letters{};
+  std::vector<KeyRow> keys{};  ///< each once
+  std::vector<View> views{};   ///< each once, of an owner whose record has Record::view_shape
+
+  /// An earlier format then answers `conflict`.
+  bool needs_format_3() const { return !keys.empty() || !views.empty(); }
 };
 
 /// All or nothing. `taken`: the store has entities or messages, or a child with the id in the answer.

@@ -3,12 +3,19 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <string>
 #include <vector>
 
 #include "core/store/format_2.hpp"
 
 namespace processhub::store {
+
+inline constexpr const char* kNeedsFormat3 = "the store needs format 3; run `hubctl store upgrade`";
+/// The error of the dead letter that a save makes of such a message: its sender gets no answer.
+inline constexpr const char* kSentWithReusedKey =
+    "key_reused: its idempotency key was used for another message";
+inline constexpr std::uint32_t kPurgedKeys = 10'000;  ///< in one slice
 
 /// The message may be due before a poll has seen it.
 inline bool has_short_delay(const Message& message) {
@@ -29,6 +36,85 @@ struct DeliverDue {
 struct MarkStrays {
   std::vector<std::string> ids{};
   bool stray = true;
+};
+
+/// The answer's `keys` are those among these keys of calls that the receiver has, in this order.
+struct ReadKeys {
+  std::string id{};
+  std::vector<KeyName> names{};
+};
+
+/// The ids of the entities of a type after the id `after`. Both bounds are exclusive.
+struct EntityRange {
+  std::string type{};
+  std::string after{};
+  std::uint32_t most = 1'000;  ///< rows to examine
+
+  std::string low() const { return std::max(type + '/', after); }
+  std::string high() const { return type + static_cast<char>('/' + 1); }
+};
+
+/// Clears the dormant entities that were last saved `age` ago, and have no reminder, message or dead letter.
+/// The answer's `number` counts them. If there are `more` rows, `ids` has the last one that was examined.
+struct Expire {
+  EntityRange range{};
+  std::uint64_t age = 0;
+};
+
+// -- reads for snapshots and queries
+
+/// All keys after this one, by partition, receiver, kind, caller and key. An empty receiver begins.
+struct ListKeys {
+  KeyRow after{};
+  std::uint32_t most = 0;
+};
+
+/// All views after the one with this id, by partition and id.
+struct ListViews {
+  std::string after{};
+  std::uint32_t most = 0;
+};
+
+/// The views of a type whose ids have the prefix, by id.
+struct FindViews {
+  struct Condition {
+    std::string field{};
+    std::string json{};  ///< a scalar; null also matches a missing field
+  };
+  std::string type{};
+  std::vector<Condition> equal{};
+  std::string prefix{};
+  std::string after{};
+  std::uint32_t most = 0;
+
+  /// The lowest id, and one above the highest. The second is empty if there is no prefix.
+  std::string first() const { return std::max(prefix, after + '\x01'); }
+  std::string end() const { return prefix.empty() ? prefix : prefix + "\U0010FFFF"; }
+};
+
+/// The answer's `views` are the entities whose row has another shape, or the shape 0 if it is missing; they
+/// have no JSON. An entity whose record names this shape lacks its row on purpose. `number` counts the
+/// entities that were examined, and `more` and `ids` are as for Expire.
+struct FindOutdated {
+  EntityRange range{};
+  std::uint64_t shape = 0;
+
+  /// As msgpack has it in a record.
+  Bytes shape_bytes() const {
+    Bytes bytes(1, '\xcf');
+    for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(shape >> shift);
+    return bytes;
+  }
+};
+
+class Snapshot;
+
+/// Runs `run` on a connection and a thread that no save uses, and is never retried. `run` may throw. The
+/// answer is read with result_of_query().
+struct Query {
+  std::uint64_t token = 0;  ///< for who asks
+  Duration patience{};
+  std::function<Bytes(Snapshot&)> run{};
 };
 
 }  // namespace processhub::store

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/api/msgpack_json.hpp"
 #include "core/base/check.hpp"
 
 namespace processhub::store {
@@ -231,6 +232,59 @@ std::vector<TableEntry> MemoryTables::entries(const ListEntries& after, PageLimi
     const auto& [set, table, key] = at->first;
     if (set != after.set || !page.takes(at->second.size())) break;
     found.push_back({table, key, at->second});
+  }
+  return found;
+}
+
+// -- keys
+
+std::optional<KeyRow> MemoryTables::key(const std::string& receiver, bool of_send, const KeyName& name) {
+  const auto found = keys_.find({key_of(receiver, of_send ? 1 : 0), name});
+  return found != keys_.end() ? std::optional(found->second) : std::nullopt;
+}
+
+void MemoryTables::put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) {
+  auto& row = keys_[{key_of(receiver, of_send ? 1 : 0), key.name}] = {receiver, of_send, key, expires};
+  row.key.retention = 0;
+}
+
+std::vector<KeyRow> MemoryTables::keys(const KeyRow& after, PageLimit& page) {
+  std::vector<KeyRow> found;
+  for (auto at = keys_.upper_bound({key_of(after.receiver, after.of_send ? 1 : 0), after.key.name});
+       at != keys_.end() && page.takes(at->second.key.answer.size()); ++at)
+    found.push_back(at->second);
+  return found;
+}
+
+std::uint64_t MemoryTables::purge_keys(std::uint64_t now) {
+  std::uint64_t count = 0;
+  return std::erase_if(keys_,
+                       [&](const auto& one) { return one.second.expires <= now && count++ < kPurgedKeys; });
+}
+
+// -- views
+
+std::vector<View> MemoryTables::views(const ListViews& list, PageLimit& page) {
+  std::map<MessageKey, const View*> sorted;
+  for (const auto& [id, view] : views_) sorted[key_of(id, 0)] = &view;
+  std::vector<View> found;
+  for (auto at = sorted.upper_bound(key_of(list.after, 0));
+       at != sorted.end() && page.takes(at->second->json.size()); ++at)
+    found.push_back(*at->second);
+  return found;
+}
+
+std::vector<View> MemoryTables::views(const FindViews& find, PageLimit& page) {
+  std::vector<View> found;
+  for (auto at = views_.lower_bound(find.first()); at != views_.end() && at->first.starts_with(find.prefix);
+       ++at) {
+    const auto& view = at->second;
+    if (view.type != find.type) continue;
+    auto fields = Json::parse(view.json);
+    const auto holds = [&](const FindViews::Condition& one) { return fields[one.field].dump() == one.json; };
+    if (!std::ranges::all_of(find.equal, holds)) continue;
+    if (!page.takes(view.json.size())) break;
+    found.push_back(view);
   }
   return found;
 }

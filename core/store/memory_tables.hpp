@@ -16,6 +16,7 @@ class MemoryTables : public Tables {
   using Messages = std::map<MessageKey, Message>;
 
   // For checkers.
+  const std::map<std::string, View>& all_views() const { return views_; }
   const std::map<std::string, EntityRow>& all_entities() const { return entities_; }
   const Messages& all_messages(Box box) const { return boxes_.at(static_cast<std::size_t>(box)); }
 
@@ -25,6 +26,7 @@ class MemoryTables : public Tables {
   std::optional<EntityRow> entity(const std::string& id, bool with_record) override;
   void put_entity(const EntityRow& row) override;
   void erase_entity(const std::string& id) override { entities_.erase(id); }
+  void clear_entity(const EntityRow& row) override { entities_.at(row.id) = row; }
   std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
                                   PageLimit& page) override;
   std::vector<EntityRow> due_entities(const FindDue& find, std::uint64_t until) override;
@@ -62,6 +64,19 @@ class MemoryTables : public Tables {
   void erase_table(std::uint64_t set, std::uint32_t table) override;
   std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) override;
 
+  std::optional<KeyRow> key(const std::string& receiver, bool of_send, const KeyName& name) override;
+  void put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) override;
+  std::vector<KeyRow> keys(const KeyRow& after, PageLimit& page) override;
+  std::uint64_t purge_keys(std::uint64_t now) override;
+
+  std::uint64_t view_shape(const std::string& id) override {
+    return views_.contains(id) ? views_.at(id).shape : 0;
+  }
+  void put_view(const View& view, std::uint64_t /*revision*/) override { views_[view.id] = view; }
+  void erase_view(const std::string& id) override { views_.erase(id); }
+  std::vector<View> views(const ListViews& list, PageLimit& page) override;
+  std::vector<View> views(const FindViews& find, PageLimit& page) override;
+
  private:
   struct KnownSend {
     std::uint64_t settled = 0;
@@ -79,6 +94,8 @@ class MemoryTables : public Tables {
   std::map<std::pair<std::uint64_t, std::uint64_t>, KnownSend> sends_{};  ///< by caller and number
   std::map<std::uint64_t, EntrySet> sets_{};
   std::map<std::tuple<std::uint64_t, std::uint32_t, Bytes>, Bytes> entries_{};
+  std::map<std::pair<MessageKey, KeyName>, KeyRow> keys_{};  ///< the number is 1 for a send
+  std::map<std::string, View> views_{};
 };
 
 }  // namespace processhub::store

@@ -1,4 +1,4 @@
-// Snapshot: a read-only transaction that lasts for all pages of an export. OpenSnapshots keeps them between
+// An export reads all its pages in one read-only transaction. OpenSnapshots keeps those transactions between
 // two pages, and ends those whose reader has gone: they keep the database from reusing space.
 #pragma once
 
@@ -12,14 +12,6 @@
 #include "core/store/store.hpp"
 
 namespace processhub::store {
-
-/// One thread at a time.
-class Snapshot {
- public:
-  virtual ~Snapshot() = default;
-  /// Throws what goes wrong.
-  virtual Answer read(const Request& request) = 0;
-};
 
 /// Any thread.
 class OpenSnapshots {

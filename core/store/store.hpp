@@ -115,7 +115,8 @@ using Request =
     std::variant<Claim, Save, Erase, Look, Read, Edit, Reset, Renew, ReadNotes, PutNote,  // format 1
                  Commit, Activate, Release, KeepLease, ReadInbox, ReadEntries, Send, Postpone, FindReceivers,
                  FindDue, Purge, KeepTombstone, ListEntities, ListMessages, ListEntries, Resolve, Import,
-                 Upgrade, ReadRevision, DeliverDue, MarkStrays>;
+                 Upgrade, ReadRevision, DeliverDue, MarkStrays, ReadKeys, Expire, ListKeys, ListViews,
+                 FindViews, FindOutdated, Query>;
 
 /// A store of format 1 answers it with `conflict`.
 inline bool needs_format_2(const Request& request) {
@@ -204,7 +205,26 @@ struct Answer {
   std::vector<EntrySet> entry_sets{};  ///< of ListEntries: the owners of `entries`, in order
   std::uint64_t now = 0;               ///< the store's clock, if the answer has messages or lists entities
   std::vector<Finding> findings{};     ///< of a look
+  std::vector<KeyRow> keys{};
+  std::vector<View> views{};
 };
+
+/// A connection that only reads. One thread at a time.
+class Snapshot {
+ public:
+  virtual ~Snapshot() = default;
+  /// Throws what goes wrong.
+  virtual Answer read(const Request& request) = 0;
+};
+
+inline Answer answer_to_query(Result<Bytes> result) {
+  if (result) return {.record = std::make_shared<const Bytes>(std::move(*result))};
+  return {.number = static_cast<std::uint64_t>(result.error().code), .ids = {result.error().message}};
+}
+inline Result<Bytes> result_of_query(const Answer& answer) {
+  if (answer.record) return *answer.record;
+  return {static_cast<ErrorCode>(answer.number), answer.ids.at(0)};
+}
 
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.
 inline Answer compare_note(const PutNote& put, std::string stored) {

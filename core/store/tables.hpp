@@ -95,6 +95,8 @@ class Tables {
   /// A null record leaves the stored one.
   virtual void put_entity(const EntityRow& row) = 0;
   virtual void erase_entity(const std::string& id) = 0;
+  /// Deletes the record, and writes `empty_since` and `newest_call`.
+  virtual void clear_entity(const EntityRow& row) = 0;
   /// Those with a state, from this id on.
   virtual std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
                                           PageLimit& page) = 0;
@@ -148,6 +150,20 @@ class Tables {
   virtual void put_entry(std::uint64_t set, const TableEntry& entry) = 0;
   virtual void erase_table(std::uint64_t set, std::uint32_t table) = 0;
   virtual std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) = 0;
+
+  // These need format 3.
+  virtual std::optional<KeyRow> key(const std::string& receiver, bool of_send, const KeyName& name) = 0;
+  virtual void put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) = 0;
+  virtual std::vector<KeyRow> keys(const KeyRow& after, PageLimit& page) = 0;
+  /// Up to kPurgedKeys of those that have expired by then. Returns how many.
+  virtual std::uint64_t purge_keys(std::uint64_t now) = 0;
+
+  /// 0: it has no row.
+  virtual std::uint64_t view_shape(const std::string& id) = 0;
+  virtual void put_view(const View& view, std::uint64_t revision) = 0;
+  virtual void erase_view(const std::string& id) = 0;
+  virtual std::vector<View> views(const ListViews& list, PageLimit& page) = 0;
+  virtual std::vector<View> views(const FindViews& find, PageLimit& page) = 0;
 };
 
 }  // namespace processhub::store

@@ -39,7 +39,9 @@ void Transactions::on_child_created(const std::string& id) {
 
 void Transactions::on_child_cleared(const std::string& id) {
   if (tables_.format() >= 2) tables_.drop_entry_set(id, false);
-  if (has_format_3()) tables_.erase_delayed(id, kLastNumber);
+  if (!has_format_3()) return;
+  tables_.erase_delayed(id, kLastNumber);
+  tables_.erase_view(id);
 }
 
 // -- leases and entities
@@ -99,7 +101,7 @@ Answer Transactions::on(const Activate& activate) {
   row.lease = by.lease;
   row.activation = by.uid.counter;
   Answer answer{.revision = row.revision, .record = std::exchange(row.record, nullptr), .more = row.lost};
-  answer.number = tables_.counter(Counter::forgotten);
+  answer.number = std::max(tables_.counter(Counter::forgotten), answer.record ? 0 : row.newest_call);
   tables_.put_entity(row);
   return answer;
 }
@@ -152,10 +154,8 @@ Answer Transactions::on(const Commit& commit) {
     tables_.erase_delivered(by.id, stop, tables_.first_number(by.id, stop));
   for (const auto& taken : changes->taken)
     if (!mutated(Mutation::keeps_taken_messages)) tables_.erase_message(Box::waiting, by.id, taken.number);
-  for (auto message : changes->sent) {
-    message.sent = now_;
-    enqueue(std::move(message));
-  }
+  for (const auto& message : changes->sent) send_with_commit(message);
+  if (has_format_3()) write_keys_and_view(commit);
   return {};
 }
 
@@ -216,6 +216,8 @@ void Transactions::append(Box box, Message message) {
 
 /// In format 2, the receiver takes a delayed message from its inbox into its record.
 void Transactions::enqueue(Message message) {
+  if (const auto key = std::exchange(message.key, nullptr); key && has_format_3())
+    tables_.put_key(message.receiver, true, *key, now_ + key->retention);
   if (message.delay == 0 || !has_format_3()) return append(Box::waiting, std::move(message));
   message.attempts = 0;
   message.error.clear();
@@ -255,7 +257,10 @@ Answer Transactions::on(const ReadInbox& read) {
 }
 
 Answer Transactions::on(const Send& send) {
+  if (send.message->key && !has_format_3()) return {.outcome = Outcome::conflict};
   if (tables_.has_send(send) && !mutated(Mutation::sends_twice)) return {};
+  if (const auto key = check_key(*send.message); key != KeyUse::first)
+    return key == KeyUse::reused ? Answer{.outcome = Outcome::taken} : Answer{.more = true};
   if (send.number < tables_.settled_of(send.caller) || send.number <= tables_.counter(Counter::forgotten))
     return {.outcome = Outcome::unknown};
   if (tables_.inbox_has(send.message->receiver, send.inbox_limit, send.message->delay != 0))
@@ -388,6 +393,7 @@ Answer Transactions::on(const Purge& purge) {
   for (const auto number : sends) forget_calls(number);
   answer.more = tables_.purge_entries() || answer.number == kPurgeSlice || entities.size() == kPurgeSlice ||
                 sends.size() == kPurgeSlice;
+  if (has_format_3() && tables_.purge_keys(now_) == kPurgedKeys) answer.more = true;
   return answer;
 }
 
@@ -414,6 +420,7 @@ Answer Transactions::on(const ListEntities& list) {
 
 Answer Transactions::on(const Import& import) {
   const auto& contents = *import.contents;
+  if (contents.needs_format_3() && !has_format_3()) return {.outcome = Outcome::conflict};
   if (tables_.counter(Counter::import) == contents.name) return {};
   if (const auto has = totals(); tables_.has_entities() || has.messages + has.dead_letters + has.delayed != 0)
     return {.outcome = Outcome::taken};
@@ -430,6 +437,8 @@ Answer Transactions::on(const Import& import) {
   }
   for (const auto& message : contents.messages) enqueue(message);
   for (const auto& message : contents.dead_letters) append(Box::dead, message);
+  for (const auto& row : contents.keys) tables_.put_key(row.receiver, row.of_send, row.key, row.expires);
+  for (const auto& view : contents.views) tables_.put_view(view, 1);
   return {};
 }
 

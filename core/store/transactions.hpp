@@ -43,6 +43,27 @@ class Transactions {
   Answer on(const Import& import);
   Answer on(const DeliverDue& deliver);
   Answer on(const MarkStrays& mark);
+  // transactions_format_3.cpp
+  Answer on(const ReadKeys& read);
+  Answer on(const ListKeys& list);
+  Answer on(const ListViews& list) { return page_of_views(list); }
+  Answer on(const FindViews& find) { return page_of_views(find); }
+  Answer on(const FindOutdated& find);
+  Answer on(const Expire& expire);
+
+  KeyUse check_key(const Message& message);
+  void send_with_commit(Message message);
+  void write_keys_and_view(const Commit& commit);
+  std::vector<EntityRow> examine(const EntityRange& range, Answer& answer);
+  bool is_awaited(const EntityRow& row);
+  template <class Read>
+  Answer page_of_views(const Read& read) {
+    if (!has_format_3()) return {};
+    PageLimit page(read.most);
+    Answer answer{.views = tables_.views(read, page)};
+    answer.more = page.more();
+    return answer;
+  }
 
   void expire_leases(const std::vector<NodeId>& vouched);
   bool passes_fence(const Writer& by);

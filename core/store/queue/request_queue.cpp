@@ -20,7 +20,8 @@ std::size_t bytes_of(const Changes& changes) {
   for (const auto& entry : changes.entries)
     bytes += entry.key.size() + (entry.value ? entry.value->size() : 0);
   for (const auto& message : changes.sent) bytes += message.receiver.size() + message.body.size();
-  return bytes;
+  for (const auto& key : changes.keys) bytes += key.name.key.size() + key.answer.size();
+  return bytes + (changes.view ? changes.view->json.size() : 0);
 }
 
 std::size_t bytes_of(const Request& request) {

@@ -57,6 +57,9 @@ struct StoreThread::Renewal {
 };
 
 void StoreThread::ask(Request request, Then then) {
+  if (auto* query = std::get_if<Query>(&request))
+    return format() < 3 ? then(answer_to_query(Error{ErrorCode::refused, kNeedsFormat3}))
+                        : queries_.ask(std::move(*query), std::move(then));
   if (leases_ && std::holds_alternative<KeepLease>(request))
     return renew_lease(std::move(request), std::move(then));
   if (!leases_ || !std::holds_alternative<Look>(request)) return push(std::move(request), std::move(then));
@@ -116,6 +119,7 @@ void StoreThread::close() {
   changed_.notify_one();
   backend_->interrupt();
   if (leases_) leases_->close();
+  queries_.close();
   if (thread_.joinable()) thread_.join();
 }
 

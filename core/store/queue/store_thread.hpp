@@ -15,6 +15,7 @@
 
 #include "core/base/mutex.hpp"
 #include "core/store/backend.hpp"
+#include "core/store/queue/query_threads.hpp"
 #include "core/store/queue/request_queue.hpp"
 #include "core/store/snapshots.hpp"
 #include "core/store/store.hpp"
@@ -68,6 +69,7 @@ class StoreThread final : public Store {
   bool is_idle_ PH_GUARDED_BY(mutex_) = false;
   bool closing_ PH_GUARDED_BY(mutex_) = false;
   OpenSnapshots snapshots_{};
+  QueryThreads queries_{*backend_};
   // Of the thread alone.
   std::uint64_t attempts_ = 0;
   Time began_{};  ///< of the last attempt

@@ -80,10 +80,12 @@ class Statement {
   std::string_view text(int column) const;
   bool is_null(int column) const { return sqlite3_column_type(statement_.get(), column) == SQLITE_NULL; }
 
- private:
+  /// `at` counts from 1.
   void bind(int at, std::uint64_t value);
   void bind(int at, std::string_view text);
   void bind(int at, const Blob& blob);
+
+ private:
   struct Finalize {
     void operator()(sqlite3_stmt* statement) const { sqlite3_finalize(statement); }
   };

@@ -11,6 +11,7 @@
 #include <system_error>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/store/backend.hpp"
 #include "core/store/sqlite/sqlite.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
@@ -60,6 +61,33 @@ class SqliteSnapshot final : public Snapshot {
   SqliteRules rules_{db_};
 };
 
+class SqliteReader final : public Reader {
+ public:
+  explicit SqliteReader(const std::string& path) : db_(path, SQLITE_OPEN_READONLY) {
+    constexpr int kStepsBetweenChecks = 1'000;
+    sqlite3_progress_handler(db_.get(), kStepsBetweenChecks, &must_end, this);
+  }
+  void interrupt() override { is_interrupted_ = true; }
+  Answer read(const Request& request) override {
+    db_.run("BEGIN");
+    rules_.begin();
+    auto answer = rules_.judge(request);
+    rules_.end(false);
+    db_.run("ROLLBACK");
+    return answer;
+  }
+
+ private:
+  static int must_end(void* reader) {
+    const auto& self = *static_cast<SqliteReader*>(reader);
+    return self.is_interrupted_ || boot_now() > self.deadline ? 1 : 0;
+  }
+
+  std::atomic<bool> is_interrupted_{false};
+  Sqlite db_;
+  SqliteRules rules_{db_};
+};
+
 class SqliteBackend final : public Backend {
  public:
   SqliteBackend(std::string path, const std::string& hub_id, std::uint32_t format)
@@ -90,6 +118,7 @@ class SqliteBackend final : public Backend {
   bool keeps_notes() const override { return true; }
   std::uint32_t format() const override { return format_; }
   void interrupt() override { lock_.interrupt(); }
+  std::unique_ptr<Reader> open_reader() const override { return std::make_unique<SqliteReader>(path_); }
   Result<std::unique_ptr<Snapshot>> open_snapshot() const override {
     return std::unique_ptr<Snapshot>(std::make_unique<SqliteSnapshot>(path_));
   }

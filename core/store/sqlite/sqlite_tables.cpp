@@ -52,9 +52,6 @@ Message message_in(const Statement& row) {
           std::string(row.text(9))};
 }
 
-std::uint64_t part(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
-std::uint64_t flag(bool set) { return set ? 1 : 0; }
-
 }  // namespace
 
 // -- what is cached
@@ -134,6 +131,12 @@ void SqliteTables::put_entity(const EntityRow& row) {
 }
 
 void SqliteTables::erase_entity(const std::string& id) { sql("DELETE FROM entities WHERE id = ?", id).run(); }
+
+void SqliteTables::clear_entity(const EntityRow& row) {
+  sql("UPDATE entities SET record = NULL, empty_since = ?, newest_call = ? WHERE id = ?", row.empty_since,
+      row.newest_call, row.id)
+      .run();
+}
 
 std::vector<EntityRow> SqliteTables::entities(const std::string& from, const ListEntities& list,
                                               PageLimit& page) {

@@ -26,6 +26,7 @@ class SqliteTables : public Tables {
   std::optional<EntityRow> entity(const std::string& id, bool with_record) override;
   void put_entity(const EntityRow& row) override;
   void erase_entity(const std::string& id) override;
+  void clear_entity(const EntityRow& row) override;
   std::vector<EntityRow> entities(const std::string& from, const ListEntities& list,
                                   PageLimit& page) override;
   std::vector<EntityRow> due_entities(const FindDue& find, std::uint64_t until) override;
@@ -63,6 +64,17 @@ class SqliteTables : public Tables {
   void erase_table(std::uint64_t set, std::uint32_t table) override;
   std::vector<TableEntry> entries(const ListEntries& after, PageLimit& page) override;
 
+  // sqlite_keys_and_views.cpp
+  std::optional<KeyRow> key(const std::string& receiver, bool of_send, const KeyName& name) override;
+  void put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) override;
+  std::vector<KeyRow> keys(const KeyRow& after, PageLimit& page) override;
+  std::uint64_t purge_keys(std::uint64_t now) override;
+  std::uint64_t view_shape(const std::string& id) override;
+  void put_view(const View& view, std::uint64_t revision) override;
+  void erase_view(const std::string& id) override;
+  std::vector<View> views(const ListViews& list, PageLimit& page) override;
+  std::vector<View> views(const FindViews& find, PageLimit& page) override;
+
  protected:
   void reset_statements();
   /// `text`: a literal. It is prepared at its first use.
@@ -76,6 +88,9 @@ class SqliteTables : public Tables {
   /// As it was read, and as it is now.
   template <class T>
   using Cached = std::optional<std::pair<T, T>>;
+
+  static std::uint64_t part(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
+  static std::uint64_t flag(bool set) { return set ? 1 : 0; }
 
   Sqlite& db_;
   std::map<const char*, Statement> statements_{};

@@ -20,13 +20,35 @@ const std::string* entity_written_by(const store::Request& request) {
   return nullptr;
 }
 
+class RefereeReader final : public store::Snapshot {
+ public:
+  RefereeReader(store::Referee& referee, Time now) : referee_(referee), now_(now) {}
+  store::Answer read(const store::Request& request) override { return referee_.judge(request, now_); }
+
+ private:
+  store::Referee& referee_;
+  const Time now_;
+};
+
 bool is_costly(const store::Request& request) {
   return entity_written_by(request) != nullptr || std::holds_alternative<store::Save>(request) ||
          std::holds_alternative<store::Commit>(request) || std::holds_alternative<store::Send>(request);
 }
 }  // namespace
 
+void SimStore::run(store::Query query, Then then) {
+  tasks_.after(delay(), [this, query = std::move(query), then = std::move(then)] {
+    if (!shared_->reached_by(self_.name()))
+      return then(
+          store::answer_to_query(Error{ErrorCode::system, "the query failed: the store is unavailable"}));
+    if (format() < 3) return then(store::answer_to_query(Error{ErrorCode::refused, store::kNeedsFormat3}));
+    RefereeReader reader(shared_->referee, scheduler_.now());
+    then(store::answer_to_query(query.run(reader)));
+  });
+}
+
 void SimStore::ask(store::Request request, Then then) {
+  if (auto* query = std::get_if<store::Query>(&request)) return run(std::move(*query), std::move(then));
   auto& connection =
       faults_.store.lease_connection && std::holds_alternative<store::KeepLease>(request) ? leases_ : main_;
   connection.queue.push(std::move(request), std::move(then), scheduler_.now());

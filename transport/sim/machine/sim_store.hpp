@@ -58,6 +58,7 @@ class SimStore final : public store::Store {
     Time wake_at = kNever;
     bool is_busy = false;
   };
+  void run(store::Query query, Then then);
   void wake(Connection& connection);
   void begin(Connection& connection);
   void send(Connection& connection);

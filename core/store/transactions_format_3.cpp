@@ -1,0 +1,93 @@
+// The rules of Transactions for idempotency keys, views and the expiry of entities.
+#include "core/store/transactions.hpp"
+
+namespace processhub::store {
+
+/// A key counts until it is purged, also after its expiry.
+Answer Transactions::on(const ReadKeys& read) {
+  if (!has_format_3()) return {};
+  Answer answer;
+  for (const auto& name : read.names)
+    if (auto row = tables_.key(read.id, false, name)) answer.keys.push_back(std::move(*row));
+  return answer;
+}
+
+Answer Transactions::on(const ListKeys& list) {
+  if (!has_format_3()) return {};
+  PageLimit page(list.most);
+  Answer answer{.keys = tables_.keys(list.after, page)};
+  answer.more = page.more();
+  return answer;
+}
+
+KeyUse Transactions::check_key(const Message& message) {
+  const auto known =
+      message.key && has_format_3() ? tables_.key(message.receiver, true, message.key->name) : std::nullopt;
+  if (!known) return KeyUse::first;
+  return known->key.request == message.key->request ? KeyUse::repeated : KeyUse::reused;
+}
+
+void Transactions::send_with_commit(Message message) {
+  message.sent = now_;
+  const auto key = check_key(message);
+  if (key == KeyUse::first) return enqueue(std::move(message));
+  if (key == KeyUse::repeated) return;
+  message.key = nullptr;
+  message.delay = 0;
+  message.error = kSentWithReusedKey;
+  append(Box::dead, std::move(message));
+}
+
+void Transactions::write_keys_and_view(const Commit& commit) {
+  for (const auto& key : commit.changes->keys)
+    tables_.put_key(commit.by.id, false, key, now_ + key.retention);
+  if (const auto& view = commit.changes->view)
+    view->json.empty() ? tables_.erase_view(view->id) : tables_.put_view(*view, commit.revision);
+}
+
+std::vector<EntityRow> Transactions::examine(const EntityRange& range, Answer& answer) {
+  if (!has_format_3()) return {};
+  PageLimit page(range.most);
+  auto rows = tables_.entities(id_after(range.low()), {.prefix = range.type + '/'}, page);
+  answer.more = !rows.empty() && rows.size() == range.most;
+  if (answer.more) answer.ids = {rows.back().id};
+  return rows;
+}
+
+Answer Transactions::on(const FindOutdated& find) {
+  Answer answer;
+  for (auto& row : examine(find.range, answer)) {
+    ++answer.number;
+    const auto shape = tables_.view_shape(row.id);
+    const bool is_current =
+        shape != 0 ? shape == find.shape
+                   : tables_.entity(row.id, true)->record->find(find.shape_bytes()) != Bytes::npos;
+    if (!is_current) answer.views.push_back({.id = std::move(row.id), .shape = shape});
+  }
+  return answer;
+}
+
+bool Transactions::is_awaited(const EntityRow& row) {
+  if (tables_.leases().contains(row.lease) || row.due != 0 || tables_.inbox_has(row.id, 1, true)) return true;
+  PageLimit one(1);
+  return !tables_.messages(Box::dead, row.id, 0, true, one).empty();
+}
+
+/// The row stays until it is purged, so that a late retry of a call does not begin a new entity. Release 0.2
+/// did not write the number of the newest call, which is about the time of that call.
+Answer Transactions::on(const Expire& expire) {
+  Answer answer;
+  for (auto& row : examine(expire.range, answer)) {
+    if (row.saved > ago(expire.age) || is_awaited(row)) continue;
+    row.empty_since = now_;
+    if (row.newest_call == 0) row.newest_call = node_now_ - std::min(node_now_, now_ - row.saved);
+    tables_.clear_entity(row);
+    tables_.drop_entry_set(row.id, true);
+    tables_.erase_view(row.id);
+    --tables_.counter(Counter::entities);
+    ++answer.number;
+  }
+  return answer;
+}
+
+}  // namespace processhub::store
