@@ -61,7 +61,46 @@ struct KindList {
   static constexpr bool kHas = (std::is_same_v<R, All> || ...);
 };
 using BatchedKinds =
-    KindList<Commit, Postpone, Release, Activate, Send, ReadInbox, ReadEntries, ReadRevision>;
+    KindList<Commit, Postpone, Release, Activate, Send, ReadInbox, ReadEntries, ReadRevision, ReadKeys>;
+
+std::string call_of_function(const char* name, const Connection::Values& values) {
+  auto sql = std::string("SELECT * FROM ") + name;
+  for (std::size_t i = 1; i <= values.size(); ++i) sql += (i == 1 ? "($" : ", $") + std::to_string(i);
+  return sql + ')';
+}
+
+/// The keys of sent messages, one for each. It is empty if the message has none.
+struct SentKeys {
+  BinaryRows rows{kText, kBytes, kNumber, kNumber};
+  void add(const Message& message) {
+    static const Key kNone;
+    const auto& key = message.key ? *message.key : kNone;
+    rows.add(key.name.caller, key.name.key, key.request, key.retention);
+  }
+};
+
+/// The further parameters of processhub_commit_all. False: these commits need none.
+bool add_keys_and_views(const Placed<Commit>& commits, Connection::Values& values) {
+  const auto has_any = [](const auto& commit) {
+    const Changes& changes = *commit.first->changes;
+    return changes.view || !changes.keys.empty() ||
+           std::ranges::any_of(changes.sent, [](const Message& message) { return message.key != nullptr; });
+  };
+  if (std::ranges::none_of(commits, has_any)) return false;
+  SentKeys sent;
+  BinaryRows keys{kNumber, kText, kBytes, kNumber, kNumber, kNumber, kBytes};
+  BinaryRows views{kNumber, kText, kNumber, kText};
+  for (std::uint64_t of = 1; of <= commits.size(); ++of) {
+    const auto& changes = *commits[of - 1].first->changes;
+    for (const auto& message : changes.sent) sent.add(message);
+    for (const auto& key : changes.keys)
+      keys.add(of, key.name.caller, key.name.key, key.request, key.retention,
+               static_cast<std::uint64_t>(key.outcome), key.answer);
+    if (const auto& view = changes.view) views.add(of, view->type, view->shape, view->json);
+  }
+  for (auto* rows : {&sent.rows, &keys, &views}) rows->move_to(values);
+  return true;
+}
 
 /// Requests that may be reordered by kind, into the order of BatchedKinds.
 class Round {
@@ -100,6 +139,8 @@ class Round {
   static bool fits(const ReadInbox& /*read*/) { return true; }
   bool fits(const ReadEntries& read) { return follows(read.by.id, 5); }
   bool fits(const ReadRevision& read) { return follows(read.id, 6); }
+  /// No save of the same batch has a key that its worker still asks for.
+  static bool fits(const ReadKeys& /*read*/) { return true; }
 
   bool follows(std::string_view id, int stage) { return std::exchange(stages_[id], stage) < stage; }
   bool shares_fence(const Writer& by) {
@@ -155,10 +196,9 @@ class Round {
     auto values =
         binary_values(lease_, batch_, node_.name(), node_.incarnation(), rows, taken, sent, dropped, entries);
     if (format_ >= 3) discarded.move_to(values);
-    constexpr const char* kCall = R"sql(
-SELECT * FROM processhub_commit($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $12, $13, $14, $15, $16, $17, $18, $19,
-  $20, $21, $22, $23, $24, $25, $26, $27, $28, $29, $30 /*3 , $31, $32 */))sql";
-    db_.queue(for_format(kCall, format_), values, [commits = std::move(commits)](const Rows& refused) {
+    const bool needs_all = format_ >= 3 && add_keys_and_views(commits, values);
+    const auto sql = call_of_function(needs_all ? "processhub_commit_all" : "processhub_commit", values);
+    db_.queue(sql, values, [commits = std::move(commits)](const Rows& refused) {
       for (int row = 0; row < refused.count(); ++row) {
         auto& answer = *commits.at(refused.number(row, 0) - 1).second;
         answer.outcome = static_cast<Outcome>(refused.number(row, 1));
@@ -205,24 +245,59 @@ SELECT * FROM processhub_commit($1, $2, $3, $4, $5, $6, $7, $8, $9, $10, $11, $1
       answer.more = said.text(row, 2) == "t";
       answer.revision = said.number(row, 3);
       answer.record = said.bytes(row, 4);
-      answer.number = said.number(last, 3);
+      answer.number = std::max(said.number(last, 3), answer.record ? 0 : said.number(row, 6));
     }
   }
 
   void queue(Placed<Send> sends) {
+    const auto has_key = [](const auto& send) { return send.first->message->key != nullptr; };
+    if (format_ < 3) {
+      for (const auto& send : sends)
+        if (has_key(send)) send.second->outcome = Outcome::conflict;
+      std::erase_if(sends, has_key);
+    }
     BinaryRows rows{kNumber, kNumber, kNumber, kNumber, kNumber, kText, kText, kText, kBytes, kNumber};
     for (const auto& [request, answer] : sends) {
       const auto& m = *request->message;
       rows.add(request->caller, request->number, request->settled, request->inbox_limit,
                partition_of(m.receiver), m.receiver, m.tag, m.name, m.body, m.delay);
     }
+    auto values = binary_values(rows);
+    auto sql =
+        for_format("SELECT processhub_send($1, $2, $3, $4, $5, $6, $7, $8, $9, $10 /*3 , 3 */)", format_);
+    if (std::ranges::any_of(sends, has_key)) {
+      SentKeys keys;
+      for (const auto& [request, answer] : sends) keys.add(*request->message);
+      keys.rows.move_to(values);
+      sql = call_of_function("processhub_send_all", values);
+    }
     db_.await_standby();
-    db_.queue(
-        for_format("SELECT processhub_send($1, $2, $3, $4, $5, $6, $7, $8, $9, $10 /*3 , 3 */)", format_),
-        binary_values(rows), [sends = std::move(sends)](const Rows& said) {
-          for (int row = 0; const auto& [request, answer] : sends)
-            answer->outcome = static_cast<Outcome>(said.number(row++, 0));
-        });
+    db_.queue(sql, values, [sends = std::move(sends)](const Rows& said) {
+      constexpr std::uint64_t kRepeated = 100;
+      for (int row = 0; const auto& [request, answer] : sends) {
+        const auto verdict = said.number(row++, 0);
+        answer->more = verdict == kRepeated;
+        answer->outcome = answer->more ? Outcome::done : static_cast<Outcome>(verdict);
+      }
+    });
+  }
+
+  void queue(const Placed<ReadKeys>& reads) {
+    if (format_ < 3) return;
+    BinaryRows rows{kNumber, kText, kText, kBytes};
+    std::vector<std::tuple<const ReadKeys*, const KeyName*, Answer*>> asked;
+    for (const auto& [read, answer] : reads)
+      for (const auto& name : read->names) {
+        rows.add(partition_of(read->id), read->id, name.caller, name.key);
+        asked.emplace_back(read, &name, answer);
+      }
+    db_.queue("SELECT * FROM processhub_read_keys($1, $2, $3, $4)", binary_values(rows),
+              [asked = std::move(asked)](const Rows& said) {
+                for (int row = 0; row < said.count(); ++row) {
+                  const auto& [read, name, answer] = asked.at(said.number(row, 0) - 1);
+                  answer->keys.push_back(key_in(said, row, 1, read->id, *name));
+                }
+              });
   }
 
   void queue(Placed<ReadInbox> reads) {
@@ -302,6 +377,15 @@ void queue_batched(Connection& db, std::uint32_t format, const Tasks& tasks) {
     while (next != tasks.end() && round.add(*next)) ++next;
     round.queue_all();
   }
+}
+
+KeyRow key_in(const Rows& rows, int row, int column, std::string receiver, KeyName name) {
+  const auto outcome = static_cast<ErrorCode>(rows.number(row, column + 1));
+  const auto answer = rows.bytes(row, column + 2);
+  return {std::move(receiver),
+          false,
+          {std::move(name), rows.number(row, column), 0, outcome, answer ? *answer : Bytes()},
+          rows.number(row, column + 3)};
 }
 
 Message message_in(const Rows& rows, int row, int column) {

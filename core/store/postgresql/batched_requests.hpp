@@ -18,5 +18,7 @@ inline constexpr const char* kMessageColumns =
     "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error";
 /// From kMessageColumns, which begin at `column`.
 Message message_in(const Rows& rows, int row, int column);
+/// From request_hash, outcome, answer and expires, which begin at `column`.
+KeyRow key_in(const Rows& rows, int row, int column, std::string receiver, KeyName name);
 
 }  // namespace processhub::store

@@ -8,7 +8,7 @@
 namespace processhub::store {
 
 /// Raise it with every change of a function below. A node whose role owns them replaces a lower revision.
-inline constexpr int kPostgresqlRevision = 1;
+inline constexpr int kPostgresqlRevision = 2;
 
 inline constexpr const char* kPostgresqlTablesOfFormat3 = R"sql(
 LOCK TABLE processhub_entities IN EXCLUSIVE MODE;
@@ -45,7 +45,8 @@ DROP FUNCTION processhub_commit, processhub_send, processhub_inboxes, processhub
 UPDATE processhub_about SET value = '3' WHERE name = 'format';
 )sql";
 
-/// Their parameters and results are those of format 2.
+/// Their parameters and results are those of format 2. For a row that it has claimed, the last column of
+/// processhub_activate is `newest_call`.
 inline constexpr const char* kPostgresqlEntityFunctionsOfFormat3 = R"sql(
 CREATE OR REPLACE FUNCTION processhub_fence(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint)
 RETURNS boolean LANGUAGE plpgsql AS $$
@@ -70,7 +71,7 @@ BEGIN
   RETURN QUERY UPDATE processhub_entities e SET lease = of_lease, activation = t.activation, lost = e.lost AND e.lease <> 0
     FROM (SELECT unnest(ids) id, unnest(activations) activation) t
     WHERE e.id BETWEEN t.id AND t.id AND (e.lease = 0 OR (e.lease, e.activation) = (of_lease, t.activation))
-    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, NULL::bigint;
+    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, e.newest_call;
   GET DIAGNOSTICS claimed = ROW_COUNT;
   IF claimed < cardinality(ids) THEN
     RETURN QUERY INSERT INTO processhub_entities AS e
@@ -80,7 +81,7 @@ BEGIN
     ON CONFLICT (id) DO UPDATE SET lease = of_lease, activation = EXCLUDED.activation, lost = e.lease NOT IN (0, of_lease)
     WHERE CASE e.lease WHEN of_lease THEN e.activation < EXCLUDED.activation
           ELSE NOT EXISTS (SELECT FROM processhub_leases l WHERE l.number = e.lease) END
-    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, NULL::bigint;
+    RETURNING e.id, 0, e.lost, e.revision, e.record, NULL::text, e.newest_call;
     GET DIAGNOSTICS inserted = ROW_COUNT;
   END IF;
   IF claimed + inserted < cardinality(ids) THEN
@@ -112,14 +113,17 @@ END $$;
 
 /// As kPostgresqlCommit. Entities are saved together, and the loop judges children and refused commits.
 inline constexpr const char* kPostgresqlCommitOfFormat3 = R"sql(
-CREATE OR REPLACE FUNCTION processhub_commit(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint,
+CREATE OR REPLACE FUNCTION processhub_commit_all(of_lease bigint, of_batch bigint, of_node text, of_incarnation bigint,
   uids text[], ids text[], parts bigint[], epochs bigint[], restart_counts bigint[], revisions bigint[],
   records bytea[], dues bigint[], empties bigint[], newest_calls bigint[],
   taken_of bigint[], taken_numbers bigint[], taken_tags text[],
   sent_of bigint[], sent_parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[],
   dropped_of bigint[], dropped_tables bigint[],
   entry_of bigint[], entry_tables bigint[], keys bytea[], entry_values bytea[],
-  discarded_of bigint[], discarded_below bigint[])
+  discarded_of bigint[], discarded_below bigint[],
+  sent_callers text[], sent_keys bytea[], sent_hashes bigint[], sent_retentions bigint[],
+  key_of bigint[], key_callers text[], call_keys bytea[], hashes bigint[], retentions bigint[], outcomes bigint[], answers bytea[],
+  view_of bigint[], view_types text[], shapes bigint[], views text[])
 RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
                latest_incarnation bigint) PLPGSQL AS $$
 DECLARE
@@ -131,6 +135,7 @@ DECLARE
   stored bigint := 0;
   places int[];
   stops_sent_as bigint[];
+  accepted boolean[];
   i int;
   n bigint;
   r record;
@@ -206,8 +211,31 @@ BEGIN
       delayed_as < stops_sent_as[d] AND number + 0 > discarded_below[d];
   END LOOP;
   IF cardinality(sent_of) > 0 THEN
-    PERFORM processhub_enqueue(ARRAY(SELECT applied[of] FROM unnest(sent_of) of), sent_parts, receivers, tags, names,
-                               bodies, delays);
+    accepted := ARRAY(SELECT applied[of] FROM unnest(sent_of) of);
+    FOR s IN 1 .. coalesce(cardinality(sent_keys), 0) LOOP
+      CONTINUE WHEN NOT accepted[s] OR sent_keys[s] = '';
+      n := processhub_check_key(sent_parts[s], receivers[s], sent_callers[s], sent_keys[s], sent_hashes[s],
+                                now_us + sent_retentions[s], true);
+      accepted[s] := n = 0;
+      CONTINUE WHEN n <> 3;
+      INSERT INTO processhub_dead_letters VALUES (sent_parts[s], receivers[s], nextval('processhub_messages_number_seq'),
+        tags[s], names[s], bodies[s], 0, now_us, 0, 0, 'key_reused: its idempotency key was used for another message');
+    END LOOP;
+    PERFORM processhub_enqueue(accepted, sent_parts, receivers, tags, names, bodies, delays);
+  END IF;
+  IF cardinality(key_of) > 0 THEN
+    INSERT INTO processhub_keys SELECT parts[key_of[k]], ids[key_of[k]], 0, key_callers[k], call_keys[k], hashes[k],
+      outcomes[k], answers[k], now_us + retentions[k] FROM generate_series(1, cardinality(key_of)) k WHERE applied[key_of[k]]
+    ON CONFLICT (part, receiver, kind, caller, key) DO UPDATE SET request_hash = EXCLUDED.request_hash,
+      outcome = EXCLUDED.outcome, answer = EXCLUDED.answer, expires = EXCLUDED.expires;
+  END IF;
+  IF cardinality(view_of) > 0 THEN
+    INSERT INTO processhub_views SELECT parts[view_of[v]], ids[view_of[v]], view_types[v], shapes[v], revisions[view_of[v]],
+      views[v]::jsonb FROM generate_series(1, cardinality(view_of)) v WHERE applied[view_of[v]] AND views[v] <> ''
+    ON CONFLICT (part, id) DO UPDATE SET type = EXCLUDED.type, shape = EXCLUDED.shape, revision = EXCLUDED.revision,
+      value = EXCLUDED.value;
+    PERFORM processhub_drop_views(array_agg(parts[view_of[v]]), array_agg(ids[view_of[v]]))
+    FROM unnest(array_positions(views, '')) v WHERE applied[view_of[v]] HAVING count(*) > 0;
   END IF;
 
   FOR d IN 1 .. cardinality(dropped_of) LOOP
@@ -255,8 +283,10 @@ BEGIN
   INSERT INTO processhub_messages OVERRIDING SYSTEM VALUE SELECT * FROM m WHERE delay = 0;
 END $$;
 
-CREATE OR REPLACE FUNCTION processhub_send(callers bigint[], numbers bigint[], settleds bigint[], limits bigint[],
-  parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[], format_3 int)
+-- An outcome for each message, as a number, or 100 for a repeat of its key.
+CREATE OR REPLACE FUNCTION processhub_send_all(callers bigint[], numbers bigint[], settleds bigint[], limits bigint[],
+  parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[],
+  key_callers text[], keys bytea[], hashes bigint[], retentions bigint[])
 RETURNS SETOF int PLPGSQL AS $$
 DECLARE
   now_us bigint := processhub_now();
@@ -264,6 +294,7 @@ DECLARE
   waiting bigint[];  -- both by `inbox`
   delayed bigint[];
   inbox int;
+  verdict int;
   i int;
   known record;
   size record;
@@ -273,16 +304,22 @@ BEGIN
     SELECT EXISTS (SELECT FROM processhub_sends WHERE caller = callers[i] AND number = numbers[i]) AS is_done,
       coalesce((SELECT settled FROM processhub_sends WHERE caller = callers[i] ORDER BY number DESC LIMIT 1), 0) AS settled,
       value AS forgotten INTO known FROM processhub_counters WHERE name = 'forgotten' AND slot = 0;
-    IF known.is_done OR numbers[i] < known.settled OR numbers[i] <= known.forgotten THEN
-      RETURN NEXT CASE WHEN known.is_done THEN 0 ELSE 4 END;
+    IF known.is_done THEN
+      RETURN NEXT 0;
       CONTINUE;
     END IF;
     IF waiting[inbox] IS NULL THEN
       size := processhub_inbox_size(parts[i], receivers[i]);
       waiting[inbox] := size.waits; delayed[inbox] := size.delays;
     END IF;
-    accepted[i] := waiting[inbox] + delayed[inbox] * (delays[i] <> 0)::int < limits[i];
-    RETURN NEXT CASE WHEN accepted[i] THEN 0 ELSE 6 END;
+    verdict := CASE WHEN numbers[i] < known.settled OR numbers[i] <= known.forgotten THEN 4
+      WHEN waiting[inbox] + delayed[inbox] * (delays[i] <> 0)::int < limits[i] THEN 0 ELSE 6 END;
+    IF keys[i] <> '' THEN
+      verdict := coalesce(nullif(processhub_check_key(parts[i], receivers[i], key_callers[i], keys[i], hashes[i],
+                                                      now_us + retentions[i], verdict = 0), 0), verdict);
+    END IF;
+    accepted[i] := verdict = 0;
+    RETURN NEXT verdict;
     CONTINUE WHEN NOT accepted[i];
     IF delays[i] = 0 THEN waiting[inbox] := waiting[inbox] + 1; ELSE delayed[inbox] := delayed[inbox] + 1; END IF;
     IF known.settled < settleds[i] THEN

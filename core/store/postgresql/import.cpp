@@ -91,6 +91,31 @@ void insert_messages(Connection& db, const std::vector<Message>& messages) {
       });
 }
 
+void insert_keys_and_views(Connection& db, const Contents& contents) {
+  using enum BinaryList::Kind;
+  constexpr const char* kKeys = R"sql(
+INSERT INTO processhub_keys SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[], $5::bytea[],
+  $6::bigint[], $7::bigint[], $8::bytea[], $9::bigint[])
+ON CONFLICT (part, receiver, kind, caller, key) DO UPDATE SET request_hash = EXCLUDED.request_hash,
+  outcome = EXCLUDED.outcome, answer = EXCLUDED.answer, expires = EXCLUDED.expires)sql";
+  insert_all(db, kKeys, {int8, text, int8, text, bytea, int8, int8, bytea, int8}, contents.keys,
+             [](BinaryRows& rows, const KeyRow& row) {
+               const auto& key = row.key;
+               rows.add(partition_of(row.receiver), row.receiver, row.of_send, key.name.caller, key.name.key,
+                        key.request, static_cast<std::uint64_t>(key.outcome), key.answer, row.expires);
+               return row.receiver.size() + key.name.key.size() + key.answer.size();
+             });
+  constexpr const char* kViews = R"sql(
+INSERT INTO processhub_views SELECT part, id, type, shape, 1, value::jsonb
+FROM unnest($1::bigint[], $2::text[], $3::text[], $4::bigint[], $5::text[]) v (part, id, type, shape, value)
+ON CONFLICT (part, id) DO UPDATE SET type = EXCLUDED.type, shape = EXCLUDED.shape, revision = 1, value = EXCLUDED.value)sql";
+  insert_all(db, kViews, {int8, text, text, int8, text}, contents.views,
+             [](BinaryRows& rows, const View& view) {
+               rows.add(partition_of(view.id), view.id, view.type, view.shape, view.json);
+               return view.id.size() + view.json.size();
+             });
+}
+
 /// Returns the id of one that lives already; empty: all were inserted.
 std::string insert_children(Connection& db, std::uint32_t format,
                             const std::vector<Contents::Owner>& owners) {
@@ -134,12 +159,14 @@ Answer import_in_transaction(Connection& db, std::uint32_t format, const Content
   if (auto living = insert_children(db, format, contents.owners); !living.empty())
     return {.outcome = Outcome::taken, .ids = {std::move(living)}};
   insert_entries(db, contents.owners);
+  insert_keys_and_views(db, contents);
   return {};
 }
 
 }  // namespace
 
 Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents) try {
+  if (contents.needs_format_3() && format < 3) return {.outcome = Outcome::conflict};
   db.run("BEGIN");
   auto answer = import_in_transaction(db, format, contents);
   db.run(answer.outcome == Outcome::done ? "COMMIT" : "ROLLBACK");

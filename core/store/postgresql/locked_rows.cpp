@@ -40,6 +40,10 @@ SELECT id FROM unnest($1::text[], $2::bigint[], $3::bytea[]) e (id, t, k) JOIN p
 WHERE (SELECT true FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k)) AND NOT EXISTS (
   SELECT FROM processhub_entries WHERE (entry_set, table_number, key) = (number, t, k) FOR UPDATE SKIP LOCKED))sql";
 
+constexpr const char* kLockedViews = R"sql(
+SELECT i FROM unnest($1::text[], $2::bigint[]) t (i, p) WHERE (SELECT true FROM processhub_views WHERE (part, id) = (p, i)) AND
+  NOT EXISTS (SELECT FROM processhub_views WHERE (part, id) = (p, i) FOR UPDATE SKIP LOCKED))sql";
+
 /// The first message that is a second overdue. It is tested for a lock only if it has the number $1.
 constexpr const char* kOverdueMessage = R"sql(
 SELECT number, receiver, CASE WHEN number = $1 THEN NOT EXISTS (SELECT FROM processhub_delayed_messages
@@ -52,7 +56,8 @@ FROM (SELECT part, receiver, number, due, xmax AS holder FROM processhub_delayed
 constexpr const char* kPostgresqlLockHolders = R"(
 SELECT DISTINCT pid, application_name FROM pg_locks l JOIN pg_stat_activity a USING (pid)
 WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_children'), to_regclass('processhub_changes'),
-    to_regclass('processhub_entities'), to_regclass('processhub_messages'), to_regclass('processhub_delayed_messages'))
+    to_regclass('processhub_entities'), to_regclass('processhub_messages'), to_regclass('processhub_delayed_messages'),
+    to_regclass('processhub_views'), to_regclass('processhub_keys'))
   AND l.granted AND l.mode NOT IN ('AccessShareLock', 'ShareUpdateExclusiveLock') AND application_name <> 'processhub'
 ORDER BY pid LIMIT 3
 )";
@@ -99,6 +104,7 @@ std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Ta
   BinaryRows names{text};
   BinaryRows messages{text, int8, int8};
   BinaryRows entries{text, int8, bytea};
+  BinaryRows views{text, int8};
   bool writes = false;
   for (const auto& task : tasks) {
     for (const auto& name : written_by(*task.request)) {
@@ -111,6 +117,7 @@ std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Ta
       const auto& id = commit->by.id;
       for (const auto& taken : commit->changes->taken) messages.add(id, partition_of(id), taken.number);
       for (const auto& entry : commit->changes->entries) entries.add(id, entry.table, entry.key);
+      if (commit->changes->view) views.add(id, partition_of(id));
     }
   }
   std::set<std::string> locked;
@@ -127,7 +134,10 @@ std::set<std::string> find_locked(Connection& db, std::uint32_t format, const Ta
     db.queue(kLockedMessages, binary_values(messages), collect);
     db.queue(kLockedEntries, binary_values(entries), collect);
   }
-  if (format >= 3) db.queue(kLockedDelayed, stops_among(tasks), collect);
+  if (format >= 3) {
+    db.queue(kLockedDelayed, stops_among(tasks), collect);
+    db.queue(kLockedViews, binary_values(views), collect);
+  }
   db.finish();
   return locked;
 }

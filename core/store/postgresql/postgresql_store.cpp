@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "core/base/check.hpp"
+#include "core/base/clock.hpp"
 #include "core/store/backend.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/batches.hpp"
@@ -46,6 +47,32 @@ class PostgresqlSnapshot final : public Snapshot {
   std::uint32_t format_ = 1;
 };
 
+class PostgresqlReader final : public Reader {
+ public:
+  PostgresqlReader(std::string where, std::string store_id)
+      : db_(std::move(where)), store_id_(std::move(store_id)) {}
+  void interrupt() override { db_.interrupt(); }
+  Answer read(const Request& request) override {
+    using std::chrono::milliseconds;
+    if (!db_.is_open()) db_.connect();
+    if (format_ < kLatestFormat) format_ = read_format(db_, store_id_);
+    if (format_ < 2) return {.outcome = Outcome::conflict};
+    const auto left = std::clamp<Duration>(deadline - boot_now(), milliseconds(1), std::chrono::hours(1));
+    db_.queue("SELECT set_config('statement_timeout', $1, true)",
+              {std::to_string(std::chrono::ceil<milliseconds>(left).count())});
+    queue_format(db_, store_id_, format_);
+    Answer answer;
+    queue_single(db_, format_, {&request, &answer});
+    db_.finish();
+    return answer;
+  }
+
+ private:
+  Connection db_;
+  const std::string store_id_;
+  std::uint32_t format_ = 0;
+};
+
 template <class... Kinds>
 bool is_task_of(const Task& task) {
   return (std::holds_alternative<Kinds>(*task.request) || ...);
@@ -78,6 +105,9 @@ class PostgresqlBackend final : public Backend {
   void interrupt() override { db_.interrupt(); }
   Result<std::unique_ptr<Snapshot>> open_snapshot() const override {
     return std::unique_ptr<Snapshot>(std::make_unique<PostgresqlSnapshot>(where_, id_));
+  }
+  std::unique_ptr<Reader> open_reader() const override {
+    return std::make_unique<PostgresqlReader>(where_, id_);
   }
   std::unique_ptr<Backend> open_for_leases() const override { return postgresql_lease_backend(where_, id_); }
 
@@ -155,7 +185,9 @@ class PostgresqlBackend final : public Backend {
     if (!locked_.set_aside(db_, format_, tasks_)) throw;
   } catch (const UnknownFunction&) {
     forget_answers();
-    if (const auto format = read_format(db_, id_); format_.exchange(format) == format) throw;
+    if (const auto format = read_format(db_, id_); format_.exchange(format) != format) return;
+    if (format_ >= 3) refuse_old_functions(db_);
+    throw;
   }
 
   void forget_answers() {

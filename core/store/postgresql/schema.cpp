@@ -9,6 +9,7 @@
 #include "core/store/postgresql/counts_sql.hpp"
 #include "core/store/postgresql/format_2_sql.hpp"
 #include "core/store/postgresql/format_3_sql.hpp"
+#include "core/store/postgresql/keys_and_views_sql.hpp"
 #include "core/store/postgresql/tables.hpp"
 #include "core/store/referee.hpp"
 
@@ -94,8 +95,14 @@ std::string script_for(std::string sql, std::uint32_t format) {
 std::string functions_of_format_3() {
   return std::string(kPostgresqlCountFunctions) + kPostgresqlEntityFunctionsOfFormat3 +
          kPostgresqlCommitOfFormat3 + kPostgresqlMessageFunctionsOfFormat3 + kPostgresqlStrayFunctions +
-         kPostgresqlPurge + "COMMENT ON FUNCTION processhub_commit IS 'rules " +
-         std::to_string(kPostgresqlRevision) + "';";
+         kPostgresqlFunctionsWithoutKeys + kPostgresqlKeyAndViewFunctions + kPostgresqlPurge +
+         "COMMENT ON FUNCTION processhub_commit IS 'rules " + std::to_string(kPostgresqlRevision) + "';";
+}
+
+std::string functions_are_old() {
+  constexpr const char* kRevision = R"sql(
+SELECT coalesce(substring(obj_description(to_regproc('processhub_commit'), 'pg_proc') FROM 'rules (\d+)')::int, 0))sql";
+  return kRevision + (" < " + std::to_string(kPostgresqlRevision));
 }
 
 std::string upgrade_script(std::uint32_t from, std::uint32_t to) {
@@ -251,11 +258,15 @@ void update_functions(Connection& db, std::uint32_t format) {
   try_if(db, kPostgresqlJudgeIsOld, for_format(kPostgresqlJudge, format));
   try_if(db, kPostgresqlWriteIsOld, for_format(kPostgresqlWrite, format));
   try_if(db, kPostgresqlLacksIdentity, kPostgresqlAddIdentity);
-  constexpr const char* kRevision = R"sql(
-SELECT coalesce(substring(obj_description(to_regproc('processhub_commit'), 'pg_proc') FROM 'rules (\d+)')::int, 0))sql";
   if (format >= 3)
-    try_if(db, kRevision + (" < " + std::to_string(kPostgresqlRevision)),
-           script_for(functions_of_format_3(), format));
+    try_if(db, functions_are_old(), script_for(functions_of_format_3() + kGrantToWriters, format));
+}
+
+void refuse_old_functions(Connection& db) {
+  if (db.holds(functions_are_old()))
+    throw StatementRefused(
+        "the functions in the database are too old for keys, views and expiry; start one node with the role "
+        "that owns them");
 }
 
 Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade& upgrade) {

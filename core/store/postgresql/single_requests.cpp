@@ -242,6 +242,110 @@ void single(const Statements& out, const Purge& purge) {
           [](const Rows& rows, Answer& answer) {
             answer = {.more = rows.text(0, 1) == "t", .number = rows.number(0, 0)};
           });
+  if (out.format < 3) return;
+  constexpr const char* kKeys = R"sql(
+WITH gone AS (DELETE FROM processhub_keys WHERE ctid = ANY(ARRAY(SELECT ctid FROM processhub_keys
+  WHERE expires <= (SELECT processhub_now()) ORDER BY expires LIMIT $1 FOR UPDATE SKIP LOCKED)) RETURNING 1)
+SELECT count(*) FROM gone)sql";
+  out.add(kKeys, binary_values(kPurgedKeys), [](const Rows& rows, Answer& answer) {
+    answer.more = answer.more || rows.number(0, 0) == kPurgedKeys;
+  });
+}
+
+/// The first row begins with the number of entities that were examined, and the last id.
+void note_examined(const EntityRange& range, const Rows& rows, Answer& answer) {
+  answer.more = range.most != 0 && rows.number(0, 0) == range.most;
+  if (answer.more) answer.ids = {std::string(rows.text(0, 1))};
+}
+
+void single(const Statements& out, const Expire& expire) {
+  if (out.format < 3) return;
+  const auto& range = expire.range;
+  out.add("SELECT * FROM processhub_expire($1, $2, $3, $4, $5)",
+          binary_values(range.low(), range.high(), range.most, expire.age, wall_clock_of_node()),
+          [&range](const Rows& rows, Answer& answer) {
+            note_examined(range, rows, answer);
+            answer.number = rows.number(0, 2);
+          });
+}
+
+void single(const Statements& out, const FindOutdated& find) {
+  if (out.format < 3) return;
+  constexpr const char* kSql = R"sql(
+WITH page AS MATERIALIZED (
+  SELECT id, coalesce((SELECT shape FROM processhub_views WHERE part = e.part AND id = e.id),
+    CASE WHEN position($5::bytea IN record) > 0 THEN $4::bigint ELSE 0 END) AS shape
+  FROM processhub_entities e WHERE id > $1 AND id < $2 AND empty_since IS NULL ORDER BY id LIMIT $3)
+SELECT * FROM (SELECT count(*), max(id) FROM page) examined LEFT JOIN page ON shape <> $4 ORDER BY id)sql";
+  const auto& range = find.range;
+  out.add(kSql, binary_values(range.low(), range.high(), range.most, find.shape, find.shape_bytes()),
+          [&range](const Rows& rows, Answer& answer) {
+            note_examined(range, rows, answer);
+            answer.number = rows.number(0, 0);
+            for (int row = 0; row < rows.count() && !rows.text(row, 2).empty(); ++row)
+              answer.views.push_back({.id = std::string(rows.text(row, 2)), .shape = rows.number(row, 3)});
+          });
+}
+
+/// In `rest`, $1 is the limit.
+void read_views(const Statements& out, const std::string& rest, const Connection::Values& values,
+                std::uint32_t most) {
+  if (out.format < 3) return;
+  out.add("SELECT id, type, shape, value FROM processhub_views WHERE " + rest + " LIMIT $1::bigint + 1",
+          values, [most](const Rows& rows, Answer& answer) {
+            PageLimit page(most);
+            for (int row = 0; row < rows.count() && page.takes(rows.text(row, 3).size()); ++row)
+              answer.views.push_back({std::string(rows.text(row, 0)), std::string(rows.text(row, 1)),
+                                      rows.number(row, 2), std::string(rows.text(row, 3))});
+            answer.more = page.more();
+          });
+}
+
+void single(const Statements& out, const ListViews& list) {
+  read_views(out, "(part, id) > ($2, $3) ORDER BY part, id",
+             binary_values(list.most, part_or_first(list.after), list.after), list.most);
+}
+
+/// The server plans with the values of the parameters, so it finds an index on `value ->> 'field'`. It
+/// assumes that matches are spread evenly, and would rather filter rows that lie in the order of their ids.
+/// Without a price on pages, it takes the index that reads the fewest rows.
+void single(const Statements& out, const FindViews& find) {
+  auto values = binary_values(find.most, find.type, find.first());
+  const auto parameter = [&values](const std::string& value) {
+    values.push_back(value);
+    return '$' + std::to_string(values.size()) + "::text";
+  };
+  std::string sql = "type = $2 AND id >= $3";
+  if (!find.prefix.empty()) sql += " AND id < " + parameter(find.end());
+  for (const auto& [field, json] : find.equal) {
+    sql += " AND value ->> " + parameter(field);
+    sql += json == "null" ? " IS NULL" : " = " + parameter(json) + "::jsonb #>> '{}'";
+  }
+  out.db.queue(R"sql(
+SELECT set_config('plan_cache_mode', 'force_custom_plan', true), set_config(name, '0', true)
+FROM unnest('{random_page_cost, seq_page_cost, max_parallel_workers_per_gather, lock_timeout}'::text[]) name)sql");
+  read_views(out, sql + " ORDER BY id", values, find.most);
+}
+
+void single(const Statements& out, const ListKeys& list) {
+  if (out.format < 3) return;
+  const std::string order = "part, receiver, kind, caller, key";
+  const auto sql = "SELECT receiver, kind, caller, key, request_hash, outcome, " +
+                   within_page("answer", order) + ", expires FROM processhub_keys WHERE (" + order +
+                   ") > ($1, $2, $3::bigint::int, $4, $5) ORDER BY " + order + " LIMIT $6::bigint + 1";
+  const auto& [receiver, of_send, key, expires] = list.after;
+  out.add(sql,
+          binary_values(part_or_first(receiver), receiver, of_send, key.name.caller, key.name.key, list.most),
+          [&list](const Rows& rows, Answer& answer) {
+            PageLimit page(list.most);
+            for (int row = 0; row < rows.count(); ++row) {
+              auto found = key_in(rows, row, 4, std::string(rows.text(row, 0)),
+                                  {std::string(rows.text(row, 2)), *rows.bytes(row, 3)});
+              found.of_send = rows.number(row, 1) != 0;
+              if (page.takes(found.key.answer.size())) answer.keys.push_back(std::move(found));
+            }
+            answer.more = page.more();
+          });
 }
 
 void single(const Statements& out, const KeepTombstone& keep) {

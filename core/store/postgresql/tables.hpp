@@ -94,7 +94,8 @@ BEGIN
         n := n + 1;
         UPDATE processhub_children c SET erased = true, record = NULL, saved = now_us, changed = n WHERE c.uid = uids[i];
         /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
-        /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807); */
+        /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807);
+        EXECUTE 'DELETE FROM processhub_views WHERE part = $1 AND id = $2' USING revisions[i], r.id; */
       END IF;
     ELSIF kinds[i] = 'edit' THEN
       UPDATE processhub_children c SET spec = texts[i] WHERE c.uid = uids[i] AND NOT c.erased;
@@ -107,7 +108,8 @@ BEGIN
       UPDATE processhub_children c SET record = NULL, epoch = c.epoch + 1, restarts = 0, node = '', incarnation = 0,
         changed = n WHERE c.uid = r.uid;
       /*2 UPDATE processhub_entry_sets SET owner = NULL WHERE owner = r.id AND NOT of_entity; */
-      /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807); */
+      /*3 PERFORM processhub_drop_delayed(revisions[i], r.id, 9223372036854775807);
+      EXECUTE 'DELETE FROM processhub_views WHERE part = $1 AND id = $2' USING revisions[i], r.id; */
     END IF;
     IF verdict = 1 THEN
       latest_epoch := r.epoch; latest_restarts := r.restarts; latest_node := r.node;
@@ -120,12 +122,12 @@ BEGIN
   END IF;
 END
 $judge$;
-COMMENT ON FUNCTION processhub_judge IS 'rules 3';
+COMMENT ON FUNCTION processhub_judge IS 'rules 4';
 )sql";
 
 /// Whether processhub_judge is of an earlier version than the one above.
 inline constexpr const char* kPostgresqlJudgeIsOld = R"(
-SELECT coalesce(substring(obj_description(to_regproc('processhub_judge'), 'pg_proc') FROM 'rules (\d+)')::int, 1) < 3
+SELECT coalesce(substring(obj_description(to_regproc('processhub_judge'), 'pg_proc') FROM 'rules (\d+)')::int, 1) < 4
 )";
 
 /// Whether processhub_write is missing, or waits longer for a locked row than the one below.
