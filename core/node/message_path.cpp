@@ -1,16 +1,24 @@
 #include "core/node/message_path.hpp"
 
 #include "core/api/sending.hpp"
+#include "core/api/views.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::runtime {
+
+namespace {
+/// A send and a query go to the store, and only the core opens the envelope of a key.
+bool is_for_core(std::string_view message) {
+  return message.starts_with("ph.") &&
+         (message == kSendMessage || message == kKeyedMessage || message == kFindMessage);
+}
+}  // namespace
 
 MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
   if (message.needs_core()) return MessagePath::command;
   const bool keeps_order = facts.is_quiet || (facts.is_call && mutated(Mutation::direct_call_overtakes));
   const bool may_deliver = !facts.has_low_priority || facts.may_block;
-  // A send goes to the store, not to the mailbox.
-  if (facts.is_local && keeps_order && may_deliver && !(facts.is_call && message.message == kSendMessage))
+  if (facts.is_local && keeps_order && may_deliver && !(facts.is_call && is_for_core(message.message)))
     return MessagePath::direct;
   const bool fits_batch =
       !facts.is_traced && !facts.has_low_priority && protocol::MessageBatch::takes(message.view());

@@ -5,6 +5,7 @@
 #include <memory>
 #include <string_view>
 
+#include "core/api/idempotency.hpp"
 #include "core/protocol/wire/call_batches.hpp"
 #include "processhub/to.hpp"
 #include "processhub/trace.hpp"
@@ -29,6 +30,13 @@ struct OutgoingMessage {
     return wire;
   }
 };
+
+inline OutgoingMessage outgoing_call(std::string_view id, std::string_view message, Bytes&& body,
+                                     const CallOptions& options, bool named_reply) {
+  if (!options.idempotency_key.empty()) [[unlikely]]
+    wrap_with_key(message, body, options.idempotency_key);
+  return {id, message, std::move(body), in_range(options.timeout), named_reply, options.retry, options.to};
+}
 
 /// The trace for the next message of the calling thread; null if the thread has none.
 inline TracePtr next_trace() {

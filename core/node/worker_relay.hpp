@@ -32,12 +32,12 @@ class WorkerRelay : public WorkerEvents {
   }
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                         std::function<void(Result<Bytes>)> done) final {
-    to_->call({to, message, std::move(body), in_range(options.timeout), false, options.retry, options.to},
+    to_->call(outgoing_call(to, message, std::move(body), options, false),
               std::make_shared<CallTo>(std::move(done)));
   }
   void call_for_named_answer(std::string_view to, std::string_view message, Bytes body,
                              const CallOptions& options, std::function<void(Result<Bytes>)> done) final {
-    to_->call({to, message, std::move(body), in_range(options.timeout), true, options.retry, options.to},
+    to_->call(outgoing_call(to, message, std::move(body), options, true),
               std::make_shared<CallTo>(std::move(done)));
   }
 

@@ -7,6 +7,7 @@
 #include <optional>
 #include <string>
 
+#include "core/api/views.hpp"
 #include "core/protocol/wire/type_offers.hpp"
 #include "core/store/store.hpp"
 #include "processhub/config.hpp"
@@ -35,6 +36,7 @@ struct Identity {
   Duration started_at{};
   /// As Store::admit(); none: all work is admitted.
   std::function<Result<void>(store::Work, Duration)> store_admits{};
+  ViewTypes views{};
 };
 
 }  // namespace processhub::protocol

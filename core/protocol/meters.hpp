@@ -66,6 +66,7 @@ struct Gauges {
   std::uint64_t quarantined = 0;     ///< active crash marks
   std::uint64_t statics_differ = 0;  ///< static children that run otherwise than the files say
   std::uint64_t entities_active = 0;
+  std::uint64_t views_outdated = 0;       ///< or missing, of the types that this node checks
   std::optional<store::Totals> stored{};  ///< of the whole store; none without format 2
 };
 
@@ -88,6 +89,10 @@ struct Meters {
   std::uint64_t members_left = 0;
   std::uint64_t locks_freed = 0;  ///< by the deadlock timeout
 
+  KeyCounts<> keyed_sends{};
+  Histogram query_time{};  ///< of those that this node has run
+  std::uint64_t queries_failed = 0;
+  std::uint64_t entities_expired = 0;
   Gauges now{};
 };
 

@@ -127,15 +127,14 @@ void Hub::call_then(std::string_view id, std::string_view message, Bytes body, c
                     std::shared_ptr<detail::CallSink> answered) {
   std::optional<TraceScope> scope;
   if (options.trace) scope.emplace(options.trace);
-  impl_->listener().call(
-      {id, message, std::move(body), in_range(options.timeout), false, options.retry, options.to},
-      std::move(answered));
+  impl_->listener().call(runtime::outgoing_call(id, message, std::move(body), options, false),
+                         std::move(answered));
 }
 Future<void> Hub::send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options) {
   const auto envelope = envelope_of(message, std::move(body), options);
   if (const auto good = check_send(id, envelope); !good) return Future<void>(good.error());
   const auto stored = std::make_shared<detail::TypedCall<void>>();
-  call_then(id, kSendMessage, encode(envelope), {.timeout = options.timeout}, stored);
+  call_then(id, kSendMessage, encode(envelope), call_options_of(options), stored);
   return Future<void>(stored);
 }
 Result<void> Hub::cast_raw(std::string_view id, std::string_view message, Bytes body) {

@@ -149,6 +149,7 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
                               shared_.parts.make_strategies,
                               storage_.notes_at_start,
                               entities};
+  identity.views = view_types_of(*shared_.types);
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());
   return identity;
 }
@@ -219,7 +220,8 @@ void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& 
   if ((shared_.spans || is_logged || tap_.open()) && proxy_->is_needed())
     return proxy_->run([&] { observe(sent, trace, answer); });
   if (shared_.spans && answer)
-    answer = trace_call(shared_.spans, trace, sent.id, sent.message, std::move(answer));
+    answer =
+        trace_call(shared_.spans, trace, sent.id, message_inside(sent.message, sent.body), std::move(answer));
   else if (shared_.spans)
     trace_cast(*shared_.spans, trace, sent.id, sent.message);
   const std::string_view kind = answer ? "call" : "cast";

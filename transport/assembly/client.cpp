@@ -154,9 +154,9 @@ Result<Client> Client::connect(ClientConfig config) {
 void Client::call_then(std::string_view id, std::string_view message, Bytes body, const CallOptions& options,
                        bool named, std::shared_ptr<detail::CallSink> answered) {
   const TraceScope scope(options.trace ? options.trace : present_trace());
-  impl_->engine().call(
-      {id, message, std::move(body), bounded(options.timeout), named, options.retry, options.to},
-      std::move(answered));
+  auto call = runtime::outgoing_call(id, message, std::move(body), options, named);
+  call.timeout = bounded(options.timeout);
+  impl_->engine().call(std::move(call), std::move(answered));
 }
 
 Future<Bytes> Client::call_raw(std::string_view id, std::string_view message, Bytes body, ms timeout,
@@ -176,7 +176,7 @@ Future<void> Client::send_raw(std::string_view id, std::string_view message, Byt
   const auto envelope = envelope_of(message, std::move(body), options);
   if (const auto good = check_send(id, envelope); !good) return Future<void>(good.error());
   const auto stored = std::make_shared<detail::TypedCall<void>>();
-  call_then(id, kSendMessage, encode(envelope), {.timeout = options.timeout}, false, stored);
+  call_then(id, kSendMessage, encode(envelope), call_options_of(options), false, stored);
   return Future<void>(stored);
 }
 

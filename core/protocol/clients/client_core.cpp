@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
+#include "core/api/views.hpp"
 #include "core/base/hash.hpp"
 #include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
@@ -20,6 +21,10 @@ struct OnlyPatterns {
   std::vector<std::string> patterns{};
   PROCESSHUB_FIELDS(patterns)
 };
+
+bool is_too_old(const ClientSession& session, std::string_view message) {
+  return !session.takes_keys_and_queries() && (message == kKeyedMessage || message == kFindMessage);
+}
 }  // namespace
 
 Result<void> check_size(std::size_t bytes, const Gateway& to) {
@@ -82,7 +87,8 @@ void ClientCore::send_batch(MessageBatch& batch) {
   batch.each([&](const CallView& message, std::string_view part, CallAnswer& answer) {
     const auto deadline = now_ + message.timeout;
     const bool goes =
-        deadline > now_ && find_way(message.id, last) && !(answer && last.link->session.has_store());
+        deadline > now_ && find_way(message.id, last) &&
+        !(answer && (last.link->session.has_store() || is_too_old(last.link->session, message.message)));
     char* const copy = goes ? last.link->session.send_part(last.flow, part) : nullptr;
     if (copy == nullptr) {
       last = {};
@@ -104,7 +110,9 @@ void ClientCore::route(ClientRequest request) {
     return fail(std::move(request), {ErrorCode::node_down, failure().message + "; nothing was sent"});
   // One that is being drained is not drained anew: under load the answer would always come to an older
   // question.
-  const auto id = ways_.draining(request.child) ? 0 : way_of(request.child);
+  const auto id = request.name == kFindMessage    ? any_usable()  // queries need no order
+                  : ways_.draining(request.child) ? 0
+                                                  : way_of(request.child);
   if (ways_.draining(request.child)) return ways_.hold(std::move(request));
   if (id == 0) return waiting_.push_back(std::move(request));
   send(id, links_.at(id), std::move(request));
@@ -115,6 +123,8 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
     return fail(std::move(request), fits.error());
   // That node may know nothing of numbers, and would hand it to any child.
   if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
+  if (is_too_old(link.session, request.name))
+    return give_up(request, refusal_by_older_node(link.session.node(), request.name));
   const auto number = ++last_number_;
   if (request.kind == ClientRequest::Kind::call && link.session.has_store() && !request.to)
     this->number(request);

@@ -77,6 +77,7 @@ void ClientSession::on_hello(Time now, std::string_view body) {
   clock_.note(now, h->clock);
   if (h->longest_message > 0) longest_ = h->longest_message;
   has_store_ = offers_store(h->self.types);
+  takes_keys_and_queries_ = knows_keys_and_views(h->self.types);
   SessionLimits limits;
   limits.ring_bytes = kLargest;
   limits.max_message = kLargest;

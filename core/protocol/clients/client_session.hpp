@@ -56,6 +56,7 @@ class ClientSession {
   std::uint64_t longest() const { return longest_; }
   /// Some of its cluster's children may be durable.
   bool has_store() const { return has_store_; }
+  bool takes_keys_and_queries() const { return takes_keys_and_queries_; }
 
   const NodeClock& clock() const { return clock_; }
 
@@ -96,6 +97,7 @@ class ClientSession {
   NodeId node_{};
   std::uint64_t longest_ = ~std::uint64_t{0};
   bool has_store_ = false;
+  bool takes_keys_and_queries_ = false;
   bool leaving_ = false;
   Time hello_due_{};
   NodeClock clock_{};

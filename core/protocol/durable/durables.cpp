@@ -261,8 +261,10 @@ void Durables::on_looked(const store::Answer& news) {
     return look();
   }
   const auto format_before = std::exchange(format_, news.format);
-  if (format_before != 0 && format_ > format_before)
+  if (format_before != 0 && format_ > format_before) {
     ctx_.log(LogPart::children, LogLevel::info, "the store has format " + std::to_string(format_) + " now");
+    if (!ctx_.identity.views.empty()) to_save_again_ = 0;  // so that the running workers get their rows
+  }
   if (format_before == 1 && format_ > 1) {
     since_ = 0;  // for the tombstones that must be kept
     return look();

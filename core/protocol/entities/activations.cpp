@@ -5,6 +5,7 @@
 
 #include "core/api/sending.hpp"
 #include "core/base/check.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -14,6 +15,13 @@ constexpr Duration kLongestBackoff = std::chrono::milliseconds(640);
 constexpr Duration kAfterFailedStart = std::chrono::seconds(1);
 constexpr Duration kRegistryIsCurrent = std::chrono::seconds(1);
 constexpr Duration kObsolete = std::chrono::seconds(3);
+
+effect::StartWorker::Cause cause_of_activation(const CallRequest& request, Duration patience) {
+  if (request.token == 0) return {request.message, nullptr, patience};
+  if (request.message != kKeyedMessage) return {request.message, request.number, patience};
+  const auto envelope = decode<KeyedEnvelope>(request.body).value();  // CallRouter has checked it
+  return {std::string(envelope.message), number_with_key(*request.number, envelope), patience};
+}
 }  // namespace
 
 Activations::Activations(Context& context, Registry& registry, RegistrySync& registry_sync,
@@ -112,9 +120,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   registry_sync_.add_spec(counted(std::move(record)));
   PH_CHECK(!type.spec.kind->durable || leases_.lease() != 0);
   using Cause = effect::StartWorker::Cause;
-  if (type.spec.kind->durable)
-    cause_ = std::make_shared<const Cause>(
-        Cause{cause.message, cause.token != 0 ? cause.number : nullptr, patience});
+  if (type.spec.kind->durable) cause_ = std::make_shared<const Cause>(cause_of_activation(cause, patience));
   supervisor_.start(*registry_.find(uid), uid.counter, Role::active, StartReason::activation, true);
   cause_ = nullptr;
   return {};

@@ -65,7 +65,7 @@ void Dispatcher::on(event::StoreAnswered& e) {
   if (std::holds_alternative<store::ReadNotes>(e.request)) return hub_.quarantine.on_read(e.answer.notes);
   if (const auto* put = std::get_if<store::PutNote>(&e.request)) return hub_.quorum.on_stored(*put, e.answer);
   if (const auto* send = std::get_if<store::Send>(&e.request)) {
-    hub_.calls.on_stored(*send, e.answer.outcome);
+    hub_.calls.on_stored(*send, e.answer);
     if (e.answer.outcome != store::Outcome::done) return;
     if (send->message->delay == 0 || hub_.durables.format() < 3) hub_.calls.ring(send->message->receiver);
     return hub_.store_poll.delayed().on_stored(*send->message);
@@ -87,6 +87,10 @@ void Dispatcher::on(event::StoreAnswered& e) {
     return hub_.store_poll.on(*mark, e.answer);
   if (const auto* deliver = std::get_if<store::DeliverDue>(&e.request))
     return hub_.store_poll.on(*deliver, e.answer);
+  if (const auto* query = std::get_if<store::Query>(&e.request))
+    return hub_.calls.queries().on(*query, e.answer);
+  if (const auto* expire = std::get_if<store::Expire>(&e.request))
+    return hub_.store_poll.expiry().on(*expire, e.answer);
   if (std::holds_alternative<store::Purge>(e.request)) return hub_.store_poll.on_purged(e.answer);
   hub_.durables.on(e);
 }

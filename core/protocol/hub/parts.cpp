@@ -43,7 +43,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
                std::bind_front(&CallRouter::stop_entity, &calls)),
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
       data_path(ctx, links, calls),
-      store_poll(ctx, registry, placement, activations, calls),
+      store_poll(ctx, registry, membership, placement, activations, calls),
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),

@@ -5,6 +5,8 @@
 #include <string_view>
 
 #include "core/api/sending.hpp"
+#include "core/api/views.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -13,6 +15,28 @@ constexpr std::size_t kMaxClients = 1024;
 constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call gets into a full node
 constexpr Duration kClientIdle = std::chrono::minutes(2);
 constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
+
+std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& call) {
+  const std::array<std::string_view, 1> ids{call.id};
+  if (call.message == kFindMessage) return refusal(who, Right::query, "a query");
+  if (call.message == kStopEntity) return refusal(who, Right::operate, "stop", ids);
+  if (call.message == kRebuildView) return refusal(who, Right::operate, "rebuilding a view", ids);
+  return refusal(who, Right::call, "a message", ids);
+}
+
+/// Replaces what a client has said of itself. CallRouter refuses a body that cannot be decoded.
+void identify_caller(CallRequest& call, const Principal& who, const HubConfig& config) {
+  if (call.message == kKeyedMessage) {
+    auto envelope = decode<KeyedEnvelope>(call.body);
+    const auto scope = who.key_scope();
+    if (envelope && std::exchange(envelope->caller, scope) != scope) call.body = encode(*envelope);
+  } else if (call.message == kFindMessage) {
+    auto find = decode<FindRequest>(call.body);
+    if (!find) return;
+    find->restrict_to(who.rights, config.masked);
+    call.body = encode(*find);
+  }
+}
 
 /// To whoever has a tag or a subscription.
 bool carries_message(const AdminRequest& request) {
@@ -107,7 +131,9 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
   if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));
   if (auto* call = get_if<CallRequest>(&*message)) {
     client.calls = true;
-    if (may_send(client, *call)) events_.on_client_call(key, std::move(*call));
+    if (!may_send(client, *call)) return;
+    identify_caller(*call, *client.who, ctx_.config);
+    events_.on_client_call(key, std::move(*call));
   } else {
     auto& request = get<AdminRequest>(*message);
     client.calls = client.calls || carries_message(request);
@@ -116,9 +142,7 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
 }
 
 bool ClientLinks::may_send(Client& client, const CallRequest& call) {
-  const std::array<std::string_view, 1> ids{call.id};
-  const auto no = call.message == kStopEntity ? refusal(*client.who, Right::operate, "stop", ids)
-                                              : refusal(*client.who, Right::call, "a message", ids);
+  const auto no = refusal_of_call(*client.who, call);
   if (!no) return true;
   note_refused(client, *no);
   if (call.token != 0)

@@ -58,14 +58,14 @@ void CallEnds::end_here(CallToken token, Result<Bytes>&& result) {
   calls_.complete(token, std::move(result));
 }
 
-void CallEnds::fail(const CallRequest& request, ErrorCode code, std::string text) {
+void CallEnds::fail(const CallRequest& request, Error error) {
   if (request.token == 0) {
     if (request.message == kDoorbell) return;
-    ctx_.count_dead_letter(code);
-    ctx_.hook(hook::DeadLetter{request.id, request.message, std::move(text)});
+    ctx_.count_dead_letter(error.code);
+    ctx_.hook(hook::DeadLetter{request.id, request.message, std::move(error.message)});
     return;
   }
-  end({request.origin, request.token}, error_after_retry(request.number, {code, std::move(text)}));
+  end({request.origin, request.token}, error_after_retry(request.number, std::move(error)));
 }
 
 }  // namespace processhub::protocol

@@ -25,7 +25,10 @@ class CallEnds {
   /// It has come back to this node.
   void end_here(CallToken token, Result<Bytes>&& result);
   /// No worker gets it. Only this node learns that of a cast.
-  void fail(const CallRequest& request, ErrorCode code, std::string text);
+  void fail(const CallRequest& request, Error error);
+  void fail(const CallRequest& request, ErrorCode code, std::string text) {
+    fail(request, {code, std::move(text)});
+  }
 
   void on_session_up(NodeId peer);
   void tick();

@@ -33,7 +33,8 @@ CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membe
       drains_(context, links, ready_),
       calls_(context, registry, links, placement.facts().partitions()),
       ends_(context, links, membership, calls_, drains_),
-      held_(context, registry, membership, placement, ends_, ready_) {}
+      held_(context, registry, membership, placement, ends_, ready_),
+      queries_(context, membership, placement.facts().partitions(), durables) {}
 
 void CallRouter::on(event::CallChild&& call) {
   const auto deadline = ctx_.now + call.timeout;
@@ -48,6 +49,7 @@ void CallRouter::on(event::CallChild&& call) {
 /// Durable children do that. Of one that is not known yet nobody can say that it is none.
 bool CallRouter::is_handled_once(const CallRequest& request) {
   if (request.to) return false;
+  if (request.message == kKeyedMessage) return true;
   const auto* child = registry_.winner(request.id);
   if (child == nullptr) return durables_.on() || calls_.is_durable(request.id);
   return child->durable() || request.message == kSendMessage;
@@ -135,10 +137,15 @@ Route CallRouter::open_route(std::string_view id, std::uint32_t hops) {
 
 void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time until) {
   if (request.flush) return ends_.end({request.origin, request.token}, Bytes{});
+  if (!local.durable() && request.message == kKeyedMessage)
+    return ends_.fail(request, key_unsupported("'" + request.id + "' is not durable"));
   ctx_.emit(effect::Post{local.serial, posted(std::move(request), until), local.uid});
 }
 
 void CallRouter::send(CallRequest& request, NodeId to, Time until) {
+  if (request.message == kKeyedMessage)
+    if (auto knows = check_knows_keys_and_views(to, request); !knows)
+      return ends_.fail(request, knows.error());
   if (++request.hops > kMaxHops)
     return ends_.fail(request, ErrorCode::moved, "child '" + request.id + "' moves faster than the message");
   // Its caller has given up, and may have sent later calls on a shorter way.

@@ -21,6 +21,7 @@
 #include "core/protocol/messaging/call_ends.hpp"
 #include "core/protocol/messaging/held_messages.hpp"
 #include "core/protocol/messaging/open_calls.hpp"
+#include "core/protocol/messaging/queries.hpp"
 #include "core/protocol/messaging/ready_children.hpp"
 #include "core/protocol/messaging/recipients.hpp"
 #include "core/protocol/messaging/route_drains.hpp"
@@ -50,6 +51,7 @@ class CallRouter {
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
   const Sends& sends() const { return sends_; }
   OpenCalls& open_calls() { return calls_; }
+  Queries& queries() { return queries_; }
   /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
   /// send a message on this route, or pass it to this class.
   Route open_route(std::string_view id, std::uint32_t hops);
@@ -65,7 +67,7 @@ class CallRouter {
   bool on_client(std::uint64_t client, const AdminRequest& request);
   /// Tells a durable child or entity that its inbox has messages.
   void ring(const std::string& id) { route_doorbell({ctx_.self(), 0, id, std::string(kDoorbell)}); }
-  void on_stored(const store::Send& send, store::Outcome outcome);
+  void on_stored(const store::Send& send, const store::Answer& answer);
   /// `then` is called once, perhaps at once.
   void stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then);
   /// Messages a worker here did not get to: they are before all that wait. `removed`: the child will not run
@@ -107,6 +109,9 @@ class CallRouter {
   Route route_to_child(const Child& child, std::uint32_t hops);
   bool route_own_message(CallRequest& request, Time until);
   void route_doorbell(CallRequest&& doorbell);
+  bool route_keyed(CallRequest& request, Time until);
+  void route_find(CallRequest& request, Time until);
+  Result<void> check_knows_keys_and_views(NodeId node, const CallRequest& request) const;
   EntityHop route_of_entity(const std::string& id, std::uint32_t hops);
   Route route_to_activation(const std::string& id, std::uint32_t hops);
   bool try_route_to_entity(CallRequest& request, Time until);
@@ -133,6 +138,7 @@ class CallRouter {
   CallEnds ends_;
   HeldMessages held_;
   Sends sends_{ctx_, ends_};
+  Queries queries_;
   std::set<std::string> closed_{};  ///< ids whose direct way is closed
 };
 

@@ -1,21 +1,71 @@
-// What CallRouter does for entities, and for the messages of send().
+// What CallRouter does for entities, and for the library's own messages: sends, keyed calls and queries.
 #include <utility>
 
 #include "core/protocol/messaging/call_router.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
 /// False: it is an ordinary message.
 bool CallRouter::route_own_message(CallRequest& request, Time until) {
   if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
+  if (request.message == kKeyedMessage) return route_keyed(request, until);
+  if (request.message == kFindMessage) return route_find(request, until), true;
   if (request.message != kSendMessage) return false;
   calls_.give_up_retries(CallToken(request.token));
   sends_.store(request, until);
   return true;
 }
 
-void CallRouter::on_stored(const store::Send& send, store::Outcome outcome) {
-  for (auto& [flush, until] : sends_.on_stored(send, outcome)) route(std::move(flush), until);
+/// An older node would not handle these messages, and passes on whatever a client claims about itself.
+Result<void> CallRouter::check_knows_keys_and_views(NodeId node, const CallRequest& request) const {
+  if (node == ctx_.self()) return {};
+  const auto member = membership_.members().find(node);
+  if (member == membership_.members().end() || !member->second.record.types)
+    return {ErrorCode::moved, ctx_.self().str() + " has not met " + node.str() + " yet"};
+  if (knows_keys_and_views(member->second.record.types)) return {};
+  return refusal_by_older_node(node, request.message);
+}
+
+/// False: it goes on to its receiver, like any call.
+bool CallRouter::route_keyed(CallRequest& request, Time until) {
+  const auto fail = [&](Error error) { return ends_.fail(request, std::move(error)), true; };
+  if (auto knows = check_knows_keys_and_views(request.origin, request); !knows) return fail(knows.error());
+  if (request.token == 0 || request.to || !request.number)
+    return fail({ErrorCode::invalid, "an idempotency key is only for a call or send to the active instance"});
+  const auto envelope = decode<KeyedEnvelope>(request.body);
+  if (!envelope || storable_text(envelope->caller) != envelope->caller ||
+      (envelope->message.starts_with("ph.") && envelope->message != kSendMessage))
+    return fail({ErrorCode::invalid, "the request with an idempotency key is malformed"});
+  const auto* child = registry_.winner(request.id);
+  if (child != nullptr ? !child->durable() : activations_.kind_of(request.id) == EntityKind::in_memory)
+    return fail(key_unsupported("'" + request.id + "' is not durable"));
+  if (const auto format = durables_.format(); format == 1 || format == 2)
+    return fail(key_unsupported(store::kNeedsFormat3));
+  if (auto good = check_idempotency_key(envelope->key); !good) return fail(good.error());
+  if (envelope->message != kSendMessage) return false;
+  calls_.give_up_retries(CallToken(request.token));
+  sends_.store(request, until, &*envelope);
+  return true;
+}
+
+void CallRouter::route_find(CallRequest& request, Time until) {
+  if (auto knows = check_knows_keys_and_views(request.origin, request); !knows)
+    return ends_.fail(request, knows.error());
+  auto find = decode<FindRequest>(request.body);
+  if (!find || request.token == 0)
+    return ends_.fail(request, ErrorCode::invalid, "find: the request is malformed");
+  const auto node = queries_.node_for(*find);
+  if (!node) return ends_.fail(request, node.error());
+  if (*node != ctx_.self()) return send(request, *node, until);
+  queries_.find(std::move(*find), until,
+                [this, to = ReplyRef{request.origin, request.token}](Result<Bytes> page) {
+                  ends_.end(to, std::move(page));
+                });
+}
+
+void CallRouter::on_stored(const store::Send& send, const store::Answer& answer) {
+  for (auto& [flush, until] : sends_.on_stored(send, answer)) route(std::move(flush), until);
 }
 
 /// A doorbell never waits: an activation that starts later reads its inbox anyway, or the poll rings again.

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -32,6 +33,10 @@ CallRequest request_of(event::CastChild&& cast, NodeId self) {
 }
 
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now) {
+  if (const auto* key = m.number ? m.number->key.get() : nullptr) {
+    m.body = encode(KeyedEnvelope{m.message, m.body, key->name.key, key->name.caller});
+    m.message = kKeyedMessage;
+  }
   const auto until = m.until != Time{} ? std::max(m.until, now) : now + kCastPatience;
   return {m.reply.origin ? m.reply.origin : self,
           m.reply.token,
@@ -48,6 +53,13 @@ CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Ti
 }
 
 PostedMessage posted(CallRequest&& request, Time until) {
+  if (request.message == kKeyedMessage && request.token != 0) {
+    const auto wrapped = std::move(request.body);
+    const auto envelope = decode<KeyedEnvelope>(wrapped).value();  // CallRouter has checked it
+    request.number = number_with_key(*request.number, envelope);
+    request.message = envelope.message;
+    request.body = envelope.body;
+  }
   PostedMessage m{std::move(request.message), std::move(request.body), request.named_reply};
   m.trace = std::move(request.trace);
   m.number = std::move(request.number);

@@ -6,6 +6,7 @@
 
 #include "core/api/sending.hpp"
 #include "core/api/store_overload.hpp"
+#include "core/api/views.hpp"
 #include "core/base/mutation.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
@@ -161,9 +162,12 @@ bool OpenCalls::complete_in_place(CallToken token, std::string_view answer) {
   return true;
 }
 
-/// Where a client should send its next message. Any node takes a send, so that answer names none.
+/// Where a client should send its next message. Any node takes a send or a query, so those answers name none.
 NodeId OpenCalls::place_of(const OpenCall& call) const {
-  if (call.again && call.again->request.message == kSendMessage) return {};
+  if (call.again && call.again->request.message.starts_with("ph.")) {
+    const auto message = message_inside(call.again->request.message, call.again->request.body);
+    if (message == kSendMessage || message == kFindMessage) return {};
+  }
   return call.at ? call.at : ctx_.self();
 }
 

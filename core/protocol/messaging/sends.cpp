@@ -15,9 +15,9 @@ constexpr std::size_t kMostOpenSends = 100'000;
 constexpr std::uint64_t kMostOpenSendBytes = 256ULL << 20;
 }  // namespace
 
-void Sends::store(const CallRequest& request, Time until) {
+void Sends::store(const CallRequest& request, Time until, const KeyedEnvelope* keyed) {
   if (ctx_.identity.store.empty()) return ends_.fail(request, ErrorCode::refused, kSendNeedsStore);
-  auto envelope = decode<SendEnvelope>(request.body);
+  auto envelope = decode<SendEnvelope>(keyed != nullptr ? keyed->body : request.body);
   const auto& number = request.number;
   if (!envelope || !number || request.origin != ctx_.self() ||
       number->number > std::numeric_limits<std::int64_t>::max())
@@ -32,9 +32,10 @@ void Sends::store(const CallRequest& request, Time until) {
   bytes_ += envelope->body.size();
   open_[++last_] = {request.token, number};
   auto tag = tag_with_trace(call_id_of(*number), request.trace ? *request.trace : Trace());
-  auto message = std::make_shared<const store::Message>(
+  auto message = std::make_shared<store::Message>(
       store::Message{request.id, 0, std::move(tag), std::move(envelope->message), std::move(envelope->body),
                      envelope->after_us});
+  if (keyed != nullptr) message->set_key(keyed->caller, keyed->key, in_range(ctx_.config.key_retention));
   ctx_.emit(
       effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),
                                    std::move(message), ctx_.config.inbox_limit, last_, until - ctx_.now}});
@@ -46,12 +47,17 @@ bool Sends::holds_flush(CallRequest& flush, Time until) {
   return true;
 }
 
-Sends::Flushes Sends::on_stored(const store::Send& send, store::Outcome outcome) {
+Sends::Flushes Sends::on_stored(const store::Send& send, const store::Answer& answer) {
+  const auto outcome = answer.outcome;
   auto open = std::move(open_.extract(send.token).mapped());
   bytes_ -= send.message->body.size();
   Result<Bytes> result = Bytes("\xc0", 1);  // msgpack nil
   if (outcome == store::Outcome::conflict)
-    result = Error{ErrorCode::refused, std::string("send: ") + store::kNeedsFormat2};
+    result = send.message->key ? key_unsupported(store::kNeedsFormat3)
+                               : Error{ErrorCode::refused, std::string("send: ") + store::kNeedsFormat2};
+  if (outcome == store::Outcome::taken) result = key_reused();
+  if (send.message->key && (result || outcome == store::Outcome::taken))
+    ctx_.meters.keyed_sends.note(!result ? KeyUse::reused : answer.more ? KeyUse::repeated : KeyUse::first);
   if (outcome == store::Outcome::full)
     result = Error{ErrorCode::overloaded, "the inbox of '" + send.message->receiver +
                                               "' is full (inbox_limit is " +

@@ -16,7 +16,8 @@ class Sends {
  public:
   Sends(Context& context, CallEnds& ends) : ctx_(context), ends_(ends) {}
 
-  void store(const CallRequest& request, Time until);
+  /// `keyed`: the envelope in the request's body, if the send has a key.
+  void store(const CallRequest& request, Time until, const KeyedEnvelope* keyed = nullptr);
   /// A client's question whether its earlier messages have arrived. True: it has to wait, and is taken.
   bool holds_flush(CallRequest& flush, Time until);
   /// Sends are numbered from 1.
@@ -24,7 +25,7 @@ class Sends {
   bool has_ended_up_to(std::uint64_t number) const { return open_.empty() || open_.begin()->first > number; }
   using Flushes = std::vector<std::pair<CallRequest, Time>>;
   /// Answers the caller, and returns the questions that have waited for that.
-  Flushes on_stored(const store::Send& send, store::Outcome outcome);
+  Flushes on_stored(const store::Send& send, const store::Answer& answer);
 
  private:
   struct Open {

@@ -12,15 +12,23 @@
 
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/messaging/delayed_messages.hpp"
+#include "core/protocol/messaging/entity_expiry.hpp"
+#include "core/protocol/messaging/view_audit.hpp"
 #include "core/protocol/report.hpp"
 
 namespace processhub::protocol {
 
 class StorePoll {
  public:
-  StorePoll(Context& context, Registry& registry, const Placement& placement, const Activations& activations,
-            CallRouter& calls)
-      : ctx_(context), registry_(registry), placement_(placement), activations_(activations), calls_(calls) {}
+  StorePoll(Context& context, Registry& registry, const Membership& membership, const Placement& placement,
+            const Activations& activations, CallRouter& calls)
+      : ctx_(context),
+        registry_(registry),
+        placement_(placement),
+        activations_(activations),
+        calls_(calls),
+        expiry_(context, membership, placement.facts().partitions()),
+        views_(context, membership, placement.facts().partitions(), calls.queries()) {}
 
   /// About once a second.
   void on_counted(const store::Totals& totals, std::uint32_t format);
@@ -31,6 +39,8 @@ class StorePoll {
   void on_purged(const store::Answer& answer);
   const std::optional<store::Totals>& totals() const { return totals_; }
   DelayedMessages& delayed() { return delayed_; }
+  EntityExpiry& expiry() { return expiry_; }
+  const ViewAudit& views() const { return views_; }
   Time next_deadline() const { return delayed_.next_deadline(); }
   void list(std::vector<Concern>& out) const;
 
@@ -79,6 +89,8 @@ class StorePoll {
   std::vector<std::uint64_t> swept_types_{};
   Round<store::FindDue> reminders_{};
   DelayedMessages delayed_{ctx_, placement_};
+  EntityExpiry expiry_;
+  ViewAudit views_;
   Time next_purge_ = kNever;
 };
 

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/idempotency.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
@@ -30,11 +31,19 @@ struct CallNumber {
   bool strict = false;        ///< again, and only for a child that handles it once
   bool begun = false;         ///< an activation has handled it and ended; its last save may have come through
   bool idempotent = false;    ///< CallOptions::retry: a handler that was lost half done may run again
+  /// Only in a mailbox. Everywhere else the key is in the call's envelope.
+  std::shared_ptr<const CallKey> key{};
   friend bool operator==(const CallNumber&, const CallNumber&) = default;
 };
 
 /// Null for all other messages.
 using CallNumberPtr = std::shared_ptr<const CallNumber>;
+
+inline CallNumberPtr number_with_key(CallNumber number, const KeyedEnvelope& envelope) {
+  number.key = std::make_shared<const CallKey>(CallKey{{std::string(envelope.caller), Bytes(envelope.key)},
+                                                       request_hash(envelope.message, envelope.body)});
+  return std::make_shared<const CallNumber>(std::move(number));
+}
 
 /// Which instance of a child a message is for, as the core carries it.
 struct Target {

@@ -3,6 +3,7 @@
 #include <string>
 #include <vector>
 
+#include "core/api/idempotency.hpp"
 #include "core/api/schemas.hpp"
 #include "core/api/store_id.hpp"
 #include "core/base/hash.hpp"
@@ -35,19 +36,28 @@ std::uint64_t handler_offer(const WorkerClass& type, std::string_view message) {
   return names + 1 + hash64(schema) % kSchemaBits;
 }
 
+std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds after) {
+  return hash64(type + " expires after " + std::to_string(after.count()));
+}
+
 OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entities, std::string_view store) {
   auto out = store_offers(store);
+  out.push_back(hash64(kKeysAndViewsOffer));
   if (!store.empty()) out.insert(out.end(), {hash64(kFormat2Offer), hash64(kFormat3Offer)});
   for (const auto& name : types.names()) {
     out.push_back(hash64(name));
     if (types.find(name)->has_table) out.push_back(trait_offer(hash64(name), TypeTrait::has_table));
     if (store.empty()) continue;
+    if (types.find(name)->view.encode != nullptr)
+      out.push_back(trait_offer(hash64(name), TypeTrait::has_view));
     for (const auto& handler : types.find(name)->handlers)
       out.push_back(handler_offer(*types.find(name), handler.name));
   }
   for (const auto& [name, options] : entities)
     out.push_back(trait_offer(
         hash64(name), options.durable && !store.empty() ? TypeTrait::durable_entity : TypeTrait::entity));
+  for (const auto& [name, options] : entities)
+    if (options.expire_after) out.push_back(expiry_offer(name, *options.expire_after));
   std::ranges::sort(out);
   return out;
 }
@@ -63,6 +73,16 @@ EntityKind EntityTypes::kind_of(std::string_view id) const {
 }
 
 bool offers_store(const OfferedTypes& types) { return offers(types, hash64(kStoreOffer)); }
+
+bool knows_keys_and_views(const OfferedTypes& types) {
+  static const auto offer = hash64(kKeysAndViewsOffer);
+  return offers(types, offer);
+}
+
+Error refusal_by_older_node(NodeId node, std::string_view message) {
+  const auto why = "the node " + std::string(node.name()) + " has an older version";
+  return message == kKeyedMessage ? key_unsupported(why) : Error{ErrorCode::refused, "find: " + why};
+}
 
 void TypeOffers::lose_store(NodeId node) {
   without_store_.push_back(node);

@@ -22,9 +22,11 @@ inline constexpr std::string_view kStoreOffer = "a store";
 /// Likewise for a node that can use a store of format 2, or of format 3.
 inline constexpr std::string_view kFormat2Offer = "store format 2";
 inline constexpr std::string_view kFormat3Offer = "store format 3";
+/// Likewise for a node that knows the messages ph.keyed and ph.find, and checks who sends them.
+inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
 
 /// What a node says of one of its worker types.
-enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table };
+enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view };
 /// `type`: the hash of its name.
 inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
   return type + static_cast<std::uint64_t>(trait);
@@ -34,6 +36,9 @@ inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
 /// if the class has no such handler; the others stand for the two names.
 inline constexpr std::uint64_t kSchemaBits = 0xFFFF;
 std::uint64_t handler_offer(const WorkerClass& type, std::string_view message);
+
+/// A node offers this for each entity type with expire_after.
+std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds after);
 
 enum class EntityKind : std::uint8_t { none, in_memory, durable };
 
@@ -54,6 +59,9 @@ using OfferedTypes = std::optional<std::vector<std::uint64_t>>;
 bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::string_view store_of_a);
 /// False if nothing is said of it.
 bool offers_store(const OfferedTypes& types);
+bool knows_keys_and_views(const OfferedTypes& types);
+/// For ph.keyed or ph.find, if that node does not.
+Error refusal_by_older_node(NodeId node, std::string_view message);
 /// What a node with this store offers beside its types.
 std::vector<std::uint64_t> store_offers(std::string_view id);
 /// All that a node offers. Without a store its entities are not durable.

@@ -1,6 +1,7 @@
 // testing::Cluster: what a program asks of a Hub, asked of a simulated node.
 #include <utility>
 
+#include "core/api/idempotency.hpp"
 #include "core/api/sending.hpp"
 #include "transport/sim/testkit/testing_impl.hpp"
 
@@ -132,6 +133,7 @@ Result<void> Cluster::leave(std::string_view node) {
 void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                              const CallOptions& options, Answer answer) {
   if (auto why = impl_->cannot_ask(node)) return answer(*why);
+  if (!options.idempotency_key.empty()) wrap_with_key(message, body, options.idempotency_key);
   const auto& op = impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
                                        in_range(options.timeout), options.retry, options.to);
   impl_->expect(op, [answer = std::move(answer)](const Operation* answered) {
@@ -145,7 +147,7 @@ Pending<void> Cluster::begin_send_raw(std::string_view node, std::string_view id
                                       Bytes body, SendOptions options) {
   Pending<void> pending;
   begin_call_raw(node, id, kSendMessage, encode(envelope_of(message, std::move(body), options)),
-                 CallOptions{options.timeout}, [to = pending.answer_](const Result<Bytes>& stored) {
+                 call_options_of(options), [to = pending.answer_](const Result<Bytes>& stored) {
                    to->emplace(stored ? Result<void>() : Result<void>(stored.error()));
                  });
   return pending;

@@ -30,6 +30,8 @@ class PartitionOwners {
   }
   /// Of an entity. None: no member can run it.
   NodeId owner_of(std::string_view id) const;
+  /// One member that has this offer and reaches the store, the same under one view. None: there is none.
+  NodeId member_with(std::uint64_t offer) const { return owner(0, offer, true); }
   bool polls(std::uint32_t partition) const;
   /// Those that this node polls.
   store::Partitions polled() const;
