@@ -69,6 +69,14 @@ class alignas(128) TurnState {
     publish_size();
     return item;
   }
+  /// Adds the idempotency keys among the next `most` messages.
+  void collect_keys(std::size_t most, std::vector<std::shared_ptr<const CallKey>>& keys) {
+    const LockGuard guard(lock_);
+    batch_.has_message([&](const protocol::PostedMessage& message) {
+      if (message.number && message.number->key) keys.push_back(message.number->key);
+      return --most == 0;
+    });
+  }
   void put_back(MailQueue&& items) {
     const LockGuard guard(lock_);
     batch_.prepend(std::move(items));

@@ -72,8 +72,8 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
   const auto& given = options.trace ? options.trace : present_trace();
   auto* exclusive = existing_exclusive_handlers();
   // The mark identifies the call in a cycle.
-  const bool marked =
-      exclusive != nullptr && exclusive->in_handler() && options.to.which() == To::Which::active;
+  const bool marked = exclusive != nullptr && exclusive->in_handler() &&
+                      options.to.which() == To::Which::active && message != kFindMessage;
   const bool needs_trace = !given && is_asked_to_freeze();
   const auto trace = marked ? with_new_mark(given) : needs_trace ? internal_trace() : given;
   // The mark replaces the handler's span as the parent of the call, so it has to be a span too.

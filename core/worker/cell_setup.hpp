@@ -10,6 +10,7 @@
 #include <optional>
 #include <utility>
 
+#include "core/api/views.hpp"
 #include "core/worker/executor.hpp"
 #include "core/worker/hosted_object.hpp"
 #include "processhub/child.hpp"
@@ -59,8 +60,9 @@ struct CellSetup : CountsOwners<CellSetup> {
   std::atomic<bool> has_thread{false};      ///< `executor_data` is set, and the thread runs
   std::atomic<bool> has_sent_ahead{false};  ///< its turn holds messages that its host may have begun
   const std::shared_ptr<WorkerEngine> engine;
-  const WorkerClass* const worker_class;               ///< null: unknown type
-  TypeFigures* figures = nullptr;                      ///< set before its first turn; null: unknown type
+  const WorkerClass* const worker_class;  ///< null: unknown type
+  TypeFigures* figures = nullptr;         ///< set before its first turn; null: unknown type
+  const ViewType* view = nullptr;         ///< set before its first turn; null: its class has none
   std::unique_ptr<const Result<ChildSpec>> altered{};  ///< turn; by child_starting hooks; null: unaltered
   std::unique_ptr<ExecutorData> executor_data{};       ///< shard lock; set once
   std::optional<HostLoss> host_loss{};                 ///< turn; once its host has died

@@ -1,12 +1,14 @@
 // What is counted and measured of the workers of a node. Any thread.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <atomic>
 #include <cstdint>
 #include <string>
 #include <vector>
 
+#include "core/api/idempotency.hpp"
 #include "core/worker/event_port.hpp"
 #include "processhub/time.hpp"
 
@@ -21,6 +23,7 @@ struct WorkerCounts {
   std::uint64_t refused_casts = 0;  ///< those of them that are also dead letters
   std::uint64_t slow_inline = 0;
   std::uint64_t stuck = 0;
+  KeyCounts<> keyed_calls{};
 };
 
 /// A worker that has been in one handler for a second or more.
@@ -95,6 +98,7 @@ class WorkerCounters {
     if (of_cast) refused_casts_.fetch_add(1, std::memory_order_relaxed);
   }
   void slow_inline() { slow_inline_.fetch_add(1, std::memory_order_relaxed); }
+  void keyed_call(KeyUse use) { keyed_calls_.note(use); }
   void stuck() { stuck_.fetch_add(1, std::memory_order_relaxed); }
 
   WorkerCounts read() const {
@@ -109,6 +113,7 @@ class WorkerCounters {
     c.refused_casts = refused_casts_.load(std::memory_order_relaxed);
     c.slow_inline = slow_inline_.load(std::memory_order_relaxed);
     c.stuck = stuck_.load(std::memory_order_relaxed);
+    std::copy(keyed_calls_.by_use.begin(), keyed_calls_.by_use.end(), c.keyed_calls.by_use.begin());
     return c;
   }
 
@@ -124,6 +129,7 @@ class WorkerCounters {
   std::atomic<std::uint64_t> refused_casts_{0};
   std::atomic<std::uint64_t> slow_inline_{0};
   std::atomic<std::uint64_t> stuck_{0};
+  KeyCounts<std::atomic<std::uint64_t>> keyed_calls_{};
 };
 
 }  // namespace processhub::runtime

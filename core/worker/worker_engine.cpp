@@ -25,7 +25,8 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
                       options_.call_memory,
                       {config.send_attempts, in_range(config.send_backoff),
                        std::bind_front(&WorkerEngine::report_failed_send, this)},
-                      [] { return running_code.handler; }},
+                      [] { return running_code.handler; },
+                      in_range(config.key_retention)},
       admission_(*this, config) {}
 
 // -- start
@@ -65,6 +66,8 @@ SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, boo
     SetupPtr setup(
         new CellSetup(shared_from_this(), proxy != nullptr ? proxy : worker_class, kind, proxy != nullptr));
     if (worker_class != nullptr) setup->figures = &figures_.of(*worker_class);
+    if (worker_class != nullptr && worker_class->view.encode != nullptr)
+      setup->view = &views_.try_emplace(worker_class, worker_class->view).first->second;
     return setup;
   };
   if (altered || proxy != nullptr || kind.passivate_after || kind.executor == Executor::dedicated) {

@@ -7,6 +7,7 @@
 
 #include <atomic>
 #include <functional>
+#include <map>
 #include <memory>
 #include <string>
 #include <thread>
@@ -174,6 +175,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   WorkerTable table_{};
   Admission admission_;
   HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
+  std::map<const WorkerClass*, ViewType> views_{};  ///< loop thread; turns read the values
   std::atomic<bool> closing_{false};
   BlockingJobs blocking_jobs_{};
   WorkerConcerns concerns_{};

@@ -93,6 +93,20 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
 void WorkerObject::start(StartReason reason) {
   run([&] { worker_->on_start(reason); });
   stop_awaiting_spawned();
+  // No audit finds the outdated row of a child.
+  if (setup().view == nullptr || !durable_ || setup().entity || follows() || !recovered()) return;
+  if (!durable_->transactions().view().is_outdated()) return;
+  if (const auto rebuilt = rebuild_view(); !rebuilt) engine().warn(rebuilt.error().message);
+}
+
+Result<void> WorkerObject::rebuild_view() try {
+  if (follows() || (durable_->is_new_entity() && !durable_->saves.has_saved())) return {};
+  durable_->transactions().view().invalidate();
+  durable_->saves.change();
+  return {};
+} catch (const std::exception& e) {
+  if (setup().host_loss) throw;
+  return {ErrorCode::invalid, "the view of '" + id() + "' cannot be rebuilt: " + e.what()};
 }
 
 void WorkerObject::stop_awaiting_spawned() {
@@ -123,6 +137,12 @@ void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
   };
   if (start.tells_saves) durable_->saves.report = report;
   durable_->saves.report_short_delays = report;
+  if (setup().view == nullptr || follows()) return;
+  const auto encode_view = [this] {
+    const InPlace viewing("view()");
+    return worker_class()->view.encode(*worker_);
+  };
+  durable_->transactions().view().source = {worker_class()->type, setup().view, encode_view};
 }
 
 bool WorkerObject::when_saved(const std::function<void()>& then) {
@@ -190,10 +210,19 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
   const auto& store = engine().options().store;
   if (!store) throw std::runtime_error(kSendNeedsStore);
   if (store->format() < 2) throw std::runtime_error(std::string("send: ") + store::kNeedsFormat2);
-  if (durable_ && !durable_->admit_effect()) return;
-  if (durable_)
-    return send_with_save(
-        {std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body), envelope.after_us});
+  const auto key = options.idempotency_key;
+  if (!key.empty()) {
+    if (store->format() < 3) throw std::runtime_error(key_unsupported(store::kNeedsFormat3).message);
+    if (const auto good = check_idempotency_key(key); !good)
+      throw std::invalid_argument(good.error().message);
+  }
+  if (durable_) {
+    if (!durable_->admit_effect()) return;
+    store::Message sent{std::string(to),  0, {}, std::move(envelope.message), std::move(envelope.body),
+                        envelope.after_us};
+    if (!key.empty()) sent.set_key({}, key, durable_->key_retention());
+    return send_with_save(std::move(sent));
+  }
   const auto on_answer = [engine = engine().weak_from_this(), to = std::string(to),
                           name = envelope.message](const Result<Bytes>& stored) {
     const auto alive = stored ? nullptr : engine.lock();
@@ -202,7 +231,8 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
     alive->port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, stored.error().message); });
   };
   with_node([&](WorkerEvents& node) {
-    node.call_from_worker(to, kSendMessage, encode(envelope), {.timeout = std::chrono::hours(1)}, on_answer);
+    node.call_from_worker(to, kSendMessage, encode(envelope),
+                          {.timeout = std::chrono::hours(1), .idempotency_key = key}, on_answer);
   });
 }
 

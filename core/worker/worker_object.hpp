@@ -77,6 +77,8 @@ class WorkerObject : public CellContext {
   void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) override;
   /// Adds the message to the next save, and rings its receiver afterwards.
   void send_with_save(store::Message message);
+  /// Makes the next save write its view. User code; if that fails, the worker goes on with its old row.
+  Result<void> rebuild_view();
   /// Its state as the store keeps it.
   Bytes record();
   /// At the end of a turn: saves what has changed, and arms the timer of the next reminder or save.

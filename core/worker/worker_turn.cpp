@@ -8,6 +8,7 @@
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
+#include "core/worker/builtin_handlers.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/transitions.hpp"
@@ -59,15 +60,6 @@ Trace trace_in_handler(const protocol::PostedMessage& message) {
   return wants_answer(message) ? *message.trace : without_mark(*message.trace);
 }
 
-void handle_stop(Worker& /*worker*/, Delivery& delivery) {
-  auto* const durable = running_code.turn->durable();
-  if (durable != nullptr && !delivery.body.empty())
-    if (const auto number = decode<std::uint64_t>(delivery.body))
-      durable->transactions().inbox.give_up_interrupted(*number);
-  running_code.turn->stop_self();
-  processhub::detail::answer(delivery, Result<void>());
-}
-
 [[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
   cell.engine().discard(
       cell, message,
@@ -89,20 +81,45 @@ bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
   const auto& number = call.number;
   if (number && (number->of_a_life || durable.messages.memory.look_up(*number) != CallMemory::Seen::never))
     return false;  // it may have been handled
+  if (number && number->key && durable.keys().is_looked_up(*number->key)) return false;  // admitted before
   answer_now(engine.port(), call, protocol::error_after_retry(number, admitted.error()));
   return true;
 }
 
-/// Of a durable worker. True, and the item is taken: it waits for a save, or for the end of a transaction.
+void put_back_item(WorkerCell& cell, std::unique_ptr<MailItem> item) {
+  MailQueue first;
+  first.push_back(std::move(item));
+  cell.turn().put_back(std::move(first));
+}
+
+/// Of a call with a key. True: it is refused, or waits until the store has looked up its key and those of the
+/// calls behind it.
+bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
+  auto& durable = *cell.durable();
+  auto& call = std::get<protocol::PostedMessage>(item->work);
+  const auto* handler = cell.worker_class()->find(call.message);
+  if ((handler != nullptr && handler->reads) || durable.saves.is_passive()) return false;
+  if (durable.saves.store().format() < 3)
+    return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
+  if (durable.keys().is_looked_up(*call.number->key)) return false;
+  if (sheds(cell, call)) return true;
+  put_back_item(cell, std::move(item));
+  std::vector<std::shared_ptr<const CallKey>> keys;
+  cell.turn().collect_keys(IdempotencyKeys::kMostRead, keys);
+  durable.keys().look_up(keys);
+  return true;
+}
+
+/// Of a durable worker. True, and the item is dealt with: it waits for the store, or for the end of a
+/// transaction.
 bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
+    if (message->number && message->number->key && awaits_key(cell, item)) return true;
     const auto* handler = durable.saves.is_saved() ? nullptr : cell.worker_class()->find(message->message);
     if (handler == nullptr || !handler->transactional || durable.may_begin({.handler = handler}))
       return false;
-    MailQueue first;
-    first.push_back(std::move(item));
-    cell.turn().put_back(std::move(first));
+    put_back_item(cell, std::move(item));
     return true;
   }
   const auto* fired = std::get_if<TimerFired>(&item->work);
@@ -344,7 +361,7 @@ void WorkerTurn::end_cast(const Measured& cast, bool returned, const std::option
 /// In user code. `known`: the handler, if the caller has looked it up.
 bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* known) {
   const auto* handler = known ? known : cell_->worker_class()->find(message.message);
-  if (handler == nullptr) handler = stop_handler(message);
+  if (handler == nullptr) handler = builtin_handler(*cell_, message);
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
   const bool is_call = !message.topic && wants_answer(message);
   if (cell_->durable() != nullptr) {
@@ -400,14 +417,6 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
   const bool may_be_kept = handler == nullptr || handler->answers_later || cell_->given_up();
   if (!may_be_kept && answer.use_count() == 1) spare = std::move(answer);
   return returned;
-}
-
-/// Null: the message is no stop of this entity.
-const HandlerEntry* WorkerTurn::stop_handler(const protocol::PostedMessage& message) const {
-  if (!cell_->setup().entity || !is_stop(message)) return nullptr;
-  // Never destroyed: a worker may run while the program exits.
-  static const auto& stop = *new HandlerEntry{std::string(kStopEntity), &handle_stop};
-  return &stop;
 }
 
 bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& handler, Time now,

@@ -84,7 +84,7 @@ class WorkerTurn {
   Step run_stored(HandlerRun& run);
   bool run_handler(HandlerRun& run);
   Step settle_transaction(Durable& durable);
-  const HandlerEntry* stop_handler(const protocol::PostedMessage& message) const;
+
   /// A message that is being handled, for its figures.
   struct Measured {
     MessageFigures& figures;

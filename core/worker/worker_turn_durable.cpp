@@ -19,6 +19,7 @@ bool has_deferred_work(WorkerCell& cell) {
 
 std::optional<Result<Bytes>> answer_to_retry(const WorkerCell& cell, const std::string& message,
                                              const protocol::CallNumberPtr& call) {
+  if (message == kRebuildView) return Bytes(1, '\xc0');  // msgpack nil
   if (!call) return std::nullopt;
   return cell.durable()->messages.known_answer(*call, cell.worker_class()->find(message));
 }
@@ -68,6 +69,11 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
   if (cause == nullptr) return std::nullopt;
   if (durable.is_new_entity() && is_rung && transactions->inbox.is_idle())
     return end_activation({.exit = protocol::WorkerExit::finished, .is_routine = true}, false);
+  if (const auto key = cause->call ? cause->call->key : nullptr; key && durable.is_new_entity()) {
+    auto& keys = durable.keys();
+    if (!keys.is_reading() && !keys.is_looked_up(*key)) keys.look_up({key});
+    if (keys.is_reading()) return release_turn(cell_, {}), TurnEnd::again;
+  }
   if (durable.is_new_entity() && answer_to_retry(*cell_, cause->message, cause->call))
     return answer_retries();
   if (cause->message == kStopEntity)
@@ -142,7 +148,9 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
       return caller->finish({ErrorCode::stopped, cell_->describe() + " was given up"}), true;
     cell_->turn().end_call();
   }
-  if (!run.is_from_store() && !durable.messages.admit(run)) {
+  const bool is_admitted = run.is_from_store() || durable.messages.admit(run);
+  if (run.key_use) engine_.counters().keyed_call(*run.key_use);
+  if (!is_admitted) {
     if (caller && !caller->done()) durable.messages.keep(run);  // the next activation may have to answer
     return true;
   }

@@ -318,6 +318,29 @@ void add_entities(Builder& b, const MetricSources& from) {
   b.gauge("sent_messages_dead",
           "Dead letters in the store: sent messages and reminders that have failed for good",
           static_cast<double>(stored.dead_letters));
+  b.counter("entities_expired_total", "Entities that this node has erased because of expire_after",
+            core.entities_expired);
+}
+
+void add_keys_and_views(Builder& b, const MetricSources& from) {
+  if (!from.store) return;
+  const auto& core = from.meters.core;
+  const auto add_uses = [&b](const char* name, const char* help, const KeyCounts<>& counts) {
+    b.begin(MetricKind::counter, name, help);
+    for (std::size_t at = 0; const char* use : {"first", "repeated", "reused"})
+      b.add("use", use, counts.by_use.at(at++));
+  };
+  add_uses("keyed_calls_total", "Calls with an idempotency key that have reached a worker on this node",
+           from.workers.keyed_calls);
+  add_uses("keyed_sends_total",
+           "Sends with an idempotency key through this node, except those of durable workers",
+           core.keyed_sends);
+  b.histogram("query_seconds", "Duration of the queries of views that this node has run", core.query_time);
+  b.counter("queries_failed_total",
+            "Queries of views that failed in the store, took too long or met a full queue",
+            core.queries_failed);
+  b.gauge("views_outdated", "Entities whose view is outdated or missing; one node counts each type",
+          static_cast<double>(core.now.views_outdated));
 }
 
 }  // namespace
@@ -341,6 +364,7 @@ Metrics make_metrics(const MetricSources& from) {
   add_http(b, from);
   add_store(b, from);
   add_entities(b, from);
+  add_keys_and_views(b, from);
   auto out = b.take();
   out.fullest = from.load.largest_id;
   return out;

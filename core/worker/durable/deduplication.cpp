@@ -27,10 +27,29 @@ bool Deduplication::admit(HandlerRun& run) {
     retries_[{call->caller, call->number}].push_back(run.reply);
     return false;
   }
+  const bool has_key = call != nullptr && call->key && !run.reads && !saves_.is_passive();
+  if (has_key && answers_by_key(run, *call)) return false;
   auto known = !run.reads ? enter(run) : call != nullptr ? known_answer(*call, run.handler) : std::nullopt;
+  if (!known && has_key) {
+    run.key_use = KeyUse::first;
+    keys->begin(*call->key, {call->caller, call->number});
+  }
   if (!known) return true;
   if (run.reply) output_.answer(run.reply, std::move(*known));
   return false;
+}
+
+/// The library's own retry is answered from the memory of calls, which also has exceptions and large answers.
+bool Deduplication::answers_by_key(HandlerRun& run, const protocol::CallNumber& call) {
+  PH_CHECK(keys && keys->is_looked_up(*call.key));
+  const auto* known = keys->find(*call.key);
+  if (known == nullptr || memory.look_up(call) == CallMemory::Seen::answered) return false;
+  run.key_use = known->stored.request == call.key->request ? KeyUse::repeated : KeyUse::reused;
+  if (known->open && run.key_use == KeyUse::repeated)
+    retries_[*known->open].push_back(run.reply);
+  else
+    output_.answer(run.reply, known->answer_to(*call.key));
+  return true;
 }
 
 bool Deduplication::admit_effect(HandlerRun& run) {
@@ -60,6 +79,8 @@ std::optional<Result<Bytes>> Deduplication::known_answer(const protocol::CallNum
   using enum CallMemory::Seen;
   const auto state = call.of_a_life ? never : memory.look_up(call);
   const bool reads = handler != nullptr && handler->reads;
+  if (const auto* known = call.key && keys && !reads && state != answered ? keys->find(*call.key) : nullptr)
+    if (!known->open) return known->answer_to(*call.key);
   if (state == never || state == open || (state != answered && reads)) return std::nullopt;
   return answer_to_retry(call, state);
 }
@@ -77,6 +98,10 @@ Result<Bytes> Deduplication::answer_to_retry(const protocol::CallNumber& call, C
 void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
   if (run.call) {
     saves_.change();
+    if (run.key_use == KeyUse::first) {
+      if (!result) result = processhub::detail::as_answer(result.error());  // as each repeat gets it
+      keys->answer(*run.call->key, result);
+    }
     memory.answer(*run.call, result);
     if (auto waiting = retries_.extract({run.call->caller, run.call->number}))
       for (auto& retry : waiting.mapped()) output_.answer(std::move(retry), Result<Bytes>(result));
@@ -91,6 +116,7 @@ void Deduplication::keep(const HandlerRun& run) {
 }
 
 void Deduplication::forget_saved() {
+  if (keys) keys->forget_saved();
   PH_CHECK_COSTLY(std::ranges::is_sorted(unsaved_, {}, &UnsavedMessage::revision));
   unsaved_.erase(unsaved_.begin(),
                  std::ranges::upper_bound(unsaved_, saves_.done(), {}, &UnsavedMessage::revision));

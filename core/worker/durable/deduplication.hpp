@@ -13,6 +13,7 @@
 #include "core/worker/durable/call_memory.hpp"
 #include "core/worker/durable/handler_runs.hpp"
 #include "core/worker/durable/held_output.hpp"
+#include "core/worker/durable/idempotency_keys.hpp"
 #include "core/worker/durable/seen_messages.hpp"
 
 namespace processhub::runtime {
@@ -34,6 +35,7 @@ class Deduplication {
   // Both are part of the record.
   CallMemory memory;
   SeenMessages seen;
+  std::unique_ptr<IdempotencyKeys> keys{};  ///< null until the first call with a key
 
   /// False: the handler must not run, and a caller gets its answer from here.
   bool admit(HandlerRun& run);
@@ -56,6 +58,7 @@ class Deduplication {
   std::vector<UnsavedMessage> take_unsaved(const std::function<bool(const UnsavedMessage&)>& wanted);
 
  private:
+  bool answers_by_key(HandlerRun& run, const protocol::CallNumber& call);
   /// Enters a message that changes the state. An answer: it is a duplicate, or cannot be handled here.
   std::optional<Result<Bytes>> enter(HandlerRun& run);
   Result<Bytes> answer_to_retry(const protocol::CallNumber& call, CallMemory::Seen state) const;

@@ -33,6 +33,11 @@ DurableLife::DurableLife(const protocol::effect::StartWorker& start, std::shared
   if (saves.is_entity()) transactions();
 }
 
+IdempotencyKeys& DurableLife::keys() {
+  if (!messages.keys) messages.keys = std::make_unique<IdempotencyKeys>(saves, limits_.key_retention);
+  return *messages.keys;
+}
+
 DurableTransactions& DurableLife::transactions() {
   if (transactions_) return *transactions_;
   transactions_ = std::make_unique<DurableTransactions>(saves, limits_.inbox, limits_.max_state, name_,
@@ -83,6 +88,7 @@ void DurableLife::on_claimed(const store::Answer& answer) {
   ended_child_ = record->ended && !saves.is_entity();
   left_.recovered = !record->ended || !saves.is_entity();
   if (record->last_table) transactions().load(*record->last_table);
+  if (record->view_shape != 0) transactions().view().shape = record->view_shape;
   messages.memory.load(*record);
   messages.seen.load(*record);
   reminders.book().load(std::move(record->reminders));
@@ -131,7 +137,7 @@ bool DurableLife::full() const {
   constexpr std::size_t kMostHeld = 10'000;
   if (const auto* open = handlers.transaction()) return open->failure != nullptr;
   return waits_for_save_ || (transactions_ && transactions_->holds_back()) || output.size() >= kMostHeld ||
-         messages.unsaved() >= kMostHeld ||
+         messages.unsaved() >= kMostHeld || (messages.keys && messages.keys->is_reading()) ||
          (!saves.has_record() && !saves.is_passive() && !saves.is_entity());
 }
 
@@ -143,7 +149,7 @@ bool DurableLife::rest() {
   return output.has_only_answers() && saves.tasks->rest();
 }
 
-/// Throws if there is none that can be saved.
+/// Returns the state, and adds its view to the save. Throws if either cannot be saved.
 Bytes DurableLife::to_save(const State& state) {
   auto code = ErrorCode::worker_crashed;
   const auto note = [&](const std::string& why) {
@@ -151,10 +157,14 @@ Bytes DurableLife::to_save(const State& state) {
   };
   try {
     auto present = state();
-    if (present.size() <= limits_.max_state) return present;
+    const auto* view = transactions_ ? transactions_->existing_view() : nullptr;
+    const auto row = view != nullptr && !ended_child_ ? view->encode() : std::nullopt;
     code = ErrorCode::invalid;
-    throw std::runtime_error("its state would have " + std::to_string(present.size()) +
-                             " bytes, and max_state is " + std::to_string(limits_.max_state));
+    if (present.size() > limits_.max_state)
+      throw std::runtime_error("its state would have " + std::to_string(present.size()) +
+                               " bytes, and max_state is " + std::to_string(limits_.max_state));
+    if (view != nullptr) transactions_->save_view(row);
+    return present;
   } catch (const std::exception& e) {
     note(e.what());
     throw;
@@ -172,15 +182,19 @@ void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
   if (clears) reminders.book() = {};
   if (saves.is_entity() && saves.now > store::kRetention)
     memory.forget_callers_before(saves.now - store::kRetention);
+  if (messages.keys) transactions().save_keys(messages.keys->unsaved());
   if (transactions_) transactions_->begin_save();
   const auto present = clears ? Bytes() : to_save(state);
   const auto last_table = transactions_ ? transactions_->end_save(clears) : std::nullopt;
   auto changes = last_table ? transactions_->take_changes() : store::Changes();
-  changes.record = std::make_shared<const Bytes>(
-      encode_record(present, memory, reminders.book().all(), messages.seen.lives(),
-                    messages.seen.publishers(), ended_child_, last_table));
-  if (saves.is_entity()) changes.next_reminder = reminders.book().earliest();
-  if ((changes.empty = clears)) changes.newest_call = memory.newest();
+  changes.record = std::make_shared<const Bytes>(encode_record(
+      present, memory, reminders.book().all(), messages.seen.lives(), messages.seen.publishers(),
+      ended_child_, last_table, last_table ? transactions_->view_shape() : 0));
+  if (saves.is_entity()) {
+    changes.next_reminder = reminders.book().earliest();
+    changes.empty = clears;
+    changes.newest_call = memory.newest();
+  }
   saved_state_ = hash64(present);
   reminders.on_save();
   saves.begin(std::move(changes), last_table.has_value(), now);

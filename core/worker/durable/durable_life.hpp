@@ -35,6 +35,7 @@ class DurableLife {
     Inbox::Rules inbox{};
     /// The number of the HandlerRun whose code the calling thread runs.
     std::uint64_t (*running_handler)() = nullptr;
+    Duration key_retention{};
   };
   /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone. `limits` outlives
   /// this.
@@ -49,6 +50,8 @@ class DurableLife {
   Deduplication messages;
   DurableReminders reminders;
   HandlerRuns handlers{};
+  IdempotencyKeys& keys();
+  Duration key_retention() const { return limits_.key_retention; }
   DurableTransactions& transactions();
   /// Null: it has had no use for them.
   DurableTransactions* existing_transactions() const { return transactions_.get(); }

@@ -37,8 +37,14 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
     if (one.message.number->of_a_life) one.reply->finish(error);  // no retry of it can come
     return one.message.number->of_a_life;
   });
+  // An error that a handler returns is its answer. After an exception or an interruption, the key stays free.
+  std::vector<store::Key> keys;
+  if (has_returned_error && error.answered && !open->is_last_attempt && handlers.find(culprit)->key_use)
+    keys.push_back(key_with_answer(*handlers.find(culprit)->call->key, error, limits_.key_retention));
   failures_ = std::make_unique<FailureRecord>(
-      saves, FailureRecord::Failures{std::move(failed), std::move(error), reminders_to_blame(culprit), why},
+      saves,
+      FailureRecord::Failures{std::move(failed), std::move(error), reminders_to_blame(culprit), why,
+                              std::move(keys)},
       transactions_ && transactions_->is_used());
   failures_->write();
 }

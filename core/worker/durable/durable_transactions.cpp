@@ -16,6 +16,11 @@ DurableTransactions::DurableTransactions(Saves& saves, const Inbox::Rules& rules
       activation_(activation),
       is_used_(saves.is_entity()) {}
 
+StoredView& DurableTransactions::view() {
+  if (!view_) view_ = std::make_unique<StoredView>(saves_);
+  return *view_;
+}
+
 void DurableTransactions::load(std::uint32_t last_table) {
   is_used_ = true;
   tables.set_last(last_table);
@@ -67,11 +72,13 @@ void DurableTransactions::begin_save() { tables.begin_save(changes_); }
 
 std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {
   tables.end_save(clears);
+  if (clears && view_) save_view(std::nullopt);
   const bool takes_stop =
       stop_discards_below_ != store::kLastNumber && inbox.has_taken() && inbox.open_number() == 0;
   if (clears || (takes_stop && !saves_.is_entity()))
     changes_.drops_delayed_below = std::exchange(stop_discards_below_, 0);
-  is_used_ = is_used_ || inbox.has_taken() || !changes_.sent.empty() || tables.last() != 0;
+  is_used_ = is_used_ || inbox.has_taken() || !changes_.sent.empty() || tables.last() != 0 ||
+             !changes_.keys.empty() || view_shape() != 0;
   return is_used_ ? std::optional(tables.last()) : std::nullopt;
 }
 

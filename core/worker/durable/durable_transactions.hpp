@@ -1,6 +1,6 @@
-// DurableTransactions: what a DurableLife has beside its record if it is an entity, or uses messages or
-// tables: its inbox, the messages that it sends, and its entries. From their first use on, each save is a
-// transaction. Turns of the worker only.
+// DurableTransactions: what a DurableLife has beside its record if it is an entity, or uses messages, tables,
+// keys or a view: its inbox, the messages that it sends, its entries and its view. From their first use on,
+// each save is a transaction. Turns of the worker only.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,7 @@
 #include "core/base/containers.hpp"
 #include "core/worker/durable/inbox.hpp"
 #include "core/worker/durable/stored_tables.hpp"
+#include "core/worker/durable/stored_view.hpp"
 
 namespace processhub::runtime {
 
@@ -22,6 +23,10 @@ class DurableTransactions {
 
   Inbox inbox;
   StoredTables tables;
+  StoredView& view();
+  /// Null: neither its class nor its record has one.
+  StoredView* existing_view() const { return view_.get(); }
+  std::uint64_t view_shape() const { return view_ ? view_->shape : 0; }
 
   /// Of a record that has Record::last_table. It reads the entries and the inbox.
   void load(std::uint32_t last_table);
@@ -37,6 +42,11 @@ class DurableTransactions {
   bool holds_back() const;
 
   void begin_save();
+  void save_keys(std::vector<store::Key> keys) { changes_.keys = std::move(keys); }
+  /// Takes the result of StoredView::encode().
+  void save_view(const std::optional<Bytes>& encoded) {
+    changes_.view = encoded ? view_->change_to(*encoded) : view_->erase();
+  }
   /// `clears`: the entity has been stopped. Returns Record::last_table.
   std::optional<std::uint32_t> end_save(bool clears);
   /// After end_save(), if that has returned a value.
@@ -50,6 +60,7 @@ class DurableTransactions {
   Saves& saves_;
   const std::uint64_t activation_;
   store::Changes changes_{};
+  std::unique_ptr<StoredView> view_{};
   HashSet<std::uint64_t> rung_{};  ///< hashes of the receivers in changes_
   std::uint64_t sent_bytes_ = 0;   ///< in changes_
   std::uint64_t last_tag_ = 0;

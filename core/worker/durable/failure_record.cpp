@@ -33,10 +33,13 @@ void FailureRecord::amend(Record record) {
   book.load(std::move(record.reminders));
   for (const auto& key : failures_.reminders)
     was_retry_ = book.fail(key, saves_.now, failures_.why) > 1 || was_retry_;
-  auto bytes = std::make_shared<const Bytes>(encode_record(
-      record.state, memory, book.all(), record.lives, record.publishers, record.ended, record.last_table));
-  saves_.amend({std::move(bytes), book.earliest(), record.ended, memory.newest()},
-               is_transaction_ || record.last_table,
+  if (!failures_.keys.empty() && !record.last_table) record.last_table = 0;
+  auto bytes = std::make_shared<const Bytes>(encode_record(record.state, memory, book.all(), record.lives,
+                                                           record.publishers, record.ended, record.last_table,
+                                                           record.view_shape));
+  store::Changes changes{std::move(bytes), book.earliest(), record.ended, memory.newest()};
+  changes.keys = std::move(failures_.keys);
+  saves_.amend(std::move(changes), is_transaction_ || record.last_table,
                [this](bool stored) { stage_ = stored ? Stage::written : Stage::not_written; });
 }
 

@@ -20,6 +20,7 @@ class FailureRecord {
     Error error{};  ///< for those calls
     std::vector<ReminderBook::Key> reminders{};
     std::string why{};  ///< for those reminders
+    std::vector<store::Key> keys{};
   };
   FailureRecord(Saves& saves, Failures failures, bool is_transaction);
 

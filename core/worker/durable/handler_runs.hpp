@@ -39,6 +39,7 @@ struct HandlerRun {
   /// Of a const handler whose effects must be dropped: what its caller gets instead of its answer.
   std::optional<Result<Bytes>> known_answer{};
   std::optional<std::string> misfit{};  ///< why the handler could not read a sent message or a reminder
+  std::optional<KeyUse> key_use{};      ///< none: it has no idempotency key, or that is ignored
 
   bool is_marked() const { return handler != nullptr && handler->transactional; }
   bool is_transaction() const { return way == Way::sent || is_marked(); }

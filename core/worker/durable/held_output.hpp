@@ -40,13 +40,15 @@ struct Owned<To> {
 };
 template <>
 struct Owned<CallOptions> {
-  explicit Owned(const CallOptions& given) : options(given), to(given.to) {}
+  explicit Owned(const CallOptions& given) : options(given), to(given.to), key(given.idempotency_key) {}
   const CallOptions& take() {
     options.to = to.take();
+    options.idempotency_key = key;
     return options;
   }
   CallOptions options;
   Owned<To> to;
+  std::string key;
 };
 
 class HeldOutput {

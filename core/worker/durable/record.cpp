@@ -11,6 +11,7 @@ constexpr std::size_t kChecked = kUnchecked + 1;
 constexpr std::size_t kWithPublishers = kChecked + 2;  // these have a checksum of their own
 constexpr std::size_t kWithEnd = kWithPublishers + 2;  // and so has that
 constexpr std::size_t kTransactional = kWithEnd + 2;
+constexpr std::size_t kWithView = kTransactional + 2;
 
 void put_reminder(protocol::Writer& w, const Reminder& one) {
   if (one.id != 0) return put(w, one);
@@ -21,11 +22,12 @@ void put_reminder(protocol::Writer& w, const Reminder& one) {
 /// disk.
 template <class Put>
 Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publishers, bool ended,
-                    std::optional<std::uint32_t> last_table, Put put_members) {
+                    std::optional<std::uint32_t> last_table, std::uint64_t view_shape, Put put_members) {
   Bytes out;
   out.reserve(room);
   protocol::Writer w(out);
-  const auto fields = last_table           ? kTransactional
+  const auto fields = view_shape != 0      ? kWithView
+                      : last_table         ? kTransactional
                       : ended              ? kWithEnd
                       : publishers.empty() ? kChecked
                                            : kWithPublishers;
@@ -38,8 +40,11 @@ Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publish
   if (fields == kWithPublishers) return out;
   put(w, ended);
   w.uint(hash64(out));
-  if (!last_table) return out;
-  w.uint(*last_table);
+  if (fields == kWithEnd) return out;
+  w.uint(last_table.value_or(0));
+  w.uint(hash64(out));
+  if (fields == kTransactional) return out;
+  w.uint(view_shape);
   w.uint(hash64(out));
   return out;
 }
@@ -48,7 +53,7 @@ Bytes with_checksum(std::size_t room, const std::vector<KnownPublisher>& publish
 
 Bytes encode_record(const Record& record) {
   return with_checksum(record.state.size(), record.publishers, record.ended, record.last_table,
-                       [&](protocol::Writer& w) {
+                       record.view_shape, [&](protocol::Writer& w) {
                          put(w, record.state);
                          put(w, record.callers);
                          put(w, record.forgotten);
@@ -60,10 +65,10 @@ Bytes encode_record(const Record& record) {
 
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
-                    bool ended, std::optional<std::uint32_t> last_table) {
+                    bool ended, std::optional<std::uint32_t> last_table, std::uint64_t view_shape) {
   constexpr std::size_t kAllElse = 128;  // mostly
   return with_checksum(state.size() + calls.encoded_size() + kAllElse, publishers, ended, last_table,
-                       [&](protocol::Writer& w) {
+                       view_shape, [&](protocol::Writer& w) {
                          put(w, state);
                          calls.put(w);
                          w.array(reminders.size());
@@ -95,10 +100,14 @@ std::optional<Record> decode_record(std::string_view bytes) {
   if (has_end && !is_whole()) return std::nullopt;
   if (fields >= kTransactional) get(r, record.last_table.emplace());
   if (record.last_table && !is_whole()) return std::nullopt;
-  const auto known = record.last_table ? kTransactional
-                     : has_end         ? kWithEnd
-                     : has_publishers  ? kWithPublishers
-                                       : kChecked;
+  const bool has_view = fields >= kWithView;
+  if (has_view) get(r, record.view_shape);
+  if (has_view && !is_whole()) return std::nullopt;
+  const auto known = has_view            ? kWithView
+                     : record.last_table ? kTransactional
+                     : has_end           ? kWithEnd
+                     : has_publishers    ? kWithPublishers
+                                         : kChecked;
   for (auto field = known; field < fields && !r.bad(); ++field) r.skip();
   if (r.bad() || !r.at_end()) return std::nullopt;
   return record;

@@ -67,6 +67,9 @@ struct Record {
   /// Present once it has used messages or tables, and from then on every save is a transaction: the highest
   /// number that a table of it has had.
   std::optional<std::uint32_t> last_table{};
+  /// ViewType::shape() of the class that has saved it, also if that gave it no row. 0: it has no view.
+  /// Otherwise `last_table` is present.
+  std::uint64_t view_shape = 0;
 };
 
 using Reminders = std::map<std::string, Reminder>;  ///< by name
@@ -76,7 +79,7 @@ Bytes encode_record(const Record& record);
 /// The same of its parts, which stay where they are.
 Bytes encode_record(const Bytes& state, const CallMemory& calls, const Reminders& reminders,
                     const std::vector<KnownLife>& lives, const std::vector<KnownPublisher>& publishers,
-                    bool ended, std::optional<std::uint32_t> last_table = {});
+                    bool ended, std::optional<std::uint32_t> last_table = {}, std::uint64_t view_shape = 0);
 /// Nothing: these are no such bytes, or not those that were written.
 std::optional<Record> decode_record(std::string_view bytes);
 
