@@ -80,6 +80,9 @@ void HostObject::run(host::Frame& step) {
     own_link()->run_posted(true, only_handler, step.flag());
   } else if (kind == "save") {
     state_ = save(step);
+    if (step.flag()) view_ = view_for_save();
+  } else if (kind == "view") {
+    view_ = view();
   } else if (kind == "load" || kind == "restore") {
     if (kind == "restore" && link_) link_->drop_work_of(last_message_);
     load(step);
@@ -109,6 +112,18 @@ Bytes HostObject::save(host::Frame& step) {
   ObjectTables tables(*this);
   const processhub::detail::UsesTableStorage storage(step.flag() ? &tables : nullptr);
   return for_store && type_->record ? type_->record(*worker_) : type_->save(*worker_);
+}
+
+/// A plugin that was replaced under its node may have lost its view.
+Bytes HostObject::view() { return type_->view.encode != nullptr ? type_->view.encode(*worker_) : Bytes(); }
+
+/// A bad view must not fail the step, because the node may need only the state. The step `view` reports it.
+std::optional<Bytes> HostObject::view_for_save() try {
+  auto encoded = view();
+  if (encoded.size() > kMaxViewBytes) return std::nullopt;
+  return encoded;
+} catch (...) {
+  return std::nullopt;
 }
 
 void HostObject::load(host::Frame& step) {
@@ -148,7 +163,8 @@ void HostObject::end_step(bool skips_rest) {
             host::error_of(Result<void>(ErrorCode::no_reply, "the handler dropped its Reply")));
   const bool is_gone = link_ && link_->ended();  // another thread may be destroying the worker
   host_.node.write("done", (is_gone ? 0U : flags()) | (skips_rest ? host::kSkipsRest : 0U),
-                   host::Binary{state_});
+                   host::Binary{state_}, view_ ? std::optional(host::Binary{*view_}) : std::nullopt);
+  view_.reset();
   Bytes().swap(state_);
 }
 

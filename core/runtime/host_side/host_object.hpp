@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -31,12 +32,15 @@ class HostObject final : public ObjectContext, public std::enable_shared_from_th
  private:
   class Answer;
   Bytes save(host::Frame& step);
+  Bytes view();
+  std::optional<Bytes> view_for_save();
   void load(host::Frame& step);
   std::uint32_t flags() const;
 
   std::shared_ptr<const WorkerClass> type_{};
   std::unique_ptr<Worker> worker_{};
   Bytes state_{};
+  std::optional<Bytes> view_{};
   std::uint64_t last_message_ = 0;  ///< its step; a `restore` undoes this one
   bool defers_move_ = false;
   bool is_closed_for_move_ = false;

@@ -97,7 +97,8 @@ struct TypeInfo {
   bool merges = false;
   bool takes_any_message = false;
   bool restores = false;
-  PROCESSHUB_FIELDS(name, handlers, has_state, merges, takes_any_message, restores)
+  Bytes view_schema{};  ///< empty: it has no view
+  PROCESSHUB_FIELDS(name, handlers, has_state, merges, takes_any_message, restores, view_schema)
 };
 
 /// A file with code that a process has loaded. Two hosts that differ in a version run different code.

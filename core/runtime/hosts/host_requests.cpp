@@ -180,6 +180,7 @@ void HostedWorker::Requests::call(Frame& frame) {
   const bool named = frame.flag();
   options.retry = frame.flag();
   options.to = frame.target();
+  options.idempotency_key = frame.text();
   cell_.call(id, name, std::move(body), options, named, continuation(callback));
 }
 
@@ -216,7 +217,8 @@ Bytes HostedWorker::Requests::send(Frame& frame) {
   const auto id = frame.text();
   const auto name = frame.text();
   Bytes body(frame.text());
-  cell_.send_raw(id, name, std::move(body), {.after = next_duration(frame)});
+  const auto after = next_duration(frame);
+  cell_.send_raw(id, name, std::move(body), {.after = after, .idempotency_key = frame.text()});
   return {};
 }
 

@@ -17,6 +17,8 @@ void pass_to_host(Worker& worker, Delivery& delivery) { proxy(worker).handle(del
 
 void restore_in_host(Worker& worker, std::string_view state) { proxy(worker).restore(state); }
 
+Bytes view_in_host(Worker& worker) { return proxy(worker).view(); }
+
 /// In a turn of the worker. There is no session only if the host has died earlier in that turn.
 std::unique_ptr<Worker> make_in_host(const Bytes& args) {
   auto& cell = static_cast<WorkerCell&>(*running_code.turn);
@@ -33,6 +35,7 @@ WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, 
   }
   type.raw = takes_any_message ? &pass_to_host : nullptr;
   if (type.restore != nullptr) type.restore = &restore_in_host;
+  if (type.view.encode != nullptr) type.view.encode = &view_in_host;
   type.make = &make_in_host;
   type.may_defer_moves = [](const Worker& w) { return static_cast<const HostedWorker&>(w).has_may_move(); };
   if (merges) type.merge = [](Worker& w, std::string_view state) { proxy(w).merge(state); };
@@ -46,6 +49,7 @@ WorkerClass with_proxy_functions(WorkerClass type, bool has_state, bool merges, 
 WorkerClass class_of(const host::TypeInfo& offered) {
   WorkerClass type{
       .type = offered.name, .needs_host = true, .restore = offered.restores ? &restore_in_host : nullptr};
+  if (!offered.view_schema.empty()) type.view = {.encode = &view_in_host, .schema = offered.view_schema};
   for (const auto& handler : offered.handlers) {
     const bool answers_later = handler.is_coroutine || handler.takes_reply;
     type.handlers.push_back({.name = handler.name,

@@ -65,8 +65,16 @@ bool HostedWorker::has_tables() { return processhub::detail::current_table_stora
 
 Bytes HostedWorker::save(bool for_store) {
   const bool is_last = !for_store && (cell_.freeze.how != Freeze::no || cell_.stopping);
-  step("save", for_store, is_last, has_tables());
+  const bool with_view =
+      for_store && cell_.durable() != nullptr && cell_.worker_class()->view.encode != nullptr;
+  step("save", for_store, is_last, has_tables(), with_view);
   return std::move(state_);
+}
+
+/// Right after a save it usually needs no step.
+Bytes HostedWorker::view() {
+  if (!view_) step("view");
+  return std::exchange(view_, std::nullopt).value_or(Bytes());
 }
 
 bool HostedWorker::may_move() const {
@@ -149,6 +157,7 @@ std::uint64_t HostedWorker::begin_steps(std::uint64_t count) {
 }
 
 void HostedWorker::await(std::uint64_t number, Delivery* delivery, bool loads) {
+  view_.reset();
   std::optional<std::string> thrown;
   try {
     session_->connection().begin_step(loads);
@@ -174,6 +183,7 @@ std::optional<std::string> HostedWorker::serve_until_end(std::uint64_t number, D
         session_->set_handler_waits(object_, (flags_ & host::kHandlerWaits) != 0);
       if (!oversize.empty() && delivery == nullptr) return "its state " + oversize + " (max_state)";
       state_ = frame.text();
+      view_ = frame.next<std::optional<Bytes>>();
       if ((flags_ & host::kSpawnedWaits) == 0) awaits_spawned_ = true;
       return requests.failure();
     }

@@ -29,6 +29,7 @@ class HostedWorker final : public HostedObject {
   // -- what WorkerClass calls
   void handle(Delivery& delivery);
   Bytes save(bool for_store);
+  Bytes view();
   void load(std::string_view state) { step("load", host::Binary{state}, has_tables()); }
   void restore(std::string_view state) { step("restore", host::Binary{state}, has_tables()); }
   void merge(std::string_view state) { step("merge", host::Binary{state}); }
@@ -88,6 +89,7 @@ class HostedWorker final : public HostedObject {
   bool has_deferred_resume_ = false;
   Batch batch_{};
   Bytes state_{};                                         ///< of the last `done`
+  std::optional<Bytes> view_{};                           ///< likewise, until the next step begins
   std::map<std::uint64_t, OpenHandler> open_handlers_{};  ///< by step
   std::map<std::uint64_t, Callback> callbacks_{};         ///< by the host's number
   std::uint64_t open_calls_ = 0;
