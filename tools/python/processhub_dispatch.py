@@ -23,7 +23,8 @@ from processhub.client import (CALL_REPLY, CALL_REQUEST, CLOSED, IDLE_LIMIT, LON
                                PATIENCE_WITH_SWEEPS, RETRY_PAUSE, SWEEP, Client, _call_request, _call_result,
                                _check_size, _pack_message, _raise_unless_retried, _refused, _reply_token)
 from processhub.errors import Error
-from processhub_session import DATA, QUIET, Broken, Session, unpack
+from processhub.keys import Key
+from processhub_session import DATA, QUIET, Broken, Session, unpack, with_key
 
 CONNECT_SLICE = 3.0  # seconds after which a thread that connects notices a cancellation
 SEND_GRACE = 5.0  # seconds for which a request with timeout=0 may wait for its turn
@@ -244,13 +245,13 @@ class Dispatcher:
         self._connecting: Future[Session | None] | None = None
         self._preferred: str | None = None  # the node to try first
 
-    def give(self, child: str, message: str, body: Any, timeout: float, flags: int) -> Reply:
+    def give(self, child: str, message: str, body: Any, timeout: float, flags: int, key: Key = None) -> Reply:
         reply = Reply(timeout, self._connector.late)
         try:
             if os.getpid() != self._process:
                 raise Error('stopped', CLOSED)
             hash(child)  # fails here, not in the thread that serves all calls
-            call = _Call(reply, child, message, _pack_message(body), flags)
+            call = _Call(reply, child, *with_key(message, _pack_message(body), key), flags)
             with self._lock:
                 if self._closed:
                     raise Error('stopped', CLOSED)
@@ -364,6 +365,7 @@ class Dispatcher:
         self._open[call.number], call.session = call, session
         token = call.number if call.flags else 0
         try:
+            session.check_knows(call.message)
             body = _call_request(session.has_store, call.child, call.message, call.body, call.reply._left(),
                                  call.flags, token, (self._caller, call.number), call.lost)
             _check_size(session, body)

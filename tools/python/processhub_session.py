@@ -16,6 +16,8 @@ import zmq
 from zmq.utils.monitor import recv_monitor_message
 
 from processhub.encoding import _simplify, decode
+from processhub.keys import KEYED, Key, key_bytes, key_unsupported
+from processhub.queries import FIND, find_unsupported
 from processhub.times import EPOCH as EPOCH  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
 from processhub.topics import matches as matches  # noqa: F401
@@ -27,6 +29,7 @@ CONTROL, DATA = 0, 1
 FRAGMENT, LAST_FRAGMENT, QUESTION, ANSWER = 1, 2, 8, 16
 LEAVING, TOPIC_NEWS = 6, 34  # places in docs/reference/wire.md
 A_STORE = 0xb08ea376bdf63ab8  # among the worker types of a node that has one
+KEYS_AND_VIEWS = 0x4fa761f5395f87a7  # likewise, of a node that knows `ph.keyed` and `ph.find`
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
 QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
@@ -50,6 +53,11 @@ def unpack(data: bytes) -> Any:
 def envelope(message: str, body: Any, after: float) -> list[Any]:
     """The body of the call `ph.send`."""
     return [message, pack({} if body is None else body), int(min(max(after, 0), 1e11) * 1e6), '']
+
+
+def with_key(message: str, body: bytes, key: Key) -> tuple[str, bytes]:
+    """The name and the body under which a call travels."""
+    return (message, body) if key is None else (KEYED, pack([message, body, key_bytes(key), '']))
 
 
 class Broken(Exception):
@@ -99,7 +107,9 @@ class Session:
         self.is_only_way = True  # then it is waited for, however long it is silent
         self._socket = context.socket(zmq.DEALER)
         self._socket.setsockopt(zmq.LINGER, 0)  # a failed attempt must not keep reconnecting after close()
-        self._socket.setsockopt(zmq.RECONNECT_IVL, 10)
+        # A session ends with its connection. Attempts to reconnect would fill the monitor of an idle client,
+        # and ZeroMQ then blocks for ever. With -1 it would not report that nobody listens.
+        self._socket.setsockopt(zmq.RECONNECT_IVL, 2**29)
         self._socket.setsockopt(zmq.SNDHWM, 0)  # WINDOW is the limit
         self._socket.setsockopt(zmq.IPV6, route.ipv6)
         if keys:
@@ -146,6 +156,11 @@ class Session:
             last = LAST_FRAGMENT if at + FRAME_TARGET >= len(part) else 0
             self._send_frame(lane, 0 if one else FRAGMENT | last, part[at:at + FRAME_TARGET])
         return True
+
+    def check_knows(self, message: str) -> None:
+        """A node of release 0.2 would pass these messages on as ordinary ones."""
+        if not self._takes_keys and message in (KEYED, FIND):
+            raise key_unsupported() if message == KEYED else find_unsupported()
 
     def has_room(self, lane: int) -> bool:
         """Whether send() would return without waiting."""
@@ -207,7 +222,7 @@ class Session:
             self._put(head + struct.pack('<Q', 1))
 
     def _watch(self) -> str | None:
-        """Returns the first reason: the events after it come from ZeroMQ's attempts to reconnect."""
+        """Returns the first reason why the connection has ended."""
         while self._monitor.poll(0):
             event = recv_monitor_message(self._monitor)['event']
             self._reached |= event == zmq.EVENT_CONNECTED
@@ -251,7 +266,8 @@ class Session:
         if not hello[9]:
             raise Broken(f'{self.endpoint} is too old for this client')
         self.longest = dict(enumerate(hello)).get(13) or 64 << 20
-        self.has_store = A_STORE in (dict(enumerate(hello[4])).get(10) or ())
+        offers = dict(enumerate(hello[4])).get(10) or ()
+        self.has_store, self._takes_keys = A_STORE in offers, KEYS_AND_VIEWS in offers
         self.incarnation = hello[4][0][1]
         self.note_clock(dict(enumerate(hello)).get(16, 0))
         self._id = hello[9]

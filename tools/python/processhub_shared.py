@@ -20,6 +20,8 @@ import weakref
 from typing import Any, AsyncIterator
 
 from processhub import CLOSED, NAMED, Error, TopicMessage
+from processhub.keys import Key
+from processhub.queries import Filter
 from processhub_dispatch import Dispatcher, Lane, LazyClient
 from processhub_dispatch import Reply as Reply
 from processhub_session import envelope
@@ -86,15 +88,21 @@ class SharedClient:
     async def __aexit__(self, *_: object) -> None:
         await asyncio.to_thread(self.close)
 
-    def call(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
-        return self._calls.give(child, message, body, timeout, NAMED)
+    def call(self, child: str, message: str, body: Any = None, timeout: float = 5.0, *,
+             idempotency_key: Key = None) -> Reply:
+        return self._calls.give(child, message, body, timeout, NAMED, idempotency_key)
 
     def cast(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
         return self._calls.give(child, message, body, timeout, 0)
 
     def send(self, child: str, message: str, body: Any = None, timeout: float = 5.0,
-             after: float = 0.0) -> Reply:
-        return self.call(child, 'ph.send', envelope(message, body, after), timeout)
+             after: float = 0.0, *, idempotency_key: Key = None) -> Reply:
+        return self.call(child, 'ph.send', envelope(message, body, after), timeout,
+                         idempotency_key=idempotency_key)
+
+    def find(self, type: str, equal: Filter = None, *, after: str = '', limit: int = 100,
+             view: type[Any] | None = None, timeout: float = 5.0) -> Reply:
+        return self._cluster.give('find', type, equal, after=after, limit=limit, view=view, timeout=timeout)
 
     def broadcast(self, tag: str, message: str, body: Any = None, timeout: float = 5.0) -> Reply:
         return self._cluster.give('broadcast', tag, message, body, timeout=timeout)

@@ -18,9 +18,12 @@ from processhub.context import Generation as Generation  # noqa: F401
 from processhub.coroutines import Pending as Pending  # noqa: F401
 from processhub.custom_types import register_codec as register_codec  # noqa: F401
 from processhub.decorators import handler as handler  # noqa: F401
+from processhub.decorators import view as view  # noqa: F401
 from processhub.decorators import worker as worker  # noqa: F401
 from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error as Error
+from processhub.queries import ViewPage as ViewPage  # noqa: F401
+from processhub.queries import ViewRow as ViewRow  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401
 
 Error.__module__ = __name__  # the name in tracebacks and pickles

@@ -7,14 +7,15 @@ import types
 from datetime import datetime
 from typing import Any, Callable, NamedTuple
 
-from processhub.binding import Misfit
+from processhub.binding import Misfit, Reader
 from processhub.blocking import Job
 from processhub.channel import Channel, decode_error, encode_error, frame, padded, printable
 from processhub.coroutines import Pending, Task, complete
 from processhub.encoding import NIL, decode, encoder
-from processhub.errors import Error
+from processhub.errors import Error, refusal_of
 from processhub.restoring import Snapshot
 from processhub.state import State
+from processhub.views import LONGEST_VIEW
 from processhub.worker_type import WorkerType
 
 # The flags of `done`.
@@ -31,6 +32,7 @@ class Environment:
     run_on_thread: Callable[[Job], object]
     abandon_threads: Callable[[int], object] = lambda object_number: None
     encode: Callable[[Any], bytes] = dataclasses.field(default_factory=encoder)
+    takes_keys: bool = True  # the node knows idempotency keys and `find`
 
 
 class _Timer(NamedTuple):
@@ -72,7 +74,7 @@ class Activation:
         self._background_tasks: dict[Task, None] = {}
         self._last_callback = 0
         self._timers: dict[int, _Timer] = {}
-        self._calls: dict[int, Pending[Any]] = {}
+        self._calls: dict[int, tuple[Pending[Any], Reader | None]] = {}
         self._after_save: dict[int, tuple[int, Callable[[], object]]] = {}  # the handler, and its action
         self._blocking_count = 0
         self._lock = _thread.allocate_lock()  # for the next three
@@ -157,7 +159,7 @@ class Activation:
             Task(self, result, group).advance()
 
     def complete_call(self, callback: int, error: list[Any] | None, body: bytes) -> None:
-        pending = self._calls.pop(callback, None)
+        pending, read = self._calls.pop(callback, (None, None))
         if pending is None:
             if callback in self._after_save:  # else its transaction was undone
                 self.handler, action = self._after_save.pop(callback)
@@ -169,6 +171,10 @@ class Activation:
             answer = decode(body)
         except (ValueError, TypeError) as why:
             return complete(pending, error=Error('no_reply', f'the answer is not valid msgpack: {why!r}'))
+        try:
+            answer = read(answer) if read else answer
+        except Error as misfit:
+            return complete(pending, error=misfit)
         complete(pending, answer)
 
     def resume(self, only_handler: int, with_background: bool) -> None:
@@ -188,6 +194,18 @@ class Activation:
         while self.type.state.warnings:
             self._channel.queue(('warn', printable(self.type.state.warnings.pop(0))))
         return data
+
+    def view(self) -> bytes:
+        self.thread = None  # a view makes no requests
+        return self.type.view.encode(self.worker) if self.type.view else b''
+
+    def view_for_save(self) -> bytes | None:
+        """None for a bad view, because the node may need only the state. The step `view` reports it."""
+        try:
+            view = self.view()
+        except Exception:
+            return None
+        return view if len(view) <= LONGEST_VIEW else None
 
     def restore(self, state: bytes) -> None:
         """Also ends the timers and coroutines of the failed handler, as recreating the worker would."""
@@ -238,17 +256,13 @@ class Activation:
             self._channel.queue(elements)
 
     def ask(self, *elements: Any) -> Any:
-        """A refusal is not a processhub.Error: that would become the handler's answer, and a debit whose
-        `send` was refused would be saved."""
         self.request(*elements)
         if self._closing:
             raise RuntimeError('the worker has stopped' if self._destroyed else 'the transaction was undone')
         self._channel.flush()
         _, error, value = padded(self._channel.receive(), 3)
         if error:
-            refusal = decode_error(error)
-            exception = ValueError if refusal.code == 'invalid' else RuntimeError
-            raise exception(f'{elements[0]}: {refusal.text}')
+            raise refusal_of(elements[0], decode_error(error))
         return value
 
     def start_timer(self, kind: str, milliseconds: int, action: Callable[[], Any]) -> int:
@@ -262,11 +276,11 @@ class Activation:
         if self._timers.pop(callback, None):
             self.request('cancel', callback)
 
-    def start_call(self, *elements: Any) -> Pending[Any]:
+    def start_call(self, *elements: Any, read: Reader | None = None) -> Pending[Any]:
         self.request('call', self._last_callback + 1, *elements)
         self._last_callback += 1
         pending: Pending[Any] = Pending(self)
-        self._calls[self._last_callback] = pending
+        self._calls[self._last_callback] = pending, read
         return pending
 
     def start_saved(self) -> Pending[None]:

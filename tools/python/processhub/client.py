@@ -1,4 +1,4 @@
-"""A client of a ProcessHub cluster: list, look up, start, stop, call, cast, send, publish, subscribe.
+"""A client of a ProcessHub cluster: list, look up, start, stop, call, cast, send, find, publish, subscribe.
 
     import processhub
     with processhub.Client(['tcp://127.0.0.1:7001', 'tcp://127.0.0.1:7101']) as client:
@@ -23,7 +23,10 @@ import zmq
 
 from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error, _code_name
+from processhub.keys import KEY_REUSED, KEY_UNSUPPORTED, Key
+from processhub.queries import FIND, Filter, Query, ViewPage
 from processhub_session import CONTROL, DATA, Broken, Route, Session, envelope, pack, matches, unpack
+from processhub_session import with_key
 from processhub_session import to_datetime as to_datetime  # noqa: F401
 
 CALL_REQUEST, CALL_REPLY, ADMIN_REQUEST, ADMIN_REPLY = 16, 17, 18, 19  # places in docs/reference/wire.md
@@ -40,6 +43,7 @@ MOST_NUMBERS = 100_000  # topics whose messages are counted
 CLOSED = 'this client is closed, or this process was forked: make a client of its own here'
 
 _END_OF_REASON = ':\x1f '
+_KEY_REASONS = KEY_REUSED + _END_OF_REASON, KEY_UNSUPPORTED + _END_OF_REASON
 _call = struct.Struct('<BBBBIIQQ')
 _reply_token = struct.Struct('<2xQ')
 _number = struct.Struct('<QQQB')
@@ -78,7 +82,7 @@ def _call_result(reply: bytes, died: set[int]) -> bytes:
     if size > 10:
         died.add(struct.unpack_from('<Q', reply, 10)[0])
     reason, text = '', reply[size:].decode(errors='replace')
-    if code > 127 and _END_OF_REASON in text:
+    if (code > 127 and _END_OF_REASON in text) or text.startswith(_KEY_REASONS):
         reason, text = text.split(_END_OF_REASON, 1)
     raise Error(_code_name(code & 127), text, answered=code > 127, reason=reason)
 
@@ -167,14 +171,17 @@ class Client:
         return self._session.endpoint if self._session else None
 
     # -- messages
-    def call(self, child: str, message: str, body: Any = None, timeout: float = 5.0) -> Any:
-        """The handler's answer; a message type's fields are a dict (or a list in their order)."""
-        return unpack(self.call_raw(child, message, _pack_message(body), timeout))
+    def call(self, child: str, message: str, body: Any = None, timeout: float = 5.0, *,
+             idempotency_key: Key = None) -> Any:
+        """The handler's answer; a message type's fields are a dict (or a list in their order).
+        A durable receiver handles one call for each `idempotency_key`, and repeats its answer."""
+        return unpack(self.call_raw(child, *with_key(message, _pack_message(body), idempotency_key), timeout))
 
     def call_raw(self, child: str, message: str, body: bytes = b'', timeout: float = 5.0,
-                 named: bool = True) -> bytes:
+                 named: bool = True, *, idempotency_key: Key = None) -> bytes:
         """Where a store is, a call whose node is lost is sent again: a durable child handles it once.
         It may be what ends the nodes, so the second one is the last."""
+        message, body = with_key(message, body, idempotency_key)
         deadline, lost = time.monotonic() + timeout, None
         self._died.clear()
         self._last_call = max(self._last_call + 1, time.time_ns() // 1000)
@@ -196,10 +203,17 @@ class Client:
         self._unanswered.add(child)
 
     def send(self, child: str, message: str, body: Any = None, timeout: float = 5.0,
-             after: float = 0.0) -> None:
+             after: float = 0.0, *, idempotency_key: Key = None) -> None:
         """Returns when the store has the message. A durable child or entity handles it exactly once, no
-        earlier than `after` seconds from now."""
-        self.call(child, 'ph.send', envelope(message, body, after), timeout)
+        earlier than `after` seconds from now. The store takes one message for each `idempotency_key`."""
+        self.call(child, 'ph.send', envelope(message, body, after), timeout, idempotency_key=idempotency_key)
+
+    def find(self, type: str, equal: Filter = None, *, after: str = '', limit: int = 100,
+             view: type[Any] | None = None, timeout: float = 5.0) -> ViewPage[Any]:
+        """One page of the stored views of a worker type whose fields have the values in `equal`.
+        `after`: the previous page's `next`. `view`: a dataclass for the views, which are dicts otherwise."""
+        query = Query(type, equal, after, limit, view)
+        return query.page(self.call(query.id, FIND, query.body, timeout))
 
     def broadcast(self, tag: str, message: str, body: Any = None, timeout: float = 5.0) -> None:
         """To every child with the tag, each once; in no order with other messages."""
@@ -361,6 +375,7 @@ class Client:
     # -- how
     def _call(self, child: str, message: str, body: bytes, timeout: float, flags: int = 0, token: int = 0,
               lost: Error | None = None) -> bytes:
+        self._session.check_knows(message)
         name = self._caller, self._last_call
         return _call_request(self._has_store, child, message, body, timeout, flags, token, name, lost)
 

@@ -8,6 +8,9 @@ from typing import TYPE_CHECKING, Any, Callable, NamedTuple, TypeVar
 from processhub.channel import padded
 from processhub.coroutines import Pending, complete
 from processhub.encoding import decode
+from processhub.errors import Error, refusal_of
+from processhub.keys import Key, key_bytes, key_unsupported
+from processhub.queries import FIND, Filter, Query, ViewPage, find_unsupported
 from processhub.times import _encode_time
 
 if TYPE_CHECKING:
@@ -104,14 +107,49 @@ class Context:
         self._activation.request('broadcast', _text(tag), *self._message(message, body), False)
 
     def call(self, child: str, message: str, body: Any = None, timeout: Duration = 5.0,
-             retry: bool = False) -> Pending[Any]:
-        """Starts a call. Awaiting the result returns the answer, or raises processhub.Error."""
+             retry: bool = False, *, idempotency_key: Key = None) -> Pending[Any]:
+        """Starts a call. Awaiting the result returns the answer, or raises processhub.Error.
+        A durable receiver handles one call for each `idempotency_key`, and repeats its answer."""
+        try:
+            key = self._key(idempotency_key)
+        except Error as error:
+            return self._failed(error)
         return self._activation.start_call(_text(child), *self._message(message, body), milliseconds(timeout),
-                                           True, bool(retry), None)
+                                           True, bool(retry), None, *key)
 
-    def send(self, child: str, message: str, body: Any = None, after: Duration = 0.0) -> None:
+    def send(self, child: str, message: str, body: Any = None, after: Duration = 0.0, *,
+             idempotency_key: Key = None) -> None:
         """Stores a message together with the state. A durable child or entity handles it exactly once."""
-        self._activation.ask('send', _text(child), *self._message(message, body), milliseconds(after))
+        try:
+            key = self._key(idempotency_key)
+        except Error as error:
+            raise refusal_of('send', error) from None
+        self._activation.ask('send', _text(child), *self._message(message, body), milliseconds(after), *key)
+
+    def find(self, type: str, equal: Filter = None, *, after: str = '', limit: int = 100,
+             view: type[Any] | None = None, timeout: Duration = 5.0) -> Pending[ViewPage[Any]]:
+        """Starts a query, as Client.find. Awaiting the result returns a page, or raises processhub.Error."""
+        if not self._activation.environment.takes_keys:
+            return self._failed(find_unsupported())
+        try:
+            query = Query(type, equal, after, limit, view)
+        except Error as error:
+            return self._failed(error)
+        return self._activation.start_call(query.id, *self._message(FIND, query.body), milliseconds(timeout),
+                                           True, False, None, read=query.page)
+
+    def _key(self, key: Key) -> tuple[bytes, ...]:
+        """The optional last element of a request. A node of release 0.2 would ignore it."""
+        if key is None:
+            return ()
+        if not self._activation.environment.takes_keys:
+            raise key_unsupported()
+        return key_bytes(key),
+
+    def _failed(self, error: Error) -> Pending[Any]:
+        pending: Pending[Any] = Pending(self._activation)
+        complete(pending, error=error)
+        return pending
 
     def publish(self, topic: str, message: str, body: Any = None, reliable: bool = False) -> None:
         self._activation.ask('publish', _text(topic), *self._message(message, body), bool(reliable))

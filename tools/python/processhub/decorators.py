@@ -1,9 +1,9 @@
-"""`@worker` and `@handler`. They only mark; worker_type.py reads the marks when all names are defined."""
+"""`@worker`, `@handler` and `@view` only mark; worker_type.py reads the marks when all names are defined."""
 
 from typing import Any, Callable, NamedTuple, TypeVar, overload
 
 TYPE_MARK, HANDLER_MARK = '_processhub_type', '_processhub_handler'
-TRANSACTIONAL_MARK = '_processhub_transactional'
+TRANSACTIONAL_MARK, VIEW_MARK = '_processhub_transactional', '_processhub_view'
 
 Class = TypeVar('Class', bound=type)
 Method = TypeVar('Method', bound=Callable[..., Any])
@@ -73,3 +73,15 @@ def handler(method: Any = None, /, *, name: str | None = None, reads: bool = Fal
         return function
 
     return mark if method is None else mark(method)
+
+
+def view(method: Method, /) -> Method:
+    """Declares the method that returns the row which a durable worker saves with its state, for `find`.
+
+    Its return hint is a dataclass, or `Dataclass | None` if a worker may have no row. The row must depend
+    only on the state and the id.
+    """
+    if not callable(method) or isinstance(method, (staticmethod, type)):
+        raise TypeError('@processhub.view is for the method that returns the view')
+    setattr(method, VIEW_MARK, True)
+    return method

@@ -32,7 +32,9 @@ def _simplify(value: Any) -> Any:
         return {name: getattr(value, name) for name in names}
     if isinstance(value, enum.Enum):
         return value.value
-    if isinstance(value, (set, frozenset, deque)):
+    if isinstance(value, (set, frozenset)):
+        return _sorted(value)
+    if isinstance(value, deque):
         return list(value)
     for base in cls.__mro__:
         if codec := codec_of(base):
@@ -42,6 +44,13 @@ def _simplify(value: Any) -> Any:
         if is_array_class(base) and value.dtype.kind not in 'mM':  # times would be numbers without a unit
             return value.tolist()
     return _encode_time(value)
+
+
+def _sorted(elements: set[Any] | frozenset[Any]) -> list[Any]:
+    """A set's own order differs between processes, and would turn a retry with a key into `key_reused`."""
+    if set(map(type, elements)) in ({str}, {int}, set()):
+        return sorted(elements)
+    return sorted(elements, key=encoder())
 
 
 def _encode_with(codec: Codec, value: Any) -> Any:

@@ -10,7 +10,7 @@ CODES = ['ok', 'invalid', 'no_such_child', 'already_started', 'timeout', 'node_d
 class Error(Exception):
     """Why a request failed. `code` is the name of an error code; `answer` is what a start or stop that was
     done in part said. `answered`: it is what the child's handler answered.
-    `reason`: that handler's own code, or ''."""
+    `reason`: that handler's own code, 'key_reused', 'key_unsupported' or ''."""
 
     def __init__(self, code: str, text: str, answer: Any = None, answered: bool = False,
                  reason: str = '') -> None:
@@ -31,6 +31,12 @@ class Error(Exception):
         if self.answered or self.code in ('worker_crashed', 'no_reply'):
             return 'yes'
         return 'unknown' if self.code in ('timeout', 'node_down', 'unknown', 'system') else 'no'
+
+
+def refusal_of(request: str, error: Error) -> Exception:
+    """A refusal is not a processhub.Error: that would become the handler's answer, and a debit whose
+    `send` was refused would be saved."""
+    return (ValueError if error.code == 'invalid' else RuntimeError)(f'{request}: {error.text}')
 
 
 def _code_name(number: int) -> str:

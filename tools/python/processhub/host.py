@@ -69,14 +69,15 @@ def _write(data: bytes) -> None:
 
 
 def _environment(channel: Channel, welcome: list[Any]) -> Environment:
-    _, _, node, _, _, limit, _, takes_reports = padded(welcome, 8)
+    _, _, node, _, _, limit, _, takes_reports, takes_keys = padded(welcome, 9)
 
     def report(child: str, threads: int) -> None:
         if takes_reports:
             channel.send_now(frame('blocked', child, threads))
 
     threads = BlockingThreads(limit or BLOCKING_THREADS, report)
-    return Environment(channel, node, lambda: datetime.now(timezone.utc), threads.submit, threads.abandon)
+    return Environment(channel, node, lambda: datetime.now(timezone.utc), threads.submit, threads.abandon,
+                       takes_keys=bool(takes_keys))
 
 
 def _import_file(given: str) -> ModuleType:

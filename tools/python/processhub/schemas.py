@@ -1,4 +1,4 @@
-"""JSON schemas of a handler's message and answer, from its type hints."""
+"""JSON schemas of a handler's message and answer, and of a view, from their type hints."""
 
 import collections
 import enum
@@ -17,37 +17,48 @@ _SCALARS: dict[Any, str] = {int: 'integer', float: 'number', str: 'string', bool
                             datetime: 'integer', list: 'array', dict: 'object'}
 
 
-def _record(hints: dict[str, Any], outer: tuple[type, ...]) -> Schema:
-    return {'type': 'object', 'properties': {name: _schema(hint, outer) for name, hint in hints.items()}}
+def _record(hints: dict[str, Any], outer: tuple[type, ...], in_view: bool = False) -> Schema:
+    return {'type': 'object',
+            'properties': {name: _schema(hint, outer, in_view) for name, hint in hints.items()}}
 
 
-def _schema(hint: Any, outer: tuple[type, ...]) -> Schema:
+def _schema(hint: Any, outer: tuple[type, ...], in_view: bool = False) -> Schema:
     """`outer`: the classes around it. One that contains itself accepts anything there."""
     origin, parts = typing.get_origin(hint), typing.get_args(hint)
+    if in_view and isinstance(hint, typing.NewType):  # type: ignore[arg-type]
+        return _schema(hint.__supertype__, outer, in_view)
     if origin is typing.Literal:
         return {'enum': list(parts)}
     if origin in (typing.Union, UnionType):
-        return {'anyOf': [_schema(part, outer) for part in parts]}
+        if in_view:  # the node expects the value of an optional first
+            parts = tuple(sorted(parts, key=lambda part: part is NoneType))
+        return {'anyOf': [_schema(part, outer, in_view) for part in parts]}
     if isinstance(origin or hint, type) and (codec := codec_of(origin or hint)):
-        return _schema(codec.hint, outer)
+        return _schema(codec.hint, outer, in_view)
     if is_array_hint(origin or hint):
         return {'type': 'array'}
     if origin in MAPPINGS and len(parts) == 2:
-        return {'type': 'object', 'additionalProperties': _schema(parts[1], outer)}
+        return {'type': 'object', 'additionalProperties': _schema(parts[1], outer, in_view)}
     if origin is tuple and ... not in parts:
-        return {'type': 'array', 'prefixItems': [_schema(part, outer) for part in parts]}
+        return {'type': 'array', 'prefixItems': [_schema(part, outer, in_view) for part in parts]}
     if origin in (list, set, frozenset, tuple, collections.deque) and parts:
-        return {'type': 'array', 'items': _schema(parts[0], outer)}
+        return {'type': 'array', 'items': _schema(parts[0], outer, in_view)}
     if origin is not None or not isinstance(hint, type):
         return {}
+    if in_view and issubclass(hint, enum.Flag):
+        return {'type': 'integer'}
     if issubclass(hint, enum.Enum):
         return {'enum': [member.name for member in hint]}
     if (is_record(hint) or is_typed_dict(hint)) and hint not in outer:
-        record = _record(fields_of(hint)[0], (*outer, hint))
-        if is_named_tuple(hint):
+        record = _record(fields_of(hint)[0], (*outer, hint), in_view)
+        if is_named_tuple(hint) and not in_view:
             return {'type': 'array', 'prefixItems': list(record['properties'].values())}
         return record
     return {'type': _SCALARS[hint]} if hint in _SCALARS else {}
+
+
+def schema_of_view(cls: type) -> Schema:
+    return _schema(cls, (), in_view=True)
 
 
 def schemas_of(handler: Callable[..., Any]) -> Schema:

@@ -58,7 +58,7 @@ class Steps:
             elif kind == 'destroy':
                 self._destroy(key)
             else:
-                self._run_other(self.activations[key], kind, padded(step[3:], 3))
+                self._run_other(self.activations[key], kind, padded(step[3:], 4))
         except MemoryError:
             raise
         except BaseException as error:
@@ -97,10 +97,10 @@ class Steps:
 
     def _run_other(self, activation: Activation, kind: str, elements: list[Any]) -> None:
         worker_type, worker, first = activation.type, activation.worker, elements[0]
-        flags, state = 0, b''
+        flags, state, view = 0, b'', None
         match kind:
             case 'answer':
-                activation.complete_call(*elements)
+                activation.complete_call(*elements[:3])
             case 'timer':
                 activation.run_timer(first)
             case 'resume':
@@ -109,6 +109,9 @@ class Steps:
                 activation.restore(first)
             case 'save':
                 state = activation.save(first)
+                view = activation.view_for_save() if elements[3] else None
+            case 'view':
+                view = activation.view()
             case 'load':
                 activation.state.load(worker, first)
             case 'start' | 'stop' | 'role':
@@ -120,4 +123,5 @@ class Steps:
                 flags = DEFERS_MOVE if worker_type.has_may_move and not worker.may_move() else 0
             case _:
                 raise LookupError(f"this host does not know the step '{kind}'")
-        self._channel.queue(('done', activation.flags() | flags, state))
+        done = 'done', activation.flags() | flags, state
+        self._channel.queue(done if view is None else (*done, view))

@@ -10,18 +10,22 @@ The workers run in the code of the real host. This module plays the node's side 
 import functools
 import heapq
 import itertools
-import threading
 from concurrent.futures import Future
 from datetime import datetime, timedelta, timezone
-from typing import Any, Callable, NamedTuple
+from typing import Any, Callable
 
 from processhub.activation import COROUTINE_WAITS, DEFERS_MOVE, HANDLER_WAITS, Environment
 from processhub.channel import LENGTH, Channel, decode_error, encode_error, frame, padded
 from processhub.context import Duration, milliseconds
 from processhub.encoding import decode, encoder
 from processhub.errors import Error
+from processhub.keys import Key, key_bytes
+from processhub.queries import FIND, Filter, Query, ViewPage
 from processhub.steps import Steps
-from processhub.testing_records import Child, Letter, Object, Transaction
+from processhub.testing_records import Child, Letter, Object, Transaction, run_to_end, settle
+from processhub.testing_records import Crash as Crash
+from processhub.testing_records import Message as Message
+from processhub.testing_store import Store
 from processhub.times import EPOCH
 from processhub.topics import matches
 from processhub.worker_type import types_by_name
@@ -30,29 +34,7 @@ START = datetime(2030, 1, 1, tzinfo=timezone.utc)
 RETRY_DELAYS = 1000, 2000, 4000, 8000, 16000  # milliseconds
 NOT_HELD = 'call', 'after', 'every', 'cancel', 'wake'  # the frames that take effect during a transaction
 
-
-class Message(NamedTuple):
-    """What a worker emitted. `to` is an id, a tag or a topic."""
-
-    to: str
-    name: str
-    body: Any
-
-
-class Crash(Exception):
-    """A worker raised an exception; the text is its traceback. A worker that had started is restarted."""
-
-
-def _run_to_end(job: Callable[[], None]) -> None:
-    """On a thread as in a host, but in a repeatable order."""
-    thread = threading.Thread(target=job)
-    thread.start()
-    thread.join()
-
-
-def _settle(answer: 'Future[Any] | None', outcome: Any) -> None:
-    if answer and not answer.done():
-        answer.set_exception(outcome) if isinstance(outcome, Error) else answer.set_result(outcome)
+Crash.__module__ = Message.__module__ = __name__  # the names in tracebacks and pickles
 
 
 class Node:
@@ -78,13 +60,14 @@ class Node:
         self.warnings: list[str] = []
         self._types, self._encode = types_by_name(classes), encoder()
         self._children: dict[str, Child] = {}
+        self._store = Store(self._types, self._children, lambda: self.now)
         self._mocks: dict[str, Callable[[str, Any], Any]] = {}
         self._numbers = itertools.count(1)
         self._events: list[tuple[datetime, int, Callable[[], Any]]] = []
         self._frames: list[list[Any]] = []  # of the current step
         self._current: Child | None = None
         environment = Environment(Channel(self._result, self._receive), 'test', lambda: self.now,
-                                  lambda job: _run_to_end(job.run))
+                                  lambda job: run_to_end(job.run))
         self._steps = Steps(self._types, environment, bytearray(8))
 
     # -- children
@@ -136,17 +119,19 @@ class Node:
         self._mocks[child] = answer
 
     # -- messages and time
-    def call(self, child: str, message: str, body: Any = None, timeout: Duration = 5.0) -> Any:
+    def call(self, child: str, message: str, body: Any = None, timeout: Duration = 5.0, *,
+             idempotency_key: Key = None) -> Any:
         """Returns the answer, or raises processhub.Error. Virtual time passes while the handler waits."""
-        answer = self.begin_call(child, message, body, timeout)
+        answer = self.begin_call(child, message, body, timeout, idempotency_key=idempotency_key)
         while not answer.done():
             self._run_until(self._events[0][0])
         return answer.result()
 
     def begin_call(self, child: str, message: str, body: Any = None,
-                   timeout: Duration = 5.0) -> 'Future[Any]':
+                   timeout: Duration = 5.0, *, idempotency_key: Key = None) -> 'Future[Any]':
         """Starts a call without passing time, to test handlers that overlap. Use `advance` to complete it."""
-        answer = self._call(child, message, self._encode(body), milliseconds(timeout))
+        key = key_bytes(idempotency_key)
+        answer = self._call(child, message, self._encode(body), milliseconds(timeout), key)
         self.advance(0)
         return answer
 
@@ -154,9 +139,17 @@ class Node:
         self._deliver(self._find(child).id, Letter(message, self._encode(body)))
         self.advance(0)
 
-    def send(self, child: str, message: str, body: Any = None) -> None:
-        self._deliver(self._find(child).id, self._sent(message, self._encode(body)))
+    def send(self, child: str, message: str, body: Any = None, *, idempotency_key: Key = None) -> None:
+        letter = self._sent(message, self._encode(body))
+        if self._store.admit(self._find(child), letter, key_bytes(idempotency_key)):
+            self._deliver(child, letter)
         self.advance(0)
+
+    def find(self, type: str, equal: Filter = None, *, after: str = '', limit: int = 100,
+             view: type[Any] | None = None) -> ViewPage[Any]:
+        """As Client.find."""
+        query = Query(type, equal, after, limit, view)
+        return query.page(self.call(query.id, FIND, query.body))
 
     def publish(self, topic: str, message: str, body: Any = None) -> None:
         self._publish(topic, Letter(message, self._encode(body)))
@@ -205,7 +198,7 @@ class Node:
         finally:
             self._step(child, 'destroy')
             for answer in child.object.answers.values():
-                _settle(answer, Error('unknown', 'the worker ended before it answered'))
+                settle(answer, Error('unknown', 'the worker ended before it answered'))
             child.object = Object(0, False)
 
     def _restart(self, child: Child, stop_reason: str | None = None) -> None:
@@ -217,16 +210,16 @@ class Node:
         del self._children[child.id]
         child.reminders.clear()
         while child.mailbox:
-            _settle(child.mailbox.popleft().answer, Error('stopped', f"'{child.id}' has stopped"))
+            settle(child.mailbox.popleft().answer, Error('stopped', f"'{child.id}' has stopped"))
         self._deactivate(child, stop_reason)
 
     # -- steps
     def _step(self, child: Child, kind: str, *elements: Any, number: int = 0) -> bytes:
-        """Returns the state of a `save`. The other frames stay in `_frames`."""
+        """Returns the state of a `save`, or the view of a `view`. The other frames stay in `_frames`."""
         self._current = child
         child.object.begin_step(kind, number, elements)
         self._steps.run([kind, number or next(self._numbers), child.object.key, *elements])
-        end, first, second = padded(self._frames.pop(), 3)
+        end, first, second, view = padded(self._frames.pop(), 4)
         if end == 'threw':
             frames, self._frames = self._frames, []
             for one in frames:
@@ -234,7 +227,14 @@ class Node:
                     self._apply_message(child, one)
             raise Crash(f"'{child.id}' crashed: {first}\n{second}")
         child.object.flags = first
-        return second
+        return view if kind == 'view' else second
+
+    def _save(self, child: Child) -> None:
+        state = self._step(child, 'save', True, False, False)
+        view = self._step(child, 'view') if self._types[child.type].view else b''
+        frames, self._frames = self._frames, []  # they are dropped if the save fails
+        self._store.save(child, state, view)
+        self._frames = frames
 
     def _commit(self, child: Child, kind: str, *elements: Any, number: int = 0, reads: bool = False) -> None:
         """Runs a step. The answers and messages of a durable child are released after its save."""
@@ -242,7 +242,7 @@ class Node:
         if child.object.transaction:
             return self._continue_transaction(child, child.object.transaction)
         if child.durable and not reads:
-            child.stored = self._step(child, 'save', True, False, False)
+            self._save(child)
         self._apply_frames(child)
 
     def _turn(self, child: Child, target: Object, kind: str, *elements: Any, **options: Any) -> None:
@@ -257,7 +257,7 @@ class Node:
             self._commit(child, kind, *elements, **options)
         except Crash as crash:
             for answer in target.answers.values():
-                _settle(answer, Error('worker_crashed', str(crash)))
+                settle(answer, Error('worker_crashed', str(crash)))
             if target.transaction:
                 self._retry(child, target.transaction.letter)
             if child.object is target:  # else it crashed while it was recreated
@@ -302,7 +302,7 @@ class Node:
         if error:
             self._retry(child, transaction.letter)
         else:
-            child.stored = self._step(child, 'save', True, False, False)
+            self._save(child)
         target.transaction = None
         self._frames += [reply] if error else transaction.held
         self._apply_frames(child)
@@ -338,29 +338,32 @@ class Node:
     def _report(self, answer: 'Future[Any] | None', outcome: Any) -> None:
         if not answer and isinstance(outcome, Error):
             (self.errors if outcome.answered else self.refusals).append(outcome)
-        _settle(answer, outcome)
+        settle(answer, outcome)
 
-    def _deliver(self, to: str, letter: Letter) -> None:
-        if child := self._children.get(to):
-            child.mailbox.append(letter)
-            self._schedule(0, self._drain, child)
-        else:
-            _settle(letter.answer, Error('no_such_child', f"no child has the id '{to}'"))
+    def _deliver(self, to: str, letter: Letter, key: bytes = b'') -> None:
+        if not (child := self._children.get(to)):
+            return settle(letter.answer, Error('no_such_child', f"no child has the id '{to}'"))
+        try:
+            if admitted := self._store.admit(child, letter, key):
+                child.mailbox.append(admitted)
+                self._schedule(0, self._drain, child)
+        except Error as refusal:
+            self._report(letter.answer, refusal)
 
-    def _call(self, to: str, name: str, body: bytes, timeout: int) -> 'Future[Any]':
+    def _call(self, to: str, name: str, body: bytes, timeout: int, key: bytes = b'') -> 'Future[Any]':
         answer: Future[Any] = Future()
-        if to in self._mocks:
+        if to in self._mocks or name == FIND:
             self._schedule(0, self._ask_mock, to, Letter(name, body, answer))
         else:
-            self._deliver(to, Letter(name, body, answer, f'call-{next(self._numbers)}'))
-        self._schedule(timeout, _settle, answer, Error('timeout', 'no answer in time'))
+            self._deliver(to, Letter(name, body, answer, f'call-{next(self._numbers)}'), key)
+        self._schedule(timeout, settle, answer, Error('timeout', 'no answer in time'))
         return answer
 
     def _ask_mock(self, to: str, letter: Letter) -> None:
         try:
-            _settle(letter.answer, self._mocks[to](letter.name, decode(letter.body)))
+            settle(letter.answer, self._mocks.get(to, self._store.find)(letter.name, decode(letter.body)))
         except Error as error:
-            _settle(letter.answer, error)
+            settle(letter.answer, error)
 
     def _publish(self, topic: str, letter: Letter) -> None:
         for child in self._children.values():
@@ -432,9 +435,9 @@ class Node:
             case ['cast', to, name, body, _]:
                 self.casts.append(Message(to, name, decode(body)))
                 self._deliver(to, Letter(name, body))
-            case ['send', to, name, body, delay]:
+            case ['send', to, name, body, delay, *key]:
                 self.sends.append(Message(to, name, decode(body)))
-                self._schedule(delay, self._deliver, to, self._sent(name, body))
+                self._schedule(delay, self._deliver, to, self._sent(name, body), *key)
             case ['broadcast', tag, name, body, _]:
                 self.broadcasts.append(Message(tag, name, decode(body)))
                 for other in self._children.values():
@@ -443,9 +446,9 @@ class Node:
             case ['publish', topic, name, body, _]:
                 self.publications.append(Message(topic, name, decode(body)))
                 self._publish(topic, Letter(name, body))
-            case ['call', callback, to, name, body, timeout, *_]:
+            case ['call', callback, to, name, body, timeout, _, _, _, *key]:
                 then = functools.partial(self._return_answer, child, child.object, callback)
-                self._call(to, name, body, timeout).add_done_callback(then)
+                self._call(to, name, body, timeout, *key).add_done_callback(then)
 
     def _apply_request(self, child: Child, target: Object, request: list[Any]) -> None:
         match request:

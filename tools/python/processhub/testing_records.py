@@ -2,8 +2,35 @@
 
 import collections
 import dataclasses
+import threading
 from concurrent.futures import Future
-from typing import Any, NamedTuple
+from typing import Any, Callable, NamedTuple
+
+from processhub.errors import Error
+
+
+class Message(NamedTuple):
+    """What a worker emitted. `to` is an id, a tag or a topic."""
+
+    to: str
+    name: str
+    body: Any
+
+
+class Crash(Exception):
+    """A worker raised an exception; the text is its traceback. A worker that had started is restarted."""
+
+
+def run_to_end(job: Callable[[], None]) -> None:
+    """On a thread as in a host, but in a repeatable order."""
+    thread = threading.Thread(target=job)
+    thread.start()
+    thread.join()
+
+
+def settle(answer: 'Future[Any] | None', outcome: Any) -> None:
+    if answer and not answer.done():
+        answer.set_exception(outcome) if isinstance(outcome, Error) else answer.set_result(outcome)
 
 
 class Letter(NamedTuple):
@@ -73,6 +100,7 @@ class Child:
     epoch: int = 1
     restarts: int = 0
     stored: bytes | None = None
+    view: bytes = b''
     mailbox: collections.deque[Letter] = dataclasses.field(default_factory=collections.deque)
     reminders: dict[str, Letter] = dataclasses.field(default_factory=dict)
     inbox_paused: bool = False  # the first sent message waits for its retry, and later ones wait behind it

@@ -4,10 +4,11 @@ import inspect
 from typing import Any, Callable, Iterable
 
 from processhub.binding import Fields, Misfit, Readers, hints_of
-from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, HandlerOptions
+from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, VIEW_MARK, HandlerOptions
 from processhub.encoding import encoder
 from processhub.schemas import schemas_of
 from processhub.state import StateType
+from processhub.views import ViewType
 
 SYNCHRONOUS_HOOKS = 'on_stop', 'may_move', 'merge_state'  # the node needs their outcome when the step ends
 CONTRADICTIONS = ('transactional', 'reentrant'), ('transactional', 'reads'), ('exclusive', 'reentrant')
@@ -62,6 +63,7 @@ class WorkerType:
             if _is_coroutine(getattr(cls, hook, None)):
                 raise TypeError(f'{cls.__name__}.{hook} cannot be `async def`')
         self.state = StateType(cls.__name__, self._find_state_annotation())
+        self.view = self._find_view()
 
     def _find_handlers(self, readers: Readers) -> dict[str, Handler]:
         # An override without the decorator keeps the options of the method that it overrides.
@@ -73,6 +75,21 @@ class WorkerType:
             if handlers.setdefault(handler.name, handler) is not handler:
                 raise TypeError(f"{self._class.__name__} has two handlers for the message '{handler.name}'")
         return handlers
+
+    def _find_view(self) -> ViewType | None:
+        marked = sorted({attribute for base in self._class.__mro__ for attribute, value in vars(base).items()
+                         if getattr(getattr(value, 'fget', value), VIEW_MARK, None) is True})
+        if not marked:
+            return None
+        if len(marked) > 1:
+            raise TypeError(f'{self._class.__name__} has more than one view: {", ".join(marked)}')
+        method, where = getattr(self._class, marked[0]), f'{self._class.__name__}.{marked[0]}'
+        if not callable(method) or _is_coroutine(method):
+            raise TypeError(f'{where}: a view cannot be a property or `async def`')
+        try:
+            return ViewType(method)
+        except (TypeError, NameError) as error:
+            raise TypeError(f'{where}: {error}') from None
 
     def _find_state_annotation(self) -> Any:
         for base in self._class.__mro__:
@@ -89,7 +106,8 @@ class WorkerType:
         handlers = [[one.name, one.reads, one.is_coroutine, one.exclusive, False,
                      encode(schemas_of(one.function)), one.transactional, one.reentrant]
                     for one in self.handlers.values()]
-        return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False, True]
+        view = [encode(self.view.schema)] if self.view else []
+        return [self.name, handlers, True, hasattr(self._class, 'merge_state'), False, True, *view]
 
     def check_runs_on_old_node(self) -> None:
         """A node of release 0.2 would ignore the marks, and save half of a transaction."""
