@@ -82,7 +82,8 @@ std::optional<Response> Access::admit(Exchange& exchange) {
   return refused;
 }
 
-std::optional<Response> Access::authorize(Exchange& exchange, std::string_view what, std::string_view id) {
+std::optional<Response> Access::authorize(Exchange& exchange, Right needed, std::string_view what,
+                                          std::string_view id) {
   if (tokens_file_.empty()) return std::nullopt;
   const LockGuard lock(mutex_);
   if (!exchange.who) {
@@ -94,7 +95,9 @@ std::optional<Response> Access::authorize(Exchange& exchange, std::string_view w
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
       return refused;
     }
-  const auto no = refusal(*exchange.who, Right::call, what, std::span(&id, id.empty() ? 0 : 1));
+  const auto no = needed == Right::query
+                      ? refusal(*exchange.who, needed, what)
+                      : refusal(*exchange.who, needed, what, std::span(&id, id.empty() ? 0 : 1));
   audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
   if (!no) return std::nullopt;
   return problem(*no);

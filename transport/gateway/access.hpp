@@ -40,9 +40,10 @@ class Access {
 
   /// Sets the exchange's `who` and `origin`.
   std::optional<Response> admit(Exchange& exchange);
-  /// `id`: of the child; empty: it concerns all. The token must still be valid: a body can arrive long after
-  /// its head.
-  std::optional<Response> authorize(Exchange& exchange, std::string_view what, std::string_view id);
+  /// `id`: of the child; empty: it concerns all. A query applies the token's ids itself. The token must still
+  /// be valid: a body can arrive long after its head.
+  std::optional<Response> authorize(Exchange& exchange, Right needed, std::string_view what,
+                                    std::string_view id);
   bool tokens_changed_since(const Exchange& exchange) const {
     return exchange.tokens_version != tokens_version_;
   }

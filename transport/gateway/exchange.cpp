@@ -22,14 +22,16 @@ std::string_view Exchange::parameter(const char* name) const {
   return request_value(connection_, MHD_GET_ARGUMENT_KIND, name);
 }
 
-std::vector<std::string_view> Exchange::parameter_names() const {
-  std::vector<std::string_view> names;
-  const auto add = [](void* to, MHD_ValueKind, const char* name, std::size_t size, const char*, std::size_t) {
-    static_cast<decltype(names)*>(to)->emplace_back(name, size);
+std::vector<Exchange::Parameter> Exchange::parameters() const {
+  std::vector<Parameter> all;
+  const auto add = [](void* to, MHD_ValueKind, const char* name, std::size_t name_size, const char* value,
+                      std::size_t value_size) {
+    auto& added = static_cast<decltype(all)*>(to)->emplace_back(Parameter{{name, name_size}});
+    if (value != nullptr) added.value.emplace(value, value_size);
     return MHD_YES;
   };
-  mhd().MHD_get_connection_values_n(connection_, MHD_GET_ARGUMENT_KIND, add, &names);
-  return names;
+  mhd().MHD_get_connection_values_n(connection_, MHD_GET_ARGUMENT_KIND, add, &all);
+  return all;
 }
 
 std::string Exchange::peer() const {

@@ -45,10 +45,14 @@ class Exchange {
       : target(raw_target), suspended_(std::move(suspended)), connection_(connection) {}
 
   // -- the request: the server's thread, until the response
-  /// Empty if there is none.
+  /// Empty, with null data(), if there is none.
   std::string_view header(const char* name) const;
   std::string_view parameter(const char* name) const;
-  std::vector<std::string_view> parameter_names() const;
+  struct Parameter {
+    std::string_view name{};
+    std::optional<std::string_view> value{};  ///< none: it has no `=`
+  };
+  std::vector<Parameter> parameters() const;
   std::string peer() const;
   const http::RequestTarget target;
   const std::string_view path = target.path();

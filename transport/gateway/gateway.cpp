@@ -12,6 +12,7 @@
 #include "transport/gateway/openapi.hpp"
 #include "transport/gateway/problems.hpp"
 #include "transport/gateway/topic_feeds.hpp"
+#include "transport/gateway/view_route.hpp"
 #include "transport/http/guard.hpp"
 #include "transport/http/microhttpd.hpp"
 
@@ -60,11 +61,11 @@ Response wrong_method(const char* allowed) {
 }
 
 Response preflight() {
-  return {
-      .status = 204,
-      .headers = {{"Access-Control-Allow-Methods", "GET, POST"},
-                  {"Access-Control-Allow-Headers", "Authorization, Content-Type, traceparent, tracestate"},
-                  {"Access-Control-Max-Age", "600"}}};
+  return {.status = 204,
+          .headers = {{"Access-Control-Allow-Methods", "GET, POST"},
+                      {"Access-Control-Allow-Headers",
+                       "Authorization, Content-Type, Idempotency-Key, traceparent, tracestate"},
+                      {"Access-Control-Max-Age", "600"}}};
 }
 
 class HttpGateway final : public runtime::Gateway, private RequestHandler {
@@ -75,6 +76,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
         openapi_(openapi_document(*hub.worker_types(), config)),
         access_(config, std::move(files.tokens), hub.log()),
+        concerns_(hub.log()),
         feeds_(hub),
         server_({config.gateway_connections, config.gateway_max_body, std::move(files.certificate),
                  std::move(files.key)},
@@ -101,6 +103,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     load.streams = feeds_.streams();
     return load;
   }
+  std::vector<protocol::Concern> concerns() const override { return concerns_.list(boot_now()); }
 
  private:
   std::optional<Response> refusal(Exchange& exchange) override { return access_.admit(exchange); }
@@ -118,16 +121,22 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       return exchange->method == "GET" ? Response{200, kJsonType, openapi_} : wrong_method("GET");
     if (path.starts_with(kTopics)) {
       if (exchange->method != "GET") return wrong_method("GET");
-      if (auto refused = access_.authorize(*exchange, "subscribe", {})) return refused;
+      if (auto refused = access_.authorize(*exchange, Right::call, "subscribe", {})) return refused;
       feeds_.add(std::string(path.substr(kTopics.size())), exchange);
       if (access_.tokens_changed_since(*exchange)) exchange->end_stream();  // tick() may have missed it
+      return std::nullopt;
+    }
+    if (path.starts_with(kViewsPath)) {
+      if (exchange->method != "GET") return wrong_method("GET");
+      if (auto refused = access_.authorize(*exchange, Right::query, "query", {})) return refused;
+      find_views(hub_, exchange);
       return std::nullopt;
     }
     const auto message = MessageRoute::parse(exchange->target);
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
-    if (auto refused = access_.authorize(*exchange, message->verb, message->id)) return refused;
-    deliver(hub_, *message, exchange);
+    if (auto refused = access_.authorize(*exchange, Right::call, message->verb, message->id)) return refused;
+    deliver(hub_, concerns_, *message, exchange);
     return std::nullopt;
   }
 
@@ -149,6 +158,7 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   const std::string url_;
   const std::string openapi_;
   Access access_;
+  Concerns concerns_;
   TopicFeeds feeds_;
   HttpServer server_;
   Mutex closing_{};
@@ -173,6 +183,11 @@ Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const Hub
                                             : http::host_of(endpoint.host);
   auto socket = http::listen_at(host, endpoint.port);
   if (!socket) return {socket.error().code, "gateway: " + socket.error().message};
+  for (const auto& token : files->tokens)
+    if (token.rights.listed.empty() && !config.store.empty())
+      hub.log().warn(LogPart::hub, "gateway: the token '" + token.name +
+                                       "' lists no rights, so it can also list all entities and read their "
+                                       "views; `rights = call` prevents that");
   const bool has_tls = !files->certificate.empty();
   auto made = std::make_unique<HttpGateway>(hub, config, std::move(*files), std::move(*socket));
   if (!made->is_usable())

@@ -219,7 +219,10 @@ bool HttpServer::queue(MHD_Connection* connection, const ExchangePtr& exchange, 
   };
   if (response.type != nullptr) add("Content-Type", response.type);
   if (exchange->method != "POST") add("Cache-Control", "no-store");
-  if (!exchange->origin.empty()) add("Access-Control-Allow-Origin", exchange->origin.c_str());
+  if (!exchange->origin.empty()) {
+    add("Access-Control-Allow-Origin", exchange->origin.c_str());
+    add("Access-Control-Expose-Headers", "Idempotency-Key-Ignored, Retry-After");
+  }
   for (const auto& [name, value] : response.headers) add(name, value.c_str());
   return mhd().MHD_queue_response(connection, response.status, made.get()) == MHD_YES;
 }

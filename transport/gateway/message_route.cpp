@@ -3,30 +3,30 @@
 #include <optional>
 
 #include "core/api/entity_declarations.hpp"
+#include "core/api/idempotency.hpp"
 #include "core/api/schemas.hpp"
 #include "core/api/sending.hpp"
+#include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
-#include "transport/gateway/problems.hpp"
+#include "transport/gateway/responder.hpp"
 
 namespace processhub::gateway {
 
 namespace {
 
-constexpr std::chrono::minutes kLongestTimeout{5};
-
 Result<SendOptions> options_of(const MessageRoute& route, const Exchange& exchange) {
   SendOptions options;
-  for (const auto name : exchange.parameter_names()) {
+  for (const auto& [name, value] : exchange.parameters()) {
     const bool is_delay = name == "after" && route.verb == "send";
     if (!is_delay && (name != "timeout" || route.verb == "cast"))
       return {ErrorCode::invalid,
               "unknown parameter '" + shortened(name) + "': call takes timeout, and send also after"};
-    const auto time = config::parse_duration(exchange.parameter(is_delay ? "after" : "timeout"));
-    if (!time) return {ErrorCode::invalid, std::string(name) + ": " + time.error().message};
+    const auto time = is_delay ? config::parse_duration(exchange.parameter("after"))
+                               : parse_timeout(exchange.parameter("timeout"));
+    if (!time) return {ErrorCode::invalid, (is_delay ? "after: " : "") + time.error().message};
     (is_delay ? options.after : options.timeout) = *time;
   }
-  if (options.timeout > kLongestTimeout) return {ErrorCode::invalid, "timeout: the limit is 5m"};
   return options;
 }
 
@@ -54,61 +54,66 @@ Result<void> check_fit(const Hub::Impl& hub, const MessageRoute& route, const By
               "'; it has: " + listed(type->handlers, std::mem_fn(&HandlerEntry::name))};
 }
 
-/// Turns the outcome into the response, and ends the gateway's span.
-class Responder final : public processhub::detail::CallSink {
+/// The IETF draft has a string of RFC 8941, in quotes. Most clients send the bare key. The node checks its
+/// length.
+std::optional<std::string> idempotency_key_of(const Exchange& exchange) {
+  auto text = exchange.header("Idempotency-Key");
+  if (text.data() == nullptr) return std::nullopt;
+  text = text.substr(0, text.find_last_not_of(" \t") + 1);
+  if (!text.starts_with('"')) return std::string(text);
+  std::string key;
+  std::size_t at = 1;
+  for (; at < text.size() && text[at] != '"'; ++at) {
+    if (const auto pair = text.substr(at, 2); pair == R"(\")" || pair == R"(\\)") ++at;
+    key += text[at];
+  }
+  return at + 1 == text.size() ? key : std::string(text);
+}
+
+void report_ignored_key(Concerns& concerns, Responder& responder, std::string_view id,
+                        const std::string& why) {
+  responder.note_ignored_key();
+  concerns.raise(
+      {.check = "idempotency_key_ignored",
+       .text = "the gateway has ignored the Idempotency-Key of a request to '" +
+               storable_text(shortened(id)) + "', so a retry can count twice: " + why,
+       .advice = "a key needs a call or send to a durable worker, upgraded nodes, and store format 3"},
+      boot_now());
+}
+
+/// Repeats a request without its key if the key cannot be stored: callers may have sent the header to
+/// releases that ignored it. The hub ends all calls before it destroys its gateway.
+class KeyFallback final : public processhub::detail::CallSink {
  public:
-  Responder(const Hub::Impl& hub, const MessageRoute& route, ExchangePtr exchange)
-      : exchange_(std::move(exchange)), is_call_(route.verb == "call") {
-    if (const auto header = exchange_->header("traceparent"); !header.empty())
-      if (const auto given = Trace::parse(header)) trace_ = *given;  // W3C: a malformed one is ignored
-    if (!hub.spans()) return;
-    const auto parent = trace_.span;
-    trace_ = trace_ ? trace_.next() : hub.spans()->start_trace();
-    if (!is_sampled(trace_)) return;
-    spans_ = hub.spans();
-    span_ = Span{trace_,
-                 parent,
-                 Span::Kind::server,
-                 "POST /v1/" + std::string(route.verb),
-                 boot_now(),
-                 {},
-                 shortened(route.id),
-                 {},
-                 {{"http.request.method", "POST"}, {"url.path", shortened(exchange_->path)}}};
-  }
+  KeyFallback(Hub::Impl& hub, Concerns& concerns, runtime::OutgoingMessage plain,
+              std::shared_ptr<Responder> responder)
+      : hub_(hub),
+        concerns_(concerns),
+        deadline_(boot_now() + plain.timeout),
+        plain_(std::move(plain)),
+        responder_(std::move(responder)) {}
 
-  const Trace& trace() const { return trace_; }
-  void expect(processhub::detail::ShapeOf answer) { answer_shape_ = answer; }
-
-  bool finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) override {
-    if (span_) {
-      span_->end_with(answer, boot_now());
-      spans_->record(std::move(*span_));
+  bool finish(Result<Bytes>& answer, bool may_run_callbacks) override {
+    if (answer || !is_key_unsupported(answer.error())) return responder_->finish(answer, may_run_callbacks);
+    if (!may_run_callbacks) return false;  // no new call from the loop or from a worker's turn
+    report_ignored_key(concerns_, *responder_, plain_.id, answer.error().message);
+    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - boot_now());
+    if (left.count() <= 0) {
+      responder_->finish(Error{ErrorCode::timeout, "no time was left to repeat the request without its key"});
+      return true;
     }
-    exchange_->respond(response_to(answer));
+    plain_.timeout = left;
+    const TraceScope scope(responder_->trace());
+    hub_.listener().call(std::move(plain_), responder_);
     return true;
-  }
-  void finish(const Result<void>& outcome) {
-    auto answer = outcome ? Result<Bytes>(Bytes()) : outcome.error();
-    finish(answer, false);
   }
 
  private:
-  Response response_to(const Result<Bytes>& answer) const {
-    if (!answer) return problem(answer.error());
-    if (!is_call_) return {202};
-    auto value = json_to_show(*answer);
-    if (!value) return problem({ErrorCode::no_reply, value.error().message});
-    if (answer_shape_ != nullptr) add_names(*value, answer_shape_);
-    return {200, kJsonType, json_line(*value) + '\n'};
-  }
-
-  const ExchangePtr exchange_;
-  const bool is_call_;
-  processhub::detail::ShapeOf answer_shape_ = nullptr;
-  Trace trace_{};
-  std::shared_ptr<SpanSink> spans_{};
-  std::optional<Span> span_{};
+  Hub::Impl& hub_;
+  Concerns& concerns_;
+  const Time deadline_;
+  runtime::OutgoingMessage plain_;  ///< it points into the exchange, which the responder keeps
+  const std::shared_ptr<Responder> responder_;
 };
 
 }  // namespace
@@ -118,9 +123,10 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   constexpr std::string_view kVersion = "/v1/";
   constexpr std::size_t kVerbSize = 4;
   if (!path.starts_with("/v1/call/") && !path.starts_with("/v1/cast/") && !path.starts_with("/v1/send/"))
-    return {ErrorCode::no_such_child,
-            "there are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/topics/PATTERN and "
-            "/v1/openapi.json"};
+    return {
+        ErrorCode::no_such_child,
+        "there are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/views/TYPE, /v1/topics/PATTERN and "
+        "/v1/openapi.json"};
   const auto rest = path.substr(kVersion.size() + kVerbSize + 1);
   const auto message = target.last_segment();
   if (message.empty() || rest.size() <= message.size() + 1)
@@ -132,25 +138,36 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   return route;
 }
 
-void deliver(Hub::Impl& hub, const MessageRoute& route, const ExchangePtr& exchange) {
-  const auto responder = std::make_shared<Responder>(hub, route, exchange);
+void deliver(Hub::Impl& hub, Concerns& concerns, const MessageRoute& route, const ExchangePtr& exchange) {
+  const auto responder = std::make_shared<Responder>(hub, route.verb, route.id, exchange);
   const auto options = options_of(route, *exchange);
   if (!options) return responder->finish(options.error());
   auto body = body_of(*exchange);
   if (!body) return responder->finish(body.error());
   const TraceScope scope(responder->trace());
+  const auto key = idempotency_key_of(*exchange);
+  const auto call = [&](runtime::OutgoingMessage message) {
+    if (!key) return hub.listener().call(std::move(message), responder);
+    const auto fallback = std::make_shared<KeyFallback>(hub, concerns, message, responder);
+    wrap_with_key(message.message, message.body, *key, exchange->who ? exchange->who->key_scope() : "");
+    hub.listener().call(std::move(message), fallback);
+  };
   if (route.verb == "call") {
     const auto* type = hub.worker_class_of(route.id);
-    if (const auto* handler = type != nullptr ? type->find(route.message) : nullptr)
-      responder->expect(handler->answer_shape);
-    return hub.listener().call({route.id, route.message, std::move(*body), options->timeout, true},
-                               responder);
+    const auto* handler = type != nullptr ? type->find(route.message) : nullptr;
+    responder->expect_answer([shape = handler != nullptr ? handler->answer_shape : nullptr](Json& answer) {
+      if (shape != nullptr) add_names(answer, shape);
+    });
+    return call({route.id, route.message, std::move(*body), options->timeout, true});
   }
   if (const auto fits = check_fit(hub, route, *body); !fits) return responder->finish(fits);
-  if (route.verb == "cast") return responder->finish(hub.cast_raw(route.id, route.message, std::move(*body)));
+  if (route.verb == "cast") {
+    if (key) report_ignored_key(concerns, *responder, route.id, "a cast takes no key");
+    return responder->finish(hub.cast_raw(route.id, route.message, std::move(*body)));
+  }
   const auto envelope = envelope_of(route.message, std::move(*body), *options);
   if (const auto good = check_send(route.id, envelope); !good) return responder->finish(good);
-  hub.listener().call({route.id, kSendMessage, encode(envelope), options->timeout}, responder);
+  call({route.id, kSendMessage, encode(envelope), options->timeout});
 }
 
 }  // namespace processhub::gateway

@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/runtime/hub_impl.hpp"
+#include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
 
 namespace processhub::gateway {
@@ -19,6 +20,6 @@ struct MessageRoute {
 };
 
 /// On the server's thread. The exchange gets its response from whichever thread has the outcome.
-void deliver(Hub::Impl& hub, const MessageRoute& route, const ExchangePtr& exchange);
+void deliver(Hub::Impl& hub, Concerns& concerns, const MessageRoute& route, const ExchangePtr& exchange);
 
 }  // namespace processhub::gateway

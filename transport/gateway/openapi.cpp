@@ -5,6 +5,8 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/schemas.hpp"
+#include "core/api/views.hpp"
+#include "transport/gateway/view_route.hpp"
 
 namespace processhub::gateway {
 
@@ -24,7 +26,16 @@ constexpr const char* kFixedPart = R"json({
       "id": {"name": "id", "in": "path", "required": true, "schema": {"type": "string"}},
       "key": {"name": "key", "in": "path", "required": true, "schema": {"type": "string"}},
       "timeout": {"name": "timeout", "in": "query", "schema": {"type": "string", "default": "5s"}},
-      "after": {"name": "after", "in": "query", "schema": {"type": "string", "default": "0s"}}},
+      "after": {"name": "after", "in": "query", "schema": {"type": "string", "default": "0s"}},
+      "after_id": {"name": "after", "in": "query", "description": "`next` of the previous page",
+                   "schema": {"type": "string"}},
+      "limit": {"name": "limit", "in": "query",
+                "schema": {"type": "integer", "minimum": 1, "maximum": 1000, "default": 100}},
+      "idempotency_key": {"name": "Idempotency-Key", "in": "header",
+                          "description": "A durable receiver handles one request for each key",
+                          "schema": {"type": "string", "minLength": 1, "maxLength": 255}}},
+    "headers": {"key_ignored": {"description": "The request was carried out without its Idempotency-Key",
+                                "schema": {"type": "boolean"}}},
     "responses": {"problem": {"description": "A problem document (RFC 9457)", "content": {"application/problem+json": {
       "schema": {"type": "object", "properties": {
         "title": {"type": "string"}, "status": {"type": "integer"}, "detail": {"type": "string"},
@@ -50,12 +61,14 @@ Json content_of_any(const std::vector<Json>& schemas) {
   return content;
 }
 
+Json reference(const std::string& to) { return {{"$ref", "#/components/" + to}}; }
+
 Json operation(const std::string& verb, const Target& target) {
-  const auto reference = [](const std::string& to) { return Json{{"$ref", "#/components/" + to}}; };
   Json out{{"tags", target.types}};
   out["parameters"].push_back(reference(std::string("parameters/") + target.parameter));
   if (verb != "cast") out["parameters"].push_back(reference("parameters/timeout"));
   if (verb == "send") out["parameters"].push_back(reference("parameters/after"));
+  if (verb != "cast") out["parameters"].push_back(reference("parameters/idempotency_key"));
   out["requestBody"]["content"] = content_of_any(target.requests);
   out["responses"]["default"] = reference("responses/problem");
   if (verb == "call")
@@ -64,6 +77,34 @@ Json operation(const std::string& verb, const Target& target) {
   else
     out["responses"]["202"]["description"] =
         verb == "cast" ? "The message is on its way" : "The store has the message";
+  out["responses"][verb == "call" ? "200" : "202"]["headers"]["Idempotency-Key-Ignored"] =
+      reference("headers/key_ignored");
+  return out;
+}
+
+bool can_filter_on(const Json& schema) {
+  if (schema.contains("anyOf"))
+    return std::all_of(schema["anyOf"].begin(), schema["anyOf"].end(), can_filter_on);
+  return !schema.contains("type") || (schema["type"] != "object" && schema["type"] != "array");
+}
+
+/// `view`: its schema; null: the type has none, and the route lists its entities.
+Json query_operation(const std::string& type, const Json& view) {
+  Json out{{"tags", Json::array({type})}};
+  if (view.contains("properties"))
+    for (const auto& [field, schema] : view["properties"].items())
+      if (can_filter_on(schema))
+        out["parameters"].push_back(
+            {{"name", parameter_of_field(field)}, {"in", "query"}, {"schema", schema}});
+  for (const std::string name : {"after_id", "limit", "timeout"})
+    out["parameters"].push_back(reference("parameters/" + name));
+  auto page = Json::parse(R"({"type": "object", "properties": {
+    "rows": {"type": "array", "items": {"type": "object", "properties": {"id": {"type": "string"}}}},
+    "next": {"type": "string", "description": "Empty on the last page"}}})");
+  if (!view.is_null()) page["properties"]["rows"]["items"]["properties"]["view"] = view;
+  out["responses"]["200"] = {{"description", "One page, sorted by id"},
+                             {"content", content_of_any(std::vector<Json>(1, page))}};
+  out["responses"]["default"] = reference("responses/problem");
   return out;
 }
 
@@ -88,6 +129,11 @@ std::string openapi_document(const WorkerTypes& types, const HubConfig& config) 
   for (const auto& [path, target] : targets)
     for (const std::string verb : {"call", "cast", "send"})
       document["paths"][std::string("/v1/").append(verb).append(path)]["post"] = operation(verb, target);
+  const auto views = view_types_of(types);
+  for (const auto& name : types.names())
+    if (views.contains(name) || (entities && entities->contains(name) && entities->at(name).durable))
+      document["paths"][std::string(kViewsPath) + name]["get"] =
+          query_operation(name, views.contains(name) ? views.at(name)->schema() : Json());
   if (!config.gateway_tokens.empty()) {
     document["components"]["securitySchemes"]["token"] = {{"type", "http"}, {"scheme", "bearer"}};
     document["security"][0]["token"] = Json::array();

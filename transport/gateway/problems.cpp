@@ -1,5 +1,6 @@
 #include "transport/gateway/problems.hpp"
 
+#include "core/api/idempotency.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/base/text/strings.hpp"
 #include "transport/http/microhttpd.hpp"
@@ -10,7 +11,7 @@ unsigned status_of(const Error& error) {
   using enum ErrorCode;
   switch (error.code) {
     case invalid:
-      return error.answered ? 422 : 400;
+      return error.answered || error.reason == kKeyReused ? 422 : 400;
     case no_such_message:
       return 400;
     case refused:

@@ -7,7 +7,9 @@
 #include <memory>
 #include <utility>
 
+#include "core/api/idempotency.hpp"
 #include "core/api/sending.hpp"
+#include "core/api/views.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
@@ -87,6 +89,7 @@ void inspect(AdminAsked& r) {
   auto report = r.report;
   if (const auto* workers = r.hub.workers())
     for (auto& concern : (*workers)->concerns().list()) report.concerns.push_back(std::move(concern));
+  for (auto& concern : r.hub.concerns()) report.concerns.push_back(std::move(concern));
   auto out = to_json(report);
   const auto trouble = r.hub.store() != nullptr ? r.hub.store()->trouble() : std::string();
   for (auto& concern : out["concerns"])
@@ -154,6 +157,9 @@ struct AdminMessage {
 AdminMessage message_of(AdminArgs& args) {
   AdminMessage message{args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
   if (message.name == kStopEntity) args.refuse("message", "is reserved: use the verb stop");
+  // These verbs call as the node itself, which would skip the client's rights, masks and scope of keys.
+  if (message.name == kKeyedMessage || message.name == kFindMessage || message.name == kRebuildView)
+    args.refuse("message", "is reserved: send it as an ordinary call");
   return message;
 }
 

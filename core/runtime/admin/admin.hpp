@@ -94,7 +94,7 @@
 //                                             answer has none, and the last one has no "after"
 //   import-part  name (a random number),      nil, or as check-import; the node keeps the lines
 //             first, lines, unknown_fields?
-//   import-all  name, lines (how many)        nil when the store has them all
+//   import-all  name, lines (how many)        nil or {"outdated_views"} when the store has them all
 //   entities  prefix, after="", most=100,     {"entities":[{"id","revision","saved_us","node"?,"state"?}],
 //             contents?                       "now_us": the store's clock,
 //                                             "next"?: the arguments for the next page}
@@ -134,6 +134,7 @@
 #include "core/api/hub_port.hpp"
 #include "core/protocol/effect.hpp"
 #include "core/protocol/event.hpp"
+#include "core/protocol/report.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/staged_import.hpp"
 #include "core/runtime/operate/tap.hpp"
@@ -166,6 +167,8 @@ class AdminHub : public HubPort {
   // Null in tests that have no workers.
   virtual const WorkerTypes* worker_types() const { return nullptr; }
   virtual const WorkerHost* workers() const { return nullptr; }
+  /// For `doctor`: those of the parts around the node, such as the gateway.
+  virtual std::vector<protocol::Concern> concerns() const { return {}; }
   /// Null: this node does not have the type.
   const WorkerClass* worker_class(std::string_view type) const {
     return worker_types() != nullptr ? worker_types()->find(type).get() : nullptr;

@@ -5,6 +5,9 @@
 #include <cstdint>
 #include <map>
 #include <string>
+#include <vector>
+
+#include "core/protocol/report.hpp"
 
 namespace processhub::runtime {
 
@@ -23,6 +26,8 @@ class Gateway {
   virtual void close(std::chrono::milliseconds patience) = 0;
   virtual std::string url() const = 0;
   virtual GatewayLoad load() const = 0;
+  /// For `doctor`.
+  virtual std::vector<protocol::Concern> concerns() const = 0;
 };
 
 }  // namespace processhub::runtime

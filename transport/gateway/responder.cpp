@@ -1,0 +1,63 @@
+#include "transport/gateway/responder.hpp"
+
+#include "core/base/clock.hpp"
+#include "core/base/text/strings.hpp"
+#include "core/config/forms/values.hpp"
+#include "transport/gateway/problems.hpp"
+
+namespace processhub::gateway {
+
+Result<std::chrono::milliseconds> parse_timeout(std::string_view text) {
+  auto time = config::parse_duration(text);
+  if (!time) return {ErrorCode::invalid, "timeout: " + time.error().message};
+  if (*time > std::chrono::minutes(5)) return {ErrorCode::invalid, "timeout: the limit is 5m"};
+  return time;
+}
+
+Responder::Responder(const Hub::Impl& hub, std::string_view verb, std::string_view id, ExchangePtr exchange)
+    : exchange_(std::move(exchange)) {
+  if (const auto header = exchange_->header("traceparent"); !header.empty())
+    if (const auto given = Trace::parse(header)) trace_ = *given;  // W3C: a malformed one is ignored
+  if (!hub.spans()) return;
+  const auto parent = trace_.span;
+  trace_ = trace_ ? trace_.next() : hub.spans()->start_trace();
+  if (!is_sampled(trace_)) return;
+  spans_ = hub.spans();
+  const std::string method(exchange_->method);
+  span_ = Span{trace_,
+               parent,
+               Span::Kind::server,
+               method + " /v1/" + std::string(verb),
+               boot_now(),
+               {},
+               shortened(id),
+               {},
+               {{"http.request.method", method}, {"url.path", shortened(exchange_->path)}}};
+}
+
+bool Responder::finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) {
+  if (span_) {
+    span_->end_with(answer, boot_now());
+    spans_->record(std::move(*span_));
+  }
+  auto response = response_to(answer);
+  if (has_ignored_key_) response.headers.emplace_back("Idempotency-Key-Ignored", "true");
+  exchange_->respond(std::move(response));
+  return true;
+}
+
+void Responder::finish(const Result<void>& outcome) {
+  auto answer = outcome ? Result<Bytes>(Bytes()) : outcome.error();
+  finish(answer, false);
+}
+
+Response Responder::response_to(const Result<Bytes>& answer) const {
+  if (!answer) return problem(answer.error());
+  if (!name_fields_) return {202};
+  auto value = json_to_show(*answer);
+  if (!value) return problem({ErrorCode::no_reply, value.error().message});
+  name_fields_(*value);
+  return {200, kJsonType, json_line(*value) + '\n'};
+}
+
+}  // namespace processhub::gateway

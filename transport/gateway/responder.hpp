@@ -1,0 +1,44 @@
+// Responder: turns the outcome of a request into its response, and ends the gateway's span. It is created on
+// the server's thread, and finished on whichever thread has the outcome.
+#pragma once
+
+#include <chrono>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string_view>
+#include <utility>
+
+#include "core/runtime/hub_impl.hpp"
+#include "transport/gateway/exchange.hpp"
+
+namespace processhub::gateway {
+
+/// The parameter `timeout`.
+Result<std::chrono::milliseconds> parse_timeout(std::string_view text);
+
+class Responder final : public processhub::detail::CallSink {
+ public:
+  /// `verb` and `id` name the span.
+  Responder(const Hub::Impl& hub, std::string_view verb, std::string_view id, ExchangePtr exchange);
+
+  const Trace& trace() const { return trace_; }
+  /// Success is 200 with the answer, instead of 202. `name_fields` completes its JSON.
+  void expect_answer(std::function<void(Json&)> name_fields) { name_fields_ = std::move(name_fields); }
+  void note_ignored_key() { has_ignored_key_ = true; }
+
+  bool finish(Result<Bytes>& answer, bool may_run_callbacks) override;
+  void finish(const Result<void>& outcome);
+
+ private:
+  Response response_to(const Result<Bytes>& answer) const;
+
+  const ExchangePtr exchange_;
+  std::function<void(Json&)> name_fields_{};
+  bool has_ignored_key_ = false;
+  Trace trace_{};
+  std::shared_ptr<SpanSink> spans_{};
+  std::optional<Span> span_{};
+};
+
+}  // namespace processhub::gateway
