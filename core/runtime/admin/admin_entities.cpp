@@ -170,7 +170,8 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
                                          .empty = true,
                                          .newest_call = by_.uid.origin.incarnation(),
                                          .drops_entries = true,
-                                         .drops_delayed_below = store::kLastNumber})},
+                                         .drops_delayed_below = store::kLastNumber,
+                                         .view = std::make_shared<const store::View>(store::View{by_.id})})},
         &EntityReset::on_saved);
   }
 

@@ -6,12 +6,22 @@
 #include "core/base/hex.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/admin/export_lines.hpp"
+#include "core/runtime/admin/export_views.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {
 namespace {
 
-enum class ExportPart : std::uint8_t { children, entities, entries, messages, dead_letters, end };
+enum class ExportPart : std::uint8_t {
+  children,
+  entities,
+  entries,
+  messages,
+  dead_letters,
+  views,
+  keys,
+  end
+};
 
 /// After the last line that the client has.
 struct ExportPosition {
@@ -20,18 +30,24 @@ struct ExportPosition {
   std::uint64_t number = 0;  ///< of a message, or of a set of entries
   std::uint32_t table = 0;
   Bytes key{};
-  PROCESSHUB_FIELDS(part, id, number, table, key)
+  bool of_send = false;
+  std::string caller{};
+  ViewsChecksum checksum{};  ///< of all lines so far
+  PROCESSHUB_FIELDS(part, id, number, table, key, of_send, caller, checksum)
 };
 
 store::Request request_after(const ExportPosition& at, std::uint32_t most) {
   if (at.part == ExportPart::children) return store::Read{store::id_after(at.id), most};
   if (at.part == ExportPart::entities) return store::ListEntities{{}, at.id, most, true};
   if (at.part == ExportPart::entries) return store::ListEntries{at.number, at.table, at.key, most};
+  if (at.part == ExportPart::views) return store::ListViews{at.id, most};
+  if (at.part == ExportPart::keys) return store::ListKeys{{at.id, at.of_send, {{at.caller, at.key}}}, most};
   return store::ListMessages{at.part == ExportPart::dead_letters, at.id, at.number, most};
 }
 
 /// Appends the lines of a page, and returns the position after them.
 ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& read, ExportPosition at) {
+  auto checksum = at.checksum;
   for (const auto& row : read.rows) {
     if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
     at.id = row.id;
@@ -47,8 +63,26 @@ ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& 
       at = {at.part, {}, set.number, entry->table, entry->key};
     }
   }
+  for (const auto& view : read.views) {
+    if (auto line = line_of_view(view); !line.is_null())
+      lines.push_back(std::move(line));
+    else
+      ++checksum.sum;  // so an import notices that a row is missing
+    at.id = view.id;
+  }
+  for (const auto& row : read.keys) {
+    lines.push_back(line_of_key(row));
+    at = {.part = at.part,
+          .id = row.receiver,
+          .key = row.key.name.key,
+          .of_send = row.of_send,
+          .caller = row.key.name.caller};
+  }
+  for (const auto& line : lines) checksum.add(line);
+  at.checksum = checksum;
   if (read.more || !lines.empty()) return at;  // so the last page is empty
-  return {static_cast<ExportPart>(static_cast<int>(at.part) + 1)};
+  if (at.part == ExportPart::views && checksum.has_views) lines.push_back(checksum.line());
+  return {.part = static_cast<ExportPart>(static_cast<int>(at.part) + 1), .checksum = checksum};
 }
 
 }  // namespace

@@ -9,8 +9,10 @@
 #include "core/api/entity_declarations.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/hex.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/protocol/children/stored_spec.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
+#include "core/runtime/admin/export_views.hpp"
 #include "core/worker/durable/record.hpp"
 #include "processhub/message.hpp"
 #include "processhub/table.hpp"
@@ -44,6 +46,28 @@ Bytes take_bytes(AdminArgs& args, const Json& all, const std::string& name) {
 
 bool has_bytes(const Json& all, const std::string& name) {
   return all.contains(name) || all.contains(name + "_hex") || all.contains(name + "_tagged");
+}
+
+/// For bytes that are usually text, and no msgpack.
+void put_text_or_hex(Json& out, const std::string& name, const Bytes& bytes) {
+  if (is_utf8(bytes))
+    out[name] = bytes;
+  else
+    append_hex((out[name + "_hex"] = "").get_ref<std::string&>(), bytes);
+}
+
+Bytes take_text_or_hex(AdminArgs& args, const std::string& name) {
+  const auto hex = args.text_or(name + "_hex", {});
+  return hex.empty() ? args.text_or(name, {}) : bytes_in_hex(hex);
+}
+
+/// 0 if there is none.
+ErrorCode take_error_code(AdminArgs& args) {
+  const auto name = args.text_or("code", {});
+  if (name.empty()) return {};
+  for (int code = 1; code <= UINT8_MAX; ++code)
+    if (to_string(static_cast<ErrorCode>(code)) == name) return static_cast<ErrorCode>(code);
+  args.refuse("code", "is not the name of an error code");
 }
 
 std::uint64_t take_time(AdminArgs& args, std::string_view name) {
@@ -171,7 +195,9 @@ Json line_of_row(const AdminHub& hub, const store::Row& row) {
   const auto* type = row.uid ? put_spec(out, hub, row) : hub.worker_class(entity_type_in(row.id));
   if (row.record && !record) note_damage(out, "record", row.record.get());
   if (record) put_record(out, *record, type);
-  return printable(std::move(out), id);
+  out = printable(std::move(out), id);
+  if (record && record->view_shape != 0) put_view_shape(out, row, record->state, record->view_shape);
+  return out;
 }
 
 Json line_of_entry(const store::EntrySet& set, const store::TableEntry& entry) {
@@ -193,6 +219,21 @@ Json line_of_message(const AdminHub& hub, const store::Message& message, bool de
   return out;
 }
 
+Json line_of_key(const store::KeyRow& row) {
+  const auto& key = row.key;
+  Json out{{"key_of", row.receiver}, {"request", hex16(key.request)}, {"expires_us", row.expires}};
+  put_text_or_hex(out, "key", key.name.key);
+  if (!key.name.caller.empty()) put_text_or_hex(out, "caller", key.name.caller);
+  if (row.of_send) out["send"] = true;
+  if (key.outcome != ErrorCode{}) {
+    out["code"] = to_string(key.outcome);
+    put_text_or_hex(out, "error", key.answer);
+  } else if (!key.answer.empty()) {
+    put_bytes(out, "answer", key.answer, false);
+  }
+  return out;
+}
+
 NodeId new_import_origin() {
   const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
       std::chrono::system_clock::now().time_since_epoch());
@@ -207,8 +248,7 @@ store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size
   }
   AdminArgs args("children[" + std::to_string(index) + "]", line);
   auto out = line.contains("entity") ? take_entity(args, line) : take_child(args, line, uid, index);
-  args.take("revision");
-  args.take("saved_us");
+  for (const auto* unused : {"revision", "saved_us", "view_shape", "state_hash"}) args.take(unused);
   Record record{.state = take_bytes(args, line, "state"), .last_table = args.count("tables")};
   if (!out.uid) record.last_table = record.last_table.value_or(0);
   for (const auto& reminder : args.take("reminders").value_or(Json::array())) {
@@ -248,6 +288,36 @@ store::Message message_of_line(const Json& line) {
   out.body = std::move(envelope.body);
   out.delay = envelope.after_us;
   return out;
+}
+
+store::KeyRow key_of_line(const Json& line) {
+  AdminArgs args("idempotency key", line);
+  store::KeyRow out{.receiver = args.text("key_of"),
+                    .of_send = args.flag_or("send", false),
+                    .expires = take_time(args, "expires_us")};
+  auto& key = out.key;
+  key.name.caller = take_text_or_hex(args, "caller");
+  key.name.key = take_text_or_hex(args, "key");
+  key.request = take_hash(args, "request");
+  key.outcome = take_error_code(args);
+  key.answer =
+      key.outcome != ErrorCode{} ? take_text_or_hex(args, "error") : take_bytes(args, line, "answer");
+  args.done();
+  for (const auto& good :
+       {check_stored_name("the receiver of a key", out.receiver), check_idempotency_key(key.name.key)})
+    if (!good) throw BadRequest(good.error().message);
+  if (storable_text(key.name.caller) != key.name.caller)
+    args.refuse("caller", "must be up to 1,000 bytes of UTF-8 without a zero byte");
+  if (out.expires == 0) args.refuse("expires_us", "is missing");
+  if (key.answer.size() > kMaxKeptAnswer) args.refuse("answer", "is longer than 64 KiB");
+  return out;
+}
+
+std::uint64_t take_hash(AdminArgs& args, std::string_view name) {
+  const auto hex = args.text(name);
+  if (hex.size() != 16 || !is_hex(hex) || hex[0] > '7')
+    args.refuse(name, "must be 16 hex digits, as hubctl export writes them");
+  return std::stoull(hex, nullptr, 16);
 }
 
 Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient) {

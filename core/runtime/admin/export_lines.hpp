@@ -1,5 +1,6 @@
-// The lines of an export, in both directions: what the store has of a child, an entity, a table entry or a
-// sent message, as JSON. docs/operations/backup.md describes them. Reading throws BadRequest. Any thread.
+// The lines of an export, in both directions: what the store has of a child, an entity, a table entry, a sent
+// message or an idempotency key, as JSON. docs/durable-format.md describes them. Reading throws BadRequest.
+// Any thread.
 #pragma once
 
 #include <cstddef>
@@ -7,6 +8,7 @@
 #include <string>
 
 #include "core/runtime/admin/admin.hpp"
+#include "core/runtime/admin/admin_json.hpp"
 
 namespace processhub::runtime {
 
@@ -14,13 +16,17 @@ namespace processhub::runtime {
 Json line_of_row(const AdminHub& hub, const store::Row& row);
 Json line_of_entry(const store::EntrySet& set, const store::TableEntry& entry);
 Json line_of_message(const AdminHub& hub, const store::Message& message, bool dead);
+Json line_of_key(const store::KeyRow& row);
 
 /// The uids of imported children begin with it.
 NodeId new_import_origin();
-/// A child gets `uid`. `index` stands in errors.
+/// A child gets `uid`. `index` stands in errors. The record has no view yet: see ImportedViews.
 store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size_t index);
 store::TableEntry entry_of_line(const Json& line);
 store::Message message_of_line(const Json& line);
+store::KeyRow key_of_line(const Json& line);
+/// A hash of 63 bits. It is written as hex16(), because many JSON tools round large numbers.
+std::uint64_t take_hash(AdminArgs& args, std::string_view name);
 
 /// What the owner's class would not read, or would read as a default. `lenient`: see first_mistake().
 Result<void> check_with_class(const AdminHub& hub, const store::Contents::Owner& owner, bool lenient);

@@ -15,6 +15,14 @@ namespace processhub::runtime {
 Result<void> StagedImport::Draft::add(const AdminHub& hub, const Json& line, bool lenient) {
   constexpr std::size_t kOverhead = 256;  // of a line in memory, roughly
   bytes += kOverhead;
+  if (views.add(line, bytes)) return {};
+  if (line.contains("key_of")) {
+    const auto& row = contents.keys.emplace_back(key_of_line(line));
+    bytes += row.key.answer.size() + 2 * (row.key.name.key.size() + row.key.name.caller.size());
+    if (!keys.emplace(row.receiver, row.of_send, row.key.name).second)
+      throw BadRequest("an earlier line has this idempotency key of '" + row.receiver + "', too");
+    return {};
+  }
   if (line.contains("to")) {
     auto& to = line.value("dead", Json()) == true ? contents.dead_letters : contents.messages;
     bytes += to.emplace_back(message_of_line(line)).body.size();
@@ -34,6 +42,7 @@ Result<void> StagedImport::Draft::add(const AdminHub& hub, const Json& line, boo
   const auto& owner = contents.owners.emplace_back(owner_of_line(line, {origin, lines + 1}, 0));
   if (!owners.try_emplace({!owner.uid, owner.id}, contents.owners.size() - 1).second)
     throw BadRequest("an earlier line has '" + owner.id + "', too");
+  views.add_owner(line, contents.owners.size() - 1);
   bytes += owner.record ? owner.record->size() : 0;
   return check_with_class(hub, owner, lenient);
 }
@@ -64,8 +73,10 @@ Json StagedImport::add(const AdminHub& hub, std::uint64_t name, std::uint64_t fi
   return {};
 }
 
-std::shared_ptr<store::Contents> StagedImport::take(std::uint64_t name, std::uint64_t lines) {
-  return std::make_shared<store::Contents>(std::move(take_draft(name, lines)->contents));
+StagedImport::Whole StagedImport::take(std::uint64_t name, std::uint64_t lines) {
+  const auto draft = take_draft(name, lines);
+  const auto outdated = draft->views.move_into(draft->contents);
+  return {std::make_shared<store::Contents>(std::move(draft->contents)), outdated};
 }
 
 void StagedImport::expire(Time now) {
@@ -90,8 +101,14 @@ void check_entries(const AdminHub& hub, store::Contents::Owner& owner, bool leni
     throw BadRequest("an entry of '" + owner.id + "' does not fit its class: " + good.error().message);
 }
 
-AdminResult end_of_import(const store::Answer& answer) {
-  if (answer.outcome == store::Outcome::done) return {0, bytes_of(Json())};
+AdminResult end_of_import(const store::Answer& answer, const StagedImport::Whole& whole) {
+  if (answer.outcome == store::Outcome::done)
+    return {0, bytes_of(whole.outdated_views == 0 ? Json() : Json{{"outdated_views", whole.outdated_views}})};
+  if (answer.outcome == store::Outcome::conflict &&
+      !(whole.contents->keys.empty() && whole.contents->views.empty()))
+    return error_reply({ErrorCode::refused,
+                        std::string("nothing was imported: the file has idempotency keys or views, so ") +
+                            store::kNeedsFormat3});
   if (answer.outcome == store::Outcome::conflict)
     return error_reply({ErrorCode::refused, store::kNeedsFormat2});
   return error_reply(
@@ -119,12 +136,13 @@ void stored::import_all(AdminAsked& r) {
   const auto lines = r.args.number_or("lines", 0);
   const bool lenient = r.args.flag_or("unknown_fields", false);
   r.args.done();
-  auto contents = r.hub.staged_import().take(name, lines);
-  for (auto& owner : contents->owners)
+  const auto whole = r.hub.staged_import().take(name, lines);
+  for (auto& owner : whole.contents->owners)
     if (!owner.entries.empty()) check_entries(r.hub, owner, lenient);
   if (lacks_store(r.hub.store(), r.answer)) return;
-  r.hub.store()->ask(store::Import{std::move(contents)},
-                     [answer = r.answer](const store::Answer& said) { answer(end_of_import(said)); });
+  r.hub.store()->ask(store::Import{whole.contents}, [answer = r.answer, whole](const store::Answer& said) {
+    answer(end_of_import(said, whole));
+  });
 }
 
 }  // namespace processhub::runtime

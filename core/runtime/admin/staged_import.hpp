@@ -7,10 +7,12 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 
 #include "core/api/msgpack_json.hpp"
 #include "core/base/mutex.hpp"
+#include "core/runtime/admin/export_views.hpp"
 #include "core/store/store.hpp"
 #include "processhub/time.hpp"
 
@@ -25,8 +27,12 @@ class StagedImport {
   /// `first`: the index of the first of these lines; 0 begins the import `name`. Returns null, or the mistake
   /// as first_mistake() does; a mistake ends the import. Throws BadRequest.
   Json add(const AdminHub& hub, std::uint64_t name, std::uint64_t first, const Json& lines, bool lenient);
+  struct Whole {
+    std::shared_ptr<store::Contents> contents{};
+    std::uint64_t outdated_views = 0;
+  };
   /// Throws BadRequest.
-  std::shared_ptr<store::Contents> take(std::uint64_t name, std::uint64_t lines);
+  Whole take(std::uint64_t name, std::uint64_t lines);
   /// Frees an import whose client has been silent for a minute.
   void expire(Time now);
 
@@ -36,6 +42,9 @@ class StagedImport {
     NodeId origin{};
     std::map<std::pair<bool, std::string>, std::size_t> owners{};  ///< by whether it is an entity, and its id
     std::set<std::string> tags{};
+    std::set<std::tuple<std::string, bool, KeyName>>
+        keys{};  ///< with the receiver, and whether it is of a send
+    ImportedViews views{};
     std::uint64_t lines = 0;
     std::uint64_t bytes = 0;
     Time used{};

@@ -61,7 +61,8 @@ FileChanges file_changes(const ClusterLook& look, std::size_t inspect);
 /// Prints all that the store has, page by page.
 Result<Json> run_export(const Command& command, const LookOptions& options, const Progress& progress);
 /// Puts such records into the store of the asked node: {"children":[{"id","code"?,"error"?}]}. A file
-/// with more than children adds "entities", "entries" and "messages": how many.
+/// with more than children adds "entities", "entries" and "messages": how many; also "keys", "views" and
+/// "outdated_views" unless they are 0.
 Result<Json> run_import(const Command& command, const LookOptions& options, const Progress& progress);
 /// Durable children begin anew from their args. As the admin verb `start`.
 Result<Json> run_reset(const Command& command, const LookOptions& options, const Progress& progress);

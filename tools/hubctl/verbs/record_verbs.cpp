@@ -19,7 +19,14 @@ void print_imported(std::ostream& out, const Json& answer, const Command&) {
   if (answer.contains("entities"))
     out << " children, " << answer["entities"] << " entities, " << answer["entries"] << " table entries and "
         << answer["messages"] << " messages";
-  out << " imported\n";
+  out << " imported";
+  if (answer.contains("views") || answer.contains("keys"))
+    out << ", with " << answer.value("views", Json(0)) << " views and " << answer.value("keys", Json(0))
+        << " idempotency keys";
+  out << '\n';
+  if (answer.contains("outdated_views"))
+    out << answer["outdated_views"]
+        << " views may differ from their states: run `hubctl views rebuild TYPE`\n";
 }
 
 void print_reset(std::ostream& out, const Json& answer, const Command&) {

@@ -19,6 +19,9 @@ const char* kind_of(const Json& line) {
   if (line.contains("id") && (line.contains("spec") || line.contains("all_hex"))) return "children";
   if (line.contains("entity")) return "entities";
   if (line.contains("entry_of_entity") || line.contains("entry_of_child")) return "entries";
+  if (line.contains("key_of")) return "keys";
+  if (line.contains("view_of")) return "views";
+  if (line.contains("views_checksum")) return "checksums";
   return line.contains("to") && line.contains("message") ? "messages" : nullptr;
 }
 
@@ -108,7 +111,7 @@ Result<void> await_all_know(const LookOptions& options, const Json& id, std::chr
   return await(all_know, timeout, "they are in the store, but not all nodes have read them yet");
 }
 
-/// A file with entities, entries or messages: the node collects its lines, and stores them in one
+/// A file with more than plain children: the node collects its lines, and stores them in one
 /// transaction.
 class WholeImport {
  public:
@@ -122,7 +125,7 @@ class WholeImport {
       if (!*item) break;
       auto& count = out[kind_of((*item)->value)];
       count.is_array() ? count.push_back({{"id", (*item)->value["id"]}})
-                       : static_cast<void>(count = count.get<std::uint64_t>() + 1);
+                       : static_cast<void>(count = count.is_null() ? 1 : count.get<std::uint64_t>() + 1);
       const auto size = (*item)->value.dump().size();
       if (!lines_.empty() && bytes_ + size > kBytesAtOnce) {
         if (auto sent = send_part(); !sent) return sent.error();
@@ -135,7 +138,10 @@ class WholeImport {
     if (auto sent = send_part(); !sent) return sent.error();
     const auto patience = command_.timeout_given ? command_.timeout : std::chrono::hours(1);
     const auto stored = ask(client_, {"import-all", arguments({{"lines", sent_}}), true}, patience);
-    return stored ? Result<Json>(out) : stored.error();
+    if (!stored) return stored.error();
+    out.erase("checksums");
+    if (stored->is_object()) out.update(*stored);
+    return out;
   }
 
  private:
