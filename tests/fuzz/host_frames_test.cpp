@@ -32,18 +32,18 @@ const auto& kTypes = test::hosted_types().add<Vandal>("vandal");
 
 /// Mostly a frame of a known kind, whose elements may or may not fit.
 Bytes random_frame(std::mt19937_64& random) {
-  // Each letter is the type of an element: number, text, error, flag, request.
+  // Each letter is the type of an element: number, text, error, flag, request; 0 is nil.
   static const std::vector<std::pair<std::string, std::string>> kKinds{
-      {"reply", "net"},         {"refuse", "e"},      {"cast", "ttt"},
-      {"broadcast", "tttf"},    {"call", "ntttnff"},  {"after", "nn"},
-      {"every", "nn"},          {"monitor", "nt"},    {"cancel", "n"},
-      {"forget_reminder", "t"}, {"unsubscribe", "t"}, {"finish", ""},
-      {"send", "tttn"},         {"remind", "tntt"},   {"publish", "tttf"},
-      {"subscribe", "t"},       {"context", ""},      {"topic", ""},
-      {"hub", "ntff"},          {"submit", "nr"},     {"warn", "t"},
-      {"trace", "t"},           {"table_meet", "f"},  {"table_keep", "nn"},
-      {"table_write", "ntt"},   {"table_read", "n"},  {"wake", "n"},
-      {"done", "nt"},           {"threw", "tt"},      {"hello", "n"}};
+      {"reply", "net"},         {"refuse", "e"},       {"cast", "ttt"},
+      {"broadcast", "tttf"},    {"call", "ntttnff0t"}, {"after", "nn"},
+      {"every", "nn"},          {"monitor", "nt"},     {"cancel", "n"},
+      {"forget_reminder", "t"}, {"unsubscribe", "t"},  {"finish", ""},
+      {"send", "tttnt"},        {"remind", "tntt"},    {"publish", "tttf"},
+      {"subscribe", "t"},       {"context", ""},       {"topic", ""},
+      {"hub", "ntff"},          {"submit", "nr"},      {"warn", "t"},
+      {"trace", "t"},           {"table_meet", "f"},   {"table_keep", "nn"},
+      {"table_write", "ntt"},   {"table_read", "n"},   {"wake", "n"},
+      {"done", "ntt"},          {"threw", "tt"},       {"hello", "n"}};
   const auto pick = [&](const auto& all) {
     return *(all.begin() + static_cast<std::ptrdiff_t>(random() % all.size()));
   };
@@ -56,8 +56,10 @@ Bytes random_frame(std::mt19937_64& random) {
     const char element = random() % 16 == 0 ? pick(std::string_view("ntef")) : fitting;
     if (element == 'n') writer.uint(random() >> (random() % 3 == 0 ? random() % 64 : 61));
     if (element == 't')
-      writer.text(pick(std::vector<std::string>{"", "x", "a.>", "ph.send", "\xff\n", Bytes(300, 'y')}));
+      writer.text(pick(std::vector<std::string>{"", "x", "a.>", "ph.send", "ph.keyed", "ph.find", "\xff\n",
+                                                Bytes(300, 'y')}));
     if (element == 'e') put(writer, host::ErrorFields{static_cast<ErrorCode>(random() % 22)});
+    if (element == '0') writer.nil();
     if (element == 'f') writer.boolean(random() % 2 == 0);
     if (element == 'r')
       writer.binary(protocol::encode_request(
