@@ -88,6 +88,8 @@ Future<Bytes> begin_call(Client& client, const Question& call, const Command& co
   const auto& args = call.args;
   CallOptions options{command.timeout};
   options.to = to;
+  const auto key = command.get("idempotency-key");
+  options.idempotency_key = key;
   return client.call_raw(args.at("id").get<std::string>(), args.at("message").get<std::string>(),
                          bytes_of(args.at("body")), options, true);
 }
@@ -130,8 +132,9 @@ int show_call(Client& client, const Question& call, const Command& command, cons
 
 int show_send(Client& client, const Question& send, const Command& command, const Verb& verb) {
   const auto& args = send.args;
+  const auto key = command.get("idempotency-key");
   const SendOptions options{std::chrono::milliseconds(args.at("after_ms").get<std::int64_t>()),
-                            command.timeout};
+                            command.timeout, key};
   const auto stored = client
                           .send_raw(args.at("id").get<std::string>(), args.at("message").get<std::string>(),
                                     bytes_of(args.at("body")), options)

@@ -54,6 +54,9 @@ po::options_description verb_options(const VerbRule& verb) {
   for (const auto& option : verb.options) {
     if (option.value.empty()) {
       all.add_options()(option.name.c_str(), option.help.c_str());
+    } else if (option.is_repeatable) {
+      auto* values = po::value<std::vector<std::string>>()->value_name(option.value);
+      all.add_options()(option.name.c_str(), values, option.help.c_str());
     } else {
       auto* value = po::value<std::string>()->value_name(option.value);
       all.add_options()(option.name.c_str(), value, option.help.c_str());
@@ -214,7 +217,9 @@ Result<Command> make_command(const po::variables_map& map, const VerbRule& verb)
   if (auto words = check_words(command.words, verb); !words) return words.error();
   for (const auto& option : verb.options) {
     if (map.count(option.name) == 0) continue;
-    command.options[option.name] = option.value.empty() ? std::string() : text_of(map, option.name);
+    if (option.is_repeatable) command.repeated[option.name] = map[option.name].as<std::vector<std::string>>();
+    command.options[option.name] =
+        option.value.empty() || option.is_repeatable ? std::string() : text_of(map, option.name);
   }
   if (auto globals = read_globals(map, command); !globals) return globals.error();
   return command;

@@ -22,6 +22,7 @@ struct OptionRule {
   std::string name{};
   std::string value{};  ///< as shown in the help, e.g. "TAG"
   std::string help{};
+  bool is_repeatable = false;
 };
 
 /// What a verb takes.
@@ -43,7 +44,8 @@ inline constexpr std::size_t kAnyNumber = static_cast<std::size_t>(-1);
 struct Command {
   std::string verb{};
   std::vector<std::string> words{};
-  std::map<std::string, std::string> options{};  ///< of the verb; switches have an empty value
+  std::map<std::string, std::string> options{};                ///< of the verb; switches have an empty value
+  std::map<std::string, std::vector<std::string>> repeated{};  ///< the values of repeatable options
 
   std::vector<std::string> endpoints{};
   std::chrono::milliseconds timeout{10'000};

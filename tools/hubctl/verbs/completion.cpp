@@ -89,6 +89,9 @@ std::vector<Candidate> values_of(const std::string& what, const Line& line, cons
       for (const auto& context : *known) out.push_back({context.name, context.connect});
     return out;
   }
+  if (what == "rebuild") return {{what, ""}};
+  if (what == "TYPE" && (line.verb->name == "views" || line.verb->name == "entities"))  // all may be dormant
+    return field_of(ask(line.globals, {"types"}), "type", "");
   const bool id = what == "ID";
   if (!id && what != "TAG" && what != "TYPE") return {};
   Question list{"list", {{"limit", kMostIds}}};

@@ -6,6 +6,7 @@
 #include "tools/hubctl/ask/large_requests.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/verbs/verbs.hpp"
+#include "tools/hubctl/verbs/view_verbs.hpp"
 
 namespace processhub::hubctl {
 
@@ -63,6 +64,7 @@ Result<Json> run_entities(const Command& command, const LookOptions& options, co
   const auto& type = command.words[0];
   if (type.empty() || type.find('/') != std::string::npos)
     return {ErrorCode::invalid, "entities: give only the type, and the start of the keys with --prefix"};
+  if (command.has("where") || command.has("view")) return list_views(command, options);
   Question question{"entities", {{"prefix", type + '/' + command.get("prefix")}}, true};
   Cells head{"ID", "ACTIVE ON", "REVISION", "SAVED"};
   const bool with_state = command.has("state");
@@ -284,9 +286,13 @@ std::vector<Verb> entity_verbs() {
                 1,
                 1,
                 {{"prefix", "P", "only those whose key begins with P"},
-                 {"state", "", "also show their state"}},
-                {"entities counter --prefix a --state"}},
+                 {"state", "", "also show their state"},
+                 {"view", "", "show their views instead"},
+                 {"where", "FIELD=VALUE", "only views with this value; FIELD alone matches null; repeatable",
+                  true}},
+                {"entities counter --prefix a --state", "entities order --where status=open"}},
        .run = run_entities},
+      views_verb(),
       {.rule = {"messages",
                 "[retry|drop] [TAG]",
                 "lists, retries or drops sent messages",

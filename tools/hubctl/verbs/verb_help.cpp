@@ -38,7 +38,8 @@ constexpr std::array kHelp{
     Help{kInspect, "tag"},
     Help{kInspect, "entities",
          "Reads the store in pages, sorted by id, and activates no entity. --state needs the right operate. "
-         "Active entities, durable or not, are also in list."},
+         "Active entities, durable or not, are also in list. --view and --where need the right query, and "
+         "also show the views of durable children of the type."},
     Help{kInspect, "moves",
          "Counts the children that have arrived at each node, are moving to it, and wait for their "
          "turn, and lists up to 20 moving children. The counts reset when a node has had no child to "
@@ -69,7 +70,7 @@ constexpr std::array kHelp{
          "any more. Lists them and asks for confirmation."},
     Help{kMessages, "call",
          "With --json, a failure has the field delivered (no, yes or unknown), and reason if the handler "
-         "gave one."},
+         "gave one. --idempotency-key needs a durable receiver; a repeat prints the first answer."},
     Help{kMessages, "cast",
          "An unknown id is an error. What happens to the message after it was sent is not reported."},
     Help{kMessages, "send",
@@ -81,17 +82,22 @@ constexpr std::array kHelp{
          "match every filter, in their order; drop then needs --to, --type or --message, and asks first. "
          "With a TAG, a key that is limited to some ids must name the receiver with --to."},
     Help{kDurable, "export",
-         "Each line has one child, entity, table entry or sent message, all from one snapshot. The output is "
-         "complete only if the "
-         "exit code is 0."},
+         "Each line has one child, entity, table entry, sent message, view or idempotency key, all from one "
+         "snapshot. The output is complete only if the exit code is 0."},
     Help{kDurable, "import",
          "Checks all lines against the workers' classes first, and changes nothing if one is wrong. "
          "Ids that exist are skipped and named, and the exit code is then 1. Returns when every node "
-         "knows the children. A file with entities, tables or messages is imported as a whole or not at all, "
-         "into a store that has none."},
+         "knows the children. A file with entities, tables, messages, views or idempotency keys is imported "
+         "as a whole or not at all, into a store that has no entities or messages."},
     Help{kDurable, "reset",
          "The children restart from their args. Returns when the new workers run. An entity is cleared, even "
          "if its class cannot read its state."},
+    Help{
+        kDurable, "views",
+        "Activates those entities, and also covers every durable child of the type. Needs the right operate. "
+        "After overload or the loss of a node, a request is retried for six times --timeout. Workers that "
+        "fail are named, and the exit code is then 1. It stops early if 64 in a row are refused or cannot be "
+        "reached. You can interrupt it and run it again. Progress goes to standard error."},
     Help{kDurable, "store",
          "upgrade changes a store of format 1 or 2 to format 3. It cannot "
          "be undone, and is refused while a node of an earlier version uses the store. Nodes purge the "

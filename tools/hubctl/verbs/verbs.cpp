@@ -5,6 +5,7 @@
 #include <iterator>
 #include <stdexcept>
 
+#include "core/api/idempotency.hpp"
 #include "processhub/hub.hpp"
 #include "tools/hubctl/forms/start_specs.hpp"
 #include "tools/hubctl/forms/tables.hpp"
@@ -14,6 +15,7 @@ namespace processhub::hubctl {
 namespace {
 
 const OptionRule kYes{"yes", "", "do not ask for confirmation"};
+const OptionRule kIdempotencyKey{"idempotency-key", "KEY", "a repeat with this key has no further effect"};
 
 Result<Question> ask_lookup(const Command& c) { return Question{"lookup", {{"id", c.words[0]}}}; }
 Result<Question> ask_tag(const Command& c) { return Question{"tag", {{"tag", c.words[0]}}}; }
@@ -112,6 +114,8 @@ bool stops_many(const Command& c) { return c.has("prefix") || c.has("tag") || c.
 
 /// The body travels as the msgpack that the worker will decode.
 Result<Question> ask_message(const Command& c) {
+  if (const auto good = check_idempotency_key(c.get("idempotency-key")); !good && c.has("idempotency-key"))
+    return {ErrorCode::invalid, c.verb + ": --idempotency-key: " + good.error().message};
   auto body = parse_json(c.words.size() > 2 ? c.words[2] : "{}", "the message's JSON");
   if (!body) return body.error();
   Question request{c.verb, {{"id", c.words[0]}, {"message", c.words[1]}, {"body", *body}}};
@@ -122,6 +126,8 @@ Result<Question> ask_message(const Command& c) {
 Result<Question> ask_call(const Command& c) {
   if (c.has("any") + c.has("node") + c.has("all") > 1)
     return {ErrorCode::invalid, "call: --any, --node and --all exclude each other"};
+  if (c.has("idempotency-key") && (c.has("any") || c.has("node") || c.has("all")))
+    return {ErrorCode::invalid, "call: --idempotency-key does not go with --any, --node or --all"};
   return ask_message(c);
 }
 
@@ -388,7 +394,8 @@ Verb call_verb() {
            3,
            {{"any", "", "call the nearest replica, which may be passive"},
             {"node", "NAME", "call the replica on this node"},
-            {"all", "", "call every replica and print one line for each"}},
+            {"all", "", "call every replica and print one line for each"},
+            kIdempotencyKey},
            {R"(call till add '{"by": 2}')", "call till get --all"}},
           ask_call,
           show<print_value>};
@@ -400,7 +407,7 @@ Verb send_verb() {
            "stores a message that is handled exactly once",
            2,
            3,
-           {{"after", "TIME", "it is handled no earlier, such as 90s, 1h or 7d"}},
+           {{"after", "TIME", "it is handled no earlier, such as 90s, 1h or 7d"}, kIdempotencyKey},
            {R"(send counter/bob add '{"by": 2}' --after 1h)"}},
           ask_send,
           show<print_nothing>};
