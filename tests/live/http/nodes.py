@@ -27,6 +27,7 @@ class NodesTest(unittest.TestCase):
     def setUp(self):
         self.folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.processes, self.addresses, self.urls = {}, {}, {}
+        self.store = f'sqlite:{self.folder}/db'
 
     def start(self, name, *flags, port=0):
         seeds = [f'--seed={address}' for other, address in self.addresses.items() if other != name]
@@ -34,7 +35,7 @@ class NodesTest(unittest.TestCase):
             process = subprocess.Popen(
                 [BUILD / 'hubd', '--name', name, '--listen', 'tcp://127.0.0.1:0',
                  '--hub.id', self.folder.name,
-                 '--gateway', f'127.0.0.1:{port}', '--store', f'sqlite:{self.folder}/db', *seeds, *flags],
+                 '--gateway', f'127.0.0.1:{port}', '--store', self.store, *seeds, *flags],
                 stdout=subprocess.PIPE, stderr=log, text=True)
         self.enterContext(process)
         self.addCleanup(process.kill)
