@@ -1,5 +1,6 @@
 #include "core/api/views.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <cmath>
 #include <limits>
@@ -32,6 +33,12 @@ Json view_number(double number) {
   return static_cast<std::int64_t>(number);
 }
 
+/// The double with the same shortest text: 19.99, not 19.989999771118164.
+double widened(float number) {
+  if (!std::isfinite(number) || number == std::trunc(number)) return number;
+  return Json::parse(fmt::format("{}", number)).get<double>();
+}
+
 Json view_value(const msgpack::object& value, int depth);
 
 Json view_map(const msgpack::object_map& map, int depth) {
@@ -55,7 +62,8 @@ Json view_value(const msgpack::object& value, int depth) {
   if (depth > kDeepest) throw std::length_error("its view is nested more than 48 levels deep");
   using namespace msgpack::type;
   if (value.type == STR) return view_text(detail::text_in(value));
-  if (value.type == FLOAT32 || value.type == FLOAT64) return view_number(value.via.f64);
+  if (value.type == FLOAT32) return view_number(widened(static_cast<float>(value.via.f64)));
+  if (value.type == FLOAT64) return view_number(value.via.f64);
   if (value.type == MAP) return view_map(value.via.map, depth);
   if (value.type == BIN || value.type == EXT) {
     std::string hex;
@@ -139,6 +147,7 @@ std::string present_field_name(detail::ShapeOf of, const std::string& name) {
 }  // namespace
 
 std::string FieldEquals::text_of(double number) { return Json(number).dump(); }
+std::string FieldEquals::text_of(float number) { return text_of(widened(number)); }
 
 detail::FindCall detail::find_call(std::string_view type, const FindOptions& options, bool with_views) {
   const FindRequest request{std::string(type), options.equal, options.after, options.limit,
@@ -183,7 +192,9 @@ Result<Json> ViewType::wanted_value(const FieldEquals& condition, const runtime:
   auto parsed = Json::parse(*condition.value, nullptr, false);
   if (parsed.is_number_float()) parsed = view_number(parsed.get<double>());
   const bool is_scalar = parsed.is_primitive() && schema_takes(schema, parsed);
-  if (schema_takes(schema, text) && !(schema.empty() && is_scalar)) return text;
+  // A field that takes texts and other values too is given as JSON, if the text is JSON.
+  const bool takes_others = schema_takes(schema, 0) || schema_takes(schema, true);
+  if (schema_takes(schema, text) && !(takes_others && is_scalar)) return text;
   if (!is_scalar)
     return {ErrorCode::invalid, field + " cannot equal '" + shortened(*condition.value) +
                                     "'; its schema is " + shortened(json_line(schema))};

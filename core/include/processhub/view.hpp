@@ -45,6 +45,7 @@ struct PROCESSHUB_API FieldEquals {
 
  private:
   static std::string text_of(double number);
+  static std::string text_of(float number);
 };
 
 struct FindOptions {
