@@ -136,6 +136,7 @@ DECLARE
   places int[];
   stops_sent_as bigint[];
   accepted boolean[];
+  has_new_key boolean[];
   i int;
   n bigint;
   r record;
@@ -212,8 +213,12 @@ BEGIN
   END LOOP;
   IF cardinality(sent_of) > 0 THEN
     accepted := ARRAY(SELECT applied[of] FROM unnest(sent_of) of);
+    IF sent_keys IS NOT NULL THEN
+      has_new_key := processhub_add_keys(accepted, sent_parts, receivers, sent_callers, sent_keys, sent_hashes,
+                                         sent_retentions, now_us);
+    END IF;
     FOR s IN 1 .. coalesce(cardinality(sent_keys), 0) LOOP
-      CONTINUE WHEN NOT accepted[s] OR sent_keys[s] = '';
+      CONTINUE WHEN NOT accepted[s] OR sent_keys[s] = '' OR has_new_key[s];
       n := processhub_check_key(sent_parts[s], receivers[s], sent_callers[s], sent_keys[s], sent_hashes[s],
                                 now_us + sent_retentions[s], true);
       accepted[s] := n = 0;
@@ -294,31 +299,34 @@ DECLARE
   waiting bigint[];  -- both by `inbox`
   delayed bigint[];
   inbox int;
+  has_new_key boolean[];
   verdict int;
   i int;
   known record;
   size record;
 BEGIN
   PERFORM pg_advisory_xact_lock(c) FROM (SELECT DISTINCT c FROM unnest(callers) c ORDER BY c) sorted;
+  IF keys IS NOT NULL THEN
+    has_new_key := processhub_add_keys(NULL, parts, receivers, key_callers, keys, hashes, retentions, now_us);
+  END IF;
   FOR i, inbox IN SELECT n, min(n) OVER (PARTITION BY id COLLATE "C") FROM unnest(receivers) WITH ORDINALITY t (id, n) ORDER BY n LOOP
     SELECT EXISTS (SELECT FROM processhub_sends WHERE caller = callers[i] AND number = numbers[i]) AS is_done,
       coalesce((SELECT settled FROM processhub_sends WHERE caller = callers[i] ORDER BY number DESC LIMIT 1), 0) AS settled,
       value AS forgotten INTO known FROM processhub_counters WHERE name = 'forgotten' AND slot = 0;
-    IF known.is_done THEN
-      RETURN NEXT 0;
-      CONTINUE;
-    END IF;
-    IF waiting[inbox] IS NULL THEN
+    IF waiting[inbox] IS NULL AND NOT known.is_done THEN
       size := processhub_inbox_size(parts[i], receivers[i]);
       waiting[inbox] := size.waits; delayed[inbox] := size.delays;
     END IF;
-    verdict := CASE WHEN numbers[i] < known.settled OR numbers[i] <= known.forgotten THEN 4
+    verdict := CASE WHEN known.is_done THEN 0 WHEN numbers[i] < known.settled OR numbers[i] <= known.forgotten THEN 4
       WHEN waiting[inbox] + delayed[inbox] * (delays[i] <> 0)::int < limits[i] THEN 0 ELSE 6 END;
-    IF keys[i] <> '' THEN
+    IF keys[i] <> '' AND NOT has_new_key[i] AND NOT known.is_done THEN
       verdict := coalesce(nullif(processhub_check_key(parts[i], receivers[i], key_callers[i], keys[i], hashes[i],
                                                       now_us + retentions[i], verdict = 0), 0), verdict);
     END IF;
-    accepted[i] := verdict = 0;
+    accepted[i] := verdict = 0 AND NOT known.is_done;
+    IF has_new_key[i] AND NOT accepted[i] THEN
+      DELETE FROM processhub_keys WHERE (part, receiver, kind, caller, key) = (parts[i], receivers[i], 1, key_callers[i], keys[i]);
+    END IF;
     RETURN NEXT verdict;
     CONTINUE WHEN NOT accepted[i];
     IF delays[i] = 0 THEN waiting[inbox] := waiting[inbox] + 1; ELSE delayed[inbox] := delayed[inbox] + 1; END IF;

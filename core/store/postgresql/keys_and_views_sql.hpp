@@ -31,6 +31,23 @@ END $$;
 )sql";
 
 inline constexpr const char* kPostgresqlKeyAndViewFunctions = R"sql(
+-- Adds the keys of sent messages in one order for all nodes, which would otherwise deadlock over duplicates. True for
+-- each message that has added its key.
+CREATE OR REPLACE FUNCTION processhub_add_keys(wanted boolean[], parts bigint[], ids text[], callers text[], names bytea[],
+  hashes bigint[], retentions bigint[], now_us bigint) RETURNS boolean[] LANGUAGE plpgsql AS $$
+DECLARE
+  added boolean[] := array_fill(false, ARRAY[cardinality(ids)]);
+  k record;
+BEGIN
+  FOR k IN SELECT * FROM unnest(ids, callers, names) WITH ORDINALITY t (id, caller, name, n)
+      WHERE name <> '' AND wanted[n] IS NOT FALSE ORDER BY id COLLATE "C", caller COLLATE "C", name, n LOOP
+    INSERT INTO processhub_keys VALUES (parts[k.n], k.id, 1, k.caller, k.name, hashes[k.n], 0, '', now_us + retentions[k.n])
+    ON CONFLICT (part, receiver, kind, caller, key) DO NOTHING;
+    added[k.n] := FOUND;
+  END LOOP;
+  RETURN added;
+END $$;
+
 -- Of a sent message. 0: the key is new, 100: it is repeated, 3: it was used for another message. The insert waits
 -- for a session that adds the same key. The loop repeats only if a purge deletes the key in between.
 CREATE OR REPLACE FUNCTION processhub_check_key(of_part bigint, id text, of_caller text, name bytea, hash bigint,

@@ -68,7 +68,8 @@ Result<Bytes> QueryThreads::run(const Job& job, ReaderPtr& reader) {
   } catch (const std::exception& e) {
     replace(reader, nullptr);
     if (boot_now() >= job.deadline)
-      return {ErrorCode::timeout, "the query took too long; an index on its fields may be missing"};
+      return {ErrorCode::timeout,
+              "the query took too long: its fields may lack an index, or the table of views is locked"};
     return was_kept ? run(job, reader)
                     : Error{ErrorCode::system, std::string("the query failed: ") + e.what()};
   }
