@@ -241,7 +241,7 @@ void OpenCalls::expire(const std::string& silence) {
       const CallToken token(value);
       const auto* call = table_.find(token);
       if (call == nullptr) continue;
-      if (timeouts_.note(call->id, ctx_.now))
+      if (!call->id.starts_with(find_id({})) && timeouts_.note(call->id, ctx_.now))
         ctx_.note(LogPart::workers, LogLevel::warn, "calls time out repeatedly", call->id);
       auto why = timeout_text(token, *call);
       if (!silence.empty() && may_be_durable(call->id)) why += ", " + silence;
