@@ -6,6 +6,7 @@ import gc
 import os
 import pickle
 import random
+import select
 import shutil
 import signal
 import socket
@@ -374,6 +375,20 @@ def one_that_is_never_closed_is_collected(endpoint):
     assert gc.collect() > 0
 
 
+def an_idle_client_does_not_reconnect(build):
+    """Each attempt adds to a queue of events that nobody reads, and a full queue blocks close()."""
+    command = [f'{build}/hubd', '--listen', 'tcp://127.0.0.1:0']
+    with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as node:
+        try:
+            endpoint = node.stdout.readline().split()[-1]
+            client = processhub.Client(endpoint)
+            client.nodes()
+        finally:
+            node.kill()
+    with client, socket.create_server(('127.0.0.1', int(endpoint.rsplit(':')[-1]))) as port:
+        assert not select.select([port], [], [], 0.3)[0]
+
+
 def main():
     build = sys.argv[1]
     began = time.monotonic()
@@ -404,6 +419,7 @@ def main():
         a_key_that_is_removed_ends_in_an_error(build, Path(folder))
         a_node_that_hangs_is_left_and_a_slow_child_is_waited_for(build, folder)
     nodes_are_reached_by_ipv6_and_by_name(build)
+    an_idle_client_does_not_reconnect(build)
     with tempfile.TemporaryDirectory() as folder:
         either_server_key_is_accepted(build, Path(folder))
         for how in signal.SIGTERM, signal.SIGKILL:
