@@ -114,6 +114,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::never_polls, "never_polls", 400, nullptr, play_bank},
     {Mutation::keeps_taken_messages, "keeps_taken_messages", 400, nullptr, play_slow_bank},
     {Mutation::sends_twice, "sends_twice", 400, nullptr, play_bank},
+    {Mutation::forgets_keys, "forgets_keys", 400, nullptr, play_bank},
+    {Mutation::keeps_first_view, "keeps_first_view", 400, nullptr, play_bank},
     {Mutation::commits_failed_transactions, "commits_failed_transactions", 400, nullptr, play_bank},
     {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
     {Mutation::mailbox_goes_first, "mailbox_goes_first", 400, nullptr, play_bank},

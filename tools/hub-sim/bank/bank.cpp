@@ -10,6 +10,7 @@
 #include "core/api/sending.hpp"
 #include "tools/hub-sim/bank/audit.hpp"
 #include "tools/hub-sim/bank/office.hpp"
+#include "tools/hub-sim/bank/shop.hpp"
 #include "tools/hub-sim/swarm/life.hpp"
 #include "tools/hub-sim/swarm/swarm_faults.hpp"
 #include "tools/hub-sim/swarm/swarm_more.hpp"
@@ -41,6 +42,7 @@ class Bank {
         plan_(draw_plan(options)),
         nodes_(static_cast<std::uint32_t>(rng_.between(options.nodes_min, options.nodes_max))),
         active_(rng_.between(options.active_min, options.active_max)),
+        shop_(plan_.seed),
         life_(plan_, options, sink, draw_classes()),
         faults_(cluster(), rng_.fork(), nodes_) {}
 
@@ -52,6 +54,7 @@ class Bank {
     if (life_.unbroken()) check_calls();
     if (life_.unbroken() && has_quorum()) check_books();
     if (life_.unbroken() && has_quorum()) office_.check(cluster(), goes_back_);
+    if (life_.unbroken() && has_quorum()) shop_.check(cluster(), goes_back_);
     auto result = life_.result();
     result.seed = seed;
     result.setup = fmt::format("a bank: {} nodes, {} accounts, faults [{}], actions [{}], more [{}], {}",
@@ -101,8 +104,12 @@ class Bank {
         .entity<LargeAccount>("large", options, large);
     classes_->types.add<SmallAccount>("small-vault", small).add<LargeAccount>("large-vault", large);
     classes_->rebuild = rng_.chance(0.1);
-    if (handlers_rng_.chance(0.5)) old_types_ = office_.with_clerks(classes_->types, false, options.idle);
-    classes_->types = office_.with_clerks(classes_->types, true, options.idle);
+    const auto version = [&](bool is_new) {
+      return shop_.with_tills(office_.with_clerks(classes_->types, is_new, options.idle), is_new,
+                              options.idle);
+    };
+    if (handlers_rng_.chance(0.5)) old_types_ = version(false);
+    classes_->types = version(true);
     return classes_;
   }
 
@@ -207,7 +214,10 @@ class Bank {
     const auto asker = nodes.empty() || rng_.chance(0.3) ? std::string(kTeller) : rng_.pick(nodes)->name();
     if (asker != kTeller && rng_.chance(0.1)) start_vaults(asker);
     for (auto left = rng_.below(8); left > 0; --left) transfer(asker);
-    if (trouble_ != Trouble::long_partition) office_.work(cluster(), asker, handlers_rng_);
+    if (trouble_ != Trouble::long_partition) {
+      office_.work(cluster(), asker, handlers_rng_);
+      shop_.work(cluster(), asker);
+    }
     if (handlers_rng_.chance(0.3))
       cluster().call(asker, handlers_rng_.pick(accounts_), std::string(message_name<Linger>()),
                      encode(Linger{900ms}), 5s);
@@ -264,7 +274,8 @@ class Bank {
     for (const auto* node : cluster().nodes())
       if (!node->running()) act({"restart", node->name()});
     if (!life_.settle() || !has_quorum()) return false;
-    return cluster().run_until([&] { return std::ranges::all_of(transfers_, is_over); }, 2 * kPatience);
+    return cluster().run_until([&] { return std::ranges::all_of(transfers_, is_over) && shop_.is_idle(); },
+                               2 * kPatience);
   }
 
   /// Empty: nothing waits.
@@ -320,6 +331,7 @@ class Bank {
   const Duration active_;
   Attempts attempts_{};
   Office office_{};
+  Shop shop_;
   std::shared_ptr<UserClasses> classes_ = std::make_shared<UserClasses>();
   std::optional<WorkerTypes> old_types_{};  ///< none: every node starts with the new version
   Life life_;

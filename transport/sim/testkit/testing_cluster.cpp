@@ -167,6 +167,9 @@ Error Cluster::unanswered(std::string_view what, std::string_view node) const {
 
 Verdict Cluster::check() const {
   impl_->safety.check_overdue();
+  for (const auto* node : impl_->cluster.running_nodes())
+    if (auto wrong = node->workers().wrong_view(impl_->cluster.store()->referee); !wrong.empty())
+      impl_->cluster.report("I30", std::move(wrong));
   const auto& broken = impl_->cluster.violations();
   return broken.empty() ? Verdict() : Verdict(text(broken.front()));
 }

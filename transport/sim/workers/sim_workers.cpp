@@ -1,5 +1,6 @@
 #include "transport/sim/workers/sim_workers.hpp"
 
+#include <fmt/format.h>
 #include <algorithm>
 #include <stdexcept>
 #include <utility>
@@ -159,6 +160,32 @@ Worker* SimWorkers::instance(std::uint64_t serial) const {
   const auto found = workers_.find(serial);
   return found != workers_.end() && found->second.cell->constructed() ? &found->second.cell->worker()
                                                                       : nullptr;
+}
+
+std::string SimWorkers::wrong_view(const store::Referee& store) const {
+  for (const auto& [serial, worker] : workers_) {
+    auto& cell = *worker.cell;
+    const auto* type = cell.setup().view;
+    if (type == nullptr || cell.durable() == nullptr || !cell.constructed() || cell.setup().hosted) continue;
+    const auto entity = store.all_entities().find(cell.id());
+    const auto child = store.rows().find(cell.durable()->saves.claim.uid);
+    const auto bytes = child != store.rows().end()            ? child->second.record
+                       : entity != store.all_entities().end() ? entity->second.record
+                                                              : nullptr;
+    const auto revision = child != store.rows().end() ? child->second.revision
+                          : bytes                     ? entity->second.revision
+                                                      : 0;
+    if (!bytes || cell.follows() || !cell.durable()->safe() || revision != cell.durable()->saves.done() ||
+        runtime::decode_record(*bytes).value().view_shape != type->shape())
+      continue;
+    const auto encoded = cell.worker_class()->view.encode(cell.worker());
+    const auto present = encoded.empty() ? "none" : type->to_json(encoded);
+    const auto stored = store.all_views().contains(cell.id()) ? store.all_views().at(cell.id()).json : "none";
+    if (present != stored)
+      return fmt::format("the view of '{}' is {}, and its row is {}; a view must depend only on the state",
+                         cell.id(), present, stored);
+  }
+  return {};
 }
 
 // -- from the workers

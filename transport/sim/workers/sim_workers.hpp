@@ -10,6 +10,7 @@
 
 #include "core/node/worker_relay.hpp"
 #include "core/protocol/published.hpp"
+#include "core/store/referee.hpp"
 #include "transport/sim/workers/sim_executor.hpp"
 #include "transport/sim/workers/worker_log.hpp"
 
@@ -91,6 +92,8 @@ class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort 
   void each(const std::function<void(const Activation&, bool)>& visit) const;
   /// The user's object; null if there is none.
   Worker* instance(std::uint64_t serial) const;
+  /// Describes a worker whose view() differs from its row although its state is saved; empty: there is none.
+  std::string wrong_view(const store::Referee& store) const;
   std::uint64_t dead_letters() const { return engine_->counts().dead_letters; }
 
  private:
