@@ -52,6 +52,8 @@ nav:
           - guide/durable-children.md
           - guide/entities.md
           - guide/sending.md
+          - guide/idempotency-keys.md
+          - guide/views.md
           - guide/changing-messages.md
           - guide/workers-that-run-others.md
           - guide/testing-your-workers.md
