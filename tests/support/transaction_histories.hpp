@@ -9,10 +9,12 @@
 #include <iterator>
 #include <map>
 #include <random>
+#include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
+#include "tests/support/key_and_view_samples.hpp"
 #include "tests/support/store_histories.hpp"
 
 namespace processhub::store {
@@ -21,14 +23,14 @@ class TransactionHistory {
  public:
   using CarryOut = std::function<std::vector<Answer>(const std::vector<Request>&)>;
   TransactionHistory(CarryOut carry_out, std::uint32_t seed)
-      : carry_out_(std::move(carry_out)), random_(seed) {}
+      : carry_out_(std::move(carry_out)), random_(seed), samples_(seed) {}
 
   /// One batch of one kind of request. Returns its answers as text.
   std::string step() {
     said_.str({});
     auto& node = nodes_.at(below(2));
-    const auto what = below(115);
-    if (node.lease == 0 || what < 3) {
+    const auto what = below(135);
+    if (node.lease == 0 || what < 5) {
       keep_lease(node);
     } else if (what < 20) {
       for_some(node, [&](const std::string& id) { return claim_or_activate(node, id); });
@@ -46,6 +48,12 @@ class TransactionHistory {
       play(node, {DeliverDue{some_partitions(), 1 + below(6)}});
     } else if (what < 94) {
       for_some(node, [&](const std::string& id) { return send(id); });
+    } else if (what < 98) {
+      for_some(node, [&](const std::string& id) { return ReadKeys{id, samples_.names()}; });
+    } else if (what < 108) {
+      query(node, below(2) == 0 ? kIds.at(below(kIds.size())) : std::string());
+    } else if (what < 113) {
+      expire(node);
     } else {
       play(node, {rare(node, kIds.at(below(kIds.size())))});
     }
@@ -56,6 +64,28 @@ class TransactionHistory {
     play(nodes_[0], {Upgrade{{nodes_[0].id, nodes_[1].id}}});
     return said_.str();
   }
+  /// Before the first step.
+  std::string import() {
+    said_.str({});
+    const auto import = samples_.import();
+    for (const auto& request :
+         std::vector<Request>{import, import, ListKeys{.most = 99}, ListViews{.most = 99}})
+      play(nodes_[0], {request});
+    return said_.str();
+  }
+  /// After the last step. An imported entity has no call number, so its expiry takes one from the clock.
+  std::string expire_imported() {
+    said_.str({});
+    auto& node = nodes_[0];
+    node.lease = carry_out_({KeepLease{node.id}}).at(0).number;
+    for (const auto& request :
+         std::vector<Request>{Expire{{"g"}}, ListKeys{.most = 999}, ListViews{.most = 999}})
+      play(node, {request});
+    said_ << (carry_out_({claim_or_activate(node, "g/1")}).at(0).number > kRetention);
+    return said_.str();
+  }
+  /// The rare cases of keys and views that have occurred.
+  const std::set<std::string>& cases() const { return cases_; }
   /// How often each outcome has occurred.
   const std::map<Outcome, int>& outcomes() const { return outcomes_; }
 
@@ -147,6 +177,36 @@ class TransactionHistory {
     for (const auto& [owner, entries] : by_owner) said_ << '\n' << owner << entries;
   }
 
+  void query(Node& node, const std::string& after) {
+    for (int n = 0; n < 4; ++n) play(node, {samples_.find(below(4) == 0 ? "g/3" : after)});
+    play(node, {FindOutdated{{below(2) == 0 ? "e" : "x", after, 1 + below(5)}, samples_.shape()}});
+    play(node, {ListViews{after, 1 + below(70)}});
+    const auto last = after.empty() ? KeyRow{} : KeyRow{after, below(2) == 0, *samples_.key_of_send()};
+    play(node, {ListKeys{last, 1 + below(20)}, ListMessages{true, after, 0, 20}});
+  }
+
+  /// Something nearly always waits for the usual entities. A new one has at most one reason to stay.
+  void expire(Node& node) {
+    const auto before = "x/" + std::to_string(100'000 + counter_);
+    const auto id = before + 'a';
+    const auto reason = below(10);
+    play(node, {claim_or_activate(node, id)});
+    auto changes = *commit(node, id).changes;
+    changes.next_reminder = reason == 0 ? 1 : 0;
+    if (reason >= 1 && reason <= 3) changes.sent = {{id, 0, id, "name", {}, reason == 1 ? kRetention : 0}};
+    const auto& held = node.held.at(id);
+    play(node, {Commit{held.by, 1, std::make_shared<const Changes>(std::move(changes))}, ReadInbox{id}});
+    if (reason == 2 && !held.page.empty())
+      play(node, {Postpone{id, {held.page[0].number, id}, 1, 0, "why", true}});
+    if (reason != 4) play(node, {Release{held.by}});
+    play(node, {Expire{{"x", before, 1 + below(2)}, reason == 5 ? kRetention : 0}});
+    play(node, {FindViews{"x", {}, id, {}, 1}});
+    play(node, {claim_or_activate(node, id)});
+    play(node, {ReadEntries{held.by}, ReadKeys{id, samples_.names()}});
+    if (below(2) == 0) play(node, {commit(node, id)});
+    play(node, {Expire{{below(2) == 0 ? "e" : "x", {}, 1 + below(20)}}});
+  }
+
   Request claim_or_activate(Node& node, const std::string& id) {
     ++counter_;
     auto& by = node.held[id].by;
@@ -163,7 +223,12 @@ class TransactionHistory {
   Commit commit(Node& node, const std::string& id) {
     auto& held = node.held.at(id);
     Changes changes{bytes("record " + std::to_string(random_())), below(3), below(6) == 0, 0, below(12) == 0};
-    changes.newest_call = changes.empty ? below(50) : 0;
+    changes.newest_call = 1 + below(50);
+    if (below(3) == 0) changes.keys = samples_.keys_of_calls();
+    if (below(2) == 0)
+      changes.view = std::make_shared<const View>(below(4) == 0 ? View{id} : samples_.view(id));
+    if (below(2) == 0)
+      changes.record = bytes(*changes.record + FindOutdated{{}, samples_.shape()}.shape_bytes());
     for (auto n = below(3); n > 0; --n) changes.sent.push_back(message(kIds.at(below(kIds.size()))));
     for (auto n = below(5); n > 0 && !held.page.empty(); --n) {
       changes.taken.push_back(
@@ -192,6 +257,7 @@ class TransactionHistory {
   Message message(const std::string& to) {
     const std::uint64_t delay = below(8) == 0 ? kRetention : below(3) / 2;
     Message made{to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), delay};
+    if (below(4) == 0) made.key = samples_.key_of_send();
     if (delay != 0) last_delayed_ = made.tag;
     return made;
   }
@@ -207,7 +273,7 @@ class TransactionHistory {
     const auto after = below(2) == 0 ? id : std::string();
     const auto held = node.held.find(id);
     const bool has_page = held != node.held.end() && !held->second.page.empty();
-    const auto what = below(14);
+    const auto what = below(15);
     if (what < 3 && has_page) {
       const auto& head = held->second.page.front();
       last_postponed_ = head.tag;
@@ -222,6 +288,8 @@ class TransactionHistory {
     if (what == 9) return Look{0, node.id, true};
     if (what == 10) return Claim{uid(below(counter_)), "late", bytes("spec"), gen(1)};
     if (what == 11) return Resolve{last_delayed_, below(2) == 0};
+    if (const auto child = node.held.find(kIds.at(below(2))); what == 12 && child != node.held.end())
+      return Reset{child->first, child->second.by.uid, child->second.by.generation.epoch};
     if (held != node.held.end()) return ReadEntries{held->second.by, below(2), {}};
     return ListMessages{.most = 1'000};
   }
@@ -250,8 +318,22 @@ class TransactionHistory {
     }
   }
 
+  void note_case(const Answer& answer, const Request& request) {
+    if (std::holds_alternative<Send>(request) && answer.more) cases_.insert("repeated send");
+    if (std::holds_alternative<Send>(request) && answer.outcome == Outcome::taken)
+      cases_.insert("reused key");
+    if (std::holds_alternative<ReadKeys>(request) && !answer.keys.empty()) cases_.insert("known key");
+    if (std::holds_alternative<Expire>(request) && answer.number != 0) cases_.insert("expiry");
+    if (std::holds_alternative<FindViews>(request) && !answer.views.empty()) cases_.insert("found view");
+    if (std::holds_alternative<FindOutdated>(request) && !answer.views.empty())
+      cases_.insert("outdated view");
+    for (const auto& message : answer.messages)
+      if (message.error.starts_with(kKeyReused)) cases_.insert("dead letter");
+  }
+
   void write(const Answer& answer, const Request& request) {
     ++outcomes_[answer.outcome];
+    note_case(answer, request);
     said_ << ": " << static_cast<int>(answer.outcome) << ' ' << answer.generation.str() << " revision "
           << answer.revision << ' ' << text(answer.record) << " more " << answer.more << " upto "
           << answer.upto;
@@ -265,6 +347,7 @@ class TransactionHistory {
             << m.attempts << ' ' << m.retry_at << ' ' << m.error << ' ' << m.tag;
     for (const auto& e : answer.entries)
       said_ << " entry " << e.table << ' ' << e.key << ' ' << e.value.value();
+    KeyAndViewSamples::write(said_, answer);
     if (const auto& totals = answer.totals)
       said_ << " totals " << totals->entities << ' ' << totals->messages << ' ' << totals->dead_letters << ' '
             << totals->reminders_due << ' ' << totals->delayed << ' ' << totals->delayed_due;
@@ -273,6 +356,8 @@ class TransactionHistory {
 
   const CarryOut carry_out_;
   std::mt19937 random_;
+  KeyAndViewSamples samples_;
+  std::set<std::string> cases_{};
   std::vector<Node> nodes_{{NodeId::of("a", 1)}, {NodeId::of("b", 1)}};
   std::map<std::string, Uid> child_uids_{};
   std::uint64_t counter_ = 1;
@@ -283,7 +368,8 @@ class TransactionHistory {
 };
 
 /// A store of format 2 is upgraded after half of the steps.
-inline void check_transaction_histories(Backend& backend, int steps, std::uint32_t seed = 1) {
+inline void check_transaction_histories(Backend& backend, int steps, std::uint32_t seed = 1,
+                                        bool imports = true) {
   Referee referee(backend.format());
   Time now = std::chrono::hours(2);
   TransactionHistory wanted(
@@ -295,19 +381,26 @@ inline void check_transaction_histories(Backend& backend, int steps, std::uint32
         return answers;
       },
       seed);
+  const auto reader = backend.open_reader();
   TransactionHistory got(
       [&](const std::vector<Request>& batch) {
+        if (std::holds_alternative<FindViews>(batch[0]) || std::holds_alternative<FindOutdated>(batch[0]))
+          return std::vector{reader->read(batch[0])};
         auto answers = backend.carry_out(batch);
         REQUIRE_MESSAGE(answers.ok(), answers.error().message);
         return std::move(*answers);
       },
       seed);
+  const bool is_complete = imports && backend.format() >= 3;
+  if (is_complete) REQUIRE(got.import() == wanted.import());
   for (int step = 0; step < steps; ++step) {
     INFO("step " << step);
     if (step == steps / 2) REQUIRE(got.upgrade() == wanted.upgrade());
     const auto expected = wanted.step();
     REQUIRE(got.step() == expected);
   }
+  CHECK(got.expire_imported() == wanted.expire_imported());
+  if (is_complete) CHECK(wanted.cases().size() == 7);
   CHECK(wanted.outcomes().size() == static_cast<std::size_t>(Outcome::full) + 1);
 }
 

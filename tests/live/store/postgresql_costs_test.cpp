@@ -51,6 +51,8 @@ CREATE TEMP TABLE ids AS SELECT n, 'other/' || n AS id FROM generate_series({0},
 INSERT INTO processhub_entities SELECT 0, 0, 1, 0, 1::bigint << 60, NULL, 0, n % 1024, false, id, '' FROM ids;
 INSERT INTO processhub_children SELECT 'z/1#' || n, id, '', 1, 0, 'z', 1, 0, NULL, NULL, -n, false FROM ids;
 INSERT INTO processhub_dead_letters SELECT n % 1024, id, 1, '', '', '', 0, 0, 0, 0, '' FROM ids;
+INSERT INTO processhub_keys SELECT n % 1024, id, 0, '', 'key', 1, 0, '', 1::bigint << 60 FROM ids;
+INSERT INTO processhub_views SELECT n % 1024, id, 'other', 1, 1, '{{}}' FROM ids;
 WITH s AS (INSERT INTO processhub_entry_sets (owner, of_entity) SELECT id, true FROM ids RETURNING number)
 INSERT INTO processhub_entries SELECT number, 1, '', '' FROM s)sql";
     REQUIRE(server_.sql(fmt::format(kOthers, rows), server_.where())
@@ -66,6 +68,7 @@ INSERT INTO processhub_entries SELECT number, 1, '', '' FROM s)sql";
     entities();
     messages();
     polls_and_exports();
+    keys_and_views();
     return std::exchange(costs_, {});
   }
 
@@ -171,6 +174,26 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
           {store::Activate{node_.entity(id)}, store::ReadInbox{id}, store::ReadEntries{node_.entity(id)},
            node_.commit(id, 1), store::Release{node_.entity(id)}, node_.send("full"),
            store::Look{store::kLastNumber, node_.id}});
+  }
+
+  void keys_and_views() {
+    const store::Key key{{"", "key"}, 1, kDay};
+    const auto with_view = [](Id id) {
+      return store::Changes{.view = std::make_shared<const store::View>(store::View{id, "account", 1, "{}"})};
+    };
+    count("key: read", each([&](Id id) { return store::ReadKeys{id, {key.name}}; }));
+    count("key: save", each([&](Id id) { return node_.commit(id, 6, {.keys = {key}}); }));
+    count("view: save", each([&](Id id) { return node_.commit(id, 7, with_view(id)); }));
+    count("view: find outdated", {store::FindOutdated{{"other", "", kRequests}, 2}});
+    count("export: keys", {store::ListKeys{.most = kRequests}});
+    count("export: views", {store::ListViews{.most = kRequests}});
+    const auto type = fmt::format("old{}", round_);
+    const auto prefix = type + '/';
+    node_.ask_all(each([&](Id id) { return store::Activate{node_.entity(prefix + id)}; }));
+    node_.ask_all(each([&](Id id) { return node_.commit(prefix + id, 1, with_view(prefix + id)); }));
+    node_.ask_all(each([&](Id id) { return store::Release{node_.entity(prefix + id)}; }));
+    last_ = counters();
+    CHECK(count("entity: expire", {store::Expire{{type}}}).at(0).number == kRequests);
   }
 
   const Server& server_;

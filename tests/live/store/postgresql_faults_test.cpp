@@ -95,7 +95,7 @@ TEST_CASE("postgresql: a node replaces the rules of an earlier version, and not 
     REQUIRE(processhub::store::open_postgresql(where, "probe").ok());
     return server.sql("SELECT obj_description('processhub_judge'::regproc, 'pg_proc')");
   };
-  CHECK(rules_after_start("NULL", server.where()) == "rules 3\n");
+  CHECK(rules_after_start("NULL", server.where()) == "rules 4\n");
   CHECK(rules_after_start("'rules 10'", server.where()) == "rules 10\n");
   server.sql("CREATE ROLE node LOGIN; GRANT ALL ON ALL TABLES IN SCHEMA public TO node");
   CHECK(rules_after_start("NULL", server.where() + "&user=node") == "\n");  // it may not, and starts

@@ -354,7 +354,9 @@ TEST_CASE("postgresql: formats 2 and 3 answer as the rules do behind pgbouncer i
   REQUIRE(eventually([&] { return store::open_postgresql(server.where() + kPooled, "probe").ok(); }));
   for (const std::uint32_t format : {2U, 3U}) {
     const auto where = add_store(server, format);
-    check_transaction_histories(*store::open_postgresql(where + kPooled, "probe").value(), 1'000);
+    constexpr bool kImports = false;  // an import is a transaction block, which this mode refuses
+    check_transaction_histories(*store::open_postgresql(where + kPooled, "probe").value(), 1'000, 1,
+                                kImports);
     StoreUser node(where + kPooled, "c");
     node.ask(store::Activate{node.entity("locked/1")});
     const auto holder = server.hold("SELECT FROM processhub_entities FOR UPDATE", where);

@@ -37,6 +37,7 @@ class CountedStore {
     use_children();
     poll();
     list();
+    use_keys_and_views();
   }
 
   std::map<std::string, Cost> costs{};
@@ -49,6 +50,9 @@ class CountedStore {
   static Commit commit(const Writer& by, std::uint64_t revision, Changes changes) {
     if (!changes.record) changes.record = bytes("record");
     return {by, revision, std::make_shared<const Changes>(std::move(changes))};
+  }
+  static std::shared_ptr<const View> view(const std::string& id) {
+    return std::make_shared<const View>(View{id, id.substr(0, 1), 1, "{}"});
   }
   Writer writer(const std::string& id) const { return {uid(1), id, {}, lease_}; }
   Send send(Message sent, std::uint64_t limit = kLastNumber) {
@@ -75,7 +79,9 @@ class CountedStore {
                           {.record = bytes(Bytes(size, 'r')),
                            .next_reminder = kLastNumber,
                            .entries = {{1, "key", Bytes(size, 'v')}},
-                           .sent = {message("full"), message("e/own", kRetention), message("dead")}}));
+                           .sent = {message("full"), message("e/own", kRetention), message("dead")},
+                           .keys = {{{"", "key"}, 1, kRetention}},
+                           .view = view(by.id)}));
       rules_.judge(Postpone{
           "dead", {rules_.judge(ReadInbox{"dead"}).messages.at(0).number, "tag"}, 1, 0, "why", true});
       rules_.judge(send(message("stray-" + key, 0, size)));
@@ -175,6 +181,21 @@ class CountedStore {
     CHECK(count("list entries", ListEntries{.set = 2 * size_, .most = 50}).entry_sets.size() == 50);
   }
 
+  void use_keys_and_views() {
+    const auto by = writer("x/new");
+    const auto middle = "e/" + std::to_string(100'000 + size_ / 2);
+    count("activate an entity that will expire", Activate{by});
+    count("read a key", ReadKeys{middle, {{"", "key"}}});
+    count("save a key and a view", commit(by, 1, {.keys = {{{"", "key"}}}, .view = view(by.id)}));
+    count("release an entity that will expire", Release{by});
+    count("expire an entity", Expire{{"x"}});
+    count("expire none of a page", Expire{{"e", middle, 50}});
+    count("list keys", ListKeys{.most = 50});
+    count("list views", ListViews{.most = 50});
+    count("find views", FindViews{"e", {}, {}, middle, 50});
+    count("find outdated views", FindOutdated{{"e", middle, 50}, 2});
+  }
+
   const TemporaryDirectory folder_{};
   Sqlite db_{folder_ / "store.db"};
   const std::string id_;
@@ -206,7 +227,7 @@ TEST_CASE("sqlite costs: no operation costs more in a store of ten times the siz
     const bool has_grown = grows(cost, large.costs.at(name));
     CHECK_MESSAGE(!has_grown, figures);
   }
-  CHECK(small.kinds.size() == std::variant_size_v<Request> - 2);  // all but Import and Upgrade
+  CHECK(small.kinds.size() == std::variant_size_v<Request> - 3);  // all but Import, Upgrade and Query
 }
 
 TEST_CASE("sqlite costs: the check finds what grows in format 2") {

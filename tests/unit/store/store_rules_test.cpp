@@ -175,10 +175,13 @@ TEST_CASE("store: whatever comes in whatever order, sqlite answers as the rules 
 }
 
 TEST_CASE("store: sqlite keeps entities, entries and messages as the rules do") {
-  for (const std::uint32_t format : {2U, 3U}) {
-    const Folder folder;
-    check_transaction_histories(*open_sqlite(folder.file(), "hub", format).value(), 1'500, format);
-  }
+  const Folder folder;
+  check_transaction_histories(*open_sqlite(folder.file(), "hub").value(), 1'500, 3);
+}
+
+TEST_CASE("store: sqlite keeps to the rules in format 2, and after its upgrade") {
+  const Folder folder;
+  check_transaction_histories(*open_sqlite(folder.file(), "hub", 2).value(), 1'500, 2);
 }
 
 TEST_CASE("store: a sent stop discards the earlier delayed messages that wait behind it") {
