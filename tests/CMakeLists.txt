@@ -108,7 +108,7 @@ set_tests_properties(python/workers python/tally_example PROPERTIES LABELS pytho
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
 
 if(TARGET hubd AND TARGET plugin_chat)
-  foreach(name IN ITEMS chat handlers stored_work insight security traces)
+  foreach(name IN ITEMS chat handlers stored_work keys views backup insight security traces)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
     set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
@@ -119,7 +119,7 @@ if(TARGET hubd AND TARGET plugin_chat)
 endif()
 
 if(TARGET hubd)
-  foreach(name IN ITEMS start end blame)
+  foreach(name IN ITEMS start end blame keys_and_views)
     add_test(NAME live/host_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/hosts")
     set_tests_properties(live/host_${name} PROPERTIES LABELS live TIMEOUT 180 ${ph_test_environment})
@@ -210,8 +210,10 @@ foreach(source IN LISTS plugin_sources)
   list(APPEND test_plugins plugin_${name})
 endforeach()
 
-ph_executable(faulty_node SOURCES programs/faulty_node.cpp LIBS processhub::processhub)
-target_compile_options(faulty_node PRIVATE ${ph_test_speed})
+foreach(program IN ITEMS faulty_node keyed_caller)
+  ph_executable(${program} SOURCES programs/${program}.cpp LIBS processhub::processhub)
+  target_compile_options(${program} PRIVATE ${ph_test_speed})
+endforeach()
 
 add_library(kit_beside_hub OBJECT programs/kit_beside_hub.cpp)
 target_include_directories(kit_beside_hub PRIVATE "${PROJECT_SOURCE_DIR}")
@@ -226,7 +228,7 @@ endforeach()
 
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
-        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_tally faulty_node)
+        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_tally faulty_node keyed_caller)
   if(TARGET live_tests AND TARGET ${program})
     add_dependencies(live_tests ${program})
   endif()

@@ -37,8 +37,10 @@ inline std::string add_store(const Server& server, std::uint32_t format) {
 inline constexpr const char* kAsNode = "&user=node";
 
 struct StoreUser {
-  explicit StoreUser(const std::string& where, const char* name = "a") : id(processhub::NodeId::of(name, 1)) {
-    auto opened = store::open_postgresql(where, "probe");
+  explicit StoreUser(const std::string& where, const char* name = "a")
+      : StoreUser(store::open_postgresql(where, "probe"), name) {}
+  explicit StoreUser(processhub::Result<std::unique_ptr<store::Backend>> opened, const char* name = "a")
+      : id(processhub::NodeId::of(name, 1)) {
     REQUIRE_MESSAGE(opened.ok(), opened.error().message);
     backend = std::move(*opened);
     renew();
