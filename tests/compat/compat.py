@@ -9,6 +9,7 @@ The clients of NEW subscribe at an old node, and go on at the next one.
 A worker crashes a node of NEW beside one of OLD, which does not start that child.
 NEW goes on from what OLD has stored, if that has a store, and from a store of each format.
 It shares and upgrades a store of OLD, on PostgreSQL too if pg_virtualenv has made a server.
+A request with an idempotency key is refused, and not applied, if OLD does not know keys.
 """
 import collections
 import contextlib
@@ -169,6 +170,41 @@ def share_store(cluster, old, new, store):
     for name in 'ab':
         cluster.stop(name)
     print(f'both versions share a store: {store.split(":")[0]}')
+
+
+def check_keys_are_refused(new, endpoint):
+    for verb in ('call', 'send'):
+        told = run(new, endpoint, verb, 'k', 'add', '{"by": 100}', '--idempotency-key', 'once')
+        check(f'hubctl {verb} with a key is refused: {told.stderr}',
+              told.returncode == 1 and 'idempotency key' in told.stderr)
+        with processhub.Client(endpoint) as client:
+            try:
+                getattr(client, verb)('k', 'add', {'by': 100}, idempotency_key='once')
+            except processhub.Error as error:
+                check(f'Python gets {error!r}', (error.code, error.reason) == ('refused', 'key_unsupported'))
+            else:
+                check(f'a {verb} from Python with a key is refused', False)
+
+
+def refuse_keys(cluster, old, new):
+    """Through either node, to a child on either node."""
+    if format_of(old) != 2:
+        return
+    for name, programs in (('a', old), ('b', new)):
+        cluster.start(name, programs, '--store', f'sqlite:{cluster.folder}/keys.db')
+    a, b = cluster.endpoints['a'], cluster.endpoints['b']
+    check('a durable child', ask(old, a, ['start', 'k', '--type', 'counter', '--durable']))
+    for total, name in enumerate('ab', 1):
+        run(new, b, 'migrate', 'k', name)
+        cluster.wait_until_all(new, 'b')
+        check(f'it runs on {name}', ask(new, b, ['lookup', 'k'])['instances'][0]['node'] == name)
+        for endpoint in (a, b):
+            check_keys_are_refused(new, endpoint)
+        check('no message is stored', ask(new, b, ['messages']) == [])
+        check('nothing was applied', ask(new, b, ['call', 'k', 'add', '{"by": 1}']) == {'total': total})
+    for name in 'ab':
+        cluster.stop(name)
+    print('idempotency keys are refused beside an old node')
 
 
 def format_of(programs):
@@ -347,6 +383,7 @@ def main():
                 share_store(cluster, old, new, store)
             if format_of(old) < format_of(new):
                 upgrade_store(cluster, old, new, store)
+        refuse_keys(cluster, old, new)
         crash_beside_old_node(cluster, old, new)
         for name in NAMES:
             cluster.start(name, old)
