@@ -1,5 +1,5 @@
 // Entities and sent messages beside plain SQL, a large table beside a small one, and many stored or active
-// entities beside few.
+// entities beside few. Calls with an idempotency key or a view beside plain ones.
 #include <fmt/format.h>
 
 #include <array>
@@ -117,6 +117,34 @@ void measure_rates(Bench& bench, const std::string& name, const MakePlace& make)
   measure_table(bench, name, make);
 }
 
+void measure_keys_and_views(Bench& bench, const std::string& name, const MakePlace& make) {
+  const auto place = make();
+  Cluster cluster(1, {}, place->store());
+  const auto rate = [&](const char* type, bool keyed, std::uint64_t count) -> double {
+    return cluster.node(0)
+        .ask({{"do", "refills"}, {"type", type}, {"keyed", keyed}, {"count", count}})
+        .at("rate");
+  };
+  for (const auto* type : {"purse", "invoice"}) rate(type, false, 2 * kEntityCalls);
+  const auto count = bench.amount(50'000);
+  std::vector<double> plain;
+  std::vector<double> keyed;
+  std::vector<double> viewed;
+  for (std::uint32_t run = 0; run < bench.options().runs; ++run) {
+    plain.push_back(rate("purse", false, count));
+    keyed.push_back(rate("purse", true, count));
+    viewed.push_back(rate("invoice", false, count));
+  }
+  bench.report().add({"durable entity calls, 1,000 in flight, " + name, "1/s", Better::higher, plain});
+  const auto add = [&, floor = median(plain)](const char* what, const std::vector<double>& rates) {
+    bench.report().add({fmt::format("durable entity calls with {}, {}", what, name), "1/s", Better::higher,
+                        rates, 0.6 * floor, floor,
+                        fmt::format("{:.2f} of plain calls", median(rates) / floor)});
+  };
+  add("a key", keyed);
+  add("a changing view", viewed);
+}
+
 void measure_stored(Bench& bench, const std::string& name, const MakePlace& make) {
   constexpr std::uint64_t kActive = 10'000;
   const auto many = bench.amount(10'000'000);
@@ -209,6 +237,7 @@ void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool 
 
 void add_entity_cases(std::vector<Case>& cases) {
   add_for_each_store(cases, "entities", true, measure_rates);
+  add_for_each_store(cases, "keys-views", true, measure_keys_and_views);
   cases.push_back({"distant", true, measure_distant});
   add_for_each_store(cases, "dormant", false, measure_stored);
   add_for_each_store(cases, "active", false, measure_active);

@@ -1,4 +1,5 @@
-// The entities that are measured: accounts that pay each other, and a shelf with a table.
+// The entities that are measured: accounts that pay each other, an invoice with a view, and a shelf with a
+// table.
 #pragma once
 
 #include <cstdint>
@@ -47,6 +48,28 @@ class Purse : public Worker {
     return {};
   }
   Echoed look(const Look& /*unused*/) const { return {std::to_string(cents_)}; }
+  std::int64_t cents_ = 0;
+};
+
+struct InvoiceView {
+  std::string customer{};
+  std::string status{};
+  std::int64_t cents = 0;
+  PROCESSHUB_FIELDS(customer, status, cents)
+};
+
+/// It handles Refill as a Purse does, and each one changes its view.
+class Invoice : public Worker {
+ public:
+  static void handlers(Handlers<Invoice>& h) { h.on<&Invoice::refill>().view<&Invoice::view>(); }
+  std::int64_t& state() { return cents_; }
+
+ private:
+  Echoed refill(const Refill& /*unused*/) {
+    ++cents_;
+    return {};
+  }
+  InvoiceView view() const { return {"Ada Lovelace", cents_ % 2 == 0 ? "open" : "paid", cents_}; }
   std::int64_t cents_ = 0;
 };
 

@@ -84,6 +84,7 @@ WorkerTypes bench_types() {
   WorkerTypes types;
   types.add<IdleWorker>("idle").add<BusyWorker>("busy").add<Book>("book");
   types.entity<Purse>("purse", {.durable = true, .idle = std::chrono::hours(1)})
+      .entity<Invoice>("invoice", {.durable = true, .idle = std::chrono::hours(1)})
       .entity<Shelf>("shelf", {.durable = true});
   return types;
 }

@@ -126,6 +126,20 @@ Json NodeProgram::book_calls(const Json& command) {
   return {{"rate", pipeline(count, in_flight, [&] { return hub_->call<Echoed>(id(), write); })}};
 }
 
+/// {type, keyed, count}: each call in flight has an entity of its own. Keys are random, as UUIDs are.
+Json NodeProgram::refills(const Json& command) {
+  const auto prefix = command.at("type").get<std::string>() + '/';
+  const bool keyed = command.at("keyed");
+  Walk walk{kEntityCalls};
+  std::mt19937_64 random(std::random_device{}());
+  const auto call = [&] {
+    const auto key = keyed ? std::to_string(random()) + std::to_string(random()) : std::string();
+    return hub_->call<Echoed>(prefix + std::to_string(walk.next()), Refill{},
+                              {.timeout = std::chrono::minutes(1), .idempotency_key = key});
+  };
+  return {{"rate", pipeline(command.at("count"), kEntityCalls, call)}};
+}
+
 /// {accounts, count}: until each credit is handled.
 Json NodeProgram::transfers(const Json& command) {
   const std::uint64_t count = command.at("count");

@@ -62,6 +62,7 @@ NodeProgram::Command NodeProgram::find(const std::string& name) {
       {"blocking_calls", &NodeProgram::blocking_calls},
       {"pipelined_calls", &NodeProgram::pipelined_calls},
       {"book_calls", &NodeProgram::book_calls},
+      {"refills", &NodeProgram::refills},
       {"transfers", &NodeProgram::transfers},
       {"activations", &NodeProgram::activations},
       {"stock", &NodeProgram::stock},

@@ -40,6 +40,7 @@ class NodeProgram {
   Json blocking_calls(const Json& command);
   Json pipelined_calls(const Json& command);
   Json book_calls(const Json& command);
+  Json refills(const Json& command);
   Json transfers(const Json& command);
   Json activations(const Json& command);
   Json stock(const Json& command);
