@@ -40,7 +40,8 @@ inline bool is_sampled(const Trace& trace) { return trace && (trace.flags & 1U) 
 
 struct SpanCounts {
   std::uint64_t exported = 0;
-  std::uint64_t dropped = 0;
+  std::uint64_t dropped = 0;  ///< for any reason, also by the collector
+  bool is_failing = false;    ///< SpanSink::failure() is not empty
 };
 
 /// Any thread. Nothing here blocks.
@@ -51,6 +52,8 @@ class SpanSink {
   /// For a request that has none. It is sampled as often as `trace_sample` says.
   virtual Trace start_trace() const = 0;
   virtual SpanCounts counts() const = 0;
+  /// Why spans do not arrive at the collector, for `doctor`. Empty while they do.
+  virtual std::string failure() const = 0;
 };
 
 }  // namespace processhub

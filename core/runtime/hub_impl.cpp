@@ -332,6 +332,14 @@ Metrics Hub::Impl::metrics() const {
   return metrics;
 }
 
+std::vector<protocol::Concern> Hub::Impl::concerns() const {
+  auto all = gateway_ ? gateway_->concerns() : std::vector<protocol::Concern>();
+  if (auto failure = spans_ ? spans_->failure() : std::string(); !failure.empty())
+    all.push_back({"otlp_collector", false, std::move(failure),
+                   "check the collector's log, otlp_endpoint and OTEL_EXPORTER_OTLP_HEADERS"});
+  return all;
+}
+
 std::string Hub::Impl::termination_reason() const {
   return at_hub_priority([&] { return node().cluster().why_ended(); });
 }

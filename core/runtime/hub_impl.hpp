@@ -84,9 +84,7 @@ class Hub::Impl final : public runtime::AdminHub {
   const runtime::WorkerHost* workers() const override { return &node().workers(); }
   const WorkerTypes* worker_types() const override { return types_.get(); }
   const std::vector<std::string>& masked() const override { return masked_; }
-  std::vector<protocol::Concern> concerns() const override {
-    return gateway_ ? gateway_->concerns() : std::vector<protocol::Concern>();
-  }
+  std::vector<protocol::Concern> concerns() const override;
   void note_change(runtime::Change change) override;
   void note_refused(const Principal& who, const Error& why) override;
 

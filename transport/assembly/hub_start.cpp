@@ -3,6 +3,8 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/runtime/hub_parts.hpp"
+#include "core/runtime/operate/logging.hpp"
+#include "core/runtime/operate/signals.hpp"
 #include "processhub/client.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/strategy_catalog.hpp"
@@ -54,6 +56,10 @@ Result<Hub> Hub::start(HubConfig config, WorkerTypes types, StrategyCatalog stra
   parts.nodes_behind = nodes_behind;
   parts.make_gateway = gateway::make_gateway;
   parts.make_span_sink = otlp::make_exporter;
+  for (const auto& warning : otlp::apply_environment(config)) {
+    const runtime::SignalsBlocked for_the_log_thread;
+    runtime::Logger(config.hub_id, config.name, config.log_level).warn(LogPart::hub, warning);
+  }
   return runtime::start_hub(std::move(config), std::move(parts));
 }
 

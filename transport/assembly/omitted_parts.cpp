@@ -37,6 +37,8 @@ Result<std::unique_ptr<runtime::Gateway>> gateway::make_gateway(Hub::Impl& /*hub
 #endif
 
 #ifdef PROCESSHUB_WITHOUT_OTLP
+std::vector<std::string> otlp::apply_environment(HubConfig& /*config*/) { return {}; }
+
 Result<void> otlp::check_exporter() {
   return omitted("otlp_endpoint", "PROCESSHUB_OTLP", "libcurl4-openssl-dev");
 }

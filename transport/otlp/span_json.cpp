@@ -39,13 +39,13 @@ Json span_json(const Span& span, std::chrono::nanoseconds wall_lead) {
 
 }  // namespace
 
-std::string export_request(const Resource& resource, std::span<const Span> spans,
+std::string export_request(const KeyValues& resource, std::span<const Span> spans,
                            std::chrono::nanoseconds wall_lead) {
   Json scope{{"scope", {{"name", "processhub"}, {"version", PROCESSHUB_VERSION}}}, {"spans", Json::array()}};
   for (const auto& span : spans) scope["spans"].push_back(span_json(span, wall_lead));
   Json all;
-  all["resource"]["attributes"] =
-      Json::array({attribute("service.name", resource.hub), attribute("service.instance.id", resource.node)});
+  for (const auto& [key, value] : resource)
+    all["resource"]["attributes"].push_back(attribute(key.c_str(), value));
   all["scopeSpans"].push_back(std::move(scope));
   Json request;
   request["resourceSpans"].push_back(std::move(all));

@@ -6,16 +6,12 @@
 #include <string>
 
 #include "core/api/span.hpp"
+#include "transport/otlp/settings.hpp"
 
 namespace processhub::otlp {
 
-struct Resource {
-  std::string hub{};
-  std::string node{};
-};
-
 /// `wall_lead`: added to a time of the hub's clock, it gives the time since 1970.
-std::string export_request(const Resource& resource, std::span<const Span> spans,
+std::string export_request(const KeyValues& resource, std::span<const Span> spans,
                            std::chrono::nanoseconds wall_lead);
 
 }  // namespace processhub::otlp

@@ -2,11 +2,15 @@
 
 import http.server
 import json
+import os
 import re
 import socket
+import ssl
+import subprocess
 import threading
 import time
 import urllib.request
+from unittest import mock
 
 import otlp_schema
 from nodes import NodesTest, eventually, plugin, python_host
@@ -17,24 +21,41 @@ TRACE, CALLER = '0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331'
 class Collector(http.server.BaseHTTPRequestHandler):
     def do_POST(self):
         body = self.rfile.read(int(self.headers['Content-Length']))
-        if (self.path, self.headers['Content-Type']) == ('/v1/traces', 'application/json'):
+        if (self.path, self.headers['Content-Type']) == (self.server.path, 'application/json'):
+            self.server.headers = self.headers
             self.server.requests.append(body)
-        self.send_response(200)
+        status, headers, answer = self.server.answers.pop(0) if self.server.answers else (200, {}, {})
+        if status is None:
+            return
+        self.send_response(status)
+        answer = json.dumps(answer).encode()
+        for header in {**headers, 'Content-Length': len(answer)}.items():
+            self.send_header(*header)
         self.end_headers()
+        self.wfile.write(answer)
 
     def log_message(self, *_):
         pass
 
 
-class TracesTest(NodesTest):
+class CollectorTest(NodesTest):
+    def start_collector(self, *answers, path='/v1/traces', tls=None):
+        """Each answer is (status, headers, body); the status None disconnects. Later requests succeed."""
+        self.collector = server = self.enterContext(http.server.HTTPServer(('127.0.0.1', 0), Collector))
+        server.requests, server.answers, server.path = [], list(answers), path
+        if tls:
+            server.socket = tls.wrap_socket(server.socket, server_side=True)
+        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
+        self.addCleanup(server.shutdown)
+        return f'{"https" if tls else "http"}://127.0.0.1:{server.server_port}'
+
+
+class TracesTest(CollectorTest):
     def start_with_collector(self, *flags):
-        self.collector = self.enterContext(http.server.HTTPServer(('127.0.0.1', 0), Collector))
-        self.collector.requests = []
-        threading.Thread(target=self.collector.serve_forever, daemon=True).start()
-        self.addCleanup(self.collector.shutdown)
+        url = self.start_collector()
         for name in 'ab':
             self.start(name, plugin('tally'), plugin('bank'), python_host('examples/tally/tally.py'), *flags,
-                       f'--otlp_endpoint=http://127.0.0.1:{self.collector.server_port}')
+                       f'--otlp_endpoint={url}')
 
     def spans(self):
         resources = (json.loads(body)['resourceSpans'][0] for body in self.collector.requests)
@@ -75,13 +96,118 @@ class TracesTest(NodesTest):
         for body in self.collector.requests:
             otlp_schema.check(json.loads(body))
 
-    def test_an_absent_collector_costs_only_a_counter(self):
+
+class ExportTest(CollectorTest):
+    SPANS = 5  # of one call, and so of one batch
+
+    def start_node(self, url, *flags, **variables):
+        variables = {'EXPORTER_OTLP_ENDPOINT': url, 'TRACES_SAMPLER': 'parentbased_always_on',
+                     'BSP_MAX_EXPORT_BATCH_SIZE': self.SPANS, 'BSP_SCHEDULE_DELAY': 600_000, **variables}
+        with mock.patch.dict(os.environ, {f'OTEL_{name}': str(value) for name, value in variables.items()}):
+            self.start('a', plugin('bank'), '--metrics=127.0.0.1:0', *flags)
+        self.call()
+
+    def call(self):
+        self.post('a', 'call/account/ada/deposit', {'cents': 5})
+
+    def counts(self):
+        """Exported, dropped, failing."""
+        url = eventually(lambda: re.search(r'metrics: (http\S+)\n', self.log('a')))[1]
+        with urllib.request.build_opener(urllib.request.ProxyHandler({})).open(url) as response:
+            text = response.read().decode()
+        return tuple(int(re.search(rf'(?m)^processhub_span.*{name}.* (\d+)$', text)[1])
+                     for name in ('exported', 'dropped', 'failing'))
+
+    def expect(self, *counts):
+        eventually(lambda: self.counts() == counts)
+
+    def doctor(self):
+        return self.run_tool('zmq-monitor', '--json', 'doctor', check=False)
+
+    def stop(self):
+        self.processes['a'].terminate()
+        self.assertEqual(self.processes['a'].wait(30), 0)
+
+    def test_transient_failures_are_retried(self):
+        self.start_node(self.start_collector((429, {'Retry-After': 1}, {}), (None, {}, {})))
+        self.expect(5, 0, 0)
+        self.assertEqual(self.collector.requests, self.collector.requests[:1] * 3)
+
+    def test_refusals_are_reported_and_not_retried(self):
+        partial = [(200, {}, {'partialSuccess': {'rejectedSpans': count, 'errorMessage': 'too old'}})
+                   for count in ('2', 99, 0, [])]
+        self.start_node(self.start_collector((401, {}, {'message': 'key tulip'}), (500, {}, []), *partial))
+        self.expect(0, 5, 1)
+        self.assertRegex(self.doctor(), '(?s)otlp_collector.*HTTP status 401"')
+        for counts in (0, 10, 1), (3, 12, 1):
+            self.call()
+            self.expect(*counts)
+        self.assertIn('rejected 2 of 5 spans: too old', self.doctor())
+        for counts in (3, 17, 1), (8, 17, 0), (13, 17, 0):
+            self.call()
+            self.expect(*counts)
+        self.assertNotIn('otlp_collector', self.doctor())
+
+    def test_a_throttled_node_bounds_its_queue_and_stops(self):
+        self.start_node(self.start_collector((503, {'Retry-After': 'Fri, 31 Dec 2077 23:59:59 GMT'}, {})),
+                        BSP_EXPORT_TIMEOUT=0, BSP_MAX_QUEUE_SIZE=7)
+        self.expect(0, 0, 1)
+        self.call()
+        self.call()
+        self.expect(0, 3, 1)
+        self.stop()
+        self.assertEqual(len(self.collector.requests), 1)
+
+    def test_a_silent_collector_does_not_keep_a_node_from_stopping(self):
+        silent = self.enterContext(socket.create_server(('127.0.0.1', 0)))
+        self.start_node(f'http://127.0.0.1:{silent.getsockname()[1]}', EXPORTER_OTLP_TIMEOUT=0)
+        self.stop()
+
+    def test_spans_for_an_absent_collector_time_out(self):
         closed = self.enterContext(socket.socket())
         closed.bind(('127.0.0.1', 0))
-        self.start('a', plugin('bank'), '--trace_sample=1', '--metrics=127.0.0.1:0',
-                   f'--otlp_endpoint=http://127.0.0.1:{closed.getsockname()[1]}')
-        self.assertEqual(self.post('a', 'call/account/ada/deposit', {'cents': 5}), {'cents': 5})
-        metrics = eventually(lambda: re.search(r'metrics: (http\S+)\n', self.log('a')))[1]
-        opener = urllib.request.build_opener(urllib.request.ProxyHandler({}))
-        eventually(lambda: re.search(rb'spans_total.*dropped.* [1-9]', opener.open(metrics).read()))
+        self.start_node(f'http://127.0.0.1:{closed.getsockname()[1]}', BSP_EXPORT_TIMEOUT=1)
+        self.expect(0, 5, 1)
+        self.assertIn('collector is unreachable', self.doctor())
         self.assertNotRegex(self.log('a'), 'warning|error')
+
+    def test_variables_and_mutual_tls(self):
+        key, certificate = self.folder / 'key', self.folder / 'certificate'
+        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ed25519', '-nodes', '-subj', '/CN=test',
+                        '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', key, '-out', certificate],
+                       check=True, capture_output=True)
+        tls = ssl.create_default_context(ssl.Purpose.CLIENT_AUTH, cafile=certificate)
+        tls.load_cert_chain(certificate, key)
+        tls.verify_mode = ssl.CERT_REQUIRED
+        url = self.start_collector(path='/own/', tls=tls)
+        self.start_node(url, EXPORTER_OTLP_TRACES_ENDPOINT=f'{url}/own/', EXPORTER_OTLP_HEADERS='other=1',
+                        EXPORTER_OTLP_TRACES_HEADERS='Authorization = Basic%20a+b%2C==, empty=',
+                        EXPORTER_OTLP_CERTIFICATE=certificate, EXPORTER_OTLP_CLIENT_CERTIFICATE=certificate,
+                        EXPORTER_OTLP_CLIENT_KEY=key, SERVICE_NAME='shop',
+                        RESOURCE_ATTRIBUTES='service.name=other,team=50%25')
+        self.expect(5, 0, 0)
+        self.assertEqual([self.collector.headers[name] for name in ('authorization', 'empty', 'other')],
+                         ['Basic a+b,==', '', None])
+        attributes = json.loads(self.collector.requests[0])['resourceSpans'][0]['resource']['attributes']
+        self.assertEqual({one['key']: one['value']['stringValue'] for one in attributes},
+                         {'service.name': 'shop', 'service.instance.id': 'a', 'team': '50%'})
+
+    def test_options_win_invalid_variables_are_ignored_and_a_stop_flushes(self):
+        url = self.start_collector()
+        invalid = {'EXPORTER_OTLP_HEADERS': 'key=tulip%0Aother', 'RESOURCE_ATTRIBUTES': 'a=%',
+                   'BSP_MAX_EXPORT_BATCH_SIZE': 0, 'EXPORTER_OTLP_TIMEOUT': '5s',
+                   'EXPORTER_OTLP_COMPRESSION': 'gzip'}
+        self.start_node(f'{url}/other', f'--otlp_endpoint={url}', '--trace_sample=1',
+                        TRACES_SAMPLER='always_off', **invalid)
+        self.stop()
+        self.assertCountEqual(re.findall(r'OTEL_(\w+) is ignored', self.log('a')), invalid)
+        self.assertNotIn('tulip', self.log('a'))
+        eventually(lambda: self.collector.requests)
+
+    def test_variables_turn_the_export_off(self):
+        url = self.start_collector()
+        self.start_node(url, f'--otlp_endpoint={url}', SDK_DISABLED='TRUE')
+        self.stop()
+        self.start_node(url, EXPORTER_OTLP_PROTOCOL='grpc')
+        self.stop()
+        self.assertEqual(self.collector.requests, [])
