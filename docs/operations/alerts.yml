@@ -140,3 +140,30 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $labels.node }} has not agreed with the others for 5 minutes"
           action: "zmq-monitor views"
+      - alert: ProcessHubGatewayFull
+        expr: increase(processhub_gateway_refused_connections_total[5m]) > 0
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: the gateway of {{ $labels.node }} is full and has refused connections"
+          action: "raise gateway_connections, or spread the clients over more nodes"
+      - alert: ProcessHubGatewayTokenFileBroken
+        expr: processhub_gateway_token_file_broken == 1
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} cannot use its token file, so the previous tokens stay valid"
+          action: "zmq-monitor doctor names the mistake"
+      - alert: ProcessHubGatewayCertificateExpiring
+        expr: (processhub_gateway_certificate_expiry_timestamp_seconds > 0) - time() < 14 * 86400
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: the gateway certificate of {{ $labels.node }} has expired or expires within 14 days"
+          action: "renew the certificate"
+      - alert: ProcessHubCollectorRefuses
+        expr: avg_over_time(processhub_span_export_failing[2m]) > 0.25
+        for: 5m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: the OpenTelemetry collector does not take the spans of {{ $labels.node }}"
+          action: "zmq-monitor doctor shows the collector's answer"

@@ -237,3 +237,43 @@ tests:
     promql_expr_test:
       - {expr: *firing, eval_time: 10m}
       - {expr: *firing, eval_time: 13m, exp_samples: [{labels: '{alertname="ProcessHubAllNodesGone"}', value: 1}]}
+
+  - name: a gateway refuses connections at 7m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_gateway_refused_connections_total{hub="shop",node="a"}', values: '0x6 3x13'}
+      - {series: 'processhub_gateway_refused_connections_total{hub="shop",node="b"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubGatewayFull"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: a token file is broken until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_gateway_token_file_broken{hub="shop",node="a"}', values: '1x10 0x9'}
+      - {series: 'processhub_gateway_token_file_broken{hub="shop",node="b"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubGatewayTokenFileBroken"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: a certificate with 13 days left is renewed at 10m, and another node has no TLS
+    interval: 1m
+    input_series:
+      - {series: 'processhub_gateway_certificate_expiry_timestamp_seconds{hub="shop",node="a"}', values: '1123200x10 1296000x9'}
+      - {series: 'processhub_gateway_certificate_expiry_timestamp_seconds{hub="shop",node="b"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubGatewayCertificateExpiring"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}
+
+  - name: a collector refuses spans until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_span_export_failing{hub="shop",node="a"}', values: '1x10 0x9'}
+      - {series: 'processhub_span_export_failing{hub="shop",node="b"}', values: '0x20'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 4m}
+      - {expr: *firing, eval_time: 8m, exp_samples: [{labels: '{alertname="ProcessHubCollectorRefuses"}', value: 1}]}
+      - {expr: *firing, eval_time: 15m}

@@ -276,6 +276,15 @@ void add_messages(Builder& b, const MetricSources& from) {
 void add_http(Builder& b, const MetricSources& from) {
   b.gauge("gateway_connections", "Open connections of the HTTP gateway",
           static_cast<double>(from.gateway.connections));
+  b.gauge("gateway_connection_limit", "Most connections that the HTTP gateway keeps open",
+          static_cast<double>(from.gateway.connection_limit));
+  b.counter("gateway_refused_connections_total", "Connections refused because the gateway was full",
+            from.gateway.refused_connections);
+  b.gauge("gateway_token_file_broken", "1 while the gateway's token file cannot be read or has a mistake",
+          from.gateway.token_file_broken ? 1 : 0);
+  b.gauge("gateway_certificate_expiry_timestamp_seconds",
+          "When the gateway's certificate expires, in seconds since 1970; 0 without TLS",
+          static_cast<double>(from.gateway.certificate_expires));
   b.gauge("gateway_streams", "Open event streams of the HTTP gateway",
           static_cast<double>(from.gateway.streams));
   b.begin(MetricKind::counter, "gateway_responses_total", "Responses of the HTTP gateway");
@@ -284,6 +293,8 @@ void add_http(Builder& b, const MetricSources& from) {
           "Spans that the collector has accepted, and those that were dropped");
   b.add("result", "exported", from.spans.exported);
   b.add("result", "dropped", from.spans.dropped);
+  b.gauge("span_export_failing", "1 while the OpenTelemetry collector is unreachable or refuses spans",
+          from.spans.is_failing ? 1 : 0);
 }
 
 void add_store(Builder& b, const MetricSources& from) {
