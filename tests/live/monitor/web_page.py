@@ -15,6 +15,31 @@ def fits(page):
     return page.value('document.documentElement.scrollWidth <= innerWidth')
 
 
+def clipped_labels(page):
+    """Draws maps of 1 to 16 nodes with long names."""
+    return page.value("""Array.from({length: 16}, (_, last) => {
+      const nodes = Array.from({length: last + 1}, (_, i) =>
+        ({node: `orders-production-7d9f8b6c5d-${i}`, state: 'up', children: 9, partitioned: true}));
+      map.show({nodes, links: []}, () => 'red', '');
+      const {width, height} = $('map').viewBox.baseVal;
+      const clipped = [...document.querySelectorAll('#map .node text')].filter((text) => {
+        const box = text.getBBox();
+        return box.x < 0 || box.y < 0 || box.x + box.width > width || box.y + box.height > height;
+      });
+      showLook();
+      return clipped.map((text) => text.textContent);
+    }).flat()""")
+
+
+def narrowest_gap(page):
+    """Pixels between two headings of the table of hosts."""
+    return page.value("""Math.min(...[...document.querySelectorAll('#hosts-card th')].map((cell) => {
+      const range = new Range();
+      range.selectNodeContents(cell);
+      return range.getBoundingClientRect();
+    }).map((box, i, all) => i ? box.left - all[i - 1].right : Infinity))""")
+
+
 def main():
     if browser.program() is None:
         print('skipped: there is no chromium; tools/dev install brings it')
@@ -38,9 +63,13 @@ def main():
         page.wait('/counter.*get.*ms/s.test($("messages").innerText)')
         page.value('$("close").click(); $("search").value = ""; search()')
         assert fits(page), 'too wide for a desktop'
+        page.wait('/x-0.*counter.*%/s.test($("hot").innerText)', limit=45)
+        page.wait('/x-0.*get.*ms/s.test($("slow").innerText)')
+        assert narrowest_gap(page) >= 10
         for width in (390, 768):
             page.resize(width, 800, mobile=True)
             assert fits(page), f'too wide for {width} pixels'
+            assert not clipped_labels(page), clipped_labels(page)
         page.resize(1440, 900)
         for theme in ('dark', 'light'):
             page.wait(f'$("theme").click() || document.documentElement.dataset.theme === "{theme}"')

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "tools/zmq-monitor/load/load_views.hpp"
+#include "tools/zmq-monitor/view/asking.hpp"
 
 namespace processhub::monitor {
 
@@ -100,7 +101,18 @@ constexpr std::uint64_t kEarlierEvents = 60;  // of each node, shown at the begi
 constexpr std::uint32_t kEventsOfALook = 200;
 constexpr std::int64_t kRemembered_us = 60'000'000;
 constexpr std::size_t kEvents = kMetrics + 1;  // the index of this question's answer
+constexpr std::size_t kSlowAnswer = kEvents + 1;
+constexpr std::size_t kHotAnswer = kEvents + 2;
+constexpr std::size_t kMostLoadRows = 10;
+/// A profile slows the workers down, so it runs only from the first to the second of this many looks.
+constexpr std::uint64_t kLooksPerProfile = 10;
 constexpr std::uint64_t kFromNowOn = ~std::uint64_t{0} >> 1U;
+
+bool is_profiling(std::uint64_t looks) { return looks % kLooksPerProfile == 1; }
+
+Question profile_end(std::uint32_t watcher) {
+  return {"hot", {{"watcher", watcher}, {"most", kMostLoadRows}}};
+}
 
 Question events_after(std::uint64_t number) {
   return {"events", {{"after", number}, {"limit", kEventsOfALook}}};
@@ -124,13 +136,25 @@ void ClusterWatch::run() {
       publish(std::move(*now));
     else
       feed_.publish_look(hubctl::to_line({{"error", "no node answers"}}));
-    if (!feed_.wait_until(next)) return;
+    if (!feed_.wait_until(next)) break;
     if (feed_.readers() == 0) forget();
   }
+  end_profile();
+}
+
+/// A node would continue an abandoned profile for 30 seconds.
+void ClusterWatch::end_profile() {
+  if (!before_ || !is_profiling(looks_)) return;
+  lines_.each(before_->nodes, [this](NodeLook&, Client& client) {
+    [[maybe_unused]] const auto ended = hubctl::ask(client, profile_end(watcher_), options_.patience);
+  });
 }
 
 /// Nothing is kept open for nobody; rates begin anew.
 void ClusterWatch::forget() {
+  end_profile();
+  looks_ = 0;
+  hot_.clear();
   lines_.close();
   stories_.clear();
   before_.reset();
@@ -150,6 +174,9 @@ std::optional<ClusterLook> ClusterWatch::look() {
 void ClusterWatch::ask(NodeLook& node, Client& client, Story& story) {
   auto questions = look_questions();
   questions.push_back(events_after(story.last.value_or(kFromNowOn)));
+  questions.push_back({"slow"});
+  if (looks_ % kLooksPerProfile == 0) questions.push_back({"hot-begin", {{"watcher", watcher_}}});
+  if (is_profiling(looks_)) questions.push_back(profile_end(watcher_));
   hubctl::ask_node(client, node, options_, questions);
   if (!node.answered() || story.last || !node.answers[kEvents].is_object()) return;
   const auto last = node.answers[kEvents].value("last", std::uint64_t{0});
@@ -193,7 +220,12 @@ void ClusterWatch::publish(ClusterLook&& look) {
   }
   if (before_) of.before = std::move(*before_);
   of.now = std::move(look);
-  feed_.publish_look(hubctl::to_line(live_view(of)));
+  if (is_profiling(looks_++))
+    hot_ = first_rows(hot_view(answers_of(of.now, kHotAnswer), "children", "cpu"), kMostLoadRows);
+  auto view = live_view(of);
+  view["hot"] = hot_;
+  view["slow"] = first_rows(slow_view(answers_of(of.now, kSlowAnswer)), kMostLoadRows);
+  feed_.publish_look(hubctl::to_line(view));
   std::stable_sort(events.begin(), events.end(), [](const Json& a, const Json& b) {
     return a.value("time_us", std::int64_t{0}) < b.value("time_us", std::int64_t{0});
   });

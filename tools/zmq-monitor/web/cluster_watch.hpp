@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <random>
 #include <string>
 #include <thread>
 #include <vector>
@@ -43,6 +44,7 @@ class ClusterWatch {
   void ask(NodeLook& node, Client& client, Story& story);
   static void read_events(const NodeLook& node, Story& story, std::vector<Json>& out);
   void publish(ClusterLook&& look);
+  void end_profile();
   void forget();
 
   const hubctl::LookOptions& options_;
@@ -51,6 +53,9 @@ class ClusterWatch {
   std::map<std::string, Story> stories_{};  ///< by life
   std::optional<ClusterLook> before_{};
   std::chrono::steady_clock::time_point looked_{};
+  const std::uint32_t watcher_ = std::random_device()();  ///< names its profile on the nodes
+  std::uint64_t looks_ = 0;                               ///< published since the first reader came
+  Json hot_ = Json::array();                              ///< the rows of the last profile
   std::thread thread_{};
 };
 

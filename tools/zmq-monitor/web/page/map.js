@@ -55,7 +55,7 @@ class ClusterMap {
     this.svg.setAttribute('viewBox', `0 0 ${width} ${height}`);
     this.small = rows.length > (slim ? 8 : 14);
     const wide = width / 2 - (this.small ? 44 : slim ? 56 : 74);
-    const high = height / 2 - (this.small ? 40 : slim ? 58 : 58);
+    const high = height / 2 - (this.small ? 40 : 66);  // the largest circle and its labels fit
     rows.forEach((row, i) => {
       const angle = -Math.PI / 2 + (2 * Math.PI * i) / rows.length;
       const alone = rows.length === 1;
@@ -98,8 +98,19 @@ class ClusterMap {
     const below = y + radius + 16;
     set(name, x, below, row.node);
     set(note, x, below + 14, this.small ? '' : gone ? 'down' : row.error ? 'does not answer' : noteOf(row));
+    for (const label of [name, note]) this.keepInside(label, x);
     group.setAttribute('class', `node${gone ? ' gone' : row.error || row.partitioned ? ' ill' : ''}${chosen ? ' chosen' : ''}`);
     group.setAttribute('aria-label', `${row.node}, ${row.state}, ${row.children || 0} children`);
+  }
+
+  /// Moves a label away from the edge. A label wider than half the map loses its middle, so that it does not cover its neighbour's.
+  keepInside(label, x) {
+    const {width} = this.svg.viewBox.baseVal;
+    const letters = [...label.textContent];
+    for (let kept = Math.min(30, letters.length >> 1); kept > 0 && label.getComputedTextLength() > width / 2 - 10; kept--)
+      label.textContent = [...letters.slice(0, kept), '…', ...letters.slice(-kept)].join('');
+    const half = label.getComputedTextLength() / 2 + 4;
+    label.setAttribute('x', Math.max(half, Math.min(width - half, x)));
   }
 
   /// A child on its way; several of one moment are one dot.

@@ -72,6 +72,7 @@ function showLook() {
   showTotals(alive);
   showFindings(look.findings);
   showMessages(look.messages);
+  showLoad(look);
   showHosts(look.hosts);
   map.show(look, colorOf, state.chosen);
   $('rows').replaceChildren(...look.nodes.filter((row) => row.state !== 'left').map(rowOf));
@@ -94,21 +95,36 @@ function showTotals(alive) {
     total('dead letters', compact(entities.dead_letters)));
 }
 
-const cell = (className, inside) => h('td', {className}, inside);
+const cell = (className, ...inside) => h('td', {className}, ...inside);
+const ms = (value) => value === null || value === undefined ? '–' : `${compact(value)} ms`;
 
 function showMessages(rows) {
   $('messages-card').hidden = rows.length === 0;
-  const ms = (value) => value === null ? '–' : `${compact(value)} ms`;
   $('messages').replaceChildren(...rows.map((row) => h('tr', {}, cell('', row.type), cell('', row.message), cell('n', compact(row.per_s)),
     cell(row.errors_per_s ? 'n wide bad-text' : 'n wide', compact(row.errors_per_s)), cell('n wide', ms(row.mailbox_ms)),
     cell('n', ms(row.handler_ms)), cell('n wide', ms(row.store_ms)))));
+}
+
+/// The hottest children and the slowest calls of the cluster, side by side.
+function showLoad({hot, slow}) {
+  const child = (row, note) => cell('long', childLink(row.child), h('span', {className: row.error ? 'sub bad' : 'sub'}, note));
+  const fill = (id, rows, cells) => {
+    $(`${id}-card`).hidden = hot.length + slow.length === 0;
+    $(id).replaceChildren(...rows.filter((row) => !state.chosen || row.node === state.chosen).map((row) => h('tr', {}, ...cells(row))));
+    if (!$(id).childElementCount) $(id).append(h('tr', {}, cell('', h('span', {className: 'sub'}, rows.length ? 'None of the top ten is on this node.' : 'None.'))));
+  };
+  fill('hot', hot, (row) => [child(row, row.type), cell('wide long', chip(row.node)), cell('n', `${compact(100 * row.cpu)} %`),
+    cell('n', compact(row.per_s)), cell('n wide', compact(row.mailbox))]);
+  fill('slow', slow, (row) => [child(row, [row.message, row.error, `${span(row.ago_ms)} ago`].filter(Boolean).join(' · ')),
+    cell('wide long', chip(row.node)), cell('n', ms(row.total_ms)), cell('n wide', ms(row.mailbox_ms)), cell('n', ms(row.handler_ms)),
+    cell('n wide', ms(row.store_ms))]);
 }
 
 function showHosts(hosts) {
   $('hosts-card').hidden = hosts.length === 0;
   $('hosts').replaceChildren(...hosts.filter((host) => !state.chosen || host.node === state.chosen).map((host) => h('tr', {},
     cell('', chip(host.node)), cell('', host.type), cell('', host.child ? childLink(host.child) : '–'), cell('n wide', compact(host.workers)),
-    cell('n', host.pid ? `${Math.round(host.memory / 2 ** 20)} MiB` : '–'), cell('n', compact(host.restarts)), cell('wide', host.last_death))));
+    cell('n', host.pid ? `${Math.round(host.memory / 2 ** 20)} MiB` : '–'), cell('n', compact(host.restarts)), cell('wide long', host.last_death))));
 }
 
 function showFindings(findings) {
@@ -134,7 +150,6 @@ function showFindings(findings) {
 
 function rowOf(row) {
   const cell = (text, wide, bad) => h('td', {className: `n${wide ? ' wide' : ''}${bad ? ' bad-text' : ''}`}, text);
-  const ms = (value) => value === null || value === undefined ? '–' : `${compact(value)} ms`;
   const troubled = row.state !== 'up' || Boolean(row.error);
   const sub = h('span', {className: `sub${troubled ? ' bad' : ''}`}, row.error && row.state === 'up' ? 'does not answer' : noteOfState(row));
   const out = h('tr', {className: row.node === state.chosen ? 'chosen' : '', tabIndex: 0}, h('td', {}, chip(row.node), sub),
