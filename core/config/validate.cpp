@@ -125,6 +125,8 @@ Found gateway(const HubConfig& c) {
   if (c.gateway_certificate.empty() != c.gateway_key.empty())
     return c.gateway_key.empty() ? problem("gateway_certificate", "needs gateway_key")
                                  : problem("gateway_key", "needs gateway_certificate");
+  if (const auto& tls = c.gateway_min_tls; tls != "1.0" && tls != "1.1" && tls != "1.2" && tls != "1.3")
+    return problem("gateway_min_tls", expected("1.0, 1.1, 1.2 or 1.3", tls).message);
   if (c.gateway.empty()) return {};
   const auto endpoint = parse_endpoint("tcp://" + c.gateway);
   if (!endpoint || c.gateway.find("://") != std::string::npos)

@@ -5,22 +5,20 @@
 #include <algorithm>
 #include <chrono>
 #include <condition_variable>
-#include <cstdlib>
 #include <exception>
 #include <mutex>
 #include <utility>
 
-#include "tools/http/connection.hpp"
+#include "core/base/text/strings.hpp"
+#include "transport/http/daemon.hpp"
 #include "transport/http/listener.hpp"
-#include "transport/http/request_target.hpp"
+#include "transport/http/microhttpd.hpp"
 
 namespace processhub::http {
 
 namespace {
 
-constexpr unsigned kSilence_s = 30;
-constexpr std::chrono::seconds kToTake{1};    // the library does not tell of one that it has no memory for
-constexpr unsigned kMostConnections = 4'096;  // with those that are being answered, or cut off
+constexpr std::chrono::seconds kToTake{1};  // the library does not tell of one that it has no memory for
 
 /// Most descriptors are for the work of the process.
 std::size_t places_to_wait() {
@@ -29,38 +27,63 @@ std::size_t places_to_wait() {
   return std::clamp<std::size_t>(files.rlim_cur / 4, 1, kMostWaiting);
 }
 
-bool announces_too_much(MHD_Connection* connection) {
-  const std::string length(request_value(connection, MHD_HEADER_KIND, "Content-Length"));
-  return std::strtoull(length.c_str(), nullptr, 10) > kLargestBody;
+Request request_of(const Incoming& incoming) {
+  const auto connection = incoming.connection;
+  Request request{std::string(incoming.method), std::string(incoming.target.path()), connection.peer()};
+  for (const auto& [name, value] : connection.headers())
+    request.headers.emplace(lower(name), value.value_or(""));
+  for (const auto& [name, value] : connection.parameters())
+    request.parameters.emplace(name, value.value_or(""));
+  if (!incoming.body.empty()) request.parameters.merge(connection.parse_form(incoming.body));
+  return request;
 }
 
-/// A request that is being received.
-struct Incoming {
-  RequestTarget target;
-  std::string body{};
-  bool has_head = false;
-  /// It has passed the checks of its head, and has no response yet. A stopping libmicrohttpd discards a
-  /// queued response, and continues with the request.
-  bool is_admitted = false;
+std::optional<Response> refusal_of(const Incoming& incoming) {
+  // The library passes the names in a form without their lengths.
+  if (incoming.has_zero_byte || incoming.body.find("%00") != std::string::npos ||
+      incoming.body.find('\0') != std::string::npos)
+    return plain(kBadRequest, kZeroByteRefusal);
+  if (incoming.is_too_large)
+    return plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most");
+  return std::nullopt;
+}
+
+/// The pieces of a stream, cut to the room that the library has.
+struct Pieces {
+  Response::Stream next{};
+  std::string piece{};
+  std::size_t sent = 0;
+
+  std::optional<std::size_t> operator()(char* into, std::size_t room) {
+    while (sent == piece.size()) {
+      auto more = next();
+      if (!more) return std::nullopt;
+      piece = std::move(*more);
+      sent = 0;
+    }
+    const auto size = piece.copy(into, room, sent);
+    sent += size;
+    return size;
+  }
 };
+
+bool respond(Connection connection, Response response) {
+  auto out = response.stream ? Outgoing(Pieces{std::move(response.stream)}) : Outgoing(response.body);
+  out.use_http_1_0();  // the connection must not live on as that of a client without a token
+  out.add_header("Cache-Control", "no-store");
+  if (!response.type.empty()) out.add_header("Content-Type", response.type.c_str());
+  for (const auto& [name, value] : response.headers) out.add_header(name.c_str(), value.c_str());
+  return out.send(connection, response.status);
+}
 
 }  // namespace
 
-class Server::Impl {
+class Server::Impl final : private Service {
  public:
   explicit Impl(Handler handler) : handler_(std::move(handler)) {}
 
-  /// The library's own way to accept takes a core when the process has no descriptors left.
   Result<void> start(const std::string& host, std::uint16_t port) {
-    constexpr unsigned kFlags =
-        MHD_USE_THREAD_PER_CONNECTION | MHD_USE_POLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_USE_NO_LISTEN_SOCKET;
-    daemon_.reset(mhd().MHD_start_daemon(kFlags, 0, nullptr, nullptr, on_input, this,        //
-                                         MHD_OPTION_NOTIFY_CONNECTION, on_connection, this,  //
-                                         MHD_OPTION_URI_LOG_CALLBACK, on_target, this,       //
-                                         MHD_OPTION_NOTIFY_COMPLETED, on_completed, this,    //
-                                         MHD_OPTION_CONNECTION_TIMEOUT, kSilence_s,          //
-                                         MHD_OPTION_CONNECTION_LIMIT, kMostConnections, MHD_OPTION_END));
-    if (!daemon_) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
+    if (!daemon_.is_running()) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
     auto port_socket = listen_at(host, port);
     if (!port_socket) return port_socket.error();
     listener_ = std::make_unique<Listener>(std::move(*port_socket),
@@ -73,65 +96,34 @@ class Server::Impl {
   /// One at a time: what waits for the library has a descriptor, and no place in the waiting room yet.
   void hand_over(int socket, const zmq_detail::SocketAddress& peer) {
     std::unique_lock lock(mutex_);
-    handed_over_ = mhd().MHD_add_connection(daemon_.get(), socket, peer.data(), peer.size) == MHD_YES;
+    handed_over_ = daemon_.add(socket, peer);
     taken_.wait_for(lock, kToTake, [this] { return !handed_over_; });
   }
 
-  static void on_connection(void* impl, MHD_Connection* connection, void**,
-                            MHD_ConnectionNotificationCode what) {
-    auto& self = *static_cast<Impl*>(impl);
-    if (what != MHD_CONNECTION_NOTIFY_STARTED) return self.waiting_.leave(socket_of(connection));
-    self.waiting_.enter(socket_of(connection));
-    const std::lock_guard lock(self.mutex_);
-    self.handed_over_ = false;
-    self.taken_.notify_one();
+  void on_open(Connection connection) override {
+    waiting_.enter(connection.socket());
+    const std::lock_guard lock(mutex_);
+    handed_over_ = false;
+    taken_.notify_one();
   }
 
-  /// Returns the context of the request.
-  static void* on_target(void*, const char* target, MHD_Connection*) try {
-    return new Incoming{RequestTarget(target != nullptr ? target : "")};
-  } catch (const std::exception&) {
-    return nullptr;
+  void on_close(int socket) override { waiting_.leave(socket); }
+
+  bool admit(const IncomingPtr& request) override {
+    const auto refused = refusal_of(*request);
+    if (refused) respond(request->connection, *refused);
+    return !refused;
   }
 
-  /// Called with the head, with each part of the body, and at the end.
-  static MHD_Result on_input(void* self, MHD_Connection* connection, const char*, const char* method,
-                             const char* version, const char* part, std::size_t* size, void** kept) try {
-    if (*kept == nullptr) return MHD_NO;
-    auto& incoming = *static_cast<Incoming*>(*kept);
-    if (!std::exchange(incoming.has_head, true)) {
-      if (incoming.target.has_zero_byte(version))
-        return respond(connection, plain(kBadRequest, kZeroByteRefusal));
-      if (announces_too_much(connection))
-        return respond(connection,
-                       plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most"));
-      incoming.is_admitted = true;
-      return MHD_YES;
-    }
-    if (!std::exchange(incoming.is_admitted, false)) return MHD_NO;
-    // The library passes the names in a form without their lengths.
-    if (*size == 0 &&
-        (incoming.body.find("%00") != std::string::npos || incoming.body.find('\0') != std::string::npos))
-      return respond(connection, plain(kBadRequest, kZeroByteRefusal));
-    if (*size == 0)
-      return static_cast<Impl*>(self)->answer(
-          connection, request_of(connection, method, incoming.target.path(), incoming.body));
-    incoming.body.append(part, std::exchange(*size, 0));
-    incoming.is_admitted = incoming.body.size() <= kLargestBody;
-    return incoming.is_admitted ? MHD_YES : MHD_NO;
-  } catch (const std::exception& failure) {  // it must not pass through C
-    return respond(connection, plain(kFailed, failure.what()));
-  }
-
-  static void on_completed(void*, MHD_Connection*, void** kept, MHD_RequestTerminationCode) {
-    delete static_cast<Incoming*>(std::exchange(*kept, nullptr));
-  }
-
-  MHD_Result answer(MHD_Connection* connection, const Request& request) {
-    waiting_.leave(socket_of(connection));
-    auto response = handler_(request);
-    if (!response.stream) waiting_.enter(socket_of(connection));
+  bool serve(const IncomingPtr& request) override try {
+    const auto connection = request->connection;
+    if (const auto refused = refusal_of(*request)) return respond(connection, *refused);
+    waiting_.leave(connection.socket());
+    auto response = handler_(request_of(*request));
+    if (!response.stream) waiting_.enter(connection.socket());
     return respond(connection, std::move(response));
+  } catch (const std::exception& failure) {
+    return respond(request->connection, plain(kFailed, failure.what()));
   }
 
   const Handler handler_;
@@ -139,7 +131,7 @@ class Server::Impl {
   std::mutex mutex_{};
   std::condition_variable taken_{};
   bool handed_over_ = false;  ///< and not taken
-  std::unique_ptr<MHD_Daemon, void (*)(MHD_Daemon*)> daemon_{nullptr, mhd().MHD_stop_daemon};
+  Daemon daemon_{*this, Daemon::Threads::per_connection, kLargestBody, {}};
   std::unique_ptr<Listener> listener_{};  // ends first
 };
 

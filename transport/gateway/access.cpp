@@ -16,10 +16,11 @@ constexpr std::size_t kMostAudited = 1'024;
 /// EventSource cannot set a header, so a stream may have its token in the query (RFC 6750).
 std::string_view token_in(const Exchange& exchange) {
   constexpr std::string_view kScheme = "bearer ";
-  const auto header = exchange.header("Authorization");
+  const auto header = exchange.connection.header("Authorization");
   if (lower(header.substr(0, kScheme.size())) == kScheme)
     return header.substr(std::min(header.find_first_not_of(' ', kScheme.size()), header.size()));
-  return exchange.path.starts_with("/v1/topics/") ? exchange.parameter("access_token") : std::string_view();
+  return exchange.path.starts_with("/v1/topics/") ? exchange.connection.parameter("access_token")
+                                                  : std::string_view();
 }
 
 Response unauthorized(const char* why) {
@@ -31,23 +32,53 @@ Response unauthorized(const char* why) {
 }  // namespace
 
 Access::Access(const HubConfig& config, std::vector<Token> tokens, runtime::Logger log)
-    : tokens_file_(config.gateway_tokens),
-      rate_(config.gateway_rate),
-      log_(std::move(log)),
-      tokens_(std::move(tokens)) {
+    : tokens_file_(config.gateway_tokens), rate_(config.gateway_rate), log_(std::move(log)) {
   for (const auto& origin : config.gateway_origins)
     origins_.push_back(lower(origin.substr(0, origin.find_last_not_of('/') + 1)));
+  const LockGuard lock(mutex_);
+  adopt(std::move(tokens));
 }
 
-/// A browser names the page in Origin, except for GETs whose response the page cannot read. After DNS
-/// rebinding it takes a foreign page for ours, but then Host has the foreign name.
+void Access::adopt(std::vector<Token> tokens) {
+  for (auto& token : tokens) {
+    const auto same = std::ranges::find(tokens_, token);
+    token.serial = same != tokens_.end() ? same->serial : ++last_serial_;
+  }
+  tokens_ = std::move(tokens);
+}
+
+std::vector<Token> Access::current_tokens() const {
+  const LockGuard lock(mutex_);
+  return tokens_;
+}
+
+bool Access::is_current(std::uint32_t serial) const {
+  return std::ranges::find(tokens_, serial, &Token::serial) != tokens_.end();
+}
+
+bool Access::has_stale_token(const Exchange& exchange) const {
+  const LockGuard lock(mutex_);
+  return !tokens_file_.empty() && !is_current(exchange.token_serial);
+}
+
+std::optional<protocol::Concern> Access::concern() const {
+  const LockGuard lock(mutex_);
+  if (file_error_.empty()) return std::nullopt;
+  return protocol::Concern{.check = "gateway_tokens",
+                           .text = "the gateway keeps its earlier tokens: " + file_error_,
+                           .advice = "fix the token file; the node cannot restart with it"};
+}
+
+/// A browser names the page in Origin, except for GETs to the page's own origin, and GETs whose response the
+/// page cannot read. After DNS rebinding it takes a foreign page for ours, but then Host has the foreign
+/// name.
 std::optional<Response> Access::foreign_page(Exchange& exchange) const {
-  if (tokens_file_.empty() && !http::host_allowed(exchange.header("Host"), {}))
+  if (tokens_file_.empty() && !http::host_allowed(exchange.connection.header("Host"), {}))
     return problem(
         421, {ErrorCode::refused, "without gateway_tokens, the Host header must be localhost or an address"});
-  const auto origin = exchange.header("Origin");
-  const auto site = exchange.header("Sec-Fetch-Site");
-  if (origin.empty() && (site.empty() || site == "none")) return std::nullopt;
+  const auto origin = exchange.connection.header("Origin");
+  const auto site = exchange.connection.header("Sec-Fetch-Site");
+  if (origin.empty() && (site.empty() || site == "none" || site == "same-origin")) return std::nullopt;
   if (std::ranges::count(origins_, origin) == 0)
     return problem({ErrorCode::refused, "web pages of the origin '" + shortened(origin) +
                                             "' may not call this gateway (gateway_origin)"});
@@ -60,7 +91,7 @@ std::optional<Response> Access::authenticate(Exchange& exchange, const std::stri
   const auto given = token_in(exchange);
   if (const auto* token = find_token(tokens_, given)) {
     exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights, "token"});
-    exchange.tokens_version = tokens_version_;
+    exchange.token_serial = token->serial;
     return std::nullopt;
   }
   return unauthorized(given.empty() ? "a bearer token is needed" : "the token is not known");
@@ -69,7 +100,7 @@ std::optional<Response> Access::authenticate(Exchange& exchange, const std::stri
 std::optional<Response> Access::admit(Exchange& exchange) {
   auto refused = foreign_page(exchange);
   if (!refused && rate_ == 0 && tokens_file_.empty()) return std::nullopt;
-  const auto peer = exchange.peer();
+  const auto peer = exchange.connection.peer();
   const LockGuard lock(mutex_);
   if (!refused) refused = authenticate(exchange, peer);
   if (rate_ != 0 && !rates_[exchange.who ? "[" + exchange.who->key : peer].take(rate_, boot_now()))
@@ -90,8 +121,8 @@ std::optional<Response> Access::authorize(Exchange& exchange, Right needed, std:
     audit("refused a request without a valid token", exchange.path);
     return unauthorized("a bearer token is needed");
   }
-  if (tokens_changed_since(exchange))
-    if (auto refused = authenticate(exchange, exchange.peer())) {
+  if (!is_current(exchange.token_serial))
+    if (auto refused = authenticate(exchange, exchange.connection.peer())) {
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
       return refused;
     }
@@ -128,19 +159,21 @@ void Access::flush() {
   flush_before(kNever);
 }
 
-/// A file with a mistake changes nothing, because it may be half written.
+/// A file with a mistake may be half written, so it revokes only the tokens that it has commented out.
 bool Access::tick() {
   auto tokens = tokens_file_.empty() ? std::vector<Token>() : read_tokens(tokens_file_);
+  const auto error = tokens ? std::string() : tokens.error().message;
+  if (!tokens) tokens = without_commented_out(current_tokens(), tokens_file_);
   const auto now = boot_now();
   const LockGuard lock(mutex_);
   std::erase_if(rates_, [now](const auto& one) { return one.second.is_full(now); });
   flush_before(now - kAuditPeriod);
-  const auto error = tokens ? std::string() : tokens.error().message;
-  if (std::exchange(file_error_, error) != error && !tokens)
-    log_.error(LogPart::clients, "gateway_tokens: " + error + "; the earlier tokens stay valid");
-  if (!tokens || *tokens == tokens_) return false;
-  tokens_ = std::move(*tokens);
-  ++tokens_version_;
+  if (std::exchange(file_error_, error) != error && !error.empty())
+    log_.error(LogPart::clients,
+               "gateway_tokens: " + error + "; the earlier tokens stay valid, unless they are commented out");
+  if (*tokens == tokens_ && std::ranges::equal(*tokens, tokens_, {}, &Token::written, &Token::written))
+    return false;
+  adopt(std::move(*tokens));
   log_.info(LogPart::clients,
             "gateway: the tokens are now " + listed(tokens_, [](const Token& token) { return token.name; }));
   return true;

@@ -2,7 +2,6 @@
 // audit log. Any thread.
 #pragma once
 
-#include <atomic>
 #include <chrono>
 #include <map>
 #include <optional>
@@ -11,6 +10,7 @@
 #include <vector>
 
 #include "core/base/clock.hpp"
+#include "core/protocol/report.hpp"
 #include "core/runtime/operate/logging.hpp"
 #include "processhub/config.hpp"
 #include "transport/gateway/exchange.hpp"
@@ -44,9 +44,10 @@ class Access {
   /// be valid: a body can arrive long after its head.
   std::optional<Response> authorize(Exchange& exchange, Right needed, std::string_view what,
                                     std::string_view id);
-  bool tokens_changed_since(const Exchange& exchange) const {
-    return exchange.tokens_version != tokens_version_;
-  }
+  /// Whether the exchange's token has been changed or removed since it was checked.
+  bool has_stale_token(const Exchange& exchange) const;
+  /// While the token file is broken.
+  std::optional<protocol::Concern> concern() const;
   /// About once a second. True: the tokens have changed.
   bool tick();
   /// Writes the audit lines that are still being counted.
@@ -60,6 +61,9 @@ class Access {
   };
   std::optional<Response> foreign_page(Exchange& exchange) const;
   std::optional<Response> authenticate(Exchange& exchange, const std::string& peer) PH_REQUIRES(mutex_);
+  std::vector<Token> current_tokens() const;
+  bool is_current(std::uint32_t serial) const PH_REQUIRES(mutex_);
+  void adopt(std::vector<Token> tokens) PH_REQUIRES(mutex_);
   void audit(const std::string& kind, std::string_view details) PH_REQUIRES(mutex_);
   void flush_before(Time time) PH_REQUIRES(mutex_);
 
@@ -67,9 +71,9 @@ class Access {
   std::vector<std::string> origins_{};
   const std::uint32_t rate_;
   const runtime::Logger log_;
-  std::atomic<std::uint32_t> tokens_version_{0};  ///< changes under the lock
-  Mutex mutex_{};
-  std::vector<Token> tokens_ PH_GUARDED_BY(mutex_);
+  mutable Mutex mutex_{};
+  std::vector<Token> tokens_ PH_GUARDED_BY(mutex_){};
+  std::uint32_t last_serial_ PH_GUARDED_BY(mutex_) = 0;
   std::string file_error_ PH_GUARDED_BY(mutex_){};  ///< that was last logged
   std::map<std::string, RateLimit> rates_ PH_GUARDED_BY(mutex_){};
   std::map<std::string, Audited> audited_ PH_GUARDED_BY(mutex_){};

@@ -1,58 +1,44 @@
 #include "transport/gateway/exchange.hpp"
 
-#include <arpa/inet.h>
-
-#include <array>
-
-#include "transport/http/microhttpd.hpp"
+#include <poll.h>
+#include <sys/socket.h>
 
 namespace processhub::gateway {
 
 void Suspended::close() {
   const LockGuard lock(mutex);
   is_closed = true;
-  for (auto* connection : std::exchange(connections, {})) mhd().MHD_resume_connection(connection);
+  for (const auto& [socket, connection] : std::exchange(connections, {})) connection.resume();
 }
 
-std::string_view Exchange::header(const char* name) const {
-  return request_value(connection_, MHD_HEADER_KIND, name);
+std::size_t Suspended::end_abandoned() {
+  const LockGuard lock(mutex);
+  std::vector<pollfd> sockets;
+  sockets.reserve(connections.size());
+  for (const auto& [socket, connection] : connections) sockets.push_back({socket, POLLRDHUP, 0});
+  ::poll(sockets.data(), sockets.size(), 0);
+  for (const auto& socket : sockets) {
+    if (socket.revents == 0) continue;
+    ::shutdown(socket.fd, SHUT_RDWR);
+    abandoned.insert(socket.fd);
+    connections.extract(socket.fd).mapped().resume();
+  }
+  return abandoned.size();
 }
 
-std::string_view Exchange::parameter(const char* name) const {
-  return request_value(connection_, MHD_GET_ARGUMENT_KIND, name);
-}
-
-std::vector<Exchange::Parameter> Exchange::parameters() const {
-  std::vector<Parameter> all;
-  const auto add = [](void* to, MHD_ValueKind, const char* name, std::size_t name_size, const char* value,
-                      std::size_t value_size) {
-    auto& added = static_cast<decltype(all)*>(to)->emplace_back(Parameter{{name, name_size}});
-    if (value != nullptr) added.value.emplace(value, value_size);
-    return MHD_YES;
-  };
-  mhd().MHD_get_connection_values_n(connection_, MHD_GET_ARGUMENT_KIND, add, &all);
-  return all;
-}
-
-std::string Exchange::peer() const {
-  const auto* address =
-      mhd().MHD_get_connection_info(connection_, MHD_CONNECTION_INFO_CLIENT_ADDRESS)->client_addr;
-  std::array<char, INET6_ADDRSTRLEN> text{};
-  const void* bytes = &reinterpret_cast<const sockaddr_in*>(address)->sin_addr;
-  if (address->sa_family == AF_INET6) bytes = &reinterpret_cast<const sockaddr_in6*>(address)->sin6_addr;
-  ::inet_ntop(address->sa_family, bytes, text.data(), text.size());
-  return text.data();
+bool Exchange::is_abandoned() const {
+  const LockGuard lock(suspended_->mutex);
+  return suspended_->abandoned.contains(socket_);
 }
 
 void Exchange::suspend() {
-  mhd().MHD_suspend_connection(connection_);
-  suspended_->connections.insert(connection_);
+  connection.suspend();
+  suspended_->connections.emplace(socket_, connection);
   is_suspended_ = true;
 }
 
 void Exchange::resume() {
-  if (std::exchange(is_suspended_, false) && suspended_->connections.erase(connection_) != 0)
-    mhd().MHD_resume_connection(connection_);
+  if (std::exchange(is_suspended_, false) && suspended_->connections.erase(socket_) != 0) connection.resume();
 }
 
 void Exchange::respond(Response response) {
@@ -86,6 +72,7 @@ void Exchange::end_stream() {
 
 std::optional<std::size_t> Exchange::read_stream(char* into, std::size_t room) {
   const LockGuard lock(suspended_->mutex);
+  if (suspended_->abandoned.contains(socket_)) return std::nullopt;
   if (unread_.empty() && (has_ended_ || suspended_->is_closed)) return std::nullopt;
   if (unread_.empty()) suspend();
   const auto size = unread_.copy(into, room);
@@ -96,7 +83,7 @@ std::optional<std::size_t> Exchange::read_stream(char* into, std::size_t room) {
 void Exchange::complete() {
   const LockGuard lock(suspended_->mutex);
   has_ended_ = true;
-  if (std::exchange(is_suspended_, false)) suspended_->connections.erase(connection_);
+  if (std::exchange(is_suspended_, false)) suspended_->connections.erase(socket_);
 }
 
 }  // namespace processhub::gateway

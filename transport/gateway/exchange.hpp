@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -14,7 +15,7 @@
 
 #include "core/api/rights.hpp"
 #include "core/base/mutex.hpp"
-#include "transport/http/request_target.hpp"
+#include "transport/http/daemon.hpp"
 
 namespace processhub::gateway {
 
@@ -24,44 +25,35 @@ struct Response {
   std::string body{};
   std::vector<std::pair<const char*, std::string>> headers{};
   bool is_stream = false;  ///< Exchange::write() supplies the body
+  bool closes = false;     ///< the connection
 };
 
 /// The suspended connections of a server. Its lock also guards their exchanges, which may outlive the server.
 struct Suspended {
   Mutex mutex{};
-  std::set<MHD_Connection*> connections PH_GUARDED_BY(mutex){};
-  bool is_closed PH_GUARDED_BY(mutex) = false;  ///< nothing waits any more
+  std::map<int, http::Connection> connections PH_GUARDED_BY(mutex){};  ///< by socket
+  std::set<int> abandoned PH_GUARDED_BY(mutex){};  ///< sockets that were resumed in order to be closed
+  bool is_closed PH_GUARDED_BY(mutex) = false;     ///< nothing waits any more
 
   /// Resumes all.
   void close();
+  /// Ends the connections that their clients have closed. Returns how many such connections are still open.
+  std::size_t end_abandoned();
 };
 
-class Exchange {
+class Exchange : public http::Incoming {
  public:
   /// A stream's reader may be this far behind. Beyond that, pieces are refused.
   static constexpr std::size_t kMostUnread = 1U << 20;
 
-  Exchange(std::shared_ptr<Suspended> suspended, MHD_Connection* connection, std::string_view raw_target)
-      : target(raw_target), suspended_(std::move(suspended)), connection_(connection) {}
+  Exchange(std::shared_ptr<Suspended> suspended, http::Connection from, std::string_view raw_target)
+      : Incoming(from, raw_target), suspended_(std::move(suspended)), socket_(from.socket()) {}
 
   // -- the request: the server's thread, until the response
-  /// Empty, with null data(), if there is none.
-  std::string_view header(const char* name) const;
-  std::string_view parameter(const char* name) const;
-  struct Parameter {
-    std::string_view name{};
-    std::optional<std::string_view> value{};  ///< none: it has no `=`
-  };
-  std::vector<Parameter> parameters() const;
-  std::string peer() const;
-  const http::RequestTarget target;
   const std::string_view path = target.path();
-  std::string_view method{};
-  std::string body{};
-  std::size_t body_size = 0;         ///< with what was too much to keep
-  PrincipalPtr who{};                ///< null: it has shown no valid token
-  std::uint32_t tokens_version = 0;  ///< of the list in which `who` was found
-  std::string origin{};              ///< of a web page that may read the response
+  PrincipalPtr who{};              ///< null: it has shown no valid token
+  std::uint32_t token_serial = 0;  ///< of the token of `who`
+  std::string origin{};            ///< of a web page that may read the response
 
   // -- any thread
   /// Once.
@@ -71,8 +63,7 @@ class Exchange {
   void end_stream();
 
   // -- for the server
-  enum class Stage : std::uint8_t { awaiting_head, not_admitted, admitted, dispatched };
-  Stage stage = Stage::awaiting_head;
+  bool is_abandoned() const;
   /// Suspends the connection if there is none yet. `if_closed` is the response when the server ends first.
   std::optional<Response> take_response(const Response& if_closed);
   /// Returns the size. 0: the connection is suspended. None: the stream has ended.
@@ -85,7 +76,7 @@ class Exchange {
   void resume() PH_REQUIRES(suspended_->mutex);
 
   const std::shared_ptr<Suspended> suspended_;
-  MHD_Connection* const connection_;
+  const int socket_;
   std::optional<Response> response_ PH_GUARDED_BY(suspended_->mutex){};
   std::string unread_ PH_GUARDED_BY(suspended_->mutex){};
   bool is_suspended_ PH_GUARDED_BY(suspended_->mutex) = false;

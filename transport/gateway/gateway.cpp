@@ -1,8 +1,8 @@
 #include "transport/gateway/gateway.hpp"
 
+#include <algorithm>
 #include <condition_variable>
-#include <fstream>
-#include <sstream>
+#include <iterator>
 #include <thread>
 
 #include "core/config/forms/values.hpp"
@@ -22,41 +22,25 @@ namespace {
 
 struct Files {
   std::vector<Token> tokens{};
-  std::string certificate{};
-  std::string key{};
+  std::unique_ptr<Certificate> certificate{};  ///< null: no TLS
 };
-
-Error of_option(const char* option, const std::string& text) {
-  return {ErrorCode::invalid, option + (": " + text)};
-}
-
-Result<std::string> read_pem(const char* option, const std::string& path) {
-  std::ostringstream text;
-  text << std::ifstream(path).rdbuf();
-  if (text.view().find("-----BEGIN") == std::string_view::npos)
-    return of_option(option, path + " is no readable PEM file");
-  return text.str();
-}
 
 Result<Files> read_files(const HubConfig& config) {
   Files files;
   if (!config.gateway_tokens.empty()) {
     auto tokens = read_tokens(config.gateway_tokens);
-    if (!tokens) return of_option("gateway_tokens", tokens.error().message);
+    if (!tokens) return {ErrorCode::invalid, "gateway_tokens: " + tokens.error().message};
     files.tokens = std::move(*tokens);
   }
   if (config.gateway_certificate.empty()) return files;
-  if (const auto safe = check_secret_file(config.gateway_key); !safe)
-    return of_option("gateway_key", safe.error().message);
-  const auto certificate = read_pem("gateway_certificate", config.gateway_certificate);
-  const auto key = read_pem("gateway_key", config.gateway_key);
-  if (!certificate || !key) return certificate ? key.error() : certificate.error();
-  return Files{std::move(files.tokens), *certificate, *key};
+  files.certificate = std::make_unique<Certificate>(config);
+  if (const auto read = files.certificate->load(); !read.ok()) return read.error();
+  return files;
 }
 
-Response wrong_method(const char* allowed) {
-  auto response = problem(405, {ErrorCode::invalid, std::string("this route takes ") + allowed});
-  response.headers.emplace_back("Allow", allowed);
+Response wrong_method(const std::string& allowed) {
+  auto response = problem(405, {ErrorCode::invalid, "this route takes " + allowed});
+  response.headers.emplace_back("Allow", allowed == "GET" ? "GET, HEAD" : allowed);
   return response;
 }
 
@@ -64,7 +48,7 @@ Response preflight() {
   return {.status = 204,
           .headers = {{"Access-Control-Allow-Methods", "GET, POST"},
                       {"Access-Control-Allow-Headers",
-                       "Authorization, Content-Type, Idempotency-Key, traceparent, tracestate"},
+                       "Authorization, Content-Type, Idempotency-Key, traceparent, tracestate, baggage"},
                       {"Access-Control-Max-Age", "600"}}};
 }
 
@@ -72,15 +56,16 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
  public:
   HttpGateway(Hub::Impl& hub, const HubConfig& config, Files files, UniqueFd socket)
       : hub_(hub),
-        url_((files.certificate.empty() ? "http://" : "https://") +
+        url_((files.certificate ? "https://" : "http://") +
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
         openapi_(openapi_document(*hub.worker_types(), config)),
         access_(config, std::move(files.tokens), hub.log()),
         concerns_(hub.log()),
+        redactor_(hub.log()),
+        certificate_(std::move(files.certificate)),
         feeds_(hub),
-        server_({config.gateway_connections, config.gateway_max_body, std::move(files.certificate),
-                 std::move(files.key)},
-                std::move(socket), *this) {}
+        server_({config.gateway_connections, config.gateway_max_body, certificate_.get()}, std::move(socket),
+                *this, concerns_) {}
 
   bool is_usable() const { return server_.is_usable(); }
 
@@ -95,15 +80,23 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     server_.stop_accepting();
     feeds_.end_all();
     server_.close(patience);
+    feeds_.end_all();  // the subscriptions that began during the drain
     access_.flush();
   }
   std::string url() const override { return url_; }
   runtime::GatewayLoad load() const override {
     auto load = server_.load();
     load.streams = feeds_.streams();
+    load.token_file_broken = access_.concern().has_value();
+    if (certificate_) load.certificate_expires = certificate_->expires();
     return load;
   }
-  std::vector<protocol::Concern> concerns() const override { return concerns_.list(boot_now()); }
+  std::vector<protocol::Concern> concerns() const override {
+    auto all = concerns_.list(boot_now());
+    if (const auto of_tokens = access_.concern()) all.push_back(*of_tokens);
+    if (certificate_) std::ranges::copy(certificate_->concerns(), std::back_inserter(all));
+    return all;
+  }
 
  private:
   std::optional<Response> refusal(Exchange& exchange) override { return access_.admit(exchange); }
@@ -116,31 +109,32 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   std::optional<Response> route(const ExchangePtr& exchange) {
     constexpr std::string_view kTopics = "/v1/topics/";
     const auto path = exchange->path;
+    const bool reads = exchange->method == "GET" || exchange->method == "HEAD";
     if (exchange->method == "OPTIONS") return preflight();
-    if (path == "/v1/openapi.json")
-      return exchange->method == "GET" ? Response{200, kJsonType, openapi_} : wrong_method("GET");
+    if (path == "/v1/openapi.json") return reads ? Response{200, kJsonType, openapi_} : wrong_method("GET");
     if (path.starts_with(kTopics)) {
-      if (exchange->method != "GET") return wrong_method("GET");
+      if (!reads) return wrong_method("GET");
       if (auto refused = access_.authorize(*exchange, Right::call, "subscribe", {})) return refused;
       feeds_.add(std::string(path.substr(kTopics.size())), exchange);
-      if (access_.tokens_changed_since(*exchange)) exchange->end_stream();  // tick() may have missed it
+      // tick() or close() may have missed it. A browser reconnects after an empty stream, but not after a
+      // 503.
+      if (access_.has_stale_token(*exchange) || server_.is_draining()) exchange->end_stream();
       return std::nullopt;
     }
     if (path.starts_with(kViewsPath)) {
-      if (exchange->method != "GET") return wrong_method("GET");
+      if (!reads) return wrong_method("GET");
       if (auto refused = access_.authorize(*exchange, Right::query, "query", {})) return refused;
-      find_views(hub_, exchange);
+      find_views(hub_, redactor_, exchange);
       return std::nullopt;
     }
     const auto message = MessageRoute::parse(exchange->target);
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
     if (auto refused = access_.authorize(*exchange, Right::call, message->verb, message->id)) return refused;
-    deliver(hub_, concerns_, *message, exchange);
+    deliver(hub_, redactor_, concerns_, *message, exchange);
     return std::nullopt;
   }
 
-  /// A stream's token may have been revoked, so all streams end when the tokens change. Browsers reconnect.
   void tick(const std::stop_token& stop) {
     constexpr unsigned kTicksOfHeartbeat = 5;
     std::mutex mutex;
@@ -149,7 +143,9 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     for (unsigned ticks = 1;
          !never.wait_for(lock, stop, std::chrono::seconds(1), [&] { return stop.stop_requested(); });
          ++ticks) {
-      if (access_.tick()) feeds_.end_all();
+      if (access_.tick())
+        feeds_.end_if([this](const Exchange& stream) { return access_.has_stale_token(stream); });
+      if (certificate_) certificate_->reload(hub_.log());
       if (ticks % kTicksOfHeartbeat == 0) feeds_.send_heartbeats();
     }
   }
@@ -159,6 +155,8 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
   const std::string openapi_;
   Access access_;
   Concerns concerns_;
+  Redactor redactor_;
+  const std::unique_ptr<Certificate> certificate_;
   TopicFeeds feeds_;
   HttpServer server_;
   Mutex closing_{};
@@ -188,12 +186,9 @@ Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const Hub
       hub.log().warn(LogPart::hub, "gateway: the token '" + token.name +
                                        "' lists no rights, so it can also list all entities and read their "
                                        "views; `rights = call` prevents that");
-  const bool has_tls = !files->certificate.empty();
+  const bool has_tls = files->certificate != nullptr;
   auto made = std::make_unique<HttpGateway>(hub, config, std::move(*files), std::move(*socket));
-  if (!made->is_usable())
-    return has_tls
-               ? of_option("gateway_key", "it does not fit gateway_certificate, or one of them is damaged")
-               : Error{ErrorCode::system, "gateway: there is no thread or no open file left"};
+  if (!made->is_usable()) return {ErrorCode::system, "gateway: there is no thread or no open file left"};
   if (!has_tls && !endpoint.is_loopback())
     hub.log().warn(
         LogPart::hub,

@@ -1,159 +1,86 @@
 #include "transport/gateway/http_server.hpp"
 
+#include <algorithm>
 #include <array>
-#include <cstdlib>
 
+#include "core/base/clock.hpp"
 #include "transport/gateway/problems.hpp"
-#include "transport/http/microhttpd.hpp"
 
 namespace processhub::gateway {
 
 namespace {
-
-constexpr unsigned kSilenceSeconds = 30;
-constexpr std::size_t kStreamBuffer = 16U << 10;
-
-int socket_of(MHD_Connection* connection) {
-  return mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_CONNECTION_FD)->connect_fd;
-}
 
 Response too_large(std::size_t limit) {
   return problem(413, {ErrorCode::invalid,
                        "the body is larger than " + std::to_string(limit) + " bytes (gateway_max_body)"});
 }
 
-MHD_Response* content_of(const ExchangePtr& exchange, Response& response) {
-  if (!response.is_stream)
-    return mhd().MHD_create_response_from_buffer(response.body.size(), response.body.data(),
-                                                 MHD_RESPMEM_MUST_COPY);
-  const auto read = [](void* of, std::uint64_t, char* into, std::size_t room) -> ssize_t {
-    const auto size = (*static_cast<ExchangePtr*>(of))->read_stream(into, room);
-    return size ? static_cast<ssize_t>(*size) : MHD_CONTENT_READER_END_OF_STREAM;
-  };
-  const auto release = [](void* of) { delete static_cast<ExchangePtr*>(of); };
-  auto* owner = new ExchangePtr(exchange);
-  auto* made = mhd().MHD_create_response_from_callback(MHD_SIZE_UNKNOWN, kStreamBuffer, read, owner, release);
-  if (made == nullptr) release(owner);
-  return made;
-}
-
 }  // namespace
 
-/// What libmicrohttpd calls, on its thread.
-struct Callbacks {
-  /// The context of a connection is a flag: it is still a stranger.
-  static void on_connection(void* server, MHD_Connection* connection, void** context,
-                            MHD_ConnectionNotificationCode what) {
-    auto& self = *static_cast<HttpServer*>(server);
-    if (what == MHD_CONNECTION_NOTIFY_STARTED) {
-      *context = new bool(true);
-      self.strangers_.enter(socket_of(connection));
-      --self.arriving_;
-      if (self.evictions_due_ == 0) return;
-      --self.evictions_due_;
-      self.strangers_.make_room();
-      return;
-    }
-    const std::unique_ptr<bool> is_stranger(static_cast<bool*>(std::exchange(*context, nullptr)));
-    if (*is_stranger) self.strangers_.leave(socket_of(connection));
-    --self.connections_;
-  }
-
-  /// Returns the context of the request.
-  static void* on_target(void* server, const char* target, MHD_Connection* connection) try {
-    return new ExchangePtr(std::make_shared<Exchange>(static_cast<HttpServer*>(server)->suspended_,
-                                                      connection, target != nullptr ? target : ""));
-  } catch (const std::exception&) {
-    return nullptr;
-  }
-
-  static bool on_head(HttpServer& self, MHD_Connection* connection, const ExchangePtr& exchange,
-                      const char* method, const char* version) {
-    exchange->stage = Exchange::Stage::not_admitted;
-    exchange->method = method;
-    {
-      const LockGuard lock(self.mutex_);
-      ++self.requests_;
-    }
-    if (auto refused = self.refusal(*exchange, version)) {
-      refused->headers.emplace_back("Connection", "close");
-      return self.queue(connection, exchange, std::move(*refused));
-    }
-    exchange->stage = Exchange::Stage::admitted;
-    auto* is_stranger = static_cast<bool*>(
-        mhd().MHD_get_connection_info(connection, MHD_CONNECTION_INFO_SOCKET_CONTEXT)->socket_context);
-    if (exchange->method != "OPTIONS" && std::exchange(*is_stranger, false))
-      self.strangers_.leave(socket_of(connection));
-    return true;
-  }
-
-  /// A chunked body has no announced length, and no response can be sent before its end.
-  static bool on_body(const HttpServer& self, Exchange& exchange, std::string_view part) {
-    exchange.body_size += part.size();
-    if (exchange.body_size <= self.options_.largest_body) exchange.body += part;
-    return exchange.body_size / 4 <= self.options_.largest_body;
-  }
-
-  /// Also after the connection has been resumed.
-  static bool on_end(HttpServer& self, MHD_Connection* connection, const ExchangePtr& exchange) {
-    static const auto& if_closed =
-        *new Response(problem({ErrorCode::unknown, "the node stopped before the answer came"}));
-    if (exchange->body_size > self.options_.largest_body)
-      return self.queue(connection, exchange, too_large(self.options_.largest_body));
-    if (std::exchange(exchange->stage, Exchange::Stage::dispatched) == Exchange::Stage::admitted)
-      self.handler_.handle(exchange);
-    auto response = exchange->take_response(if_closed);
-    return !response || self.queue(connection, exchange, std::move(*response));
-  }
-
-  static MHD_Result on_input(void* server, MHD_Connection* connection, const char* /*path*/,
-                             const char* method, const char* version, const char* part, std::size_t* size,
-                             void** kept) try {
-    auto& self = *static_cast<HttpServer*>(server);
-    if (*kept == nullptr) return MHD_NO;
-    const auto& exchange = *static_cast<ExchangePtr*>(*kept);
-    const bool is_head = exchange->stage == Exchange::Stage::awaiting_head;
-    // A stopping libmicrohttpd discards a queued refusal, reports success, and continues with the request.
-    if (exchange->stage == Exchange::Stage::not_admitted) return MHD_NO;
-    const bool goes_on = is_head      ? on_head(self, connection, exchange, method, version)
-                         : *size != 0 ? on_body(self, *exchange, {part, std::exchange(*size, 0)})
-                                      : on_end(self, connection, exchange);
-    return goes_on ? MHD_YES : MHD_NO;
-  } catch (const std::exception&) {  // it must not pass through C
-    return MHD_NO;
-  }
-
-  static void on_completed(void* server, MHD_Connection* /*connection*/, void** kept,
-                           MHD_RequestTerminationCode /*why*/) {
-    const std::unique_ptr<ExchangePtr> exchange(static_cast<ExchangePtr*>(std::exchange(*kept, nullptr)));
-    if (!exchange || (*exchange)->stage == Exchange::Stage::awaiting_head) return;
-    (*exchange)->complete();
-    auto& self = *static_cast<HttpServer*>(server);
-    const LockGuard lock(self.mutex_);
-    if (--self.requests_ == 0 && self.is_closing_) self.idle_.notify_all();
-  }
-};
-
-/// The library's own way to accept takes a core when the process has no descriptors left.
-HttpServer::HttpServer(Options options, UniqueFd socket, RequestHandler& handler)
-    : options_(std::move(options)),
+HttpServer::HttpServer(Options options, UniqueFd socket, RequestHandler& handler, Concerns& concerns)
+    : options_(options),
       handler_(handler),
+      concerns_(concerns),
       strangers_(options_.most_connections + 1),
-      socket_(std::move(socket)) {
-  unsigned flags = MHD_USE_EPOLL_INTERNAL_THREAD | MHD_ALLOW_SUSPEND_RESUME | MHD_USE_NO_LISTEN_SOCKET;
-  std::array<MHD_OptionItem, 3> tls{};
-  if (!options_.certificate.empty()) {
-    flags |= MHD_USE_TLS;
-    tls[0] = {MHD_OPTION_HTTPS_MEM_CERT, 0, const_cast<char*>(options_.certificate.c_str())};
-    tls[1] = {MHD_OPTION_HTTPS_MEM_KEY, 0, const_cast<char*>(options_.key.c_str())};
+      socket_(std::move(socket)),
+      daemon_(*this, http::Daemon::Threads::event_loop, options.largest_body,
+              options.certificate != nullptr ? options.certificate->settings() : http::Daemon::Tls()) {}
+
+void HttpServer::on_open(http::Connection connection) {
+  if (options_.certificate != nullptr) options_.certificate->apply_to(connection);
+  strangers_.enter(connection.socket());
+  --arriving_;
+  if (evictions_due_ == 0) return;
+  --evictions_due_;
+  strangers_.make_room();
+}
+
+void HttpServer::on_close(int socket) {
+  if (admitted_.erase(socket) == 0) strangers_.leave(socket);
+  count_down(connections_);
+  const LockGuard lock(suspended_->mutex);
+  suspended_->abandoned.erase(socket);
+}
+
+http::IncomingPtr HttpServer::create(http::Connection connection, std::string_view raw_target) {
+  return std::make_shared<Exchange>(suspended_, connection, raw_target);
+}
+
+bool HttpServer::admit(const http::IncomingPtr& request) {
+  ++requests_;
+  const auto exchange = std::static_pointer_cast<Exchange>(request);
+  if (auto refused = refusal(*exchange)) {
+    refused->closes = true;
+    queue(exchange, *refused);
+    return false;
   }
-  daemon_ = mhd().MHD_start_daemon(flags, 0, nullptr, nullptr, Callbacks::on_input, this,         //
-                                   MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
-                                   MHD_OPTION_URI_LOG_CALLBACK, Callbacks::on_target, this,       //
-                                   MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,    //
-                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                //
-                                   MHD_OPTION_CONNECTION_LIMIT, ~0U,  // take() counts
-                                   MHD_OPTION_ARRAY, tls.data(), MHD_OPTION_END);
+  const int socket = request->connection.socket();
+  if (request->method != "OPTIONS" && admitted_.insert(socket).second) strangers_.leave(socket);
+  return true;
+}
+
+bool HttpServer::serve(const http::IncomingPtr& request) {
+  const auto exchange = std::static_pointer_cast<Exchange>(request);
+  if (request->is_too_large) return queue(exchange, too_large(options_.largest_body));
+  handler_.handle(exchange);
+  return respond_or_suspend(exchange);
+}
+
+bool HttpServer::on_resume(const http::IncomingPtr& request) {
+  const auto exchange = std::static_pointer_cast<Exchange>(request);
+  return !exchange->is_abandoned() && respond_or_suspend(exchange);
+}
+
+bool HttpServer::respond_or_suspend(const ExchangePtr& exchange) {
+  static const auto& if_closed =
+      *new Response(problem({ErrorCode::unknown, "the node stopped before the answer came"}));
+  const auto response = exchange->take_response(if_closed);
+  return !response || queue(exchange, *response);
+}
+
+void HttpServer::on_complete(const http::IncomingPtr& request) {
+  static_cast<Exchange&>(*request).complete();
+  count_down(requests_);
 }
 
 void HttpServer::open() {
@@ -163,8 +90,11 @@ void HttpServer::open() {
 
 /// A burst of silent connections must make room even before libmicrohttpd's thread has seen them.
 bool HttpServer::find_room() {
+  if (connections_ < options_.most_connections) return true;
+  // Not earlier: a client that has only shut down its sending side looks the same, and still reads.
+  const auto leaving = suspended_->end_abandoned();
   const bool can_evict_later = arriving_ > evictions_due_;  // read first: they may arrive meanwhile
-  if (connections_ < options_.most_connections || strangers_.make_room()) return true;
+  if (connections_ < options_.most_connections + leaving || strangers_.make_room()) return true;
   if (can_evict_later) ++evictions_due_;
   return can_evict_later;
 }
@@ -173,7 +103,7 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   if (find_room()) {
     ++connections_;
     ++arriving_;
-    if (mhd().MHD_add_connection(daemon_, socket, peer.data(), peer.size) == MHD_YES) return;
+    if (daemon_.add(socket, peer)) return;
     --arriving_;
     --connections_;
     return;
@@ -184,8 +114,14 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   {
     const LockGuard lock(mutex_);
     ++load_.responses[response.status];
+    ++load_.refused_connections;
   }
-  if (!options_.certificate.empty()) return;
+  concerns_.raise({.check = "gateway_full",
+                   .text = "the gateway has refused a client, because all of its " +
+                           std::to_string(options_.most_connections) + " connections were in use",
+                   .advice = "look for slow calls, or raise gateway_connections"},
+                  boot_now());
+  if (options_.certificate != nullptr) return;
   const auto text =
       "HTTP/1.1 503 Service Unavailable\r\nConnection: close\r\nRetry-After: 1\r\nContent-Type: " +
       std::string(response.type) + "\r\nContent-Length: " + std::to_string(response.body.size()) +
@@ -196,64 +132,74 @@ void HttpServer::take(int socket, const zmq_detail::SocketAddress& peer) {
   ::recv(socket, request.data(), request.size(), MSG_DONTWAIT);
 }
 
-std::optional<Response> HttpServer::refusal(Exchange& exchange, const char* version) {
+std::optional<Response> HttpServer::refusal(Exchange& exchange) {
   if (auto refused = handler_.refusal(exchange)) return refused;
-  if (is_closing_) return problem({ErrorCode::stopped, "this node is stopping"});
-  if (exchange.target.has_zero_byte(version)) return problem({ErrorCode::invalid, http::kZeroByteRefusal});
-  const auto length = exchange.header("Content-Length");
-  if (std::strtoull(std::string(length).c_str(), nullptr, 10) > options_.largest_body)
-    return too_large(options_.largest_body);
+  if (is_refusing_) return problem({ErrorCode::stopped, "this node is stopping"});
+  if (exchange.has_zero_byte) return problem({ErrorCode::invalid, http::kZeroByteRefusal});
+  if (exchange.is_too_large) return too_large(options_.largest_body);
   return std::nullopt;
 }
 
-bool HttpServer::queue(MHD_Connection* connection, const ExchangePtr& exchange, Response response) {
+bool HttpServer::queue(const ExchangePtr& exchange, const Response& response) {
   {
     const LockGuard lock(mutex_);
     ++load_.responses[response.status];
   }
-  const std::unique_ptr<MHD_Response, void (*)(MHD_Response*)> made(content_of(exchange, response),
-                                                                    mhd().MHD_destroy_response);
-  if (!made) return false;
-  const auto add = [&](const char* name, const char* value) {
-    mhd().MHD_add_response_header(made.get(), name, value);
-  };
-  if (response.type != nullptr) add("Content-Type", response.type);
-  if (exchange->method != "POST") add("Cache-Control", "no-store");
+  const auto read = [exchange](char* into, std::size_t room) { return exchange->read_stream(into, room); };
+  auto out = response.is_stream ? http::Outgoing(read) : http::Outgoing(response.body);
+  // libmicrohttpd 0.9.75 would send the last chunk, which the client takes for the next response.
+  if (response.is_stream && exchange->method == "HEAD") out.use_http_1_0();
+  if (response.closes || is_draining_) out.add_header("Connection", "close");
+  if (response.type != nullptr) out.add_header("Content-Type", response.type);
+  if (exchange->method != "POST") out.add_header("Cache-Control", "no-store");
   if (!exchange->origin.empty()) {
-    add("Access-Control-Allow-Origin", exchange->origin.c_str());
-    add("Access-Control-Expose-Headers", "Idempotency-Key-Ignored, Retry-After");
+    out.add_header("Access-Control-Allow-Origin", exchange->origin.c_str());
+    out.add_header("Access-Control-Expose-Headers", "Idempotency-Key-Ignored, Retry-After");
   }
-  for (const auto& [name, value] : response.headers) add(name, value.c_str());
-  return mhd().MHD_queue_response(connection, response.status, made.get()) == MHD_YES;
+  for (const auto& [name, value] : response.headers) out.add_header(name, value.c_str());
+  return out.send(exchange->connection, response.status);
 }
 
 void HttpServer::stop_accepting() {
-  is_closing_ = true;
+  is_draining_ = true;
   listener_.reset();
   socket_.reset();
 }
 
-void HttpServer::wait_for_requests(std::chrono::milliseconds patience) {
-  const auto until = std::chrono::steady_clock::now() + patience;
+void HttpServer::count_down(std::atomic<std::size_t>& count) {
+  if (--count != 0 || !is_draining_) return;
+  const LockGuard lock(mutex_);
+  idle_.notify_all();
+}
+
+void HttpServer::wait_for_zero(const std::atomic<std::size_t>& count, Deadline until) {
   UniqueLock lock(mutex_);
-  while (requests_ != 0 && idle_.wait_until(lock, until) == std::cv_status::no_timeout) {
+  while (count != 0 && idle_.wait_until(lock, until) == std::cv_status::no_timeout) {
   }
 }
 
+/// Closing a busy keep-alive connection would fail the request that is on its way. So the client gets time to
+/// send that request, and learns from the response that the connection ends.
 void HttpServer::close(std::chrono::milliseconds patience) {
+  constexpr std::chrono::milliseconds kLastRequests{1'000};
   constexpr std::chrono::milliseconds kLastResponses{100};
   stop_accepting();
-  if (daemon_ == nullptr) return;
-  wait_for_requests(patience);
+  if (!daemon_.is_running()) return;
+  const auto begin = std::chrono::steady_clock::now();
+  wait_for_zero(connections_, begin + std::min(kLastRequests, patience / 2));
+  wait_for_zero(requests_, begin + patience / 2);
+  is_refusing_ = true;  // a new request would have too little time
+  wait_for_zero(requests_, begin + patience);
   suspended_->close();
-  wait_for_requests(kLastResponses);
-  mhd().MHD_stop_daemon(std::exchange(daemon_, nullptr));
+  wait_for_zero(requests_, std::chrono::steady_clock::now() + kLastResponses);
+  daemon_.stop();
 }
 
 runtime::GatewayLoad HttpServer::load() const {
   const LockGuard lock(mutex_);
   auto load = load_;
   load.connections = connections_;
+  load.connection_limit = options_.most_connections;
   return load;
 }
 

@@ -1,4 +1,4 @@
-// HttpServer: libmicrohttpd on one event loop thread, with keep-alive, TLS and a limit on connections.
+// HttpServer: the gateway's connections, on one event loop thread: their limit, and their drain at a stop.
 #pragma once
 
 #include <atomic>
@@ -7,9 +7,12 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 
 #include "core/runtime/operate/gateway.hpp"
+#include "transport/gateway/certificate.hpp"
+#include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
 #include "transport/http/listener.hpp"
 
@@ -25,52 +28,66 @@ class RequestHandler {
   virtual void handle(const ExchangePtr& exchange) = 0;
 };
 
-class HttpServer {
+class HttpServer final : private http::Service {
  public:
   struct Options {
     std::size_t most_connections = 0;
     std::size_t largest_body = 0;
-    std::string certificate{};  ///< PEM; empty: no TLS
-    std::string key{};
+    const Certificate* certificate = nullptr;  ///< null: no TLS
   };
 
-  HttpServer(Options options, UniqueFd socket, RequestHandler& handler);
-  ~HttpServer() { close({}); }
+  HttpServer(Options options, UniqueFd socket, RequestHandler& handler, Concerns& concerns);
+  ~HttpServer() override { close({}); }
   HttpServer(const HttpServer&) = delete;
   HttpServer& operator=(const HttpServer&) = delete;
 
-  /// False: there is no thread, or the certificate and key are not usable.
-  bool is_usable() const { return daemon_ != nullptr; }
+  /// False: there is no thread or descriptor left.
+  bool is_usable() const { return daemon_.is_running(); }
   void open();
-  /// New requests are refused from now on.
+  /// Closes the port. From now on, each response closes its connection.
   void stop_accepting();
-  /// Waits for the requests in progress. One thread at a time.
+  bool is_draining() const { return is_draining_; }
+  /// Waits for a last request on each open connection, and for the responses. One thread at a time.
   void close(std::chrono::milliseconds patience);
   runtime::GatewayLoad load() const;
 
  private:
-  friend struct Callbacks;
+  using Deadline = std::chrono::steady_clock::time_point;
+
+  void on_open(http::Connection connection) override;
+  void on_close(int socket) override;
+  http::IncomingPtr create(http::Connection connection, std::string_view raw_target) override;
+  bool admit(const http::IncomingPtr& request) override;
+  bool serve(const http::IncomingPtr& request) override;
+  bool on_resume(const http::IncomingPtr& request) override;
+  void on_complete(const http::IncomingPtr& request) override;
+
   bool find_room();
   void take(int socket, const zmq_detail::SocketAddress& peer);
-  std::optional<Response> refusal(Exchange& exchange, const char* version);
-  bool queue(MHD_Connection* connection, const ExchangePtr& exchange, Response response);
-  void wait_for_requests(std::chrono::milliseconds patience);
+  std::optional<Response> refusal(Exchange& exchange);
+  bool respond_or_suspend(const ExchangePtr& exchange);
+  bool queue(const ExchangePtr& exchange, const Response& response);
+  void wait_for_zero(const std::atomic<std::size_t>& count, Deadline until);
+  void count_down(std::atomic<std::size_t>& count);
 
   const Options options_;
   RequestHandler& handler_;
+  Concerns& concerns_;
   const std::shared_ptr<Suspended> suspended_ = std::make_shared<Suspended>();
   /// The connections that have not had a request accepted yet. They make room for new ones.
   http::WaitingRoom strangers_;
-  std::atomic<std::size_t> arriving_{0};       ///< accepted connections that are not yet among the strangers
+  std::set<int> admitted_{};              ///< the sockets of all other connections; the server's thread only
+  std::atomic<std::size_t> arriving_{0};  ///< accepted connections that are not yet among the strangers
   std::atomic<std::size_t> evictions_due_{0};  ///< of strangers, as soon as those connections have arrived
   std::atomic<std::size_t> connections_{0};
-  std::atomic<bool> is_closing_{false};
+  std::atomic<std::size_t> requests_{0};
+  std::atomic<bool> is_draining_{false};
+  std::atomic<bool> is_refusing_{false};
   mutable Mutex mutex_{};
   std::condition_variable idle_{};
-  std::size_t requests_ PH_GUARDED_BY(mutex_) = 0;
   runtime::GatewayLoad load_ PH_GUARDED_BY(mutex_){};
   UniqueFd socket_;
-  MHD_Daemon* daemon_ = nullptr;
+  http::Daemon daemon_;
   std::unique_ptr<http::Listener> listener_{};
 };
 

@@ -17,13 +17,13 @@ namespace {
 
 Result<SendOptions> options_of(const MessageRoute& route, const Exchange& exchange) {
   SendOptions options;
-  for (const auto& [name, value] : exchange.parameters()) {
+  for (const auto& [name, value] : exchange.connection.parameters()) {
     const bool is_delay = name == "after" && route.verb == "send";
     if (!is_delay && (name != "timeout" || route.verb == "cast"))
       return {ErrorCode::invalid,
               "unknown parameter '" + shortened(name) + "': call takes timeout, and send also after"};
-    const auto time = is_delay ? config::parse_duration(exchange.parameter("after"))
-                               : parse_timeout(exchange.parameter("timeout"));
+    const auto time = is_delay ? config::parse_duration(exchange.connection.parameter("after"))
+                               : parse_timeout(exchange.connection.parameter("timeout"));
     if (!time) return {ErrorCode::invalid, (is_delay ? "after: " : "") + time.error().message};
     (is_delay ? options.after : options.timeout) = *time;
   }
@@ -57,7 +57,7 @@ Result<void> check_fit(const Hub::Impl& hub, const MessageRoute& route, const By
 /// The IETF draft has a string of RFC 8941, in quotes. Most clients send the bare key. The node checks its
 /// length.
 std::optional<std::string> idempotency_key_of(const Exchange& exchange) {
-  auto text = exchange.header("Idempotency-Key");
+  auto text = exchange.connection.header("Idempotency-Key");
   if (text.data() == nullptr) return std::nullopt;
   text = text.substr(0, text.find_last_not_of(" \t") + 1);
   if (!text.starts_with('"')) return std::string(text);
@@ -138,8 +138,9 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   return route;
 }
 
-void deliver(Hub::Impl& hub, Concerns& concerns, const MessageRoute& route, const ExchangePtr& exchange) {
-  const auto responder = std::make_shared<Responder>(hub, route.verb, route.id, exchange);
+void deliver(Hub::Impl& hub, Redactor& redactor, Concerns& concerns, const MessageRoute& route,
+             const ExchangePtr& exchange) {
+  const auto responder = std::make_shared<Responder>(hub, redactor, route.verb, route.id, exchange);
   const auto options = options_of(route, *exchange);
   if (!options) return responder->finish(options.error());
   auto body = body_of(*exchange);

@@ -3,7 +3,7 @@
 #include "core/api/idempotency.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/base/text/strings.hpp"
-#include "transport/http/microhttpd.hpp"
+#include "transport/http/connection.hpp"
 
 namespace processhub::gateway {
 
@@ -45,7 +45,7 @@ unsigned status_of(const Error& error) {
 /// Without `type`, the title is the phrase of the status.
 Response problem(unsigned status, const Error& error) {
   const auto how = delivered(error);
-  Json document{{"title", mhd().MHD_get_reason_phrase_for(status)},
+  Json document{{"title", http::reason_phrase(status)},
                 {"status", status},
                 {"detail", shortened(error.message, kLongestError)},
                 {"code", to_string(error.code)},

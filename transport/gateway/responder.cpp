@@ -14,9 +14,10 @@ Result<std::chrono::milliseconds> parse_timeout(std::string_view text) {
   return time;
 }
 
-Responder::Responder(const Hub::Impl& hub, std::string_view verb, std::string_view id, ExchangePtr exchange)
-    : exchange_(std::move(exchange)) {
-  if (const auto header = exchange_->header("traceparent"); !header.empty())
+Responder::Responder(const Hub::Impl& hub, Redactor& redactor, std::string_view verb, std::string_view id,
+                     ExchangePtr exchange)
+    : redactor_(redactor), exchange_(std::move(exchange)) {
+  if (const auto header = exchange_->connection.header("traceparent"); !header.empty())
     if (const auto given = Trace::parse(header)) trace_ = *given;  // W3C: a malformed one is ignored
   if (!hub.spans()) return;
   const auto parent = trace_.span;
@@ -52,7 +53,7 @@ void Responder::finish(const Result<void>& outcome) {
 }
 
 Response Responder::response_to(const Result<Bytes>& answer) const {
-  if (!answer) return problem(answer.error());
+  if (!answer) return problem(redactor_.shown_to(exchange_->who, answer.error()));
   if (!name_fields_) return {202};
   auto value = json_to_show(*answer);
   if (!value) return problem({ErrorCode::no_reply, value.error().message});

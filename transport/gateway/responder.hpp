@@ -11,6 +11,7 @@
 
 #include "core/runtime/hub_impl.hpp"
 #include "transport/gateway/exchange.hpp"
+#include "transport/gateway/redactor.hpp"
 
 namespace processhub::gateway {
 
@@ -20,7 +21,8 @@ Result<std::chrono::milliseconds> parse_timeout(std::string_view text);
 class Responder final : public processhub::detail::CallSink {
  public:
   /// `verb` and `id` name the span.
-  Responder(const Hub::Impl& hub, std::string_view verb, std::string_view id, ExchangePtr exchange);
+  Responder(const Hub::Impl& hub, Redactor& redactor, std::string_view verb, std::string_view id,
+            ExchangePtr exchange);
 
   const Trace& trace() const { return trace_; }
   /// Success is 200 with the answer, instead of 202. `name_fields` completes its JSON.
@@ -33,6 +35,7 @@ class Responder final : public processhub::detail::CallSink {
  private:
   Response response_to(const Result<Bytes>& answer) const;
 
+  Redactor& redactor_;  ///< the hub ends all calls before it destroys its gateway
   const ExchangePtr exchange_;
   std::function<void(Json&)> name_fields_{};
   bool has_ignored_key_ = false;

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <fstream>
 #include <map>
 #include <system_error>
 
@@ -18,9 +19,12 @@ namespace {
 
 constexpr std::size_t kShortestToken = 16;
 
+/// The secret is empty if the section has no line `token`.
 Result<Token> token_of(const config::IniFile& file, const config::IniSection& section) {
   const auto settings = config::parse_section(file, section, {.single = {"token", "rights", "ids"}});
   if (!settings) return settings.error();
+  const auto line = std::ranges::find(section.entries, "token", &config::IniEntry::key);
+  if (line == section.entries.end()) return Token{};
   std::map<std::string, config::Setting> written;
   for (const auto& setting : *settings) written[setting.key] = setting;
   const auto refuse = [&](const std::string& key, const std::string& why) {
@@ -43,7 +47,8 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
     return refuse("rights", alone.error().message);
   auto rights = config::read_rights(listed, written["ids"].value);
   if (!rights) return refuse("ids", rights.error().message);
-  return Token{section.name, secret, std::move(*rights)};
+  return Token{section.name, secret, std::move(*rights),
+               line->value.substr(0, line->value.find_first_of(" \t"))};
 }
 
 }  // namespace
@@ -74,10 +79,28 @@ Result<std::vector<Token>> read_tokens(const std::string& path) {
   for (const auto& section : std::span(file->sections).subspan(1)) {
     auto token = token_of(*file, section);
     if (!token) return token.error();
+    if (token->secret.empty()) continue;
     if (const auto* same = find_token(tokens, token->secret))
       return {ErrorCode::invalid, file->where(section) + ": has the same token as [" + same->name + "]"};
     tokens.push_back(std::move(*token));
   }
+  return tokens;
+}
+
+std::vector<Token> without_commented_out(std::vector<Token> tokens, const std::string& path) {
+  std::vector<std::string> lines;
+  std::ifstream file(path);
+  for (std::string line; std::getline(file, line);) lines.push_back(line);
+  std::erase_if(tokens, [&](const Token& token) {
+    bool is_in_comment = false;
+    for (const auto& line : lines) {
+      const auto at = line.find(token.written);
+      if (at == std::string::npos) continue;
+      if (at <= line.find_first_of("#;")) return false;
+      is_in_comment = true;
+    }
+    return is_in_comment;
+  });
   return tokens;
 }
 

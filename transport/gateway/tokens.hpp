@@ -2,6 +2,7 @@
 // `ids`.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -14,11 +15,18 @@ struct Token {
   std::string name{};
   std::string secret{};
   Rights rights{};
-  friend bool operator==(const Token&, const Token&) = default;
+  std::string written{};     ///< the secret as the file has it, perhaps as a variable
+  std::uint32_t serial = 0;  ///< set by Access; it stays for as long as the token is unchanged
+
+  friend bool operator==(const Token& a, const Token& b) {
+    return a.name == b.name && a.secret == b.secret && a.rights == b.rights;
+  }
 };
 
-/// An error names the file and line, and never quotes a secret.
+/// An error names the file and line, and never quotes a secret. A section without `token` is skipped.
 Result<std::vector<Token>> read_tokens(const std::string& path);
+/// Removes the tokens that the file has only in comments. It works on a file that read_tokens() refuses.
+std::vector<Token> without_commented_out(std::vector<Token> tokens, const std::string& path);
 /// Takes the same time whichever token matches. Null: none does.
 const Token* find_token(const std::vector<Token>& tokens, std::string_view secret);
 

@@ -74,6 +74,19 @@ void TopicFeeds::send_heartbeats() {
   });
 }
 
+void TopicFeeds::end_if(const std::function<bool(const Exchange&)>& condition) {
+  const LockGuard lock(mutex_);
+  for (const auto& [pattern, feed] : feeds_) {
+    auto& readers = *feed.readers;
+    const LockGuard of_readers(readers.mutex);
+    std::erase_if(readers.all, [&](const Reader& reader) {
+      const bool ends = condition(*reader.exchange);
+      if (ends) reader.exchange->end_stream();
+      return ends;
+    });
+  }
+}
+
 void TopicFeeds::end_all() {
   const LockGuard lock(mutex_);
   for (const auto& [pattern, feed] : std::exchange(feeds_, {})) {

@@ -2,6 +2,7 @@
 // publication is converted once for all of them. A slow reader misses events, and delays nobody. Any thread.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
@@ -20,6 +21,7 @@ class TopicFeeds {
   void add(const std::string& pattern, const ExchangePtr& exchange);
   /// Writes a comment to each stream. A suspended connection shows only then that its reader has left.
   void send_heartbeats();
+  void end_if(const std::function<bool(const Exchange&)>& condition);
   void end_all();
   std::size_t streams() const;
 

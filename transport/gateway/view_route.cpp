@@ -17,7 +17,7 @@ constexpr std::string_view kFieldPrefix = "view.";
 Result<FindOptions> find_options_of(const Exchange& exchange) {
   FindOptions options;
   std::set<std::string_view> seen;
-  for (const auto& [name, value] : exchange.parameters()) {
+  for (const auto& [name, value] : exchange.connection.parameters()) {
     if (name.empty() && !value) continue;  // a stray &
     if (!seen.insert(name).second)         // the caller probably means "or"
       return {ErrorCode::invalid, "the parameter '" + shortened(name) + "' is given twice"};
@@ -50,10 +50,10 @@ std::string parameter_of_field(const std::string& field) {
   return is_taken ? std::string(kFieldPrefix) + field : field;
 }
 
-void find_views(Hub::Impl& hub, const ExchangePtr& exchange) {
+void find_views(Hub::Impl& hub, Redactor& redactor, const ExchangePtr& exchange) {
   const auto type = exchange->path.substr(kViewsPath.size());
   const auto id = find_id(type);
-  const auto responder = std::make_shared<Responder>(hub, "views", id, exchange);
+  const auto responder = std::make_shared<Responder>(hub, redactor, "views", id, exchange);
   if (type.empty()) return responder->finish(Error{ErrorCode::invalid, "the path must end in /TYPE"});
   const auto options = find_options_of(*exchange);
   if (!options) return responder->finish(options.error());

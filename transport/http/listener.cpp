@@ -2,6 +2,7 @@
 
 #include <netdb.h>
 #include <netinet/in.h>
+#include <poll.h>
 
 #include <cerrno>
 #include <chrono>
@@ -58,6 +59,10 @@ Listener::Listener(UniqueFd socket, Take take)
       thread_([this, take = std::move(take)](const std::stop_token& stop) { accept_all(stop, take); }) {}
 
 Listener::~Listener() {
+  // The kernel resets the connections that have not been accepted yet, though their requests may be sent.
+  pollfd backlog{socket_.get(), POLLIN, 0};
+  for (int tries = 0; tries < 100 && ::poll(&backlog, 1, 0) > 0; ++tries)
+    std::this_thread::sleep_for(std::chrono::milliseconds(1));
   thread_.request_stop();
   ::shutdown(socket_.get(), SHUT_RDWR);  // ends accept
 }

@@ -33,12 +33,4 @@ struct Microhttpd : SharedLibrary {
 
 inline const Microhttpd& mhd() { return loaded<Microhttpd>(); }
 
-/// Of a header or a parameter. Empty if there is none.
-inline std::string_view request_value(MHD_Connection* connection, MHD_ValueKind kind, std::string_view name) {
-  const char* value = nullptr;
-  std::size_t size = 0;
-  mhd().MHD_lookup_connection_value_n(connection, kind, name.data(), name.size(), &value, &size);
-  return {value, size};
-}
-
 }  // namespace processhub

@@ -161,6 +161,8 @@ struct HubConfig {
 
   ms key_retention = std::chrono::hours(24);  ///< of idempotency keys, by the store's clock
 
+  std::string gateway_min_tls = "1.2";  ///< the oldest version of TLS that the gateway accepts
+
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);
   /// The same from the text of such a file.

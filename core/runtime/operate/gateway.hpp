@@ -15,6 +15,10 @@ struct GatewayLoad {
   std::uint64_t connections = 0;
   std::uint64_t streams = 0;
   std::map<unsigned, std::uint64_t> responses{{200, 0}};  ///< by status
+  std::uint64_t connection_limit = 0;
+  std::uint64_t refused_connections = 0;  ///< because the gateway was full
+  bool token_file_broken = false;
+  std::int64_t certificate_expires = 0;  ///< seconds since 1970; 0: no TLS
 };
 
 class Gateway {

@@ -3,6 +3,7 @@
 import json
 import os
 import re
+import socket
 import subprocess
 import tempfile
 import time
@@ -43,6 +44,13 @@ class NodesTest(unittest.TestCase):
         self.assertTrue(self.addresses[name], self.log(name))
         self.urls[name] = eventually(lambda: re.search(r'gateway: (http\S+)\n', self.log(name)))[1]
         self.run_tool('hubctl', 'wait', '--stable')
+
+    def reserve_port(self):
+        """No other test gets the port, also while its server restarts."""
+        holder = self.enterContext(socket.socket())
+        holder.setsockopt(socket.SOL_SOCKET, socket.SO_REUSEADDR, 1)
+        holder.bind(('127.0.0.1', 0))
+        return holder.getsockname()[1]
 
     def log(self, name):
         return (self.folder / f'{name}.log').read_text()

@@ -1,27 +1,25 @@
-"""TLS, the audit log of tokens, and refusals during a stop."""
+"""TLS, the audit log of tokens, the texts of exceptions, and refusals during a stop."""
 
 import contextlib
+import re
 import signal
 import socket
 import ssl
-import subprocess
 import urllib.error
 
-from nodes import NodesTest, eventually, plugin
+from certificates import write_certificate
+from nodes import eventually, plugin
+from orders import OrdersTest
 
 
-class SecurityTest(NodesTest):
+class SecurityTest(OrdersTest):
     def test_a_token_over_tls_is_audited_and_never_logged(self):
-        key, certificate, tokens = (self.folder / name for name in ('key.pem', 'cert.pem', 'tokens'))
-        subprocess.run(['openssl', 'req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256',
-                        '-nodes', '-subj', '/CN=test', '-addext', 'subjectAltName=IP:127.0.0.1',
-                        '-keyout', key, '-out', certificate], check=True, capture_output=True)
+        tokens = self.folder / 'tokens'
         tokens.write_text('[shop]\ntoken = 0123456789abcdef\nrights = call\n')
         tokens.chmod(0o600)
-        self.start('a', plugin('counter'), f'--gateway_tokens={tokens}', f'--gateway_key={key}',
-                   f'--gateway_certificate={certificate}')
+        self.start('a', plugin('counter'), f'--gateway_tokens={tokens}', *write_certificate(self.folder))
         self.hubctl('start', 'c', '--type', 'counter')
-        trust = ssl.create_default_context(cafile=certificate)
+        trust = ssl.create_default_context(cafile=self.folder / 'certificate.pem')
         for total in (1, 2, 3):
             answer = self.post('a', 'call/c/add', {'by': 1}, {'Authorization': 'Bearer 0123456789abcdef'},
                                context=trust)
@@ -34,6 +32,23 @@ class SecurityTest(NodesTest):
                      'refused a request of 127.0.0.1 with status 401'):
             eventually(lambda: line in self.log('a'))
         self.assertNotIn('0123456789abcdef', self.log('a'))
+
+    def test_only_an_operator_sees_the_text_of_an_exception(self):
+        self.start_orders(self.tokens(x='rights = call', o='rights = call, operate'))
+        self.hubctl('start', 'c', '--type', 'counter')
+        self.assertIn('told to crash', self.http('POST', 'call/c/crash', token='o').value['detail'])
+        self.assertIn('bye', self.http('POST', 'call/c/add', {'bye': 1}, token='x').value['detail'])
+
+        def crash(key=None):
+            problem = self.http('POST', 'call/c/crash', key=key, token='x').value
+            self.assertNotIn('told to crash', str(problem))
+            reference = problem['detail'].split()[-1]
+            eventually(lambda: re.search(f'reference {reference}: .*told to crash', self.log('a')))
+            return problem
+
+        self.assertEqual(crash('key')['code'], 'worker_crashed')
+        eventually(lambda: crash()['code'] == 'stopped')  # the child has failed, and names its last crash
+        self.assertEqual(crash(), crash())
 
     def test_a_stopping_node_carries_out_no_request_that_it_refuses(self):
         tokens = self.folder / 'tokens'

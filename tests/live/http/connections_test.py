@@ -1,0 +1,161 @@
+"""Connections of the gateway while clients leave, tokens and certificates change, and the node stops."""
+
+import http.client
+import re
+import socket
+import ssl
+import urllib.request
+import warnings
+from pathlib import Path
+
+from certificates import write_certificate
+from nodes import eventually, plugin
+from orders import OrdersTest
+
+
+class ConnectionsTest(OrdersTest):
+    def start_orders(self, *flags):
+        self.metrics = f'127.0.0.1:{self.reserve_port()}'
+        super().start_orders(f'--metrics={self.metrics}', *flags)
+
+    def address(self):
+        return '127.0.0.1', int(self.urls['a'].rpartition(':')[2])
+
+    def connect(self, trust=None):
+        connection = (http.client.HTTPSConnection(*self.address(), timeout=20, context=trust) if trust else
+                      http.client.HTTPConnection(*self.address(), timeout=20))
+        self.addCleanup(connection.close)
+        return connection
+
+    def ask(self, connection, method='GET', path='openapi.json', **headers):
+        connection.request(method, f'/v1/{path}', headers=headers)
+        response = connection.getresponse()
+        response.body = response.read()
+        return response
+
+    def subscribe(self, connection, token=''):
+        connection.request('GET', f'/v1/topics/room.lobby?access_token={token * 16}')
+        events = connection.getresponse()
+        self.assertEqual(events.read(13), b'retry: 1000\n\n')
+        return events
+
+    def doctor(self):
+        return self.run_tool('zmq-monitor', '--json', 'doctor', check=False)
+
+    def metric(self, name):
+        with urllib.request.urlopen(f'http://{self.metrics}/metrics', timeout=20) as page:
+            return float(re.search(rf'(?m)^processhub_gateway_{name}\b.* (\S+)$', page.read().decode())[1])
+
+    def trust(self):
+        return ssl.create_default_context(cafile=self.folder / 'certificate.pem')
+
+    def test_head_and_the_headers_of_browsers(self):
+        self.start_orders()
+        connection = self.connect()
+        for path, status in (('openapi.json', 200), ('topics/news', 200), ('views/order', 200),
+                             ('topics/a..b', 400), ('call/order/1/get', 405)):
+            self.assertEqual(self.ask(connection, 'HEAD', path).status, status, path)
+        with socket.create_connection(self.address(), 20) as raw, raw.makefile('rb') as response:
+            raw.sendall(b'HEAD /v1/topics/news HTTP/1.1\r\nHost: localhost\r\n\r\n')
+            self.assertEqual(response.read().partition(b'\r\n\r\n')[2], b'')
+        self.assertIn('baggage', self.ask(connection, 'OPTIONS').headers['Access-Control-Allow-Headers'])
+        for site, status in ('same-origin', 200), ('same-site', 403), ('cross-site', 403):
+            self.assertEqual(self.ask(connection, **{'Sec-Fetch-Site': site}).status, status)
+
+    def test_a_stopping_node_answers_a_last_request_on_each_connection(self):
+        self.start_orders()
+        connection = self.connect()
+        self.assertFalse(self.ask(connection, 'POST', 'call/order/1/get').will_close)
+        events = self.subscribe(self.connect())
+        unfinished = self.connect()  # it extends the drain, in case this test is slow
+        unfinished.request('POST', '/v1/call/order/1/get', headers={'Content-Length': 2})
+        self.processes['a'].terminate()
+        events.read()
+        response = self.ask(connection, 'POST', 'call/order/1/get')
+        self.assertEqual((response.status, response.will_close), (200, True))
+        unfinished.send(b'{}')
+        self.assertEqual(unfinished.getresponse().status, 200)
+        self.assertEqual(self.processes['a'].wait(20), 0)
+
+    def test_a_full_gateway_is_reported_and_reuses_the_places_of_clients_that_left(self):
+        self.start_orders('--gateway_connections=4', *write_certificate(self.folder))
+        self.hubctl('start', 'stuck', '--type', 'counter', '--executor', 'dedicated')
+        self.run_tool('hubctl', 'cast', 'stuck', 'sleep', '{"ms": 100000}')
+        reader, *callers = (self.connect(self.trust()) for _ in range(4))
+        self.subscribe(reader)
+        for caller in callers:
+            self.ask(caller)
+            caller.request('POST', '/v1/call/stuck/get?timeout=2m')
+        self.assertNotIn('gateway_full', self.doctor())
+        self.assertRaises(OSError, self.ask, self.connect(self.trust()))
+        self.assertIn('gateway_full', self.doctor())
+        self.assertEqual(self.metric('refused_connections_total'), 1)
+        for connection in reader, *callers:
+            connection.close()
+        for _ in range(4):
+            self.subscribe(self.connect(self.trust()))
+        eventually(lambda: self.metric('connections') == 4)
+
+    def test_a_changed_token_ends_only_its_own_streams(self):
+        self.start_orders(plugin('chat'),
+                          self.tokens(k='rights = call', x='rights = call', y='rights = call', z=''))
+        streams = {name: self.subscribe(self.connect(), name) for name in 'kxyz'}
+        file, new = self.folder / 'tokens', self.folder / 'new'
+        for name, old, text, status, is_broken in (('z', '[z]', '[z]\nrights = read', 403, False),
+                                                   ('y', 'token = y', '# token = y', 401, False),
+                                                   ('x', '[x]\n', '# [x]\n# ', 401, True)):
+            new.touch(0o600)
+            new.write_text(file.read_text().replace(old, text))
+            new.replace(file)
+            eventually(lambda: self.http('POST', 'call/order/1/get', token=name).status == status)
+            streams[name].read()
+            self.assertEqual('gateway_tokens' in self.doctor(), is_broken)
+            self.assertEqual(self.metric('token_file_broken'), is_broken)
+        self.http('POST', 'call/room/lobby/say', {'key': '1', 'name': 'ada', 'text': 'hello'}, token='k')
+        self.assertTrue(any(line.startswith(b'data:') for line in streams['k']))
+        self.tokens(k='')
+        eventually(lambda: 'gateway_tokens' not in self.doctor())
+
+    def test_a_certificate_is_renewed_without_a_restart(self):
+        self.start_orders(*write_certificate(self.folder, days=2))
+        self.assertIn('expires on', self.doctor())
+        expiry = self.metric('certificate_expiry_timestamp_seconds')
+        write_certificate(self.folder / 'new')
+        (self.folder / 'new/key.pem').replace(self.folder / 'key.pem')
+        eventually(lambda: 'does not fit' in self.doctor())
+        earlier = self.connect(self.trust())
+        self.assertEqual(self.ask(earlier).status, 200)
+        (self.folder / 'new/certificate.pem').replace(self.folder / 'certificate.pem')
+        eventually(lambda: 'gateway_certificate' not in self.doctor())
+        for connection in earlier, self.connect(self.trust()):
+            self.assertEqual(self.ask(connection).status, 200)
+        self.assertGreater(self.metric('certificate_expiry_timestamp_seconds'), expiry)
+
+    def accepts(self, version):
+        trust = self.trust()
+        trust.set_ciphers('DEFAULT:@SECLEVEL=0')
+        with warnings.catch_warnings(action='ignore'):
+            trust.minimum_version = trust.maximum_version = ssl.TLSVersion[version]
+        try:
+            return self.ask(self.connect(trust), Connection='close').status == 200
+        except OSError:
+            return False
+
+    def test_old_versions_of_tls_need_an_option(self):
+        versions = ['TLSv1', 'TLSv1_1', 'TLSv1_2', 'TLSv1_3']
+        for flags, first in ([], 2), (['--gateway_min_tls=1.0'], 0), (['--gateway_min_tls=1.3'], 3):
+            self.start_orders(*write_certificate(self.folder), *flags)
+            self.assertEqual(list(filter(self.accepts, versions)), versions[first:])
+            self.stop_all()
+
+    def test_the_gateway_sleeps_while_a_handshake_waits(self):
+        self.start_orders(*write_certificate(self.folder))
+        hello = ssl.MemoryBIO()
+        with self.assertRaises(ssl.SSLWantReadError):
+            self.trust().wrap_bio(ssl.MemoryBIO(), hello, server_hostname='127.0.0.1').do_handshake()
+        connection = self.enterContext(socket.create_connection(self.address(), 20))
+        connection.sendall(hello.read())
+        self.assertTrue(connection.recv(1))
+        threads = Path(f'/proc/{self.processes["a"].pid}/task')
+        loops = [stat for stat in threads.glob('*/stat') if '(MHD' in stat.read_text()]
+        eventually(lambda: loops and all(') S ' in loop.read_text() for loop in loops))

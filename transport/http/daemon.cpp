@@ -1,0 +1,133 @@
+#include "transport/http/daemon.hpp"
+
+#include <array>
+#include <cstdlib>
+#include <exception>
+#include <utility>
+
+#include "transport/http/microhttpd.hpp"
+
+namespace processhub::http {
+
+namespace {
+
+constexpr unsigned kSilenceSeconds = 30;
+constexpr unsigned kMostThreads = 4'096;
+
+struct Progress {
+  enum class Stage : std::uint8_t { awaiting_head, not_admitted, admitted, served };
+
+  IncomingPtr request{};
+  Stage stage = Stage::awaiting_head;
+  std::size_t body_size = 0;  ///< with what was too much to keep
+};
+
+unsigned flags_for(Daemon::Threads threads, bool has_tls) {
+  const bool is_loop = threads == Daemon::Threads::event_loop;
+  unsigned flags = MHD_USE_NO_LISTEN_SOCKET | MHD_USE_ITC;
+  flags |= is_loop ? MHD_ALLOW_SUSPEND_RESUME : MHD_USE_THREAD_PER_CONNECTION;
+  // With epoll, libmicrohttpd 0.9.75 spins for as long as a TLS handshake waits for its client.
+  flags |= is_loop && !has_tls ? MHD_USE_EPOLL_INTERNAL_THREAD : MHD_USE_POLL_INTERNAL_THREAD;
+  if (has_tls) flags |= MHD_USE_TLS;
+  return flags;
+}
+
+}  // namespace
+
+/// What libmicrohttpd calls.
+struct Daemon::Callbacks {
+  using Stage = Progress::Stage;
+
+  static void on_connection(void* daemon, MHD_Connection* handle, void** /*context*/,
+                            MHD_ConnectionNotificationCode what) {
+    auto& service = static_cast<Daemon*>(daemon)->service_;
+    if (what == MHD_CONNECTION_NOTIFY_STARTED) return service.on_open(Connection(handle));
+    service.on_close(Connection(handle).socket());
+  }
+
+  /// Returns the context of the request.
+  static void* on_target(void* daemon, const char* target, MHD_Connection* handle) try {
+    auto& service = static_cast<Daemon*>(daemon)->service_;
+    return new Progress{service.create(Connection(handle), target != nullptr ? target : "")};
+  } catch (const std::exception&) {
+    return nullptr;
+  }
+
+  static void on_head(Daemon& self, Progress& progress, const char* method, const char* version) {
+    auto& request = *progress.request;
+    const std::string length(request.connection.header("Content-Length"));
+    request.method = method;
+    request.has_zero_byte = request.target.has_zero_byte(version);
+    request.is_too_large = std::strtoull(length.c_str(), nullptr, 10) > self.largest_body_;
+    progress.stage = Stage::not_admitted;
+    if (self.service_.admit(progress.request)) progress.stage = Stage::admitted;
+  }
+
+  /// A chunked body has no announced length, and no response can be sent before its end.
+  static bool on_body(const Daemon& self, Progress& progress, std::string_view part) {
+    progress.body_size += part.size();
+    progress.request->is_too_large = progress.body_size > self.largest_body_;
+    if (!progress.request->is_too_large) progress.request->body += part;
+    return progress.body_size / 4 <= self.largest_body_;
+  }
+
+  static bool on_end(Daemon& self, Progress& progress) {
+    const bool is_new = std::exchange(progress.stage, Stage::served) == Stage::admitted;
+    return is_new ? self.service_.serve(progress.request) : self.service_.on_resume(progress.request);
+  }
+
+  /// Called with the head, with each part of the body, at the end, and after each resume.
+  static MHD_Result on_input(void* daemon, MHD_Connection* /*handle*/, const char* /*path*/,
+                             const char* method, const char* version, const char* part, std::size_t* size,
+                             void** context) try {
+    auto& self = *static_cast<Daemon*>(daemon);
+    auto* progress = static_cast<Progress*>(*context);
+    // A stopping libmicrohttpd discards a queued refusal, reports success, and continues with the request.
+    if (progress == nullptr || progress->stage == Stage::not_admitted) return MHD_NO;
+    if (progress->stage == Stage::awaiting_head) {
+      on_head(self, *progress, method, version);
+      return MHD_YES;
+    }
+    const bool goes_on =
+        *size != 0 ? on_body(self, *progress, {part, std::exchange(*size, 0)}) : on_end(self, *progress);
+    return goes_on ? MHD_YES : MHD_NO;
+  } catch (const std::exception&) {  // it must not pass through C
+    return MHD_NO;
+  }
+
+  static void on_completed(void* daemon, MHD_Connection* /*handle*/, void** context,
+                           MHD_RequestTerminationCode /*why*/) {
+    const std::unique_ptr<Progress> progress(static_cast<Progress*>(std::exchange(*context, nullptr)));
+    if (progress && progress->stage != Stage::awaiting_head)
+      static_cast<Daemon*>(daemon)->service_.on_complete(progress->request);
+  }
+};
+
+Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls tls)
+    : service_(service), largest_body_(largest_body), tls_(std::move(tls)) {
+  const bool has_tls = !tls_.certificate.empty();
+  std::array<MHD_OptionItem, 4> of_tls{};
+  if (has_tls) {
+    of_tls[0] = {MHD_OPTION_HTTPS_MEM_CERT, 0, tls_.certificate.data()};
+    of_tls[1] = {MHD_OPTION_HTTPS_MEM_KEY, 0, tls_.key.data()};
+    of_tls[2] = {MHD_OPTION_HTTPS_PRIORITIES, 0, tls_.priorities.data()};
+  }
+  const unsigned limit = threads == Threads::per_connection ? kMostThreads : ~0U;
+  handle_ = mhd().MHD_start_daemon(flags_for(threads, has_tls), 0, nullptr, nullptr, Callbacks::on_input,
+                                   this, MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
+                                   MHD_OPTION_URI_LOG_CALLBACK, Callbacks::on_target, this,             //
+                                   MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,          //
+                                   MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                      //
+                                   MHD_OPTION_CONNECTION_LIMIT, limit,                                  //
+                                   MHD_OPTION_ARRAY, of_tls.data(), MHD_OPTION_END);
+}
+
+bool Daemon::add(int socket, const zmq_detail::SocketAddress& peer) {
+  return mhd().MHD_add_connection(handle_, socket, peer.data(), peer.size) == MHD_YES;
+}
+
+void Daemon::stop() {
+  if (is_running()) mhd().MHD_stop_daemon(std::exchange(handle_, nullptr));
+}
+
+}  // namespace processhub::http
