@@ -73,6 +73,7 @@ nav:
           - operations/containers.md
           - operations/hardening.md
           - operations/security.md
+          - operations/reverse-proxy.md
           - operations/monitoring.md
           - operations/troubleshooting.md
           - guide/looking-inside.md
