@@ -51,7 +51,7 @@ TEST_CASE("rights: what cannot be meant is refused with its name") {
     const auto read = config::read_rights(rights, ids);
     return read ? std::string() : read.error().message;
   };
-  CHECK(error("write", "").find("'write' is none of read, call, operate, node") != std::string::npos);
+  CHECK(error("write", "").find("'write' is none of read, call, query, operate, node") != std::string::npos);
   CHECK(error("call", "*").find("`ids`") != std::string::npos);
   CHECK(error("call", "a*b").find("`ids`") != std::string::npos);
   CHECK(error("", "shop-").find("`ids` needs `rights`") != std::string::npos);
