@@ -34,7 +34,8 @@ def _schema(hint: Any, outer: tuple[type, ...], in_view: bool = False) -> Schema
             parts = tuple(sorted(parts, key=lambda part: part is NoneType))
         return {'anyOf': [_schema(part, outer, in_view) for part in parts]}
     if isinstance(origin or hint, type) and (codec := codec_of(origin or hint)):
-        return _schema(codec.hint, outer, in_view)
+        # A Decimal may arrive as a number, but a row always has its text.
+        return _schema(str if in_view and codec.encode is str else codec.hint, outer, in_view)
     if is_array_hint(origin or hint):
         return {'type': 'array'}
     if origin in MAPPINGS and len(parts) == 2:
