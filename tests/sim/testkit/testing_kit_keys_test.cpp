@@ -84,7 +84,7 @@ TEST_CASE("keys: a key stays free after an exception, and if the message does no
     CHECK(market.call(id, AddWhole{5}, "k").error().code == ph::ErrorCode::worker_crashed);
     market.outside.throws = false;
     CHECK(market.cluster.call<int>("a", id, BadAdd{}, {.idempotency_key = "k"}).error().code ==
-          ph::ErrorCode::invalid);
+          ph::ErrorCode::no_such_message);
     CHECK(market.call(id, Add{5}, "k").value() == 5);
   });
 }
