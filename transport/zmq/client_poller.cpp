@@ -14,6 +14,7 @@
 #include "transport/zmq/sockets/event_poll.hpp"
 #include "transport/zmq/sockets/socket_io.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
+#include "transport/zmq/sockets/zmq_context.hpp"
 
 namespace processhub {
 namespace {
@@ -199,7 +200,7 @@ class ClientPoller::Impl {
   }
 
   const SocketSetup setup_;
-  zmq::context_t context_;
+  ZmqContext context_;
   EventPoll poll_{};
   WakeUp wake_{};
   HostNames names_{};

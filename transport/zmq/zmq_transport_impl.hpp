@@ -24,6 +24,7 @@
 #include "transport/zmq/sockets/event_poll.hpp"
 #include "transport/zmq/sockets/repeats.hpp"
 #include "transport/zmq/sockets/socket_monitor.hpp"
+#include "transport/zmq/sockets/zmq_context.hpp"
 #include "transport/zmq/zmq_transport.hpp"
 
 namespace processhub::zmq_detail {
@@ -143,7 +144,7 @@ class ZmqTransport final : public Transport, public runtime::CrashPublisher {
   EventPoll poll_{};
   WakeUp wake_up_{};
   SpareDescriptor spare_{};
-  zmq::context_t context_;
+  zmq_detail::ZmqContext context_;
   std::unique_ptr<ZapHandler> zap_{};  ///< only with CURVE
   HostNames names_{};
 
