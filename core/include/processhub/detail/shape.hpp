@@ -3,9 +3,11 @@
 #pragma once
 
 #include <array>
+#include <chrono>
 #include <cstddef>
 #include <cstdint>
 #include <iterator>
+#include <memory>
 #include <span>
 #include <string_view>
 #include <type_traits>
@@ -64,6 +66,58 @@ inline constexpr auto kRenames = [] {
   }
 }();
 
+/// Gets the value that a field has in a default-constructed record, if it is a simple one.
+class DefaultValues {
+ public:
+  virtual ~DefaultValues() = default;
+  virtual void flag(std::size_t field, bool value) = 0;
+  virtual void integer(std::size_t field, std::int64_t value) = 0;
+  virtual void natural(std::size_t field, std::uint64_t value) = 0;
+  virtual void number(std::size_t field, double value) = 0;
+  virtual void text(std::size_t field, std::string_view value) = 0;
+  /// A container without elements, or an optional without a value.
+  virtual void empty(std::size_t field) = 0;
+};
+
+template <class F>
+void report_default(DefaultValues& to, std::size_t at, const F& value) {
+  if constexpr (HasCodec<F> || HasFields<F>) {
+    return;
+  } else if constexpr (std::is_same_v<F, bool>) {
+    to.flag(at, value);
+  } else if constexpr (std::is_floating_point_v<F>) {
+    to.number(at, static_cast<double>(value));
+  } else if constexpr (std::is_integral_v<F> && std::is_signed_v<F>) {
+    to.integer(at, static_cast<std::int64_t>(value));
+  } else if constexpr (std::is_integral_v<F>) {
+    to.natural(at, static_cast<std::uint64_t>(value));
+  } else if constexpr (std::is_enum_v<F>) {
+    to.integer(at, static_cast<std::int64_t>(value));
+  } else if constexpr (kIsStandard<F>) {
+    if constexpr (std::is_convertible_v<const F&, std::string_view>)
+      to.text(at, value);
+    else if constexpr (requires { typename F::clock; })
+      report_default(to, at, value.time_since_epoch().count());
+    else if constexpr (requires { typename F::period; })
+      report_default(to, at, value.count());
+    else if constexpr (requires { value.has_value(), *value; })
+      value.has_value() ? report_default(to, at, *value) : to.empty(at);
+    else if constexpr (requires { value.empty(); })
+      value.empty() ? to.empty(at) : void();
+  }
+}
+
+template <class T>
+void report_defaults(DefaultValues& to) {
+  if constexpr (std::is_default_constructible_v<T>) {
+    const auto record = std::make_unique<T>();  // it may be too large for a stack
+    fields_of (*record)([&](const auto&... field) {
+      [[maybe_unused]] std::size_t at = 0;
+      (report_default(to, at++, field), ...);
+    });
+  }
+}
+
 struct Shape;
 /// A function, because a type may contain itself.
 using ShapeOf = Shape (*)();
@@ -91,6 +145,13 @@ struct Shape {
   std::string_view name{};                    ///< of a record or an enumeration
   std::string_view fields{};                  ///< of a record: "a, b, c"
   std::span<const std::string_view> names{};  ///< of an enumeration: kEnumNames; of a record: kRenames
+
+  // What only the lossless JSON of the gateway tells apart.
+  enum class Meaning : std::uint8_t { plain, bytes, duration, time, multimap };
+  Meaning meaning = Meaning::plain;
+  std::uint8_t width = 0;                      ///< of a number, in bytes
+  std::int64_t nanoseconds = 0;                ///< the unit of a duration or time
+  void (*defaults)(DefaultValues&) = nullptr;  ///< of a record
 };
 
 template <class T>
@@ -104,16 +165,36 @@ std::span<const ShapeOf> shapes_of(TypeList<T...> /*types*/) {
   return kShapes<T...>;
 }
 
+/// Of a duration or time point. Unless it counts whole nanoseconds, it is just a number.
+template <class T>
+Shape shape_of_time() {
+  auto shape = shape_of<typename T::rep>();
+  if constexpr (std::is_integral_v<typename T::rep> && std::nano::den % T::period::den == 0 &&
+                T::period::num <= INT64_MAX / std::nano::den) {
+    shape.nanoseconds = T::period::num * (std::nano::den / T::period::den);
+    if constexpr (!requires { typename T::clock; })
+      shape.meaning = Shape::Meaning::duration;
+    else if constexpr (std::is_same_v<typename T::clock, std::chrono::system_clock>)
+      shape.meaning = Shape::Meaning::time;
+  }
+  return shape;
+}
+
 /// Of a type of the standard library, or a Table.
 template <class T>
 Shape shape_of_container() {
   using Kind = Shape::Kind;
   if constexpr (requires { typename T::mapped_type; }) {
-    return {Kind::map, kShapes<typename T::key_type, typename T::mapped_type>};
+    constexpr auto name = full_type_name<T>().substr(0, full_type_name<T>().find('<'));
+    return {.kind = Kind::map,
+            .parts = kShapes<typename T::key_type, typename T::mapped_type>,
+            .meaning = name.ends_with("multimap") ? Shape::Meaning::multimap : Shape::Meaning::plain};
   } else if constexpr (requires(T & value) { std::begin(value); }) {
     using Element = typename T::value_type;
     constexpr bool is_bytes = std::is_same_v<Element, char> || std::is_same_v<Element, unsigned char> ||
                               std::is_same_v<Element, std::byte>;
+    constexpr bool is_contiguous = requires(T & value) { value.data(); };
+    if (is_bytes && is_contiguous) return {.meaning = Shape::Meaning::bytes};
     return is_bytes ? Shape() : Shape{Kind::list, kShapes<Element>};
   } else if constexpr (requires(T & value) { value.valueless_by_exception(); }) {
     return {Kind::variant, shapes_of(ElementsOf<T>())};
@@ -122,7 +203,7 @@ Shape shape_of_container() {
   } else if constexpr (requires(T & value) { *value; }) {
     return {Kind::optional, kShapes<decltype(*std::declval<T&>())>};
   } else if constexpr (requires { typename T::rep; }) {
-    return shape_of<typename T::rep>();
+    return shape_of_time<T>();
   } else {
     return {};
   }
@@ -140,17 +221,25 @@ Shape shape_of() {
     else
       return {};
   } else if constexpr (HasFields<T>) {
-    return {Kind::record, shapes_of(FieldTypes<T>()), raw_type_name<T>(), field_names<T>(), kRenames<T>};
+    return {.kind = Kind::record,
+            .parts = shapes_of(FieldTypes<T>()),
+            .name = raw_type_name<T>(),
+            .fields = field_names<T>(),
+            .names = kRenames<T>,
+            .defaults = &report_defaults<T>};
   } else if constexpr (kIsRemoved<T>) {
     return {Kind::removed};
   } else if constexpr (std::is_same_v<T, bool>) {
     return {Kind::boolean};
   } else if constexpr (std::is_arithmetic_v<T>) {
-    return {std::is_floating_point_v<T> ? Kind::number : std::is_signed_v<T> ? Kind::integer : Kind::natural};
+    return {.kind = std::is_floating_point_v<T> ? Kind::number
+                    : std::is_signed_v<T>       ? Kind::integer
+                                                : Kind::natural,
+            .width = sizeof(T)};
   } else if constexpr (NumberedEnum<T>) {
     return {Kind::enumeration, {}, raw_type_name<T>(), {}, kEnumNames<T>};
   } else if constexpr (std::is_enum_v<T>) {
-    return {Kind::integer};
+    return {.kind = Kind::integer, .width = sizeof(T)};
   } else if constexpr (requires { typename T::traits_type; } || std::is_pointer_v<T>) {
     return {Kind::text};
   } else if constexpr (kIsStandard<T> || requires { typename T::ph_is_table; }) {
