@@ -3,6 +3,7 @@
 // µs: by the node's wall clock for reminders, retries and call numbers, otherwise by the store's.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <memory>
 #include <optional>
@@ -100,6 +101,7 @@ struct Message {
   std::uint64_t retry_at = 0;        ///< by the receiver's wall clock
   std::string error{};               ///< of the last attempt
   std::shared_ptr<const Key> key{};  ///< only when it is sent: it is dropped if the receiver has this key
+  std::string origin{};  ///< SentOrigin::text(), in the column reply_to. Format 2 does not keep it
 
   /// The delay is no part of the request, because a retry may compute it again.
   void set_key(std::string_view caller, std::string_view given, Duration retention) {
@@ -303,7 +305,11 @@ struct Contents {
   std::vector<View> views{};   ///< each once, of an owner whose record has Record::view_shape
 
   /// An earlier format then answers `conflict`.
-  bool needs_format_3() const { return !keys.empty() || !views.empty(); }
+  bool needs_format_3() const {
+    const auto has_origin = [](const Message& message) { return !message.origin.empty(); };
+    return !keys.empty() || !views.empty() || std::ranges::any_of(messages, has_origin) ||
+           std::ranges::any_of(dead_letters, has_origin);
+  }
 };
 
 /// All or nothing. `taken`: the store has entities or messages, or a child with the id in the answer.

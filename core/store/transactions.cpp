@@ -210,6 +210,7 @@ Answer Transactions::on(const ListEntries& list) {
 // -- messages
 
 void Transactions::append(Box box, Message message) {
+  if (!has_format_3()) message.origin.clear();
   message.number = draw();
   tables_.put_message(box, message);
 }

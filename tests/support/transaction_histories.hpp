@@ -258,6 +258,7 @@ class TransactionHistory {
     const std::uint64_t delay = below(8) == 0 ? kRetention : below(3) / 2;
     Message made{to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), delay};
     if (below(4) == 0) made.key = samples_.key_of_send();
+    if (counter_ % 3 == 0) made.origin = R"({"token":"a\"b"})";
     if (delay != 0) last_delayed_ = made.tag;
     return made;
   }
@@ -344,7 +345,7 @@ class TransactionHistory {
             << text(row.record);
     for (const auto& m : answer.messages)
       said_ << " message " << m.receiver << ' ' << m.name << ' ' << m.body.size() << ' ' << m.delay << ' '
-            << m.attempts << ' ' << m.retry_at << ' ' << m.error << ' ' << m.tag;
+            << m.attempts << ' ' << m.retry_at << ' ' << m.error << ' ' << m.tag << ' ' << m.origin;
     for (const auto& e : answer.entries)
       said_ << " entry " << e.table << ' ' << e.key << ' ' << e.value.value();
     KeyAndViewSamples::write(said_, answer);

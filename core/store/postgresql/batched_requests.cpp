@@ -36,6 +36,14 @@ WHERE CASE t.uid WHEN '' THEN t.lease IN (SELECT number FROM processhub_leases) 
   ELSE (SELECT NOT erased AND (epoch, restarts, node, incarnation) = (t.epoch, t.restarts, t.node, t.incarnation)
     FROM processhub_children WHERE uid = t.uid) END)sql";
 
+/// Format 3. One more message than a page has; bodies beyond its bytes are left out.
+constexpr const char* kReadInboxes = R"sql(
+SELECT n, (SELECT processhub_now()), page.* FROM unnest($1::text[], $2::bigint[]) WITH ORDINALITY t (id, of_part, n), LATERAL (
+  SELECT receiver, number, tag, name,
+    CASE WHEN sum(octet_length(body)) OVER (ORDER BY number ROWS UNBOUNDED PRECEDING) - octet_length(body) < $4::bigint
+      THEN body END, delay, sent, attempts, retry_at, error, reply_to
+  FROM processhub_messages WHERE part = of_part AND receiver = id ORDER BY number LIMIT $3::bigint + 1) page)sql";
+
 constexpr const char* kPostpone = R"sql(
 WITH t AS (SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text[], $5::bigint[], $6::bigint[], $7::text[],
     $8::bigint[]) t (part, id, number, tag, attempts, retry_at, error, dead)),
@@ -69,13 +77,23 @@ std::string call_of_function(const char* name, const Connection::Values& values)
   return sql + ')';
 }
 
-/// The keys of sent messages, one for each. It is empty if the message has none.
-struct SentKeys {
-  BinaryRows rows{kText, kBytes, kNumber, kNumber};
+/// The keys and origins of sent messages, one for each. They are empty if the message has none.
+struct SentExtras {
+  BinaryRows keys{kText, kBytes, kNumber, kNumber};
+  BinaryRows origins{kText};
+  bool has_origin = false;
+
+  static bool are_needed(const Message& message) { return message.key || !message.origin.empty(); }
   void add(const Message& message) {
     static const Key kNone;
     const auto& key = message.key ? *message.key : kNone;
-    rows.add(key.name.caller, key.name.key, key.request, key.retention);
+    keys.add(key.name.caller, key.name.key, key.request, key.retention);
+    origins.add(message.origin);
+    has_origin = has_origin || !message.origin.empty();
+  }
+  /// The last parameter, which the functions of earlier revisions lack.
+  void move_origins_to(Connection::Values& values) {
+    if (has_origin) origins.move_to(values);
   }
 };
 
@@ -83,11 +101,10 @@ struct SentKeys {
 bool add_keys_and_views(const Placed<Commit>& commits, Connection::Values& values) {
   const auto has_any = [](const auto& commit) {
     const Changes& changes = *commit.first->changes;
-    return changes.view || !changes.keys.empty() ||
-           std::ranges::any_of(changes.sent, [](const Message& message) { return message.key != nullptr; });
+    return changes.view || !changes.keys.empty() || std::ranges::any_of(changes.sent, SentExtras::are_needed);
   };
   if (std::ranges::none_of(commits, has_any)) return false;
-  SentKeys sent;
+  SentExtras sent;
   BinaryRows keys{kNumber, kText, kBytes, kNumber, kNumber, kNumber, kBytes};
   BinaryRows views{kNumber, kText, kNumber, kText};
   for (std::uint64_t of = 1; of <= commits.size(); ++of) {
@@ -98,7 +115,8 @@ bool add_keys_and_views(const Placed<Commit>& commits, Connection::Values& value
                static_cast<std::uint64_t>(key.outcome), key.answer);
     if (const auto& view = changes.view) views.add(of, view->type, view->shape, view->json);
   }
-  for (auto* rows : {&sent.rows, &keys, &views}) rows->move_to(values);
+  for (auto* rows : {&sent.keys, &keys, &views}) rows->move_to(values);
+  sent.move_origins_to(values);
   return true;
 }
 
@@ -265,10 +283,12 @@ class Round {
     auto values = binary_values(rows);
     auto sql =
         for_format("SELECT processhub_send($1, $2, $3, $4, $5, $6, $7, $8, $9, $10 /*3 , 3 */)", format_);
-    if (std::ranges::any_of(sends, has_key)) {
-      SentKeys keys;
-      for (const auto& [request, answer] : sends) keys.add(*request->message);
-      keys.rows.move_to(values);
+    const auto has_extras = [](const auto& send) { return SentExtras::are_needed(*send.first->message); };
+    if (format_ >= 3 && std::ranges::any_of(sends, has_extras)) {
+      SentExtras extras;
+      for (const auto& [request, answer] : sends) extras.add(*request->message);
+      extras.keys.move_to(values);
+      extras.move_origins_to(values);
       sql = call_of_function("processhub_send_all", values);
     }
     db_.await_standby();
@@ -304,9 +324,10 @@ class Round {
     BinaryRows rows{kText, kNumber};
     for (const auto& [request, answer] : reads) rows.add(request->id, partition_of(request->id));
     const auto sql = format_ >= 3
-                         ? "SELECT * FROM processhub_inboxes($1, $2, $3, $4, 3)"
+                         ? kReadInboxes
                          : std::string("SELECT at, (SELECT processhub_now()), ") + kMessageColumns +
-                               " FROM (SELECT at, (message).* FROM processhub_inboxes($1, $2, $3, $4)) m";
+                               ", '' FROM (SELECT at, (message).* FROM processhub_inboxes($1, $2, $3, $4)) m";
+    if (format_ >= 3) db_.plan_by_keys();
     db_.queue(sql, binary_values(rows, kInboxPage, kPageBytes), [reads = std::move(reads)](const Rows& said) {
       std::vector<PageLimit> pages(reads.size(), PageLimit(kInboxPage));
       for (int row = 0; row < said.count(); ++row) {
@@ -401,7 +422,9 @@ Message message_in(const Rows& rows, int row, int column) {
           number(6),
           static_cast<std::uint32_t>(number(7)),
           number(8),
-          text(9)};
+          text(9),
+          nullptr,
+          text(10)};
 }
 
 }  // namespace processhub::store

@@ -16,7 +16,7 @@ void queue_batched(Connection& db, std::uint32_t format, const Tasks& tasks);
 
 inline constexpr const char* kMessageColumns =
     "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error";
-/// From kMessageColumns, which begin at `column`.
+/// From kMessageColumns and reply_to, which begin at `column`.
 Message message_in(const Rows& rows, int row, int column);
 /// From request_hash, outcome, answer and expires, which begin at `column`.
 KeyRow key_in(const Rows& rows, int row, int column, std::string receiver, KeyName name);

@@ -8,7 +8,18 @@
 namespace processhub::store {
 
 /// Raise it with every change of a function below. A node whose role owns them replaces a lower revision.
-inline constexpr int kPostgresqlRevision = 2;
+inline constexpr int kPostgresqlRevision = 3;
+
+/// Revision 3 has given these a last parameter with a default. Their earlier forms would make calls
+/// ambiguous.
+inline constexpr const char* kPostgresqlDropEarlierForms = R"sql(
+DO $$ DECLARE earlier regprocedure; BEGIN
+  FOR earlier IN SELECT oid FROM pg_proc WHERE pronargdefaults = 0 AND pg_function_is_visible(oid) AND
+      proname IN ('processhub_commit_all', 'processhub_send_all', 'processhub_enqueue') LOOP
+    EXECUTE 'DROP FUNCTION ' || earlier;
+  END LOOP;
+END $$;
+)sql";
 
 inline constexpr const char* kPostgresqlTablesOfFormat3 = R"sql(
 LOCK TABLE processhub_entities IN EXCLUSIVE MODE;
@@ -123,7 +134,7 @@ CREATE OR REPLACE FUNCTION processhub_commit_all(of_lease bigint, of_batch bigin
   discarded_of bigint[], discarded_below bigint[],
   sent_callers text[], sent_keys bytea[], sent_hashes bigint[], sent_retentions bigint[],
   key_of bigint[], key_callers text[], call_keys bytea[], hashes bigint[], retentions bigint[], outcomes bigint[], answers bytea[],
-  view_of bigint[], view_types text[], shapes bigint[], views text[])
+  view_of bigint[], view_types text[], shapes bigint[], views text[], origins text[] DEFAULT NULL)
 RETURNS TABLE (at int, verdict int, latest_epoch bigint, latest_restarts bigint, latest_node text,
                latest_incarnation bigint) PLPGSQL AS $$
 DECLARE
@@ -224,9 +235,10 @@ BEGIN
       accepted[s] := n = 0;
       CONTINUE WHEN n <> 3;
       INSERT INTO processhub_dead_letters VALUES (sent_parts[s], receivers[s], nextval('processhub_messages_number_seq'),
-        tags[s], names[s], bodies[s], 0, now_us, 0, 0, 'key_reused: its idempotency key was used for another message');
+        tags[s], names[s], bodies[s], 0, now_us, 0, 0, 'key_reused: its idempotency key was used for another message',
+        nullif(origins[s], ''));
     END LOOP;
-    PERFORM processhub_enqueue(accepted, sent_parts, receivers, tags, names, bodies, delays);
+    PERFORM processhub_enqueue(accepted, sent_parts, receivers, tags, names, bodies, delays, origins);
   END IF;
   IF cardinality(key_of) > 0 THEN
     INSERT INTO processhub_keys SELECT parts[key_of[k]], ids[key_of[k]], 0, key_callers[k], call_keys[k], hashes[k],
@@ -273,25 +285,29 @@ END $$;
 
 inline constexpr const char* kPostgresqlMessageFunctionsOfFormat3 = R"sql(
 CREATE OR REPLACE FUNCTION processhub_enqueue(accepted boolean[], parts bigint[], receivers text[], tags text[],
-  names text[], bodies bytea[], delays bigint[]) RETURNS void LANGUAGE plpgsql AS $$
+  names text[], bodies bytea[], delays bigint[], origins text[] DEFAULT NULL) RETURNS void LANGUAGE plpgsql AS $$
 DECLARE
   now_us bigint := processhub_now();
 BEGIN
   IF 0 = ALL(delays) THEN
-    INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent)
-    SELECT parts[i], receivers[i], tags[i], names[i], bodies[i], 0, now_us FROM unnest(array_positions(accepted, true)) i;
+    INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, reply_to)
+    SELECT parts[i], receivers[i], tags[i], names[i], bodies[i], 0, now_us, nullif(origins[i], '')
+    FROM unnest(array_positions(accepted, true)) i;
     RETURN;
   END IF;
-  WITH m AS (SELECT parts[i], receivers[i], nextval('processhub_messages_number_seq'), tags[i], names[i], bodies[i],
-               delays[i] AS delay, now_us AS sent FROM unnest(array_positions(accepted, true)) i),
-    later AS (INSERT INTO processhub_delayed_messages SELECT *, sent + least(delay, 1::bigint << 62) FROM m WHERE delay <> 0)
-  INSERT INTO processhub_messages OVERRIDING SYSTEM VALUE SELECT * FROM m WHERE delay = 0;
+  WITH m AS (SELECT parts[i] AS part, receivers[i] AS receiver, nextval('processhub_messages_number_seq') AS number,
+               tags[i] AS tag, names[i] AS name, bodies[i] AS body, delays[i] AS delay, now_us AS sent,
+               nullif(origins[i], '') AS reply_to FROM unnest(array_positions(accepted, true)) i),
+    later AS (INSERT INTO processhub_delayed_messages (part, receiver, number, tag, name, body, delay, sent, reply_to, due)
+      SELECT *, sent + least(delay, 1::bigint << 62) FROM m WHERE delay <> 0)
+  INSERT INTO processhub_messages (part, receiver, number, tag, name, body, delay, sent, reply_to)
+  OVERRIDING SYSTEM VALUE SELECT * FROM m WHERE delay = 0;
 END $$;
 
 -- An outcome for each message, as a number, or 100 for a repeat of its key.
 CREATE OR REPLACE FUNCTION processhub_send_all(callers bigint[], numbers bigint[], settleds bigint[], limits bigint[],
   parts bigint[], receivers text[], tags text[], names text[], bodies bytea[], delays bigint[],
-  key_callers text[], keys bytea[], hashes bigint[], retentions bigint[])
+  key_callers text[], keys bytea[], hashes bigint[], retentions bigint[], origins text[] DEFAULT NULL)
 RETURNS SETOF int PLPGSQL AS $$
 DECLARE
   now_us bigint := processhub_now();
@@ -335,20 +351,7 @@ BEGIN
     END IF;
     INSERT INTO processhub_sends VALUES (callers[i], numbers[i], settleds[i], now_us);
   END LOOP;
-  PERFORM processhub_enqueue(accepted, parts, receivers, tags, names, bodies, delays);
-END $$;
-
--- One more message than a page has; bodies beyond its bytes are left out.
-CREATE OR REPLACE FUNCTION processhub_inboxes(ids text[], parts bigint[], most bigint, bytes bigint, format_3 int)
-RETURNS TABLE (at bigint, now_us bigint, receiver text, number bigint, tag text, name text, body bytea, delay bigint,
-               sent bigint, attempts bigint, retry_at bigint, error text) PLPGSQL AS $$
-BEGIN
-  now_us := processhub_now();
-  RETURN QUERY SELECT i::bigint, now_us, page.* FROM generate_series(1, cardinality(ids)) i, LATERAL (
-    SELECT m.receiver, m.number, m.tag, m.name,
-      CASE WHEN sum(octet_length(m.body)) OVER (ORDER BY m.number ROWS UNBOUNDED PRECEDING) - octet_length(m.body) < bytes
-        THEN m.body END, m.delay, m.sent, m.attempts, m.retry_at, m.error
-    FROM processhub_messages m WHERE m.part = parts[i] AND m.receiver = ids[i] ORDER BY m.number LIMIT most + 1) page;
+  PERFORM processhub_enqueue(accepted, parts, receivers, tags, names, bodies, delays, origins);
 END $$;
 
 CREATE OR REPLACE FUNCTION processhub_drop_delayed(of_part bigint, id text, below bigint) RETURNS void PLPGSQL AS $$

@@ -18,11 +18,11 @@ SELECT EXISTS (TABLE processhub_entities) OR EXISTS (TABLE processhub_messages) 
 
 constexpr const char* kMoveToDeadLetters = R"sql(
 WITH m AS (DELETE FROM processhub_messages RETURNING *) INSERT INTO processhub_dead_letters
-SELECT part, receiver, number, tag, name, body, delay, sent, attempts, retry_at, error FROM m)sql";
+SELECT part, receiver, number, tag, name, body, delay, sent, attempts, retry_at, error /*3 , reply_to */ FROM m)sql";
 
 constexpr const char* kMoveToDelayed = R"sql(
 WITH m AS (DELETE FROM processhub_messages WHERE delay <> 0 RETURNING *) INSERT INTO processhub_delayed_messages
-SELECT part, receiver, number, tag, name, body, delay, sent, sent + least(delay, 1::bigint << 62) FROM m)sql";
+SELECT part, receiver, number, tag, name, body, delay, sent, sent + least(delay, 1::bigint << 62), reply_to FROM m)sql";
 
 /// Calls add(rows, one) for all, and `sql` for each few megabytes of them. `add` returns the bytes.
 template <class T, class Add>
@@ -76,19 +76,20 @@ FROM unnest($1::text[], $2::bigint[], $3::bigint[], $4::bytea[], $5::bytea[]) e 
   });
 }
 
-void insert_messages(Connection& db, const std::vector<Message>& messages) {
+void insert_messages(Connection& db, std::uint32_t format, const std::vector<Message>& messages) {
   using enum BinaryList::Kind;
-  insert_all(
-      db,
-      "INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, attempts, error) "
-      "SELECT * FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[], $6::bigint[], "
-      "$7::bigint[], $8::bigint[], $9::text[])",
-      {int8, text, text, text, bytea, int8, int8, int8, text}, messages,
-      [](BinaryRows& rows, const Message& m) {
-        rows.add(partition_of(m.receiver), m.receiver, m.tag, m.name, m.body, m.delay, m.sent, m.attempts,
-                 m.error);
-        return m.body.size();
-      });
+  constexpr const char* kInsert = R"sql(
+INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent, attempts, error /*3 , reply_to */)
+SELECT part, receiver, tag, name, body, delay, sent, attempts, error /*3 , nullif(origin, '') */
+FROM unnest($1::bigint[], $2::text[], $3::text[], $4::text[], $5::bytea[], $6::bigint[], $7::bigint[], $8::bigint[],
+  $9::text[], $10::text[]) m (part, receiver, tag, name, body, delay, sent, attempts, error, origin))sql";
+  insert_all(db, for_format(kInsert, format).c_str(),
+             {int8, text, text, text, bytea, int8, int8, int8, text, text}, messages,
+             [](BinaryRows& rows, const Message& m) {
+               rows.add(partition_of(m.receiver), m.receiver, m.tag, m.name, m.body, m.delay, m.sent,
+                        m.attempts, m.error, m.origin);
+               return m.body.size();
+             });
 }
 
 void insert_keys_and_views(Connection& db, const Contents& contents) {
@@ -152,9 +153,9 @@ Answer import_in_transaction(Connection& db, std::uint32_t format, const Content
     return {};
   if (db.holds(for_format(kHasContents, format))) return {.outcome = Outcome::taken};
   insert_entities(db, contents.owners);
-  insert_messages(db, contents.dead_letters);  // which numbers them
-  db.run(kMoveToDeadLetters);
-  insert_messages(db, contents.messages);
+  insert_messages(db, format, contents.dead_letters);  // which numbers them
+  db.run(for_format(kMoveToDeadLetters, format));
+  insert_messages(db, format, contents.messages);
   if (format >= 3) db.run(kMoveToDelayed);
   if (auto living = insert_children(db, format, contents.owners); !living.empty())
     return {.outcome = Outcome::taken, .ids = {std::move(living)}};

@@ -93,9 +93,10 @@ std::string script_for(std::string sql, std::uint32_t format) {
 }
 
 std::string functions_of_format_3() {
-  return std::string(kPostgresqlCountFunctions) + kPostgresqlEntityFunctionsOfFormat3 +
-         kPostgresqlCommitOfFormat3 + kPostgresqlMessageFunctionsOfFormat3 + kPostgresqlStrayFunctions +
-         kPostgresqlFunctionsWithoutKeys + kPostgresqlKeyAndViewFunctions + kPostgresqlPurge +
+  return std::string(kPostgresqlDropEarlierForms) + kPostgresqlCountFunctions +
+         kPostgresqlEntityFunctionsOfFormat3 + kPostgresqlCommitOfFormat3 +
+         kPostgresqlMessageFunctionsOfFormat3 + kPostgresqlStrayFunctions + kPostgresqlFunctionsWithoutKeys +
+         kPostgresqlKeyAndViewFunctions + kPostgresqlPurge +
          "COMMENT ON FUNCTION processhub_commit IS 'rules " + std::to_string(kPostgresqlRevision) + "';";
 }
 
@@ -265,7 +266,8 @@ void update_functions(Connection& db, std::uint32_t format) {
 void refuse_old_functions(Connection& db) {
   if (db.holds(functions_are_old()))
     throw StatementRefused(
-        "the functions in the database are too old for keys, views and expiry; start one node with the role "
+        "the functions in the database are too old for keys, views, expiry and the callers of sends; start "
+        "one node with the role "
         "that owns them");
 }
 

@@ -145,15 +145,15 @@ void single(const Statements& out, const ListMessages& list) {
   const std::string order = "part, receiver, number";
   const auto first = " ORDER BY " + order + " LIMIT $4::bigint + 1";
   const auto page_of = [&](const std::string& table, const std::string& columns) {
-    return "(SELECT part, " + columns + " FROM processhub_" + table + " WHERE (" + order +
-           ") > ($1, $2, $3)" + first + ")";
+    return "(SELECT part, " + columns + (out.format >= 3 ? ", reply_to" : ", ''::text AS reply_to") +
+           " FROM processhub_" + table + " WHERE (" + order + ") > ($1, $2, $3)" + first + ")";
   };
   auto pages = page_of(list.dead ? "dead_letters" : "messages", kMessageColumns);
   if (!list.dead && out.format >= 3)
     pages += " UNION ALL " +
              page_of("delayed_messages", "receiver, number, tag, name, body, delay, sent, 0, 0, ''");
   const auto sql = "SELECT receiver, number, tag, name, " + within_page("body", order) +
-                   ", delay, sent, attempts, retry_at, error FROM (" + pages + ") page" + first;
+                   ", delay, sent, attempts, retry_at, error, reply_to FROM (" + pages + ") page" + first;
   const auto values =
       binary_values(part_or_first(list.after_receiver), list.after_receiver, list.after_number, list.most);
   out.add(sql, values, [&list](const Rows& rows, Answer& answer) {

@@ -13,10 +13,13 @@ constexpr std::array<std::string_view, kCounters> kCounterNames{"last_number", "
 
 #define PH_ENTITY_COLUMNS "id, lease, activation, lost, revision, saved, due, empty_since, newest_call"
 #define PH_MESSAGE_COLUMNS "receiver, number, tag, name, body, delay, sent, attempts, retry_at, error"
-#define PH_SELECT_MESSAGES(box, rest)                             \
-  of_box(box, "SELECT " PH_MESSAGE_COLUMNS " FROM messages" rest, \
-         "SELECT " PH_MESSAGE_COLUMNS " FROM dead_letters" rest,  \
-         "SELECT receiver, number, tag, name, body, delay, sent, 0, 0, '' FROM delayed_messages" rest)
+#define PH_SELECT_MESSAGES_WITH(origin, box, rest)                                         \
+  of_box(box, "SELECT " PH_MESSAGE_COLUMNS ", " origin " FROM messages" rest,              \
+         "SELECT " PH_MESSAGE_COLUMNS ", " origin " FROM dead_letters" rest,               \
+         "SELECT receiver, number, tag, name, body, delay, sent, 0, 0, '', reply_to FROM " \
+         "delayed_messages" rest)
+#define PH_SELECT_MESSAGES(box, rest) \
+  (format() >= 3 ? PH_SELECT_MESSAGES_WITH("reply_to", box, rest) : PH_SELECT_MESSAGES_WITH("''", box, rest))
 #define PH_ON_BOX(box, start, rest) \
   of_box(box, start "messages" rest, start "dead_letters" rest, start "delayed_messages" rest)
 
@@ -49,7 +52,9 @@ Message message_in(const Statement& row) {
           row.number(6),
           static_cast<std::uint32_t>(row.number(7)),
           row.number(8),
-          std::string(row.text(9))};
+          std::string(row.text(9)),
+          nullptr,
+          std::string(row.text(10))};
 }
 
 }  // namespace
@@ -209,8 +214,17 @@ std::optional<Message> SqliteTables::find_message(Box box, const std::string& ta
 
 void SqliteTables::put_message(Box box, const Message& m) {
   if (box == Box::delayed)
-    return sql("INSERT INTO delayed_messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, NULL, ?)", part(m.receiver),
-               m.receiver, m.number, m.tag, m.name, m.delay, m.sent, m.sent + m.delay, Blob{m.body})
+    return sql("INSERT INTO delayed_messages VALUES (?, ?, ?, ?, ?, ?, ?, ?, nullif(?, ''), ?)",
+               part(m.receiver), m.receiver, m.number, m.tag, m.name, m.delay, m.sent, m.sent + m.delay,
+               m.origin, Blob{m.body})
+        .run();
+  if (!m.origin.empty())
+    return sql(PH_ON_BOX(box, "INSERT INTO ",
+                         " (part, " PH_MESSAGE_COLUMNS
+                         ", reply_to) VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) "
+                         "ON CONFLICT DO UPDATE SET attempts = ?9, retry_at = ?10, error = ?11"),
+               part(m.receiver), m.receiver, m.number, m.tag, m.name, Blob{m.body}, m.delay, m.sent,
+               std::uint64_t{m.attempts}, m.retry_at, m.error, m.origin)
         .run();
   sql(PH_ON_BOX(box, "INSERT INTO ",
                 " (part, " PH_MESSAGE_COLUMNS ") VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?, ?, ?) "
@@ -287,8 +301,9 @@ void SqliteTables::erase_delayed(const std::string& receiver, std::uint64_t belo
 
 void SqliteTables::put_delivered(const Message& m, std::uint64_t delayed_as) {
   sql("INSERT INTO messages (part, " PH_MESSAGE_COLUMNS
-      ", delayed_as) VALUES (?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', ?)",
-      part(m.receiver), m.receiver, m.number, m.tag, m.name, Blob{m.body}, m.delay, m.sent, delayed_as)
+      ", delayed_as, reply_to) VALUES (?, ?, ?, ?, ?, ?, ?, ?, 0, 0, '', ?, nullif(?, ''))",
+      part(m.receiver), m.receiver, m.number, m.tag, m.name, Blob{m.body}, m.delay, m.sent, delayed_as,
+      m.origin)
       .run();
 }
 
