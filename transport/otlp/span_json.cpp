@@ -31,6 +31,7 @@ Json span_json(const Span& span, std::chrono::nanoseconds wall_lead) {
            {"startTimeUnixNano", time(span.begin)},
            {"endTimeUnixNano", time(span.end)},
            {"attributes", std::move(attributes)}};
+  if (auto state = span.trace.state(); !state.empty()) out["traceState"] = std::move(state);
   constexpr SpanId kNoParent{};
   if (span.parent != kNoParent) out["parentSpanId"] = hex_of(span.parent);
   if (!span.error.empty()) out["status"] = {{"code", kStatusError}, {"message", span.error}};

@@ -24,6 +24,7 @@ struct PROCESSHUB_API Trace {
   std::array<std::uint8_t, 16> id{};   ///< of the whole request; all zero: no trace
   std::array<std::uint8_t, 8> span{};  ///< of the caller, within it
   std::uint8_t flags = 1;              ///< 1: sampled; the other bits are the library's
+  std::uint32_t state_number = 0;      ///< the library's: stands for state() within this process; 0: none
 
   explicit operator bool() const {
     const auto halves = std::bit_cast<std::array<std::uint64_t, 2>>(id);  // asked for each message
@@ -40,6 +41,11 @@ struct PROCESSHUB_API Trace {
   static Result<Trace> parse(std::string_view traceparent);
   /// As such a header; empty without a trace.
   std::string str() const;
+  /// The same trace with the header `tracestate`. Malformed entries are dropped, and so are those beyond 512
+  /// bytes.
+  Trace with_state(std::string_view tracestate) const;
+  /// As such a header; empty if there is none. A process remembers the latest 16,384 different ones.
+  std::string state() const;
 };
 
 using TracePtr = std::shared_ptr<const Trace>;  ///< null: none

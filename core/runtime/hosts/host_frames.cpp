@@ -7,7 +7,12 @@
 namespace processhub::runtime::host {
 
 namespace {
-using TraceBytes = std::array<char, sizeof(Trace)>;
+struct TraceParent {
+  decltype(Trace::id) id;
+  decltype(Trace::span) span;
+  std::uint8_t flags;
+};
+using TraceBytes = std::array<char, sizeof(TraceParent)>;
 }  // namespace
 
 Result<Bytes> Frame::result() {
@@ -37,7 +42,8 @@ To Frame::target() {
 Trace Frame::trace() {
   TraceBytes bytes{};
   text().copy(bytes.data(), bytes.size());
-  return std::bit_cast<Trace>(bytes);
+  const auto [id, span, flags] = std::bit_cast<TraceParent>(bytes);
+  return Trace{id, span, flags}.with_state(text());
 }
 
 std::optional<Target> target_of(To to) {
@@ -45,8 +51,8 @@ std::optional<Target> target_of(To to) {
 }
 
 void append_trace(Bytes& out, const Trace& trace) {
-  const auto bytes = std::bit_cast<TraceBytes>(trace);
-  append_frame(out, "trace", Binary{{bytes.data(), bytes.size()}});
+  const auto bytes = std::bit_cast<TraceBytes>(TraceParent{trace.id, trace.span, trace.flags});
+  append_frame(out, "trace", Binary{{bytes.data(), bytes.size()}}, trace.state());
 }
 
 }  // namespace processhub::runtime::host

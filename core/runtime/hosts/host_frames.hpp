@@ -1,6 +1,6 @@
 // The frames between a node and its host; see docs/reference/host-protocol.md. The C++ host also uses these:
 //
-//   both ways   trace, bin           of the next step, or of the requests that follow in this step
+//   both ways   trace, bin, tracestate   of the next step, or of the requests that follow in this step
 //   requests    table_write, table, key, value or nil
 //   with result submit, callback, request as request_codec.hpp writes it; an `answer` step follows
 //               topic; hub, HubQuery, key, flag, flag
