@@ -33,6 +33,7 @@ struct TopicMessage {
   std::uint64_t number = 0;  ///< counts what this node published under this topic, from 1
   std::uint64_t missed = 0;  ///< how many of those were lost right before this one
   bool reliable = false;
+  std::uint64_t order = 0;  ///< counts what this node published under any topic; reliable ones separately
 
   /// Errors: no_such_message, if it is of another type or does not fit it.
   template <class M>

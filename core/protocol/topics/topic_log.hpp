@@ -14,10 +14,10 @@
 
 namespace processhub::protocol {
 
-/// What subscribers are handed. `order` counts all of its publisher, reliable ones for themselves.
+/// What subscribers are handed.
 struct NumberedTopic final : TopicMessage {
-  std::uint64_t order = 0;
-  Time came{};  ///< to this node
+  Time came{};                ///< to this node
+  std::uint64_t arrival = 0;  ///< orders the messages of all publishers at this node
 
   /// As it was published.
   TopicNews news() const { return {topic, message, body, number, order, reliable, {}, 0}; }
@@ -40,6 +40,7 @@ class TopicLog {
       arrived_.pop_front();
       if (log == logs_.end()) continue;  // forgotten
       bytes_ -= size_of(*log->second.front());
+      evicted_until_ = log->second.front()->came;
       log->second.pop_front();
       if (log->second.empty()) logs_.erase(log);
     }
@@ -77,8 +78,18 @@ class TopicLog {
     const auto log = logs_.find(publisher);
     if (log == logs_.end()) return;
     for (const auto& item : log->second) bytes_ -= size_of(*item);
+    forgotten_until_ = std::max(forgotten_until_, log->second.back()->came);
     logs_.erase(log);
   }
+  /// The next one after this order; null: there is none.
+  Item next(NodeId publisher, std::uint64_t order) const {
+    Item found;
+    after(publisher, order, [&](const Item& item) { return found = item, false; });
+    return found;
+  }
+  /// When the newest message came that had to make room, and the newest of a publisher that is forgotten.
+  Time evicted_until() const { return evicted_until_; }
+  Time forgotten_until() const { return forgotten_until_; }
 
   static std::size_t size_of(const TopicMessage& m) {
     return sizeof(NumberedTopic) + m.topic.size() + m.message.size() + m.body.size();
@@ -88,6 +99,8 @@ class TopicLog {
   std::map<NodeId, std::deque<Item>> logs_{};  ///< none is empty
   std::deque<NodeId> arrived_{};               ///< the publisher of each
   std::size_t bytes_ = 0;
+  Time evicted_until_ = Time::min();
+  Time forgotten_until_ = Time::min();
 };
 
 }  // namespace processhub::protocol
