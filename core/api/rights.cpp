@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <functional>
 #include <utility>
 
 #include "core/base/text/strings.hpp"
@@ -9,16 +10,51 @@
 namespace processhub {
 namespace {
 
-constexpr std::array kNames{std::pair(Right::read, "read"), std::pair(Right::call, "call"),
+constexpr std::array kNames{std::pair(Right::read, "read"),       std::pair(Right::call, "call"),
                             std::pair(Right::operate, "operate"), std::pair(Right::node, "node"),
-                            std::pair(Right::query, "query")};
+                            std::pair(Right::query, "query"),     std::pair(Right::subscribe, "subscribe")};
 
-std::string begins(const Rights& rights) {
-  return listed(rights.ids, [](const std::string& begin) { return begin + "*"; });
+std::string reached_ids(const Rights& rights) {
+  auto all = rights.whole_ids;
+  for (const auto& begin : rights.ids) all.push_back(begin + "*");
+  return listed(all, std::identity());
+}
+
+std::string_view take_part(std::string_view& pattern) {
+  const auto part = pattern.substr(0, pattern.find('.'));
+  pattern.remove_prefix(std::min(part.size() + 1, pattern.size()));
+  return part;
+}
+
+/// Whether `allowed` matches every topic that `wanted` matches.
+bool covers_pattern(std::string_view allowed, std::string_view wanted) {
+  while (!allowed.empty() && !wanted.empty()) {
+    const auto wide = take_part(allowed);
+    const auto narrow = take_part(wanted);
+    if (wide == ">") return true;
+    if (narrow == ">" || (wide != "*" && wide != narrow)) return false;
+  }
+  return allowed.empty() && wanted.empty();
+}
+
+/// `barred`: characters that a name must not have in any of these entries. Nor may it have the one that ends
+/// it in an entry: with `order/{user}-*`, ada would reach the orders of ada-b.
+Result<void> insert_user(std::vector<std::string>& entries, std::string_view user, std::string_view barred) {
+  for (auto& entry : entries) {
+    const auto at = entry.find(kUserPlaceholder);
+    if (at == std::string::npos) continue;
+    const auto found =
+        user.find_first_of(std::string(barred) + entry.substr(at + kUserPlaceholder.size(), 1));
+    if (found != std::string_view::npos)
+      return {ErrorCode::refused, "the user name '" + shortened(user) + "' contains '" + user[found] +
+                                      "', so it cannot stand for {user} in " + entry};
+    entry.replace(at, kUserPlaceholder.size(), user);
+  }
+  return {};
 }
 
 std::string credential_of(const Principal& who) {
-  return "the " + std::string(who.credential) + " '" + who.key + "'";
+  return "the " + std::string(to_string(who.credential)) + " '" + who.key + "'";
 }
 
 }  // namespace
@@ -28,17 +64,39 @@ std::string_view to_string(Right right) {
       ->second;
 }
 
+std::string_view to_string(CallerInfo::Kind kind) {
+  return kind == CallerInfo::Kind::key ? "key" : kind == CallerInfo::Kind::token ? "token" : "";
+}
+
 bool Rights::has(Right right) const {
   return listed.empty() || right == Right::read ||
          std::any_of(listed.begin(), listed.end(), [&](Right given) {
            return given == right || given == Right::node ||
-                  (given == Right::operate && right == Right::query);
+                  (given == Right::operate && right == Right::query) ||
+                  (given == Right::call && right == Right::subscribe);
          });
 }
 
 bool Rights::reaches(std::string_view id) const {
-  return ids.empty() ||
+  return reaches_all() || std::ranges::count(whole_ids, id) != 0 ||
          std::any_of(ids.begin(), ids.end(), [&](const auto& begin) { return id.starts_with(begin); });
+}
+
+bool Rights::may_send(std::string_view message) const {
+  return messages.empty() || std::ranges::count(messages, message) != 0;
+}
+
+Result<Rights> Rights::for_user(std::string_view user) const {
+  auto out = *this;
+  for (const auto& inserted : {insert_user(out.ids, user, "/"), insert_user(out.whole_ids, user, "/"),
+                               insert_user(out.topics, user, "*>")})
+    if (!inserted) return inserted.error();
+  return out;
+}
+
+std::string Principal::key_scope() const {
+  if (!user.empty()) return "user:" + key + ':' + user;
+  return key.empty() ? key : std::string(to_string(credential)) + ':' + key;
 }
 
 std::string Principal::str() const {
@@ -67,13 +125,32 @@ std::optional<Error> refusal(const Principal& who, Right needed, std::string_vie
 std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what,
                              std::span<const std::string_view> ids) {
   if (auto no = refusal(who, needed, what)) return no;
-  if (who.rights.ids.empty()) return std::nullopt;
-  const auto reach = credential_of(who) + " reaches " + begins(who.rights) + " only";
+  if (who.rights.reaches_all()) return std::nullopt;
+  const auto reach = credential_of(who) + " reaches " + reached_ids(who.rights) + " only";
   if (ids.empty())
     return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " concerns others, too"};
   const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who.rights.reaches(id); });
   if (other == ids.end()) return std::nullopt;
   return Error{ErrorCode::refused, reach + ", not '" + shortened(*other) + "'"};
+}
+
+std::optional<Error> message_refusal(const Principal& who, std::string_view message) {
+  if (who.rights.may_send(message)) return std::nullopt;
+  return Error{ErrorCode::refused, credential_of(who) + " may send " +
+                                       listed(who.rights.messages, std::identity()) + " only, not '" +
+                                       shortened(message) + "'"};
+}
+
+std::optional<Error> topic_refusal(const Principal& who, Right needed, std::string_view what,
+                                   std::string_view pattern) {
+  const auto& allowed = who.rights.topics;
+  if (allowed.empty()) return refusal(who, needed, what, {});
+  if (auto no = refusal(who, needed, what)) return no;
+  if (std::ranges::any_of(allowed, [&](const auto& one) { return covers_pattern(one, pattern); }))
+    return std::nullopt;
+  return Error{ErrorCode::refused, credential_of(who) + " reaches the topics " +
+                                       listed(allowed, std::identity()) + " only, not '" +
+                                       shortened(pattern) + "'"};
 }
 
 }  // namespace processhub

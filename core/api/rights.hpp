@@ -1,5 +1,5 @@
-// What the owner of a key may do, and on which children. Who comes without a key, or with one whose file says
-// nothing of rights, may do all. The guide "Running a cluster" has the table for operators.
+// What the holder of a key or token may do, and with which children, messages and topics. A client without a
+// key, or with one whose file lists no rights, may do everything. docs/operations/security.md has the table.
 #pragma once
 
 #include <cstdint>
@@ -10,40 +10,61 @@
 #include <string_view>
 #include <vector>
 
+#include "core/base/counted.hpp"
+#include "processhub/caller_info.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub {
 
+/// Null: not identified.
+using CallerPtr = CountedPtr<CallerInfo>;
+/// "key", "token", or empty.
+std::string_view to_string(CallerInfo::Kind kind);
+
 /// Each includes `read`, and `node` all others.
 enum class Right : std::uint8_t {
-  read,     ///< look at nodes and children
-  call,     ///< send messages to children, publish and subscribe
-  operate,  ///< change children and nodes; see the contents of messages, metadata and stored states
-  node,     ///< be a node, of the key's own name
-  query,    ///< read views, and list entities; `operate` includes it
+  read,       ///< look at nodes and children
+  call,       ///< send messages to children, and publish
+  operate,    ///< change children and nodes; see the contents of messages, metadata and stored states
+  node,       ///< be a node, of the key's own name
+  query,      ///< read views, and list entities; `operate` includes it
+  subscribe,  ///< `call` includes it
 };
 std::string_view to_string(Right right);
 
+/// In the ids and topics of a token, it stands for the name of the user.
+inline constexpr std::string_view kUserPlaceholder = "{user}";
+
 struct Rights {
-  std::vector<Right> listed{};     ///< empty: all
-  std::vector<std::string> ids{};  ///< how the ids of its children begin; empty: every child
+  std::vector<Right> listed{};           ///< empty: all
+  std::vector<std::string> ids{};        ///< how the ids of its children begin
+  std::vector<std::string> whole_ids{};  ///< without these and `ids`, it reaches every child
+  std::vector<std::string> messages{};   ///< empty: all
+  std::vector<std::string> topics{};     ///< patterns; empty: all topics if it reaches every child, else none
 
   bool has(Right right) const;
+  bool reaches_all() const { return ids.empty() && whole_ids.empty(); }
   bool reaches(std::string_view id) const;
+  bool may_send(std::string_view message) const;
+  /// Replaces each kUserPlaceholder. A name that would then reach what belongs to other users is refused.
+  Result<Rights> for_user(std::string_view user) const;
   friend bool operator==(const Rights&, const Rights&) = default;
 };
 
 /// Who asks.
 struct Principal {
-  std::string key{};   ///< the name of its key; empty: it has none, or the cluster's own
+  std::string key{};   ///< the name of its key or token; empty: it has none, or the cluster's own
   std::string from{};  ///< the address it came from; empty: not known
   Rights rights{};
-  std::string_view credential = "key";  ///< what errors call `key`: "key" or "token"
+  CallerInfo::Kind credential = CallerInfo::Kind::key;
+  std::string user{};  ///< whom a trusted proxy has named
 
   /// "ops (10.0.0.7)"
   std::string str() const;
-  /// Whose idempotency keys it uses, such as "token:shop". Empty for all who have no name.
-  std::string key_scope() const { return key.empty() ? key : std::string(credential) + ':' + key; }
+  /// Whose idempotency keys it uses: "key:ops", "token:shop" or "user:shop:ada". Empty if it has no name.
+  std::string key_scope() const;
+  /// What handlers see of it.
+  CallerPtr caller() const { return key.empty() ? nullptr : counted(CallerInfo{credential, key, user}); }
   friend bool operator==(const Principal&, const Principal&) = default;
 };
 /// Null: the sender is not identified, and may do nothing.
@@ -59,5 +80,10 @@ std::optional<Error> refusal(const Principal& who, Right needed, std::string_vie
 /// The same for what concerns these children. None: it concerns all.
 std::optional<Error> refusal(const Principal& who, Right needed, std::string_view what,
                              std::span<const std::string_view> ids);
+/// Why it may not send the message of this name to anybody.
+std::optional<Error> message_refusal(const Principal& who, std::string_view message);
+/// Why it may not publish or subscribe. It must be allowed every topic that the pattern matches.
+std::optional<Error> topic_refusal(const Principal& who, Right needed, std::string_view what,
+                                   std::string_view pattern);
 
 }  // namespace processhub

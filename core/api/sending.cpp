@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/msgpack_json.hpp"
 #include "core/api/span.hpp"
 #include "core/base/text/strings.hpp"
 #include "processhub/time.hpp"
@@ -32,6 +33,32 @@ Trace trace_in_tag(std::string_view tag) {
 
 std::string tag_without_trace(std::string_view tag) {
   return std::string(trace_in_tag(tag) ? tag.substr(0, tag.find(kBeforeTrace)) : tag);
+}
+
+SentOrigin SentOrigin::of(CallerPtr caller, const Trace& trace) {
+  return {std::move(caller), is_sampled(trace) ? trace.state() : std::string()};
+}
+
+std::string SentOrigin::text() const {
+  Json out;
+  if (caller) out[std::string(to_string(caller->kind))] = caller->name;
+  if (caller && !caller->user.empty()) out["user"] = caller->user;
+  if (!trace_state.empty()) out["tracestate"] = trace_state;
+  return out.is_null() ? std::string() : json_line(out);
+}
+
+SentOrigin SentOrigin::parse(std::string_view text) {
+  if (text.empty()) return {};
+  const auto all = Json::parse(text, nullptr, false);
+  const auto text_of = [&all](std::string_view name) {
+    const auto found = all.find(name);
+    return found != all.end() && found->is_string() ? found->get<std::string>() : std::string();
+  };
+  SentOrigin out{nullptr, text_of("tracestate")};
+  for (const auto kind : {CallerInfo::Kind::key, CallerInfo::Kind::token})
+    if (auto name = text_of(to_string(kind)); !name.empty())
+      out.caller = counted(CallerInfo{kind, std::move(name), text_of("user")});
+  return out;
 }
 
 Result<void> check_stored_name(std::string_view what, std::string_view name) {

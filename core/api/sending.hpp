@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/rights.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
@@ -47,6 +48,19 @@ std::string tag_with_trace(std::string tag, const Trace& trace);
 /// None if the tag has none.
 Trace trace_in_tag(std::string_view tag);
 std::string tag_without_trace(std::string_view tag);
+
+/// What the store keeps about the sender of a message, from format 3 on.
+struct SentOrigin {
+  CallerPtr caller{};
+  std::string trace_state{};
+
+  static SentOrigin of(CallerPtr caller, const Trace& trace);
+  /// A JSON object; empty if there is nothing to say.
+  std::string text() const;
+  /// What it cannot read counts as missing.
+  static SentOrigin parse(std::string_view text);
+};
+
 /// `what` names it in the error.
 Result<void> check_stored_name(std::string_view what, std::string_view name);
 /// As text that every store takes, and of a bounded length.

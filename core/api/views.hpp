@@ -40,14 +40,17 @@ struct FindRequest {
   bool is_external = false;
   std::vector<std::string> ids{};  ///< as in Rights
   runtime::Masks masked{};
-  PROCESSHUB_FIELDS(type, equal, after, limit, form, is_external, ids, masked)
+  std::vector<std::string> whole_ids{};  ///< as in Rights
+  PROCESSHUB_FIELDS(type, equal, after, limit, form, is_external, ids, masked, whole_ids)
 
   /// For each request of a client or of the gateway, after the check of Right::query.
   void restrict_to(const Rights& rights, const runtime::Masks& names) {
     is_external = true;
     ids = rights.ids;
+    whole_ids = rights.whole_ids;
     masked = names;
   }
+  Rights reach() const { return {.ids = ids, .whole_ids = whole_ids}; }
 };
 
 /// The view of one worker class. Immutable.

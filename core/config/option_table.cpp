@@ -179,6 +179,8 @@ const std::array kHubOptions{
     Option{"gateway_key", &H::gateway_key, Unit::file, "PEM private key of gateway_certificate"},
     Option{"gateway_min_tls", &H::gateway_min_tls, Unit::text,
            "oldest version of TLS that the gateway accepts: 1.0, 1.1, 1.2 or 1.3"},
+    Option{"gateway_json", &H::gateway_json, Unit::text,
+           "plain, or lossless: 64-bit integers, times and bytes are strings, as in protobuf's JSON"},
     Option{"gateway_max_body", &H::gateway_max_body, Unit::bytes, "the gateway refuses a larger body", 1024},
     Option{"gateway_connections", &H::gateway_connections, Unit::count,
            "how many connections the gateway keeps open, event streams included", 1},

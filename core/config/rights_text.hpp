@@ -8,7 +8,16 @@
 
 namespace processhub::config {
 
-/// "call, operate", and "shop-, cart-*". Both may be empty.
-Result<Rights> read_rights(const std::string& rights, const std::string& ids);
+/// The lines of a key or token, as lists. Each is empty if the file lacks it.
+struct WrittenRights {
+  std::string rights{};    ///< "call, operate"
+  std::string ids{};       ///< "shop-, cart-*, cart/{user}"
+  std::string messages{};  ///< "add, get"
+  std::string topics{};    ///< "news.>, cart.{user}"
+  bool has_user = false;   ///< it may use {user}
+};
+
+/// The `reason` of an error is the name of the line.
+Result<Rights> read_rights(const WrittenRights& written);
 
 }  // namespace processhub::config

@@ -127,6 +127,8 @@ Found gateway(const HubConfig& c) {
                                  : problem("gateway_key", "needs gateway_certificate");
   if (const auto& tls = c.gateway_min_tls; tls != "1.0" && tls != "1.1" && tls != "1.2" && tls != "1.3")
     return problem("gateway_min_tls", expected("1.0, 1.1, 1.2 or 1.3", tls).message);
+  if (c.gateway_json != "plain" && c.gateway_json != "lossless")
+    return problem("gateway_json", expected("plain or lossless", c.gateway_json).message);
   if (c.gateway.empty()) return {};
   const auto endpoint = parse_endpoint("tcp://" + c.gateway);
   if (!endpoint || c.gateway.find("://") != std::string::npos)

@@ -21,6 +21,7 @@ struct OutgoingMessage {
   bool named_reply = false;
   bool retry = false;
   To to{};
+  CallerPtr caller{};
 
   /// Only the core retries, and finds other instances than the active one.
   bool needs_core() const { return retry || to.which() != To::Which::active; }

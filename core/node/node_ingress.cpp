@@ -60,6 +60,7 @@ std::size_t body_size(const protocol::Event& event) {
   const bool is_call = answer != nullptr;
   protocol::PostedMessage posted{
       std::string(message.message), std::move(message.body), message.named_reply, {}, {}, trace};
+  if (message.caller) posted.caller = message.caller;
   if (is_call)
     direct_calls_.open(
         {message.id, worker.is_durable, node_.process.now(), message.timeout, node_.process.caller_stripe()},
@@ -128,11 +129,12 @@ Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr tra
                                      message.named_reply,
                                      std::move(trace),
                                      message.retry,
-                                     protocol::target_of(message.to)};
+                                     protocol::target_of(message.to),
+                                     std::move(message.caller)};
   else
     command.event =
-        event::CastChild{std::string(message.id), std::string(message.message), std::move(message.body),
-                         std::move(trace), protocol::target_of(message.to)};
+        event::CastChild{std::string(message.id), std::string(message.message),    std::move(message.body),
+                         std::move(trace),        protocol::target_of(message.to), std::move(message.caller)};
   return push(command, bucket, cost, has_low_priority);
 }
 

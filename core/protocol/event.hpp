@@ -48,6 +48,7 @@ struct PostedMessage {
   TracePtr trace{};                             ///< of its sender; mostly none
   Time until{};                                 ///< of a call: its deadline
   CallNumberPtr number{};                       ///< of a message to a durable child
+  CallerPtr caller{};
 };
 
 enum class SubscriberKind : std::uint8_t {
@@ -157,7 +158,8 @@ using LeaveCluster = Submitted<request::Leave>;
 struct SendMessages {
   MessageBatch batch{};
 };
-/// A call that no batch takes: it is long, traced, may be retried, or is for a certain instance.
+/// A call that no batch takes: it is long, traced, has a caller, may be retried, or is for a certain
+/// instance.
 struct CallChild {
   CallAnswer answer{};
   std::string id{};
@@ -168,6 +170,7 @@ struct CallChild {
   TracePtr trace{};
   bool retry = false;  ///< it may be handled more than once
   TargetPtr to{};
+  CallerPtr caller{};
 };
 struct CastChild {
   std::string id{};
@@ -175,12 +178,14 @@ struct CastChild {
   Bytes body{};
   TracePtr trace{};
   TargetPtr to{};
+  CallerPtr caller{};
 };
 struct Broadcast {
   std::string tag{};
   std::string message{};
   Bytes body{};
   bool everyone = false;  ///< every instance of each child
+  CallerPtr caller{};
 };
 struct PublishTopic {
   std::string topic{};
@@ -197,6 +202,12 @@ struct UnsubscribeTopic {
   SubscriberKind kind = SubscriberKind::program;
   std::uint64_t key = 0;
   std::string pattern{};  ///< empty: all of them
+};
+/// A subscription of the program gets a message without a topic, behind all publications so far. Its body is
+/// their TopicPosition.
+struct AskTopicPosition {
+  std::uint64_t subscription = 0;
+  std::uint64_t number = 0;  ///< of that message
 };
 
 // -- workers; `serial` is the one of StartWorker
@@ -314,14 +325,15 @@ inline CastChild cast_of(const CallView& cast) {
 }  // namespace event
 
 template <class... Requests>
-using EventWith = OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp,
-                        event::LinkDown, event::SendRefused, event::TimerDue, event::CallChild,
-                        event::SendMessages, event::SendAnswers, event::CastChild, event::Broadcast,
-                        event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic, event::WorkerUp,
-                        event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
-                        event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered,
-                        event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
-                        event::EntityResized, event::HostReadiness, event::Submitted<Requests>...>;
+using EventWith =
+    OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
+          event::SendRefused, event::TimerDue, event::CallChild, event::SendMessages, event::SendAnswers,
+          event::CastChild, event::Broadcast, event::PublishTopic, event::SubscribeTopic,
+          event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
+          event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
+          event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange,
+          event::CrashReported, event::MoveConsent, event::EntityResized, event::HostReadiness,
+          event::AskTopicPosition, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

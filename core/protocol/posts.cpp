@@ -18,6 +18,11 @@ void PostMessages::decode() {
   message.until = is_call ? call.deadline(now_) : Time{};
   if (message.trace || call.has(CallView::kTraced)) message.trace = call.trace();
   if (message.number || call.has(CallView::kNumbered)) message.number = call.number();
+  if (call.extension != extension_) {
+    extension_ = call.extension;
+    caller_ = call.caller();
+  }
+  if (message.caller || caller_) message.caller = caller_;
 }
 
 PostMessages PostMessages::rest() const {

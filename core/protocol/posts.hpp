@@ -65,6 +65,8 @@ class PostMessages {
   std::size_t at_ = 0;    ///< of the first message, in `parts_`
   std::size_t next_ = 0;  ///< of the second one, once the first is decoded
   Post front_{};
+  Bytes extension_{};  ///< of the last message. The next one mostly has the same, and shares its caller
+  CallerPtr caller_{};
 };
 
 }  // namespace processhub::protocol::effect

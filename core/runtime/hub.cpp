@@ -115,7 +115,7 @@ std::vector<NodeInfo> Hub::nodes(bool include_local, bool include_down) const {
 
 Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes body,
                             std::chrono::milliseconds timeout, bool named) {
-  return impl_->call_raw(id, message, std::move(body), in_range(timeout), named);
+  return impl_->call_raw(id, message, std::move(body), in_range(timeout), named, nullptr);
 }
 Future<Bytes> Hub::call_raw(std::string_view id, std::string_view message, Bytes body,
                             const CallOptions& options) {

@@ -272,14 +272,16 @@ Result<void> Hub::Impl::pass_to_core(request::Any request, runtime::Answer answe
 }
 
 Future<Bytes> Hub::Impl::call_raw(std::string_view id, std::string_view message, Bytes body,
-                                  std::chrono::milliseconds timeout, bool named) {
+                                  std::chrono::milliseconds timeout, bool named, CallerPtr caller) {
   const auto answered = std::make_shared<runtime::RawCall>();
-  listener().call({id, message, std::move(body), timeout, named}, answered);
+  listener().call({id, message, std::move(body), timeout, named, false, {}, std::move(caller)}, answered);
   return Future<Bytes>(answered);
 }
 
-Result<void> Hub::Impl::cast_raw(std::string_view id, std::string_view message, Bytes body) {
-  return listener().cast({id, message, std::move(body)});
+Result<void> Hub::Impl::cast_raw(std::string_view id, std::string_view message, Bytes body,
+                                 CallerPtr caller) {
+  return listener().cast(
+      {.id = id, .message = message, .body = std::move(body), .caller = std::move(caller)});
 }
 
 /// A node whose name the other cluster has, too, would have to end: that is found out first.

@@ -65,8 +65,8 @@ class Hub::Impl final : public runtime::AdminHub {
   // AdminHub
   Result<void> submit(request::Any request, runtime::Answer answer) override;
   Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
-                         std::chrono::milliseconds timeout, bool named) override;
-  Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body) override;
+                         std::chrono::milliseconds timeout, bool named, CallerPtr caller) override;
+  Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body, CallerPtr caller) override;
   std::optional<ChildInfo> lookup(std::string_view id) const override { return node().registry().lookup(id); }
   std::vector<ChildInfo> list(Scope scope) const override { return list_some({}, scope); }
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override;

@@ -17,6 +17,7 @@
 #include "core/worker/executor.hpp"
 #include "core/worker/mailbox.hpp"
 #include "core/worker/running_code.hpp"
+#include "core/worker/waiting_handlers.hpp"
 
 namespace processhub::runtime {
 
@@ -157,7 +158,13 @@ class alignas(128) TurnState {
   void show_nothing() { place_.store(nullptr, std::memory_order_relaxed); }
   Running running() const { return {{place_.load(), message_.load()}, since_.load()}; }
 
-  std::unique_ptr<Ending> ending{};       ///< turn
+  std::unique_ptr<Ending> ending{};  ///< turn
+  /// Turn: the handler that has not returned yet, if its message has a caller.
+  struct Called {
+    std::uint64_t run = 0;
+    CallerPtr caller{};
+  } called{};
+  WaitingHandlers waiting{};
   std::atomic<bool> is_inspected{false};  ///< the activity has inspectors
 
  private:
@@ -208,8 +215,9 @@ struct Activity {
   MailQueue& due() { return is_exclusive() ? overtaking : inbox; }
   /// Between two turns: nothing is lost if another worker gets this activity.
   bool is_over() {
-    return turn.has_answered_all() && inbox.empty() && inspectors.empty() && !is_exclusive() &&
-           !first_state && !urgent_stop && !turn.ending && stop_deadline == SteadyTime{} &&
+    return turn.has_answered_all() && turn.waiting.have_all_answered() && inbox.empty() &&
+           inspectors.empty() && !is_exclusive() && !first_state && !urgent_stop && !turn.ending &&
+           stop_deadline == SteadyTime{} &&
            teardown.load(std::memory_order_relaxed) == protocol::effect::Teardown::full;
   }
 };

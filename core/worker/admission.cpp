@@ -34,7 +34,8 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
                                                                 const WorkerEngine& engine) {
   const bool is_timed = shard->sampler.is_due() || message.trace;
   auto item = shard->stock.take(message);
-  item->queued = is_timed ? shard->sampler.note(engine.executor().now()) : Time();
+  const auto& clock = engine.executor();
+  item->queued = {(is_timed ? shard->sampler.note(clock.now()) : clock.rough_now()).count(), is_timed};
   return item;
 }
 

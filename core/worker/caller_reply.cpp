@@ -21,14 +21,18 @@ void CallerReply::finish(Result<Bytes> answer) {
     answer = Error{ErrorCode::worker_crashed, "the handler threw"};
   }
   if (!answer && figures_ != nullptr) figures_->note_error();
+  const auto held = held_at_.load(std::memory_order_relaxed);
+  const auto* error = answer ? nullptr : &answer.error();
   if (timing_) [[unlikely]]
-    timing_->end(*cell, *figures_, held_at_.load(std::memory_order_relaxed),
-                 answer ? nullptr : &answer.error());
+    timing_->end(*cell, *figures_, held, error);
+  else if (figures_ != nullptr)
+    rough_.end(*cell, *figures_, held, error);
   pass_on(*port_, to_, std::move(answer));
 }
 
 void CallerReply::on_held() {
-  if (timing_) held_at_.store(timing_->engine->executor().now(), std::memory_order_relaxed);
+  if (clock_ != nullptr)
+    held_at_.store(timing_ ? clock_->now() : clock_->rough_now(), std::memory_order_relaxed);
 }
 
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer) {

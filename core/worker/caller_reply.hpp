@@ -22,8 +22,9 @@ namespace processhub::runtime {
 class CallerReply final : public OpenReply {
  public:
   /// `port` lives as long as `cell`.
-  CallerReply(EventPort& port, CellPtr cell, protocol::ReplyRef to)
-      : port_(&port), cell_(std::move(cell)), to_(to) {}
+  /// So does `clock`, which only a durable worker needs.
+  CallerReply(EventPort& port, CellPtr cell, protocol::ReplyRef to, const WorkerClock* clock = nullptr)
+      : port_(&port), clock_(clock), cell_(std::move(cell)), to_(to) {}
 
   /// For the next call, if nobody else has kept this object.
   void reopen(const CellPtr& cell, protocol::ReplyRef to) {
@@ -32,10 +33,11 @@ class CallerReply final : public OpenReply {
     done_.store(false, std::memory_order_relaxed);
   }
   /// Before anybody else has this object.
-  void measure(MessageFigures& figures, const std::optional<MessageTiming>& timing) {
-    figures_ = &figures;
-    if (timing || timing_) [[unlikely]]
-      timing_ = timing;
+  void measure(const Measured& call) {
+    figures_ = &call.figures;
+    rough_ = call.rough;
+    if (call.timing || timing_) [[unlikely]]
+      timing_ = call.timing;
   }
   void finish(Result<Bytes> answer) override;
   void on_held() override;
@@ -46,11 +48,13 @@ class CallerReply final : public OpenReply {
 
  private:
   EventPort* port_;
+  const WorkerClock* clock_;
   CellPtr cell_;
   protocol::ReplyRef to_;
   std::atomic<bool> done_{false};
   MessageFigures* figures_ = nullptr;
   std::optional<MessageTiming> timing_{};
+  RoughTiming rough_{};
   std::atomic<Time> held_at_{};  ///< only durable workers set it, and they never reopen a reply
 };
 

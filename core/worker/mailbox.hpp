@@ -13,6 +13,7 @@
 #include "core/base/check.hpp"
 #include "core/base/prefetch.hpp"
 #include "core/protocol/event.hpp"
+#include "core/worker/message_timing.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub::runtime {
@@ -65,7 +66,7 @@ struct MailItem {
       work{};
   std::unique_ptr<MailItem> next{};
   const char* next_body = nullptr;  ///< to be prefetched with it, and never read
-  Time queued{};                    ///< of a message that is timed; otherwise zero
+  QueuedAt queued{};                ///< of a message
 
   bool is_message() const { return std::holds_alternative<protocol::PostedMessage>(work); }
   /// It runs although an exclusive handler waits. Roles and merges keep their place among the messages.

@@ -4,22 +4,55 @@
 
 namespace processhub::runtime {
 
-MessageTiming MessageTiming::begin(WorkerEngine& engine, Sampler& sampler, Time queued, const Trace& trace) {
+namespace {
+
+Breakdown times_between(Time queued, Time began, Time held, Time now) {
+  Breakdown times{.handler = std::max((held != Time() ? held : now) - began, Duration())};
+  if (queued != Time()) times.mailbox = std::max(began - queued, Duration());
+  if (held != Time()) times.store = now - held;
+  return times;
+}
+
+/// The code only: an error's text may quote the message.
+std::string_view code_of(const Error* error) { return error != nullptr ? to_string(error->code) : ""; }
+
+}  // namespace
+
+void RoughTiming::end(const CellContext& worker, const MessageFigures& figures, Time held,
+                      const Error* error) const {
+  constexpr std::chrono::milliseconds kMoreThanOneTick{15};
+  auto& engine = worker.engine();
+  const auto now = engine.executor().rough_now();
+  if (now - (queued != Time() ? queued : began) < kMoreThanOneTick) return;
+  const auto times = times_between(queued, began, held, now);
+  if (auto& slow = engine.slow_calls(); slow.would_keep(times.total(), now))
+    slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code_of(error))});
+}
+
+MessageTiming MessageTiming::begin(WorkerEngine& engine, Sampler& sampler, QueuedAt queued,
+                                   const Trace& trace) {
   const auto now = sampler.note(engine.executor().now());
   const bool is_exported = engine.options().spans && is_sampled(trace);
-  return {&engine, std::min(queued, now), now, is_exported ? trace.next() : trace, trace.span, is_exported};
+  return {&engine,
+          std::min(queued.time(), now),
+          now,
+          is_exported ? trace.next() : trace,
+          trace.span,
+          is_exported,
+          queued.is_sampled};
 }
 
 void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time held,
                         const Error* error) const {
+  constexpr std::chrono::milliseconds kLongestTick{10};
   const auto now = engine->executor().now();
   const auto handled = held != Time() ? held : now;
-  Breakdown times{.handler = handled - began};
-  if (queued != Time()) times.mailbox = began - queued;
-  if (held != Time()) times.store = now - held;
+  auto times = times_between(queued, began, held, now);
+  const auto waited = times.mailbox;
+  if (!is_wait_sampled) times.mailbox.reset();
   figures.note(times);
-  // The code only: an error's text may quote the message.
-  const auto code = error != nullptr ? to_string(error->code) : std::string_view();
+  if (waited > kLongestTick) times.mailbox = waited;
+  const auto code = code_of(error);
   if (auto& slow = engine->slow_calls(); slow.would_keep(times.total(), now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code),
                is_sampled(trace) ? trace : Trace()});

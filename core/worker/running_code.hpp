@@ -27,8 +27,9 @@ struct RunningCode {
   CellContext* turn = nullptr;  ///< the worker whose turn this is; null in its blocking work
   CodePlace place{};
   const std::string* raw_message = nullptr;  ///< for a handler that takes messages of any name
-  /// In a durable worker: the number of the HandlerRun that this code belongs to, or 0. In a host it is the
-  /// step of that run's message. An exception leaves it in place, to show which run has failed.
+  /// The number of the handler's run that this code belongs to, or 0. In a durable worker it is that of a
+  /// HandlerRun, and an exception leaves it in place, to show which run has failed. In any other worker only
+  /// handlers that answer later or have a caller get one. In a host it is the step of the run's message.
   std::uint64_t handler = 0;
 };
 

@@ -1,5 +1,5 @@
 // UnawaitedReply: the end of a handler whose message has no caller. It logs and counts the error that nobody
-// else would see. Any thread.
+// else would see, and ends the timing of a handler that answers later. Any thread.
 #pragma once
 
 #include <atomic>
@@ -27,24 +27,40 @@ namespace processhub::runtime {
 class UnawaitedReply final : public ReplySink {
  public:
   /// `next` gets the answer too; it may be null.
-  UnawaitedReply(CellPtr cell, HandlerRun::Way way, const HandlerEntry& handler, MessageFigures& figures,
+  UnawaitedReply(CellPtr cell, HandlerRun::Way way, const HandlerEntry& handler, Measured measured,
                  std::shared_ptr<ReplySink> next)
-      : cell_(std::move(cell)), way_(way), handler_(handler), figures_(figures), next_(std::move(next)) {}
+      : cell_(std::move(cell)),
+        way_(way),
+        handler_(handler),
+        measured_(std::move(measured)),
+        next_(std::move(next)) {}
 
   void finish(Result<Bytes> answer) override {
     if (done_.exchange(true)) return;
+    std::optional<Error> error;
     if (!answer && (answer.error().answered || answer.error().code != ErrorCode::no_reply)) {
-      figures_.note_error();
-      report_failure(*cell_, way_, handler_.name, answer.error());
+      error = answer.error();
+      measured_.figures.note_error();
+      report_failure(*cell_, way_, handler_.name, *error);
     }
+    const bool is_dropped = !answer && !error;
     if (next_) next_->finish(std::move(answer));
+    if (is_dropped && handler_.is_coroutine) error = Error{ErrorCode::worker_crashed};
+    if (handler_.answers_later) end_timing(error ? &*error : nullptr);
   }
 
  private:
+  void end_timing(const Error* error) const {
+    auto& [figures, timing, rough] = measured_;
+    if (!timing) return rough.end(*cell_, figures, {}, error);
+    running_code.turn == cell_.get() ? timing->end_cast(*cell_, figures, error)
+                                     : timing->end(*cell_, figures, {}, error);
+  }
+
   const CellPtr cell_;
   const HandlerRun::Way way_;
   const HandlerEntry& handler_;
-  MessageFigures& figures_;
+  const Measured measured_;
   const std::shared_ptr<ReplySink> next_;
   std::atomic<bool> done_{false};
 };

@@ -38,6 +38,13 @@ void WorkerCell::stop_self() {
   end_with(protocol::WorkerExit::stop_self, {});
 }
 
+CallerInfo WorkerCell::caller() const {
+  const auto run = running_code.handler;
+  if (run == 0 || running_code.turn != this || given_up()) return {};
+  const auto found = run == turn().called.run ? turn().called.caller : turn().waiting.caller_of(run);
+  return found ? CallerInfo(*found) : CallerInfo();
+}
+
 void WorkerCell::leak_object() {
   struct Leaked {
     std::unique_ptr<Worker> object;

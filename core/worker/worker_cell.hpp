@@ -69,6 +69,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   // -- turn
   void finish() override;
   void stop_self() override;
+  CallerInfo caller() const override;
   StartReason start_reason() const { return start_reason_; }
   /// Builds the object from its first state, or from the state that passivation kept. User code.
   void construct();

@@ -4,7 +4,6 @@
 #include <optional>
 #include <utility>
 
-#include "core/api/trace_mark.hpp"
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/messaging/call_numbers.hpp"
@@ -53,12 +52,6 @@ class TurnScope {
  private:
   const RunningCode outer_;
 };
-
-/// Nobody waits for a cast, so what its handler calls is no part of a call cycle.
-Trace trace_in_handler(const protocol::PostedMessage& message) {
-  if (!message.trace) return {};
-  return wants_answer(message) ? *message.trace : without_mark(*message.trace);
-}
 
 [[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
   cell.engine().discard(
@@ -286,7 +279,6 @@ WorkerTurn::Step WorkerTurn::run_batch() {
 bool WorkerTurn::run_item(MailItem& item) {
   const auto* fired = std::get_if<TimerFired>(&item.work);
   if (fired != nullptr && fired->id == kExclusiveCheck) return cell_->exclusive_handlers().check(), true;
-  if (cell_->durable() != nullptr && !item.is_message() && !resume_owner(*cell_, item)) return true;
   if (auto* message = std::get_if<protocol::PostedMessage>(&item.work)) {
     ++handled_;
     queued_ = item.queued;
@@ -295,6 +287,14 @@ bool WorkerTurn::run_item(MailItem& item) {
     cell_->handled.store(cell_->handled.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
     return fine;
   }
+  if (cell_->durable() != nullptr) return !resume_owner(*cell_, item) || run_inner_work(item);
+  running_code.handler = cell_->handler_of(item).value_or(0);
+  const bool fine = run_inner_work(item);
+  running_code.handler = 0;
+  return fine;
+}
+
+bool WorkerTurn::run_inner_work(MailItem& item) {
   if (auto* answered = std::get_if<CallAnswered>(&item.work)) {
     return guarded({"a continuation"}, [&] { cell_->run_continuation(*answered); });
   }
@@ -312,20 +312,7 @@ bool WorkerTurn::run_item(MailItem& item) {
     return guarded({"a monitor"}, [&] { cell_->run_monitor(*news); });
   if (auto* posted = std::get_if<Posted>(&item.work))
     return guarded({"a posted function"}, [&] { CellLink::run(*posted); });
-  return guarded({"a timer"}, [&] { cell_->run_timer(fired->id); });
-}
-
-/// Shows the message to whoever watches, and logs it if it has a trace.
-void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
-  if (auto* tap = engine_.options().tap; tap != nullptr && !engine_.closing() && tap->open()) {
-    const auto kind = message.topic ? "topic" : wants_answer(message) ? "call" : "cast";
-    const auto topic = message.topic ? std::string_view(message.topic->topic) : std::string_view();
-    tap->note({protocol::Hop::handled, kind, message.reply.origin, cell_->id(), message.message, topic,
-               message.reply.token, message.body, message.trace.get()});
-  }
-  if (message.trace)
-    engine_.report(protocol::LogLevel::debug,
-                   cell_->describe() + " handles " + message.message + ", trace " + message.trace->str());
+  return guarded({"a timer"}, [&] { cell_->run_timer(std::get<TimerFired>(item.work).id); });
 }
 
 /// False: the message is a probe or a doorbell, or nobody takes it, and it has been dealt with.
@@ -344,18 +331,6 @@ bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
                    cell_->describe() + " has no handler for '" + shortened(message.message) + "'; it has: " +
                        listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name))});
   return false;
-}
-
-MessageTiming WorkerTurn::begin_timing(Sampler& sampler, const protocol::PostedMessage& message) {
-  return MessageTiming::begin(engine_, sampler, queued_, trace_in_handler(message));
-}
-
-void WorkerTurn::end_cast(const Measured& cast, bool returned, const std::optional<Error>& refused) {
-  if (returned && !refused && !cast.timing) [[likely]]
-    return;
-  const auto error = returned ? refused : Error{ErrorCode::worker_crashed};
-  if (error) cast.figures.note_error();
-  if (cast.timing) cast.timing->end_cast(*cell_, cast.figures, error ? &*error : nullptr);
 }
 
 /// In user code. `known`: the handler, if the caller has looked it up.
@@ -383,7 +358,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   if (message.topic) cell_->set_topic(message.topic);
   if (handler != nullptr && handler->answers_later) {
     delivery.reply =
-        std::make_shared<UnawaitedReply>(cell_, HandlerRun::Way::cast, *handler, measured.figures, nullptr);
+        std::make_shared<UnawaitedReply>(cell_, HandlerRun::Way::cast, *handler, measured, nullptr);
     delivery.outcome_only = true;
   }
   if (mutated(Mutation::handles_mail_twice)) invoke("a handler", message, handler, delivery, false, [] {});
@@ -391,7 +366,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   if (delivery.refused) report_failure(*cell_, HandlerRun::Way::cast, message.message, *delivery.refused);
   if (message.topic) cell_->set_topic(nullptr);
   if (!fine && give_back(message, nullptr)) return false;
-  end_cast(measured, fine, delivery.refused);
+  end_cast(measured, handler, fine, delivery.refused);
   return fine;
 }
 
@@ -403,7 +378,7 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
     answer->reopen(cell_, message.reply);
   else
     answer = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
-  answer->measure(measured.figures, measured.timing);
+  answer->measure(measured);
   if (!cell_->begin_call(answer)) {
     answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
     return true;

@@ -70,6 +70,7 @@ class WorkerTurn {
   bool took_long();
   void await_more();
   bool run_item(MailItem& item);
+  bool run_inner_work(MailItem& item);
   bool may_share_batch(const MailItem& item) const;
   MailQueue send_ahead(const MailItem& first);
   bool run_hosted(MailItem& first);
@@ -85,21 +86,17 @@ class WorkerTurn {
   bool run_handler(HandlerRun& run);
   Step settle_transaction(Durable& durable);
 
-  /// A message that is being handled, for its figures.
-  struct Measured {
-    MessageFigures& figures;
-    std::optional<MessageTiming> timing{};
-  };
   [[gnu::always_inline]] Measured measure(const protocol::PostedMessage& message,
                                           const HandlerEntry* handler) {
     auto& figures = cell_->setup().figures->of(*cell_->worker_class(), handler);
     auto& sampler = figures.count(thread_stripe());
-    if (!sampler.is_due() && queued_ == Time() && !message.trace) [[likely]]
-      return {figures, std::nullopt};
+    if (!sampler.is_due() && !queued_.is_sampled && !message.trace) [[likely]]
+      return {figures, std::nullopt, {queued_.time(), engine_.executor().rough_now()}};
     return {figures, begin_timing(sampler, message)};
   }
   [[gnu::cold]] MessageTiming begin_timing(Sampler& sampler, const protocol::PostedMessage& message);
-  void end_cast(const Measured& cast, bool returned, const std::optional<Error>& refused);
+  void end_cast(const Measured& cast, const HandlerEntry* handler, bool returned,
+                const std::optional<Error>& refused);
   Step inspect();
   bool handle(protocol::PostedMessage& message, const HandlerEntry* known);
   bool handle_call(protocol::PostedMessage& message, Delivery& delivery, const HandlerEntry* handler,
@@ -110,6 +107,8 @@ class WorkerTurn {
                                      const HandlerEntry* handler, Delivery& delivery, bool runs_alone,
                                      Prepare prepare) {
     running_code.raw_message = &message.message;
+    const bool is_watched = message.caller || (handler != nullptr && handler->answers_later);
+    if (is_watched) watch_handler(message, handler, delivery);
     const bool fine = guarded({place, handler != nullptr ? &handler->name : nullptr}, [&] {
       prepare();
       if (const auto& before = engine_.options().before_handler) [[unlikely]]
@@ -123,8 +122,11 @@ class WorkerTurn {
       handler->invoke(cell_->worker(), delivery);
     });
     running_code.raw_message = nullptr;
+    if (is_watched) on_handler_returned();
     return fine;
   }
+  void watch_handler(const protocol::PostedMessage& message, const HandlerEntry* handler, Delivery& delivery);
+  void on_handler_returned();
   bool is_for_raw_handler(protocol::PostedMessage& message);
   void note_handled(const protocol::PostedMessage& message);
   void judge_inline(Duration took, const HandlerEntry& handler);
@@ -151,7 +153,7 @@ class WorkerTurn {
   std::int64_t deadline_ = 0;   ///< of the gate, before it was last looked at
   std::uint32_t handled_ = 0;   ///< messages among them
   std::chrono::steady_clock::time_point first_check_{};
-  Time queued_{};      ///< of the next message, as in MailItem
+  QueuedAt queued_{};  ///< of the next message
   std::string why_{};  ///< what the user's code threw
   MailQueue used_{};
   std::unique_ptr<protocol::PostedMessage> unhandled_{};  ///< by a host that had died before

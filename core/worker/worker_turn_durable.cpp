@@ -137,13 +137,17 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   auto& message = *run.message;
   note_handled(message);
   auto measured = measure(message, run.handler);
-  if (measured.timing && run.waited > Duration(0))
-    measured.timing->queued = measured.timing->began - run.waited;
+  if (run.waited > Duration(0)) {
+    measured.rough.queued = measured.rough.began - run.waited;
+    if (measured.timing) measured.timing->queued = measured.timing->began - run.waited;
+    if (measured.timing) measured.timing->is_wait_sampled = true;
+  }
   const TraceScope scope(measured.timing ? measured.timing->trace : Trace());
   std::shared_ptr<CallerReply> caller;
   if (run.way == HandlerRun::Way::call) {
-    run.reply = caller = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
-    caller->measure(measured.figures, measured.timing);
+    run.reply = caller =
+        std::make_shared<CallerReply>(engine_.port(), cell_, message.reply, &engine_.executor());
+    caller->measure(measured);
     if (!cell_->begin_call(caller))
       return caller->finish({ErrorCode::stopped, cell_->describe() + " was given up"}), true;
     cell_->turn().end_call();
@@ -161,8 +165,8 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
       message.message, message.body, message.named_reply, answers ? durable.reply_of(run) : nullptr, {},
       !caller};
   if (!caller && run.handler != nullptr && (answers || run.answers_later()))
-    delivery.reply = std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured.figures,
-                                                      durable.reply_of(run));
+    delivery.reply =
+        std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, durable.reply_of(run));
   if (message.topic) cell_->set_topic(message.topic);
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
@@ -179,7 +183,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
     durable.end(run.number, delivery.refused ? Result<Bytes>(*delivery.refused) : Bytes());
   durable.handlers.on_returned();
   if (!fine && !run.is_from_store() && give_back(message, caller.get())) return false;
-  if (!caller) end_cast(measured, fine, delivery.refused);
+  if (!caller) end_cast(measured, run.handler, fine, delivery.refused);
   if (!fine && !run.call && caller)
     caller->finish({ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   if (!run.is_from_store() && (fine || run.call)) durable.messages.keep(run);

@@ -133,7 +133,10 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
                    tag_without_trace(sent->tag)};
     if (!durable.may_begin(run)) break;
     message.body = std::move(sent->body);
-    if (const auto trace = trace_in_tag(sent->tag)) message.trace = std::make_shared<const Trace>(trace);
+    auto origin = SentOrigin::parse(sent->origin);
+    message.caller = std::move(origin.caller);
+    if (const auto trace = trace_in_tag(sent->tag))
+      message.trace = std::make_shared<const Trace>(trace.with_state(origin.trace_state));
     run.waited = std::max(Duration(durable.saves.now) + Duration(inbox.clock_lead()) - Duration(sent->sent),
                           Duration(0));
     if (const auto step = run_stored(run); step != Step::done) return step;

@@ -23,10 +23,47 @@ std::string_view token_in(const Exchange& exchange) {
                                                   : std::string_view();
 }
 
-Response unauthorized(const char* why) {
+Response unauthorized(const std::string& why) {
   auto refused = problem(401, {ErrorCode::refused, why});
   refused.headers.emplace_back("WWW-Authenticate", "Bearer");
   return refused;
+}
+
+/// A proxy that appends to the client's own header would let the client choose, so there must be just one.
+Result<std::string> user_in(const Exchange& exchange, const Token& token) {
+  constexpr std::size_t kLongestUser = 255;
+  const auto given = exchange.connection.header_values(token.user_header);
+  const auto refuse = [&](ErrorCode code, const char* why) {
+    return Error{code,
+                 "the token '" + token.name + "' needs the user in the header " + token.user_header + why};
+  };
+  if (given.size() > 1) return refuse(ErrorCode::invalid, ", which is given twice");
+  const auto user = given.empty() ? "" : given[0].substr(0, given[0].find_last_not_of(" \t") + 1);
+  if (user.empty()) return refuse(ErrorCode::refused, ", which is missing");
+  const auto is_control = [](unsigned char c) { return c < ' ' || c == 0x7f; };
+  if (user.size() > kLongestUser || !is_utf8(user) || std::ranges::any_of(user, is_control))
+    return refuse(ErrorCode::invalid, ", as up to 255 bytes of UTF-8 without control characters");
+  return std::string(user);
+}
+
+/// Sets the exchange's `who`.
+std::optional<Response> identify(Exchange& exchange, const Token& token, const std::string& peer) {
+  const auto user = token.user_header.empty() ? std::string() : user_in(exchange, token);
+  if (!user)
+    return user.error().code == ErrorCode::refused ? unauthorized(user.error().message)
+                                                   : problem(user.error());
+  auto rights = user->empty() ? token.rights : token.rights.for_user(*user);
+  if (!rights) return problem(rights.error());
+  exchange.who = std::make_shared<const Principal>(
+      Principal{token.name, peer, std::move(*rights), CallerInfo::Kind::token, *user});
+  exchange.token_serial = token.serial;
+  return std::nullopt;
+}
+
+/// The kinds of audit lines are limited, so the user is among the details.
+std::string audit_details(const Exchange& exchange) {
+  const bool has_user = exchange.who && !exchange.who->user.empty();
+  return std::string(exchange.path) + (has_user ? ", user " + exchange.who->user : "");
 }
 
 }  // namespace
@@ -89,11 +126,7 @@ std::optional<Response> Access::foreign_page(Exchange& exchange) const {
 std::optional<Response> Access::authenticate(Exchange& exchange, const std::string& peer) {
   if (tokens_file_.empty() || exchange.method == "OPTIONS") return std::nullopt;  // a preflight has no token
   const auto given = token_in(exchange);
-  if (const auto* token = find_token(tokens_, given)) {
-    exchange.who = std::make_shared<const Principal>(Principal{token->name, peer, token->rights, "token"});
-    exchange.token_serial = token->serial;
-    return std::nullopt;
-  }
+  if (const auto* token = find_token(tokens_, given)) return identify(exchange, *token, peer);
   return unauthorized(given.empty() ? "a bearer token is needed" : "the token is not known");
 }
 
@@ -103,18 +136,17 @@ std::optional<Response> Access::admit(Exchange& exchange) {
   const auto peer = exchange.connection.peer();
   const LockGuard lock(mutex_);
   if (!refused) refused = authenticate(exchange, peer);
-  if (rate_ != 0 && !rates_[exchange.who ? "[" + exchange.who->key : peer].take(rate_, boot_now()))
+  if (rate_ != 0 && !rates_[exchange.who ? "[" + exchange.who->key_scope() : peer].take(rate_, boot_now()))
     refused = problem(429, {ErrorCode::overloaded,
                             "more than " + std::to_string(rate_) + " requests a second (gateway_rate)"});
   if (refused)
     audit("refused a request of " + (exchange.who ? exchange.who->str() : peer) + " with status " +
               std::to_string(refused->status),
-          exchange.path);
+          audit_details(exchange));
   return refused;
 }
 
-std::optional<Response> Access::authorize(Exchange& exchange, Right needed, std::string_view what,
-                                          std::string_view id) {
+std::optional<Response> Access::authorize(Exchange& exchange, std::string_view what, const Check& check) {
   if (tokens_file_.empty()) return std::nullopt;
   const LockGuard lock(mutex_);
   if (!exchange.who) {
@@ -126,10 +158,8 @@ std::optional<Response> Access::authorize(Exchange& exchange, Right needed, std:
       audit("refused " + exchange.who->str() + ": the token is revoked", exchange.path);
       return refused;
     }
-  const auto no = needed == Right::query
-                      ? refusal(*exchange.who, needed, what)
-                      : refusal(*exchange.who, needed, what, std::span(&id, id.empty() ? 0 : 1));
-  audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), exchange.path);
+  const auto no = check(*exchange.who);
+  audit((no ? "refused " : "") + exchange.who->str() + ": " + std::string(what), audit_details(exchange));
   if (!no) return std::nullopt;
   return problem(*no);
 }

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <functional>
 #include <map>
 #include <optional>
 #include <string>
@@ -40,10 +41,11 @@ class Access {
 
   /// Sets the exchange's `who` and `origin`.
   std::optional<Response> admit(Exchange& exchange);
-  /// `id`: of the child; empty: it concerns all. A query applies the token's ids itself. The token must still
-  /// be valid: a body can arrive long after its head.
-  std::optional<Response> authorize(Exchange& exchange, Right needed, std::string_view what,
-                                    std::string_view id);
+  /// Why this principal may not make the request.
+  using Check = std::function<std::optional<Error>(const Principal&)>;
+  /// `what` names the request in the audit log. The token must still be valid: a body can arrive long after
+  /// its head.
+  std::optional<Response> authorize(Exchange& exchange, std::string_view what, const Check& check);
   /// Whether the exchange's token has been changed or removed since it was checked.
   bool has_stale_token(const Exchange& exchange) const;
   /// While the token file is broken.

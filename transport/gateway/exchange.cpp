@@ -64,6 +64,11 @@ Exchange::Written Exchange::write(std::string_view piece) {
   return Written::yes;
 }
 
+std::size_t Exchange::unread() const {
+  const LockGuard lock(suspended_->mutex);
+  return unread_.size();
+}
+
 void Exchange::end_stream() {
   const LockGuard lock(suspended_->mutex);
   has_ended_ = true;

@@ -60,6 +60,8 @@ class Exchange : public http::Incoming {
   void respond(Response response);
   enum class Written : std::uint8_t { yes, reader_is_behind, reader_is_gone };
   Written write(std::string_view piece);
+  /// Bytes.
+  std::size_t unread() const;
   void end_stream();
 
   // -- for the server

@@ -45,11 +45,13 @@ Response wrong_method(const std::string& allowed) {
 }
 
 Response preflight() {
-  return {.status = 204,
-          .headers = {{"Access-Control-Allow-Methods", "GET, POST"},
-                      {"Access-Control-Allow-Headers",
-                       "Authorization, Content-Type, Idempotency-Key, traceparent, tracestate, baggage"},
-                      {"Access-Control-Max-Age", "600"}}};
+  return {
+      .status = 204,
+      .headers = {
+          {"Access-Control-Allow-Methods", "GET, POST"},
+          {"Access-Control-Allow-Headers",
+           "Authorization, Content-Type, Idempotency-Key, Last-Event-ID, traceparent, tracestate, baggage"},
+          {"Access-Control-Max-Age", "600"}}};
 }
 
 class HttpGateway final : public runtime::Gateway, private RequestHandler {
@@ -58,12 +60,13 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       : hub_(hub),
         url_((files.certificate ? "https://" : "http://") +
              config.gateway.substr(0, config.gateway.rfind(':') + 1) + std::to_string(http::port_of(socket))),
-        openapi_(openapi_document(*hub.worker_types(), config)),
+        json_(*hub.worker_types(), config),
+        openapi_(openapi_document(*hub.worker_types(), config, json_.lossless_types())),
         access_(config, std::move(files.tokens), hub.log()),
         concerns_(hub.log()),
         redactor_(hub.log()),
         certificate_(std::move(files.certificate)),
-        feeds_(hub),
+        feeds_(hub, json_),
         server_({config.gateway_connections, config.gateway_max_body, certificate_.get()}, std::move(socket),
                 *this, concerns_) {}
 
@@ -78,9 +81,9 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     const LockGuard lock(closing_);
     ticker_ = {};
     server_.stop_accepting();
-    feeds_.end_all();
+    feeds_.end_all(std::min(patience, std::chrono::milliseconds(500)));
     server_.close(patience);
-    feeds_.end_all();  // the subscriptions that began during the drain
+    feeds_.end_all({});  // the subscriptions that began during the drain
     access_.flush();
   }
   std::string url() const override { return url_; }
@@ -114,8 +117,12 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (path == "/v1/openapi.json") return reads ? Response{200, kJsonType, openapi_} : wrong_method("GET");
     if (path.starts_with(kTopics)) {
       if (!reads) return wrong_method("GET");
-      if (auto refused = access_.authorize(*exchange, Right::call, "subscribe", {})) return refused;
-      feeds_.add(std::string(path.substr(kTopics.size())), exchange);
+      const auto pattern = path.substr(kTopics.size());
+      const auto check = [&](const Principal& who) {
+        return topic_refusal(who, Right::subscribe, "subscribe", pattern);
+      };
+      if (auto refused = access_.authorize(*exchange, "subscribe", check)) return refused;
+      feeds_.add(std::string(pattern), exchange);
       // tick() or close() may have missed it. A browser reconnects after an empty stream, but not after a
       // 503.
       if (access_.has_stale_token(*exchange) || server_.is_draining()) exchange->end_stream();
@@ -123,15 +130,21 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     }
     if (path.starts_with(kViewsPath)) {
       if (!reads) return wrong_method("GET");
-      if (auto refused = access_.authorize(*exchange, Right::query, "query", {})) return refused;
-      find_views(hub_, redactor_, exchange);
+      // The query applies the token's ids itself.
+      const auto check = [](const Principal& who) { return processhub::refusal(who, Right::query, "query"); };
+      if (auto refused = access_.authorize(*exchange, "query", check)) return refused;
+      find_views(hub_, json_, redactor_, exchange);
       return std::nullopt;
     }
     const auto message = MessageRoute::parse(exchange->target);
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
-    if (auto refused = access_.authorize(*exchange, Right::call, message->verb, message->id)) return refused;
-    deliver(hub_, redactor_, concerns_, *message, exchange);
+    const auto check = [&](const Principal& who) {
+      const auto no = processhub::refusal(who, Right::call, message->verb, std::span(&message->id, 1));
+      return no ? no : message_refusal(who, message->message);
+    };
+    if (auto refused = access_.authorize(*exchange, message->verb, check)) return refused;
+    deliver(hub_, json_, redactor_, concerns_, *message, exchange);
     return std::nullopt;
   }
 
@@ -146,12 +159,13 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
       if (access_.tick())
         feeds_.end_if([this](const Exchange& stream) { return access_.has_stale_token(stream); });
       if (certificate_) certificate_->reload(hub_.log());
-      if (ticks % kTicksOfHeartbeat == 0) feeds_.send_heartbeats();
+      feeds_.tick(ticks % kTicksOfHeartbeat == 0);
     }
   }
 
   Hub::Impl& hub_;
   const std::string url_;
+  JsonMapping json_;
   const std::string openapi_;
   Access access_;
   Concerns concerns_;

@@ -4,7 +4,6 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/idempotency.hpp"
-#include "core/api/schemas.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
@@ -28,13 +27,6 @@ Result<SendOptions> options_of(const MessageRoute& route, const Exchange& exchan
     (is_delay ? options.after : options.timeout) = *time;
   }
   return options;
-}
-
-Result<Bytes> body_of(const Exchange& exchange) {
-  const bool is_empty = exchange.body.find_first_not_of(" \t\r\n") == std::string::npos;
-  auto body = config::parse_json_to_msgpack(is_empty ? "{}" : std::string_view(exchange.body));
-  if (!body) return {ErrorCode::invalid, "the body: " + body.error().message};
-  return body;
 }
 
 Result<void> check_exists(const Hub::Impl& hub, std::string_view id) {
@@ -138,33 +130,34 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   return route;
 }
 
-void deliver(Hub::Impl& hub, Redactor& redactor, Concerns& concerns, const MessageRoute& route,
-             const ExchangePtr& exchange) {
+void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& concerns,
+             const MessageRoute& route, const ExchangePtr& exchange) {
   const auto responder = std::make_shared<Responder>(hub, redactor, route.verb, route.id, exchange);
   const auto options = options_of(route, *exchange);
   if (!options) return responder->finish(options.error());
-  auto body = body_of(*exchange);
+  const auto* type = hub.worker_class_of(route.id);
+  const auto* handler = type != nullptr ? type->find(route.message) : nullptr;
+  auto body = json.read_message(exchange->body, handler);
   if (!body) return responder->finish(body.error());
   const TraceScope scope(responder->trace());
   const auto key = idempotency_key_of(*exchange);
+  const auto caller = exchange->who ? exchange->who->caller() : nullptr;
   const auto call = [&](runtime::OutgoingMessage message) {
+    message.caller = caller;
     if (!key) return hub.listener().call(std::move(message), responder);
     const auto fallback = std::make_shared<KeyFallback>(hub, concerns, message, responder);
     wrap_with_key(message.message, message.body, *key, exchange->who ? exchange->who->key_scope() : "");
     hub.listener().call(std::move(message), fallback);
   };
   if (route.verb == "call") {
-    const auto* type = hub.worker_class_of(route.id);
-    const auto* handler = type != nullptr ? type->find(route.message) : nullptr;
-    responder->expect_answer([shape = handler != nullptr ? handler->answer_shape : nullptr](Json& answer) {
-      if (shape != nullptr) add_names(answer, shape);
-    });
+    responder->expect_answer(
+        [&json, handler](const Bytes& answer) { return json.of_answer(answer, handler); });
     return call({route.id, route.message, std::move(*body), options->timeout, true});
   }
   if (const auto fits = check_fit(hub, route, *body); !fits) return responder->finish(fits);
   if (route.verb == "cast") {
     if (key) report_ignored_key(concerns, *responder, route.id, "a cast takes no key");
-    return responder->finish(hub.cast_raw(route.id, route.message, std::move(*body)));
+    return responder->finish(hub.cast_raw(route.id, route.message, std::move(*body), caller));
   }
   const auto envelope = envelope_of(route.message, std::move(*body), *options);
   if (const auto good = check_send(route.id, envelope); !good) return responder->finish(good);

@@ -7,6 +7,7 @@
 #include "core/runtime/hub_impl.hpp"
 #include "transport/gateway/concerns.hpp"
 #include "transport/gateway/exchange.hpp"
+#include "transport/gateway/json_mapping.hpp"
 #include "transport/gateway/redactor.hpp"
 
 namespace processhub::gateway {
@@ -21,7 +22,7 @@ struct MessageRoute {
 };
 
 /// On the server's thread. The exchange gets its response from whichever thread has the outcome.
-void deliver(Hub::Impl& hub, Redactor& redactor, Concerns& concerns, const MessageRoute& route,
-             const ExchangePtr& exchange);
+void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& concerns,
+             const MessageRoute& route, const ExchangePtr& exchange);
 
 }  // namespace processhub::gateway

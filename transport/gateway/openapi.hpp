@@ -5,9 +5,11 @@
 
 #include "processhub/config.hpp"
 #include "processhub/worker.hpp"
+#include "transport/gateway/lossless/json_types.hpp"
 
 namespace processhub::gateway {
 
-std::string openapi_document(const WorkerTypes& types, const HubConfig& config);
+/// `lossless`: null for the plain mapping, whose document has no named schemas and no operation ids.
+std::string openapi_document(const WorkerTypes& types, const HubConfig& config, JsonTypes* lossless);
 
 }  // namespace processhub::gateway

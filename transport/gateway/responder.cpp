@@ -19,6 +19,9 @@ Responder::Responder(const Hub::Impl& hub, Redactor& redactor, std::string_view 
     : redactor_(redactor), exchange_(std::move(exchange)) {
   if (const auto header = exchange_->connection.header("traceparent"); !header.empty())
     if (const auto given = Trace::parse(header)) trace_ = *given;  // W3C: a malformed one is ignored
+  if (trace_)
+    trace_ =
+        trace_.with_state(listed(exchange_->connection.header_values("tracestate"), std::identity(), ""));
   if (!hub.spans()) return;
   const auto parent = trace_.span;
   trace_ = trace_ ? trace_.next() : hub.spans()->start_trace();
@@ -54,10 +57,9 @@ void Responder::finish(const Result<void>& outcome) {
 
 Response Responder::response_to(const Result<Bytes>& answer) const {
   if (!answer) return problem(redactor_.shown_to(exchange_->who, answer.error()));
-  if (!name_fields_) return {202};
-  auto value = json_to_show(*answer);
+  if (!to_json_) return {202};
+  const auto value = to_json_(*answer);
   if (!value) return problem({ErrorCode::no_reply, value.error().message});
-  name_fields_(*value);
   return {200, kJsonType, json_line(*value) + '\n'};
 }
 

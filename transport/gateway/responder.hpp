@@ -25,8 +25,8 @@ class Responder final : public processhub::detail::CallSink {
             ExchangePtr exchange);
 
   const Trace& trace() const { return trace_; }
-  /// Success is 200 with the answer, instead of 202. `name_fields` completes its JSON.
-  void expect_answer(std::function<void(Json&)> name_fields) { name_fields_ = std::move(name_fields); }
+  /// Success is 200 with the answer, instead of 202.
+  void expect_answer(std::function<Result<Json>(const Bytes&)> to_json) { to_json_ = std::move(to_json); }
   void note_ignored_key() { has_ignored_key_ = true; }
 
   bool finish(Result<Bytes>& answer, bool may_run_callbacks) override;
@@ -37,7 +37,7 @@ class Responder final : public processhub::detail::CallSink {
 
   Redactor& redactor_;  ///< the hub ends all calls before it destroys its gateway
   const ExchangePtr exchange_;
-  std::function<void(Json&)> name_fields_{};
+  std::function<Result<Json>(const Bytes&)> to_json_{};
   bool has_ignored_key_ = false;
   Trace trace_{};
   std::shared_ptr<SpanSink> spans_{};

@@ -9,6 +9,7 @@
 #include <system_error>
 
 #include "core/base/text/shown_text.hpp"
+#include "core/base/text/strings.hpp"
 #include "core/config/program_options.hpp"
 #include "core/config/rights_text.hpp"
 #include "transport/http/guard.hpp"
@@ -19,9 +20,21 @@ namespace {
 
 constexpr std::size_t kShortestToken = 16;
 
+/// A colon in the name would make Principal::key_scope() ambiguous.
+std::optional<std::string> mistake_in_user_header(std::string_view header, std::string_view token) {
+  if (header.empty()) return std::nullopt;
+  if (std::ranges::any_of(header,
+                          [](unsigned char c) { return std::isalnum(c) == 0 && c != '-' && c != '_'; }))
+    return "`user_header` is the name of a header, such as X-Forwarded-User";
+  if (lower(header) == "authorization") return "`user_header` cannot be Authorization, which has the token";
+  if (token.find(':') == std::string_view::npos) return std::nullopt;
+  return "the name of a token with `user_header` cannot have a colon";
+}
+
 /// The secret is empty if the section has no line `token`.
 Result<Token> token_of(const config::IniFile& file, const config::IniSection& section) {
-  const auto settings = config::parse_section(file, section, {.single = {"token", "rights", "ids"}});
+  const auto settings = config::parse_section(
+      file, section, {.single = {"token", "rights", "ids", "messages", "topics", "user_header"}});
   if (!settings) return settings.error();
   const auto line = std::ranges::find(section.entries, "token", &config::IniEntry::key);
   if (line == section.entries.end()) return Token{};
@@ -42,13 +55,13 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
   for (const auto& entry : section.entries)
     if (std::ranges::count(*settings, file.where(entry), &config::Setting::where) == 0)
       return {ErrorCode::invalid, file.where(entry) + ": is empty; to allow everything, remove the line"};
-  const auto& listed = written["rights"].value;
-  if (const auto alone = config::read_rights(listed, ""); !alone)
-    return refuse("rights", alone.error().message);
-  auto rights = config::read_rights(listed, written["ids"].value);
-  if (!rights) return refuse("ids", rights.error().message);
+  const auto& user_header = written["user_header"].value;
+  if (const auto why = mistake_in_user_header(user_header, section.name)) return refuse("user_header", *why);
+  auto rights = config::read_rights({written["rights"].value, written["ids"].value, written["messages"].value,
+                                     written["topics"].value, !user_header.empty()});
+  if (!rights) return refuse(rights.error().reason, rights.error().message);
   return Token{section.name, secret, std::move(*rights),
-               line->value.substr(0, line->value.find_first_of(" \t"))};
+               line->value.substr(0, line->value.find_first_of(" \t")), user_header};
 }
 
 }  // namespace

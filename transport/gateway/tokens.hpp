@@ -1,5 +1,5 @@
-// The file of bearer tokens: a section for each, with `token` and, as in the file of a key, `rights` and
-// `ids`.
+// The file of bearer tokens: a section for each, with `token` and, as in the file of a key, its rights. A
+// token with `user_header` belongs to a proxy, which names the user of each request.
 #pragma once
 
 #include <cstdint>
@@ -15,11 +15,12 @@ struct Token {
   std::string name{};
   std::string secret{};
   Rights rights{};
-  std::string written{};     ///< the secret as the file has it, perhaps as a variable
+  std::string written{};  ///< the secret as the file has it, perhaps as a variable
+  std::string user_header{};
   std::uint32_t serial = 0;  ///< set by Access; it stays for as long as the token is unchanged
 
   friend bool operator==(const Token& a, const Token& b) {
-    return a.name == b.name && a.secret == b.secret && a.rights == b.rights;
+    return a.name == b.name && a.secret == b.secret && a.rights == b.rights && a.user_header == b.user_header;
   }
 };
 

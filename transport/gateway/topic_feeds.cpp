@@ -1,110 +1,180 @@
 #include "transport/gateway/topic_feeds.hpp"
 
-#include "core/api/schemas.hpp"
-#include "core/base/hex.hpp"
+#include <algorithm>
+
 #include "transport/gateway/problems.hpp"
 
 namespace processhub::gateway {
 
 namespace {
 
-std::string event_data(const TopicMessage& publication, const WorkerTypes& types) {
-  Json event{{"topic", publication.topic}, {"message", publication.message}};
-  if (auto body = json_to_show(publication.body)) {
-    if (const auto shape = shape_of_publication(publication.message, types)) add_names(*body, shape);
-    event["body"] = std::move(*body);
-  } else {
-    std::string hex;
-    append_hex(hex, publication.body);
-    event["body_hex"] = std::move(hex);
-  }
-  return json_line(event);
+template <class Unit>
+std::uint64_t since_1970() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<Unit>(now).count());
+}
+
+bool list_same_nodes(const TopicPosition& a, const TopicPosition& b) {
+  const auto key = [](const auto& node) { return node.first; };
+  return std::ranges::equal(a.nodes, b.nodes, {}, key, key);
 }
 
 }  // namespace
 
-void TopicFeeds::Readers::write(const std::string& data, std::uint64_t missed) {
-  using Written = Exchange::Written;
-  const auto event = data.empty() ? ":\n\n" : "data: " + data + "\n\n";
-  const LockGuard lock(mutex);
-  for (auto& reader : all) {
-    reader.missed += missed;
-    if (reader.missed != 0 && reader.exchange->write("event: missed\ndata: " + std::to_string(reader.missed) +
-                                                     "\n\n") == Written::yes)
-      reader.missed = 0;
-    const auto written = reader.missed == 0 ? reader.exchange->write(event) : reader.exchange->write({});
-    if (written == Written::reader_is_gone) reader.exchange = nullptr;
-    if (!data.empty() && (written == Written::reader_is_behind || reader.missed != 0)) ++reader.missed;
-  }
-  std::erase_if(all, [](const Reader& reader) { return !reader.exchange; });
-}
-
 void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
-  const LockGuard lock(mutex_);
+  UniqueLock lock(mutex_);
+  // Before the subscription, so that its first event has a current id.
+  if (!ask_position())
+    return exchange->respond(problem({ErrorCode::overloaded, "the node takes no subscription just now"}));
   auto found = feeds_.find(pattern);
   if (found == feeds_.end()) {
-    const auto readers = std::make_shared<Readers>();
     const auto begun = hub_.begin_subscribe(
-        pattern, [readers, &types = *hub_.worker_types()](const TopicMessage& publication) {
-          readers->write(event_data(publication, types), publication.missed);
-        });
+        pattern, [this, pattern](const TopicMessage& publication) { on_publication(pattern, publication); });
     if (!begun) return exchange->respond(problem(begun.error()));
-    found = feeds_.emplace(pattern, Feed{*begun, readers}).first;
+    found = feeds_.emplace(pattern, Feed{*begun}).first;
   }
-  exchange->write("retry: 1000\n\n");
-  {
-    auto& readers = *found->second.readers;
-    const LockGuard of_readers(readers.mutex);
-    readers.all.push_back({exchange});
-  }
-  found->second.subscription.in_place.then([exchange](const Result<void>&) {
-    exchange->respond(
+  const auto stream = found->second.streams.emplace_back(std::make_shared<EventStream>(exchange));
+  const auto in_place = found->second.subscription.in_place;
+  lock.unlock();
+  in_place.then([this, pattern, stream](const Result<void>&) {
+    stream->exchange().respond(
         {.type = "text/event-stream", .headers = {{"X-Accel-Buffering", "no"}}, .is_stream = true});
+    UniqueLock of_stream(mutex_);
+    stream->may_ask = true;
+    of_stream.unlock();
+    catch_up(pattern, stream);
   });
 }
 
-void TopicFeeds::send_heartbeats() {
-  const LockGuard lock(mutex_);
-  std::erase_if(feeds_, [this](const auto& one) {
-    auto& readers = *one.second.readers;
-    readers.write({}, 0);
-    const LockGuard of_readers(readers.mutex);
-    if (readers.all.empty()) hub_.unsubscribe(one.second.subscription.id);
-    return readers.all.empty();
-  });
+// -- ids
+
+bool TopicFeeds::ask_position() {
+  if (for_positions_ == 0) {
+    const auto begun = hub_.begin_subscribe("ph.position", [this](const TopicMessage& answer) {
+      if (answer.topic.empty()) on_position(answer);
+    });
+    if (!begun) return false;
+    for_positions_ = begun->id;
+  }
+  asked_ = since_1970<std::chrono::microseconds>();
+  return hub_.node().ingress().tell(protocol::event::AskTopicPosition{for_positions_, asked_}).ok();
 }
+
+/// Only this thread writes ids: between two feeds of one publication, the position is ahead of the second. A
+/// node can vouch for a position that lists it, so readers learn of a new member at once.
+void TopicFeeds::on_position(const TopicMessage& answer) {
+  auto position = decode<TopicPosition>(answer.body).value();
+  const LockGuard lock(mutex_);
+  const bool has_other_nodes = !list_same_nodes(position, position_.position);
+  answered_ = answer.number;
+  position_ = {answered_ / 1'000, std::move(position)};
+  for (const auto& [pattern, feed] : feeds_) {
+    const auto dropped = hub_.hooks().take_dropped(feed.subscription.id);
+    for (const auto& stream : feed.streams) {
+      stream->add_missed(dropped);
+      if (has_other_nodes || dropped != 0 || stream->needs_id)
+        stream->write_id(stream->reader.id_beside(position_).value_or(position_).str());
+    }
+  }
+  position_came_.notify_all();
+}
+
+// -- events
+
+void TopicFeeds::on_publication(const std::string& pattern, const TopicMessage& publication) {
+  const auto data = json_.of_publication(publication);
+  const LockGuard lock(mutex_);
+  position_.position.advance(publication);
+  const auto feed = feeds_.find(pattern);
+  if (feed == feeds_.end()) return;
+  const auto shared = EventStream::event(data, position_.str());
+  for (const auto& stream : feed->second.streams) {
+    if (!stream->reader.takes(publication)) continue;
+    stream->add_missed(publication.missed);
+    const auto own_id = stream->reader.id_beside(position_);
+    if (!(own_id ? stream->write(EventStream::event(data, own_id->str())) : stream->write(shared)))
+      stream->add_missed(1);
+  }
+  std::erase_if(feed->second.streams, std::mem_fn(&EventStream::has_ended));
+}
+
+void TopicFeeds::catch_up(const std::string& pattern, const StreamPtr& stream) {
+  UniqueLock lock(mutex_);
+  if (!stream->may_ask || !stream->reader.is_catching_up() || stream->has_ended() ||
+      stream->exchange().unread() >= Exchange::kMostUnread / 2)
+    return;
+  stream->may_ask = false;
+  const auto request = stream->reader.next_request(pattern, since_1970<std::chrono::milliseconds>());
+  lock.unlock();
+  hub_.call_raw("the publications", kReplayMessage, encode(request), std::chrono::seconds(5), false, nullptr)
+      .then([this, pattern, stream](const Result<Bytes>& answer) {
+        on_page(*stream, answer);
+        catch_up(pattern, stream);
+      });
+}
+
+/// After any failure the reader reconnects with the id that it has, perhaps to another node.
+void TopicFeeds::on_page(EventStream& stream, const Result<Bytes>& answer) {
+  auto page = answer ? decode<ReplayPage>(*answer) : answer.error();
+  const LockGuard lock(mutex_);
+  if (!page) return stream.end();
+  stream.add_missed(page->missed);
+  std::string events;
+  stream.reader.on_page(std::move(*page), [&](const TopicMessage& publication, const EventId& id) {
+    events += EventStream::event(json_.of_publication(publication), id.str());
+  });
+  if (!stream.write(events)) return stream.end();
+  stream.needs_id = true;
+  stream.may_ask = true;
+}
+
+void TopicFeeds::tick(bool with_heartbeats) {
+  std::vector<std::pair<std::string, StreamPtr>> behind;
+  UniqueLock lock(mutex_);
+  for (auto feed = feeds_.begin(); feed != feeds_.end();) {
+    auto& streams = feed->second.streams;
+    for (const auto& stream : streams) {
+      if (with_heartbeats && stream->write(":\n\n")) stream->needs_id = true;
+      if (stream->reader.is_catching_up()) behind.emplace_back(feed->first, stream);
+    }
+    std::erase_if(streams, std::mem_fn(&EventStream::has_ended));
+    if (streams.empty()) hub_.unsubscribe(feed->second.subscription.id);
+    feed = streams.empty() ? feeds_.erase(feed) : std::next(feed);
+  }
+  if (!feeds_.empty()) ask_position();
+  lock.unlock();
+  for (const auto& [pattern, stream] : behind) catch_up(pattern, stream);
+}
+
+// -- the end
 
 void TopicFeeds::end_if(const std::function<bool(const Exchange&)>& condition) {
   const LockGuard lock(mutex_);
-  for (const auto& [pattern, feed] : feeds_) {
-    auto& readers = *feed.readers;
-    const LockGuard of_readers(readers.mutex);
-    std::erase_if(readers.all, [&](const Reader& reader) {
-      const bool ends = condition(*reader.exchange);
-      if (ends) reader.exchange->end_stream();
-      return ends;
-    });
+  for (auto& [pattern, feed] : feeds_) {
+    for (const auto& stream : feed.streams)
+      if (condition(stream->exchange())) stream->end();
+    std::erase_if(feed.streams, std::mem_fn(&EventStream::has_ended));
   }
 }
 
-void TopicFeeds::end_all() {
-  const LockGuard lock(mutex_);
+void TopicFeeds::end_all(std::chrono::milliseconds patience) {
+  const auto until = std::chrono::steady_clock::now() + patience;
+  UniqueLock lock(mutex_);
+  for (const auto& [pattern, feed] : feeds_)
+    for (const auto& stream : feed.streams) stream->needs_id = true;
+  if (!feeds_.empty() && patience.count() > 0 && ask_position())
+    for (const auto asked = asked_; answered_ < asked;)
+      if (position_came_.wait_until(lock, until) == std::cv_status::timeout) break;
   for (const auto& [pattern, feed] : std::exchange(feeds_, {})) {
     hub_.unsubscribe(feed.subscription.id);
-    auto& readers = *feed.readers;
-    const LockGuard of_readers(readers.mutex);
-    for (const auto& reader : readers.all) reader.exchange->end_stream();
+    for (const auto& stream : feed.streams) stream->end();
   }
 }
 
 std::size_t TopicFeeds::streams() const {
   std::size_t count = 0;
   const LockGuard lock(mutex_);
-  for (const auto& [pattern, feed] : feeds_) {
-    auto& readers = *feed.readers;
-    const LockGuard of_readers(readers.mutex);
-    count += readers.all.size();
-  }
+  for (const auto& [pattern, feed] : feeds_) count += feed.streams.size();
   return count;
 }
 

@@ -1,7 +1,12 @@
 // TopicFeeds: topics as server-sent events. The streams of one pattern share a subscription, and each
-// publication is converted once for all of them. A slow reader misses events, and delays nobody. Any thread.
+// publication is converted once for all of them. A slow reader delays nobody. Any thread.
+//
+// The id of an event is the position of the hook thread in the publications of all nodes. Publications that
+// nobody here reads advance it too, through the positions that the loop sends behind them once a second.
 #pragma once
 
+#include <chrono>
+#include <condition_variable>
 #include <functional>
 #include <map>
 #include <memory>
@@ -9,42 +14,50 @@
 #include <vector>
 
 #include "core/runtime/hub_impl.hpp"
-#include "transport/gateway/exchange.hpp"
+#include "transport/gateway/event_stream.hpp"
+#include "transport/gateway/json_mapping.hpp"
 
 namespace processhub::gateway {
 
 class TopicFeeds {
  public:
-  explicit TopicFeeds(Hub::Impl& hub) : hub_(hub) {}
+  TopicFeeds(Hub::Impl& hub, JsonMapping& json) : hub_(hub), json_(json) {}
 
   /// Responds when the subscription is in place.
   void add(const std::string& pattern, const ExchangePtr& exchange);
-  /// Writes a comment to each stream. A suspended connection shows only then that its reader has left.
-  void send_heartbeats();
+  /// Once a second. `with_heartbeats`: a suspended connection shows only after a write that its reader has
+  /// left.
+  void tick(bool with_heartbeats);
   void end_if(const std::function<bool(const Exchange&)>& condition);
-  void end_all();
+  /// Waits so long for the latest position, which each stream gets as its last id.
+  void end_all(std::chrono::milliseconds patience);
   std::size_t streams() const;
 
  private:
-  struct Reader {
-    ExchangePtr exchange{};
-    std::uint64_t missed = 0;  ///< since the last event that it got
-  };
-  struct Readers {
-    Mutex mutex{};
-    std::vector<Reader> all PH_GUARDED_BY(mutex){};
-
-    /// `data`: JSON; empty for a heartbeat.
-    void write(const std::string& data, std::uint64_t missed);
-  };
+  using StreamPtr = std::shared_ptr<EventStream>;
   struct Feed {
     Hub::Impl::Subscription subscription{};
-    std::shared_ptr<Readers> readers{};
+    std::vector<StreamPtr> streams{};
   };
 
+  /// False: the node has ended, or is overloaded.
+  bool ask_position() PH_REQUIRES(mutex_);
+  void on_position(const TopicMessage& answer);
+  void on_publication(const std::string& pattern, const TopicMessage& publication);
+  /// Asks for the next page of its replay, if it is ready for that.
+  void catch_up(const std::string& pattern, const StreamPtr& stream);
+  void on_page(EventStream& stream, const Result<Bytes>& answer);
+
   Hub::Impl& hub_;
+  JsonMapping& json_;
   mutable Mutex mutex_{};
+  std::condition_variable position_came_{};
   std::map<std::string, Feed> feeds_ PH_GUARDED_BY(mutex_){};  ///< by pattern
+  EventId position_ PH_GUARDED_BY(mutex_){};
+  SubscriptionId for_positions_ PH_GUARDED_BY(mutex_) = 0;  ///< 0: none was needed yet
+  /// When the last position was asked for, and the last one that has come; in µs since 1970.
+  std::uint64_t asked_ PH_GUARDED_BY(mutex_) = 0;
+  std::uint64_t answered_ PH_GUARDED_BY(mutex_) = 0;
 };
 
 }  // namespace processhub::gateway

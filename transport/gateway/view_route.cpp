@@ -2,7 +2,6 @@
 
 #include <set>
 
-#include "core/api/schemas.hpp"
 #include "core/api/views.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/values.hpp"
@@ -14,7 +13,7 @@ namespace {
 
 constexpr std::string_view kFieldPrefix = "view.";
 
-Result<FindOptions> find_options_of(const Exchange& exchange) {
+Result<FindOptions> find_options_of(const Exchange& exchange, JsonMapping& json, const WorkerClass* type) {
   FindOptions options;
   std::set<std::string_view> seen;
   for (const auto& [name, value] : exchange.connection.parameters()) {
@@ -36,7 +35,10 @@ Result<FindOptions> find_options_of(const Exchange& exchange) {
     } else {
       auto& condition = options.equal.emplace_back();
       condition.field = name.substr(name.starts_with(kFieldPrefix) ? kFieldPrefix.size() : 0);
-      if (value) condition.value = std::string(text);
+      if (!value) continue;
+      const auto wanted = json.read_filter(condition.field, text, type);
+      if (!wanted) return wanted.error();
+      condition.value = *wanted;
     }
   }
   return options;
@@ -50,21 +52,17 @@ std::string parameter_of_field(const std::string& field) {
   return is_taken ? std::string(kFieldPrefix) + field : field;
 }
 
-void find_views(Hub::Impl& hub, Redactor& redactor, const ExchangePtr& exchange) {
+void find_views(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const ExchangePtr& exchange) {
   const auto type = exchange->path.substr(kViewsPath.size());
   const auto id = find_id(type);
   const auto responder = std::make_shared<Responder>(hub, redactor, "views", id, exchange);
   if (type.empty()) return responder->finish(Error{ErrorCode::invalid, "the path must end in /TYPE"});
-  const auto options = find_options_of(*exchange);
+  const auto* known = hub.worker_class(type);
+  const auto options = find_options_of(*exchange, json, known);
   if (!options) return responder->finish(options.error());
   FindRequest request{std::string(type), options->equal, options->after, options->limit};
   request.restrict_to(exchange->who ? exchange->who->rights : Rights(), hub.masked());
-  const auto* known = hub.worker_class(type);
-  responder->expect_answer([shape = known != nullptr ? known->view.shape : nullptr](Json& page) {
-    if (shape == nullptr || !page.contains("rows")) return;
-    for (auto& row : page["rows"])
-      if (row.contains("view")) add_names(row["view"], shape);
-  });
+  responder->expect_answer([&json, known](const Bytes& page) { return json.of_page(page, known); });
   const TraceScope scope(responder->trace());
   hub.listener().call({id, kFindMessage, encode(request), options->timeout, true}, responder);
 }

@@ -6,6 +6,7 @@
 
 #include "processhub/hub.hpp"
 #include "transport/gateway/exchange.hpp"
+#include "transport/gateway/json_mapping.hpp"
 #include "transport/gateway/redactor.hpp"
 
 namespace processhub::gateway {
@@ -16,6 +17,6 @@ inline constexpr std::string_view kViewsPath = "/v1/views/";
 std::string parameter_of_field(const std::string& field);
 
 /// On the server's thread, after the check of Right::query. The response comes from another thread.
-void find_views(Hub::Impl& hub, Redactor& redactor, const ExchangePtr& exchange);
+void find_views(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, const ExchangePtr& exchange);
 
 }  // namespace processhub::gateway

@@ -6,6 +6,7 @@
 #include <cstdint>
 #include <new>
 
+#include "core/base/text/strings.hpp"
 #include "transport/http/microhttpd.hpp"
 
 namespace processhub::http {
@@ -82,6 +83,15 @@ std::string_view Connection::header(std::string_view name) const {
 
 std::string_view Connection::parameter(std::string_view name) const {
   return request_value(handle_, MHD_GET_ARGUMENT_KIND, name);
+}
+
+std::vector<std::string_view> Connection::header_values(std::string_view name) const {
+  const auto wanted = lower(name);
+  std::vector<std::string_view> values;
+  for (const auto& field : headers())
+    if (field.name.size() == name.size() && lower(field.name) == wanted)
+      values.push_back(field.value.value_or(""));
+  return values;
 }
 
 std::vector<Field> Connection::headers() const { return request_values(handle_, MHD_HEADER_KIND); }

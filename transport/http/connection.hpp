@@ -35,6 +35,8 @@ class Connection {
   /// Of the current request. Empty, with null data(), if there is none.
   std::string_view header(std::string_view name) const;
   std::string_view parameter(std::string_view name) const;
+  /// Of all headers with this name.
+  std::vector<std::string_view> header_values(std::string_view name) const;
   std::vector<Field> headers() const;
   std::vector<Field> parameters() const;
   /// Empty unless the request's Content-Type is that of a form.

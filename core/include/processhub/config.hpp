@@ -162,6 +162,7 @@ struct HubConfig {
   ms key_retention = std::chrono::hours(24);  ///< of idempotency keys, by the store's clock
 
   std::string gateway_min_tls = "1.2";  ///< the oldest version of TLS that the gateway accepts
+  std::string gateway_json = "plain";   ///< or "lossless", in which every value can be sent back unchanged
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

@@ -151,6 +151,9 @@ class PROCESSHUB_API Cluster {
   Result<StartResult> ensure(std::string_view node, std::vector<ChildSpec> specs, StartOptions options = {});
   /// The clusters of both nodes become one.
   Result<void> join(std::string_view node, std::string_view other);
+  /// Calls, casts and sends that later enter at a node have this ctx().caller(), as if they came through its
+  /// gateway. No rights are checked.
+  void set_caller(CallerInfo caller);
   template <class R = detail::DeducedAnswer, class M>
   Result<detail::AnswerTo<R, M>> call(std::string_view node, std::string_view id, const M& message,
                                       std::chrono::milliseconds timeout = std::chrono::seconds(5)) {

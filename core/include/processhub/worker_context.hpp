@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "processhub/asked.hpp"
+#include "processhub/caller_info.hpp"
 #include "processhub/child.hpp"
 #include "processhub/detail/answer.hpp"
 #include "processhub/detail/shape.hpp"
@@ -360,6 +361,9 @@ class PROCESSHUB_API WorkerContext {
   virtual const Metadata& metadata() const;
   /// The clock of this node; in the test kit the simulated one.
   virtual std::chrono::system_clock::time_point now() const;
+  /// Who has sent the message of this handler; the same after each co_await, until the handler has answered.
+  /// It is not passed on to the workers that the handler calls. Grant nothing because it is empty.
+  virtual CallerInfo caller() const { return {}; }
   // -- of durable children
   /// This object began with the state that an earlier one left: in the store, or when it was passivated.
   virtual bool recovered() const { return false; }

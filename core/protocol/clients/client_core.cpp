@@ -146,6 +146,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
     call.trace = std::move(request.trace);
     call.to = std::move(request.to);
     if (request.number) call.number = std::make_shared<const CallNumber>(*request.number);
+    if (!link.session.takes_keys_and_queries()) drop_extension(call);
     sent = link.session.call(call);
   }
   if (!sent)

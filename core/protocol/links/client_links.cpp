@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "core/api/sending.hpp"
+#include "core/api/topic_position.hpp"
 #include "core/api/views.hpp"
 #include "processhub/message.hpp"
 
@@ -16,12 +17,45 @@ constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call 
 constexpr Duration kClientIdle = std::chrono::minutes(2);
 constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
 
+/// Inside the envelopes of a key and of a send.
+std::string name_for_handler(std::string_view message, std::string_view body) {
+  if (const auto keyed = message == kKeyedMessage ? decode<KeyedEnvelope>(body) : Error{}) {
+    message = keyed->message;
+    body = keyed->body;
+  }
+  const auto sent = message == kSendMessage ? decode<SendEnvelope>(body) : Error{};
+  return sent ? sent->message : std::string(message);
+}
+
 std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& call) {
   const std::array<std::string_view, 1> ids{call.id};
   if (call.message == kFindMessage) return refusal(who, Right::query, "a query");
+  if (call.message == kReplayMessage) return refusal(who, Right::node, "reading earlier publications");
   if (call.message == kStopEntity) return refusal(who, Right::operate, "stop", ids);
   if (call.message == kRebuildView) return refusal(who, Right::operate, "rebuilding a view", ids);
-  return refusal(who, Right::call, "a message", ids);
+  if (auto no = refusal(who, Right::call, "a message", ids)) return no;
+  if (who.rights.messages.empty() || (call.flush && call.message.empty())) return std::nullopt;
+  return message_refusal(who, name_for_handler(call.message, call.body));
+}
+
+/// Arguments that cannot be decoded are refused where they are used.
+std::optional<Error> refusal_of_request(const Principal& who, const AdminRequest& request) {
+  if (who.rights.listed.empty()) return std::nullopt;
+  if (request.verb == "subscribe") {
+    if (auto no = refusal(who, Right::subscribe, request.verb)) return no;
+    if (const auto args = decode<SubscribeArgs>(request.args))
+      for (const auto& pattern : args->patterns)
+        if (auto no = topic_refusal(who, Right::subscribe, request.verb, pattern)) return no;
+    return std::nullopt;
+  }
+  if (request.verb == "publish") {
+    const auto args = decode<PublishArgs>(request.args);
+    if (auto no = topic_refusal(who, Right::call, request.verb, args ? args->topic : "")) return no;
+    return args ? message_refusal(who, args->message) : std::nullopt;
+  }
+  if (auto no = refusal(who, Right::call, request.verb, {})) return no;
+  const auto args = decode<BroadcastArgs>(request.args);
+  return args ? message_refusal(who, args->message) : std::nullopt;
 }
 
 /// Replaces what a client has said of itself. CallRouter refuses a body that cannot be decoded.
@@ -132,6 +166,7 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
   if (auto* call = get_if<CallRequest>(&*message)) {
     client.calls = true;
     if (!may_send(client, *call)) return;
+    call->caller = client.caller;
     identify_caller(*call, *client.who, ctx_.config);
     events_.on_client_call(key, std::move(*call));
   } else {
@@ -154,7 +189,7 @@ bool ClientLinks::may_send(Client& client, const CallRequest& call) {
 /// read.
 bool ClientLinks::may_send(Client& client, const AdminRequest& request) {
   if (!carries_message(request) && request.verb != "subscribe") return true;
-  const auto no = refusal(*client.who, Right::call, request.verb, {});
+  const auto no = refusal_of_request(*client.who, request);
   if (!no) return true;
   note_refused(client, *no);
   client.session.send(Lane::control, reply_to(request, *no));

@@ -7,6 +7,7 @@
 #include <map>
 
 #include "core/protocol/links/handshake.hpp"
+#include "core/protocol/wire/call_views.hpp"
 
 namespace processhub::protocol {
 
@@ -35,6 +36,9 @@ class ClientLinks {
     return it == clients_.end() ? nullptr : &it->second.session;
   }
   bool contains(std::uint64_t client) const { return clients_.contains(client); }
+  /// Of a client that has not gone: who it is, and the same as the extension of its calls.
+  const CallerPtr& caller_of(std::uint64_t client) const { return clients_.at(client).caller; }
+  std::string_view extension_of(std::uint64_t client) const { return clients_.at(client).extension; }
   /// When its hello was answered; now, if it has gone.
   Time greeted(std::uint64_t client) const;
 
@@ -66,6 +70,8 @@ class ClientLinks {
     Time last_heard{};
     bool calls = false;  ///< it sent messages for children or subscribers
     PrincipalPtr who{};
+    CallerPtr caller = who->caller();
+    Bytes extension = extension_bytes(caller.get(), nullptr);
     std::uint64_t refused = 0;  ///< messages
   };
 

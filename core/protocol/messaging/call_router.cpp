@@ -61,6 +61,7 @@ void CallRouter::on(event::Broadcast&& b) {
   for (const auto slot : registry_.tagged(b.tag)) {
     auto* child = registry_.at(slot);
     CallRequest request{ctx_.self(), 0, child->spec->spec.id, b.message, b.body, false, kCastPatience, 0};
+    request.caller = b.caller;
     const auto until = ctx_.now + kCastPatience;
     if ((recipients_.prefers_local() || b.everyone) && !child->loses && child->entries().size() > 1)
       tell_every_instance(*child, request, until);
@@ -71,6 +72,7 @@ void CallRouter::on(event::Broadcast&& b) {
 
 void CallRouter::on(NodeId from, CallRequest&& request) {
   if (!request.origin) request.origin = from;
+  if (request.caller && !identifies_callers(from)) request.caller = nullptr;
   auto until = ctx_.now + request.timeout;
   route(std::move(request), until);
 }
@@ -155,6 +157,7 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
   request.timeout = std::max(Duration::zero(), until - ctx_.now);
   const NodeId origin = request.origin;
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends
+  if ((request.caller || request.trace) && !identifies_callers(to)) drop_extension(request);
   const bool sent = links_.give(to, request, Sending::in_flow(hash64(request.id)));
   request.origin = origin;
   if (!sent) {
@@ -383,7 +386,8 @@ bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {
   auto args = decode<BroadcastArgs>(request.args);
   links_.clients().send(client, reply_to(request, args ? Result<void>() : args.error()));
   if (args)
-    on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone});
+    on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone,
+                        links_.clients().caller_of(client)});
   return true;
 }
 

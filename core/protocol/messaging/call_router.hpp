@@ -9,6 +9,7 @@
 #include <set>
 #include <string>
 #include <string_view>
+#include <variant>
 #include <vector>
 
 #include "core/api/sending.hpp"
@@ -41,6 +42,9 @@ struct Route {
   bool durable = false;
 };
 
+/// Of the call ph.replay: its answer, or the node that is to give it.
+using ReplayOutcome = std::variant<Result<Bytes>, NodeId>;
+
 class CallRouter {
  public:
   CallRouter(Context& context, Registry& registry, Links& links, Membership& membership,
@@ -49,12 +53,15 @@ class CallRouter {
 
   /// Every instance answers: take the one on this node, if there is one.
   void prefer_local(bool prefer) { recipients_.prefer_local(prefer); }
+  void set_replay(std::function<ReplayOutcome(const CallRequest&)> replay) { replay_ = std::move(replay); }
   const Sends& sends() const { return sends_; }
   OpenCalls& open_calls() { return calls_; }
   Queries& queries() { return queries_; }
   /// For the data path: none, unless the child runs and no earlier message waits for it. The caller must then
   /// send a message on this route, or pass it to this class.
   Route open_route(std::string_view id, std::uint32_t hops);
+  /// False for a node of release 0.2, which passes on whatever a client claims about itself.
+  bool identifies_callers(NodeId node) const;
   void on(event::CallChild&& call);
   void on(event::CastChild&& cast);
   void on(event::Broadcast&& broadcast);
@@ -111,6 +118,7 @@ class CallRouter {
   void route_doorbell(CallRequest&& doorbell);
   bool route_keyed(CallRequest& request, Time until);
   void route_find(CallRequest& request, Time until);
+  void route_replay(CallRequest& request, Time until);
   Result<void> check_knows_keys_and_views(NodeId node, const CallRequest& request) const;
   EntityHop route_of_entity(const std::string& id, std::uint32_t hops);
   Route route_to_activation(const std::string& id, std::uint32_t hops);
@@ -139,6 +147,7 @@ class CallRouter {
   HeldMessages held_;
   Sends sends_{ctx_, ends_};
   Queries queries_;
+  std::function<ReplayOutcome(const CallRequest&)> replay_{};
   std::set<std::string> closed_{};  ///< ids whose direct way is closed
 };
 

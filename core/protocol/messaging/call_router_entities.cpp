@@ -1,6 +1,8 @@
-// What CallRouter does for entities, and for the library's own messages: sends, keyed calls and queries.
+// What CallRouter does for entities, and for the library's own messages: sends, keyed calls, queries and
+// replays.
 #include <utility>
 
+#include "core/api/topic_position.hpp"
 #include "core/protocol/messaging/call_router.hpp"
 #include "processhub/message.hpp"
 
@@ -11,10 +13,16 @@ bool CallRouter::route_own_message(CallRequest& request, Time until) {
   if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
   if (request.message == kKeyedMessage) return route_keyed(request, until);
   if (request.message == kFindMessage) return route_find(request, until), true;
+  if (request.message == kReplayMessage) return route_replay(request, until), true;
   if (request.message != kSendMessage) return false;
   calls_.give_up_retries(CallToken(request.token));
   sends_.store(request, until);
   return true;
+}
+
+bool CallRouter::identifies_callers(NodeId node) const {
+  const auto member = membership_.members().find(node);
+  return member != membership_.members().end() && knows_keys_and_views(member->second.record.types);
 }
 
 /// An older node would not handle these messages, and passes on whatever a client claims about itself.
@@ -62,6 +70,14 @@ void CallRouter::route_find(CallRequest& request, Time until) {
                 [this, to = ReplyRef{request.origin, request.token}](Result<Bytes> page) {
                   ends_.end(to, std::move(page));
                 });
+}
+
+void CallRouter::route_replay(CallRequest& request, Time until) {
+  if (request.token == 0 || !check_knows_keys_and_views(request.origin, request))
+    return ends_.fail(request, ErrorCode::refused, "only a node can ask for earlier publications");
+  auto outcome = replay_(request);
+  if (const auto* node = std::get_if<NodeId>(&outcome)) return send(request, *node, until);
+  ends_.end({request.origin, request.token}, std::get<Result<Bytes>>(std::move(outcome)));
 }
 
 void CallRouter::on_stored(const store::Send& send, const store::Answer& answer) {

@@ -23,13 +23,25 @@ CallRequest request_of(event::CallChild&& call, NodeId self, Token token) {
           0,
           false,
           std::move(call.trace),
-          std::move(call.to)};
+          std::move(call.to),
+          {},
+          std::move(call.caller)};
 }
 
 CallRequest request_of(event::CastChild&& cast, NodeId self) {
-  return {
-      self, 0,     std::move(cast.id),    std::move(cast.message), std::move(cast.body), false, kCastPatience,
-      0,    false, std::move(cast.trace), std::move(cast.to)};
+  return {self,
+          0,
+          std::move(cast.id),
+          std::move(cast.message),
+          std::move(cast.body),
+          false,
+          kCastPatience,
+          0,
+          false,
+          std::move(cast.trace),
+          std::move(cast.to),
+          {},
+          std::move(cast.caller)};
 }
 
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now) {
@@ -49,7 +61,8 @@ CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Ti
           false,
           std::move(m.trace),
           {},
-          std::move(m.number)};
+          std::move(m.number),
+          std::move(m.caller)};
 }
 
 PostedMessage posted(CallRequest&& request, Time until) {
@@ -63,6 +76,7 @@ PostedMessage posted(CallRequest&& request, Time until) {
   PostedMessage m{std::move(request.message), std::move(request.body), request.named_reply};
   m.trace = std::move(request.trace);
   m.number = std::move(request.number);
+  m.caller = std::move(request.caller);
   if (request.token == 0) return m;
   m.reply = {request.origin, request.token};
   m.until = until;

@@ -46,6 +46,23 @@ inline char* DataPath::enter(const CallView& message, std::string_view part, Las
   return copy;
 }
 
+bool DataPath::knows_extension(NodeId node) {
+  if (node == last_with_extension_ || node == ctx_.self()) return true;
+  if (!router_.identifies_callers(node)) return false;
+  last_with_extension_ = node;
+  return true;
+}
+
+/// Like enter(), for a client whose key has a name.
+char* DataPath::enter_as(CallView message, std::string_view extension, LastRoute& last) {
+  if (!find_route(message, last) || !knows_extension(last.route.node)) return nullptr;
+  message.flags |= CallView::kExtended;
+  message.extension = extension;
+  extended_.clear();
+  extended_.add_whole(message);
+  return enter(message, extended_.view(), last);
+}
+
 void DataPath::on(event::SendMessages& messages) {
   LastRoute last;
   messages.batch.each([&](const CallView& message, std::string_view part, CallAnswer& answer) {
@@ -64,14 +81,16 @@ void DataPath::on(event::SendMessages& messages) {
 std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal& who,
                                            std::string_view parts) {
   if (!who.rights.has(Right::call)) return parts;
+  const auto extension = links_.clients().extension_of(client);
   LastRoute last;
   for (CallView message;; ++ctx_.stats.messages_in) {
     const auto part = read_first(parts, message);
     // The control path corrects or refuses what a client may not ask for.
     if (part.empty() || message.hops != 0 || message.timeout > kLongestCall || message.is_strict() ||
-        !who.rights.reaches(message.id))
+        message.has(CallView::kExtended) || !who.rights.reaches(message.id) ||
+        !who.rights.may_send(message.message))
       return parts;
-    char* const copy = enter(message, part, last);
+    char* const copy = extension.empty() ? enter(message, part, last) : enter_as(message, extension, last);
     if (copy == nullptr) return parts;
     parts.remove_prefix(part.size());
     if (message.token == 0) continue;
@@ -96,6 +115,7 @@ std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
       // A message that has to be forwarded needs its origin written into it.
       if (message.hops == 0 || !find_route(message, last) || last.route.local == nullptr) return parts;
       if (!last.route.durable && message.is_strict()) return parts;
+      if (message.has(CallView::kExtended) && !knows_extension(peer)) return parts;
       pass_on(part, peer, last);
     } else {
       part = read_first(parts, reply);

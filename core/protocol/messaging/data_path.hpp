@@ -38,6 +38,8 @@ class DataPath {
   bool find_route(const CallView& message, LastRoute& last);
   char* pass_on(std::string_view part, NodeId origin, const LastRoute& to);
   char* enter(const CallView& message, std::string_view part, LastRoute& last);
+  char* enter_as(CallView message, std::string_view extension, LastRoute& last);
+  bool knows_extension(NodeId node);
   bool take_reply(const ReplyView& reply);
   NodeId remote_node(const LastRoute& last) const {
     return last.session != nullptr ? last.route.node : NodeId();
@@ -48,6 +50,8 @@ class DataPath {
   CallRouter& router_;
   OpenCalls& calls_;
   std::uint64_t handled_ = 0;
+  PartBuffer extended_{};         ///< the last message of a client, with its caller
+  NodeId last_with_extension_{};  ///< the last node that was found to know it
 };
 
 }  // namespace processhub::protocol

@@ -13,9 +13,19 @@ void DirectCalls::open(const Call& call, PostedMessage& message, CallAnswer&& an
   if (call.durable) {
     number(call, message);
     again = std::make_unique<OpenCall::Again>();
-    again->request = {
-        self_, 0,     std::string(call.id), message.message, message.body,  message.named_reply, call.timeout,
-        0,     false, message.trace,        nullptr,         message.number};
+    again->request = {self_,
+                      0,
+                      std::string(call.id),
+                      message.message,
+                      message.body,
+                      message.named_reply,
+                      call.timeout,
+                      0,
+                      false,
+                      message.trace,
+                      nullptr,
+                      message.number,
+                      message.caller};
     again->surely = true;
   }
   const auto kind = call.durable ? CallToken::Kind::direct_durable : CallToken::Kind::direct;

@@ -1,6 +1,7 @@
 #include "core/protocol/messaging/find_page.hpp"
 
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "core/api/sending.hpp"
@@ -12,17 +13,29 @@ namespace {
 
 using FindForm = FindRequest::Form;
 
-/// Sorted prefixes that do not overlap, of the ids that begin with `common` and that the caller reaches.
-std::vector<std::string> reached_prefixes(std::vector<std::string> reached, const std::string& common) {
-  if (reached.empty()) return {common};
-  std::ranges::sort(reached);
-  std::vector<std::string> prefixes;
-  for (const auto& prefix : reached) {
-    if (common.starts_with(prefix)) return {common};
-    if (prefix.starts_with(common) && (prefixes.empty() || !prefix.starts_with(prefixes.back())))
-      prefixes.push_back(prefix);
+/// The ids with a prefix, or one id.
+struct IdRange {
+  std::string begin{};
+  bool is_whole = false;
+  auto operator<=>(const IdRange&) const = default;
+};
+
+/// Sorted ranges that do not overlap, of the ids that begin with `common` and that the caller reaches.
+std::vector<IdRange> reached_ranges(const Rights& reach, const std::string& common) {
+  if (reach.reaches_all()) return {{common}};
+  std::set<IdRange> reached;
+  for (const auto& prefix : reach.ids) reached.insert({prefix});
+  for (const auto& id : reach.whole_ids) reached.insert({id, true});
+  const auto includes = [](const IdRange& range, const std::string& id) {
+    return !range.is_whole && id.starts_with(range.begin);
+  };
+  std::vector<IdRange> ranges;
+  for (const auto& range : reached) {
+    if (includes(range, common)) return {{common}};
+    if (range.begin.starts_with(common) && (ranges.empty() || !includes(ranges.back(), range.begin)))
+      ranges.push_back(range);
   }
-  return prefixes;
+  return ranges;
 }
 
 struct FindPlan {
@@ -42,6 +55,15 @@ struct FindPlan {
     return answer;
   }
 
+  store::Answer read(store::Snapshot& store, const IdRange& range, std::uint32_t most) const {
+    if (!range.is_whole) return read(store, range.begin, most);
+    auto answer = read(store, range.begin, 1);  // an id is the first of those that begin with it
+    const bool is_found = !answer.views.empty() && answer.views.front().id == range.begin;
+    answer.views.resize(is_found && most != 0 ? 1 : 0);
+    answer.more = is_found && most == 0;
+    return answer;
+  }
+
   Json matching(store::Snapshot& store) const {
     auto rows = Json::array();
     std::uint64_t bytes = 0;
@@ -49,8 +71,8 @@ struct FindPlan {
       Json next = more ? rows.back()["id"] : Json("");
       return Json{{"next", std::move(next)}, {"rows", std::move(rows)}};
     };
-    for (const auto& prefix : reached_prefixes(request.ids, view ? "" : request.type + '/')) {
-      const auto answer = read(store, prefix, request.limit - static_cast<std::uint32_t>(rows.size()));
+    for (const auto& range : reached_ranges(request.reach(), view ? "" : request.type + '/')) {
+      const auto answer = read(store, range, request.limit - static_cast<std::uint32_t>(rows.size()));
       for (const auto& found : answer.views) {
         if (bytes > most_bytes) return page(true);
         auto& row = rows.emplace_back(Json{{"id", found.id}});
@@ -82,7 +104,7 @@ Result<void> check_find(const FindRequest& request) {
   if (request.equal.size() > kMostConditions) return {ErrorCode::invalid, "a filter has up to 16 fields"};
   if (storable_text(request.after) != request.after) return {ErrorCode::invalid, "after must be an id"};
   if (request.form > FindForm::outdated) return {ErrorCode::invalid, "the form of the answer is unknown"};
-  if (request.form == FindForm::outdated && !Rights{{}, request.ids}.reaches(request.type + '/'))
+  if (request.form == FindForm::outdated && !request.reach().reaches(request.type + '/'))
     return {ErrorCode::refused, "the search for outdated views needs a key that reaches all ids of the type"};
   return {};
 }

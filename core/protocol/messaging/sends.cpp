@@ -31,10 +31,12 @@ void Sends::store(const CallRequest& request, Time until, const KeyedEnvelope* k
     return ends_.fail(request, admitted.error().code, admitted.error().message);
   bytes_ += envelope->body.size();
   open_[++last_] = {request.token, number};
-  auto tag = tag_with_trace(call_id_of(*number), request.trace ? *request.trace : Trace());
+  const auto trace = request.trace ? *request.trace : Trace();
+  auto tag = tag_with_trace(call_id_of(*number), trace);
   auto message = std::make_shared<store::Message>(
       store::Message{request.id, 0, std::move(tag), std::move(envelope->message), std::move(envelope->body),
                      envelope->after_us});
+  message->origin = SentOrigin::of(request.caller, trace).text();
   if (keyed != nullptr) message->set_key(keyed->caller, keyed->key, in_range(ctx_.config.key_retention));
   ctx_.emit(
       effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),

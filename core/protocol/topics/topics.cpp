@@ -211,6 +211,8 @@ std::uint64_t Topics::missed_before(Stream& stream, const TopicNews& news, bool 
 }
 
 void Topics::deliver(NodeId publisher, Stream* stream, TopicNews&& news) {
+  if (stream != nullptr) stream->last_came = ctx_.now;
+  if (!news.reliable) note_lossy(publisher, news);
   const auto wanted_by = tree_.match(news.topic);
   if (wanted_by.empty() && !news.reliable && (stream == nullptr || stream->numbers.empty())) return;
   const auto missed = stream != nullptr ? missed_before(*stream, news, !wanted_by.empty()) : 0;
@@ -225,7 +227,7 @@ void Topics::deliver(NodeId publisher, Stream* stream, TopicNews&& news) {
   told->reliable = news.reliable;
   told->order = news.order;
   told->came = ctx_.now;
-  if (told->reliable && stream != nullptr) stream->last_came = ctx_.now;
+  told->arrival = ++arrivals_;
   if (told->reliable) (stream != nullptr ? others_ : own_).add(told);
   for (const auto& subscriber : wanted_by) hand_out(subscriber, told);
 }

@@ -16,7 +16,9 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/publications.hpp"
+#include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/topics/catch_up.hpp"
+#include "core/protocol/topics/replay.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 #include "processhub/topic.hpp"
@@ -70,6 +72,10 @@ class Topics {
   /// `local`: the child here, if there is one.
   void on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up);
 
+  // -- readers with a position (topics_replay.cpp)
+  void on(const event::AskTopicPosition& ask, const Membership& membership);
+  ReplayOutcome replay(const CallRequest& call, const Membership& membership) const;
+
  private:
   using Name = std::pair<bool, std::string>;  ///< reliable or not, and the topic
   /// What another node publishes.
@@ -82,7 +88,7 @@ class Topics {
     /// The newest under each topic: of reliable ones, and of others that somebody here wants.
     std::map<Name, std::uint64_t> numbers{};
     Time ask_due = kNever;
-    Time last_came{};   ///< of the reliable ones
+    Time last_came{};
     bool over = false;  ///< that life of the node cannot come back
   };
   /// By publisher: all reliable ones up to this order.
@@ -125,6 +131,10 @@ class Topics {
   void deliver(NodeId publisher, Stream* stream, TopicNews&& news);
   void hand_out(const Subscriber& to, const std::shared_ptr<const NumberedTopic>& news);
 
+  bool logs_lossy() const { return !ctx_.config.gateway.empty(); }
+  void note_lossy(NodeId publisher, const TopicNews& news);
+  Replay::Node replay_node(const Membership& membership) const;
+
   void hand_to_worker(std::uint64_t serial, const std::shared_ptr<const NumberedTopic>& news);
   void post(std::uint64_t serial, const Uid& uid, const std::shared_ptr<const NumberedTopic>& news);
   std::uint64_t come_here(NodeId publisher) const;
@@ -146,6 +156,8 @@ class Topics {
   std::uint64_t reliable_ = 0;
   TopicLog own_{};
   TopicLog others_{};
+  TopicLog lossy_log_{};
+  std::uint64_t arrivals_ = 0;
   std::map<NodeId, std::uint64_t> since_{};  ///< how many reliable ones there were when a node was met
   std::map<NodeId, Stream> streams_{};
   std::map<std::uint64_t, CatchUp> catch_ups_{};  ///< by client

@@ -181,6 +181,7 @@ void Topics::purge() {
   std::erase_if(streams_, [&](const auto& item) {
     const bool old = item.second.over && ctx_.now >= item.second.last_came + kKept;
     if (old) others_.forget(item.first);
+    if (old) lossy_log_.forget(item.first);
     return old;
   });
 }

@@ -7,6 +7,7 @@
 #include <string_view>
 
 #include "core/api/idempotency.hpp"
+#include "core/api/rights.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
@@ -74,8 +75,12 @@ struct CallRequest {
   TracePtr trace{};        ///< only in the flat form
   TargetPtr to{};          ///< likewise
   CallNumberPtr number{};  ///< likewise, and not with `to`
+  CallerPtr caller{};      ///< likewise
   PROCESSHUB_FIELDS(origin, token, id, message, body, named_reply, timeout, hops, flush)
 };
+
+/// For a node of release 0.2, which would take the extension of a call for a part of its body.
+void drop_extension(CallRequest& request);
 
 struct CallReply {
   static constexpr std::string_view name = "call_reply";

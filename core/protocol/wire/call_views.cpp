@@ -4,6 +4,7 @@
 #include <memory>
 
 #include "core/protocol/wire/messages.hpp"
+#include "core/protocol/wire/note_text.hpp"
 
 namespace processhub::protocol {
 
@@ -73,6 +74,26 @@ class HeaderOptions {
   unsigned flags_;
 };
 
+constexpr std::size_t kExtensionSizeSize = 4;
+
+struct CallExtension {
+  CallerInfo::Kind kind = CallerInfo::Kind::none;
+  std::string name{};
+  std::string user{};
+  std::string trace_state{};
+  PROCESSHUB_FIELDS(kind, name, user, trace_state)
+};
+
+/// A malformed one says nothing.
+CallExtension extension_of(const CallView& call) {
+  auto read = decode_body<CallExtension>(call.extension.substr(kExtensionSizeSize));
+  return read ? std::move(*read) : CallExtension();
+}
+
+auto pieces_behind_header(const CallView& call) {
+  return std::array{call.options, call.origin, call.id, call.message, call.extension, call.body};
+}
+
 unsigned number_flags(const CallView& call) {
   return static_cast<std::uint8_t>(call.options[call.known_options() - 1]);
 }
@@ -85,7 +106,40 @@ TracePtr CallView::trace() const {
   std::memcpy(trace->id.data(), options.data(), trace->id.size());
   std::memcpy(trace->span.data(), options.data() + trace->id.size(), trace->span.size());
   trace->flags = static_cast<std::uint8_t>(options[kTraceSize - 1]);
+  if (has(kExtended)) *trace = trace->with_state(extension_of(*this).trace_state);
   return *trace ? trace : nullptr;
+}
+
+bool CallView::split_extension() {
+  if (body.size() < kExtensionSizeSize) return false;
+  const std::size_t size = kExtensionSizeSize + load_le<std::uint32_t>(body.data());
+  if (size > body.size()) return false;
+  extension = body.substr(0, size);
+  body.remove_prefix(size);
+  return true;
+}
+
+CallerPtr CallView::caller() const {
+  if (!has(kExtended)) return nullptr;
+  auto read = extension_of(*this);
+  if (to_string(read.kind).empty()) return nullptr;
+  return counted(CallerInfo{read.kind, std::move(read.name), std::move(read.user)});
+}
+
+Bytes extension_bytes(const CallerInfo* caller, const Trace* trace) {
+  if (caller == nullptr && (trace == nullptr || trace->state_number == 0)) return {};
+  auto extension =
+      caller != nullptr ? CallExtension{caller->kind, caller->name, caller->user} : CallExtension();
+  if (trace != nullptr) extension.trace_state = trace->state();
+  auto out = encode_body(extension).insert(0, kExtensionSizeSize, '\0');
+  store_le(out.data(), static_cast<std::uint32_t>(out.size() - kExtensionSizeSize));
+  return out;
+}
+
+void drop_extension(CallRequest& request) {
+  request.caller = nullptr;
+  if (request.trace && request.trace->state_number != 0)
+    request.trace = std::make_shared<const Trace>(request.trace->with_state({}));
 }
 
 CallNumberPtr CallView::number() const {
@@ -109,6 +163,16 @@ TargetPtr CallView::target() const {
 
 Bytes place_bytes(NodeId node) { return node.name().size() <= kMaxPlaceName ? node_bytes(node) : Bytes(); }
 
+void PartBuffer::add_whole(const CallView& call) {
+  const auto pieces = pieces_behind_header(call);
+  auto size = CallView::kHeader;
+  for (const auto piece : pieces) size += piece.size();
+  char* at = begin_part(kCallKind, size);
+  call.write_header(at);
+  at += CallView::kHeader;
+  for (const auto piece : pieces) at = copy(at, piece);
+}
+
 /// A single message gets a block that malloc keeps at hand. The third size holds a full batch.
 void PartBuffer::grow(std::size_t more) {
   constexpr std::size_t kFirst = 192;
@@ -124,8 +188,9 @@ namespace detail {
 void Codec<CallRequest>::put(Writer& w, const CallRequest& v) {
   const HeaderOptions options(v);
   const auto origin = node_bytes(v.origin);
-  const unsigned flags =
-      options.flags() | (v.named_reply ? CallView::kNamedReply : 0) | (v.flush ? CallView::kFlush : 0);
+  const auto extension = extension_bytes(v.caller.get(), v.trace.get());
+  const unsigned flags = options.flags() | (v.named_reply ? CallView::kNamedReply : 0) |
+                         (v.flush ? CallView::kFlush : 0) | (extension.empty() ? 0 : CallView::kExtended);
   const CallView call{v.id,
                       v.message,
                       v.body,
@@ -134,11 +199,12 @@ void Codec<CallRequest>::put(Writer& w, const CallRequest& v) {
                       static_cast<std::uint8_t>(flags),
                       static_cast<std::uint8_t>(std::min<std::uint32_t>(v.hops, 255)),
                       options.view(),
-                      origin};
+                      origin,
+                      extension};
   std::array<char, CallView::kHeader> header{};
   call.write_header(header.data());
   w.raw({header.data(), header.size()});
-  for (const auto bytes : {call.options, call.origin, call.id, call.message, call.body})
+  for (const auto bytes : pieces_behind_header(call))
     if (!bytes.empty()) w.raw(bytes);
 }
 
@@ -156,6 +222,7 @@ void Codec<CallRequest>::get(Reader& r, CallRequest& v) {
   v.trace = call.trace();
   v.to = call.target();
   v.number = call.number();
+  v.caller = call.caller();
   r.raw(r.left() - call.body.size());
   r.take_rest(v.body);
 }

@@ -3,14 +3,15 @@
 //
 //   call    header(1) flags(1) hops(1) origin name size(1) id size(4) message size(4) token(8) timeout µs(8)
 //           [trace id(16) span(8) flags(1)] [number: caller(8) number(8) settled(8) again(1)] [node name]
-//           [origin incarnation(8) origin name] id message body
+//           [origin incarnation(8) origin name] id message [extension size(4) extension] body
 //   reply   header(1) code(1) token(8) [incarnation(8) and name of the node that runs the child] body
 //
 // 128 is added to the code of an error that the child's handler answered with.
 // The trace is within the header, and there if flag 4 says so. A message may be for another instance than the
 // active one: for the receiver's (flag 8), for that of the node named at the end of the header (flag 16), or
 // for all (flag 32). A call to a durable child has a number (flag 64). The origin is named only in a call
-// that another node forwards; else it is the sender.
+// that another node forwards; else it is the sender. The extension (flag 128) is the msgpack array [kind of
+// caller, its name, user, tracestate]. Release 0.2 does not know that flag, and is never sent it.
 #pragma once
 
 #include <algorithm>
@@ -48,6 +49,7 @@ struct CallView {
     kToNode = 16,
     kToAll = 32,
     kNumbered = 64,
+    kExtended = 128,
   };
 
   std::string_view id{};
@@ -57,8 +59,9 @@ struct CallView {
   Duration timeout{};
   std::uint8_t flags = 0;
   std::uint8_t hops = 0;
-  std::string_view options{};  ///< the header behind its fixed part: trace, number and node name
-  std::string_view origin{};   ///< incarnation and name; empty: the sender
+  std::string_view options{};    ///< the header behind its fixed part: trace, number and node name
+  std::string_view origin{};     ///< incarnation and name; empty: the sender
+  std::string_view extension{};  ///< with its size
 
   /// False: the bytes are malformed.
   [[gnu::always_inline]] bool read(std::string_view in) {
@@ -81,9 +84,10 @@ struct CallView {
     id = between(id_at, message_at);
     message = between(message_at, body_at);
     body = between(body_at, in.size());
-    return true;
+    extension = {};
+    return !has(kExtended) || split_extension();
   }
-  /// Writes kHeader bytes. The options, origin, id, message and body follow them, in this order.
+  /// Writes kHeader bytes. The options, origin, id, message, extension and body follow them, in this order.
   void write_header(char* at) const {
     at[0] = static_cast<char>(kHeader + options.size());
     at[1] = static_cast<char>(flags);
@@ -108,9 +112,16 @@ struct CallView {
   TracePtr trace() const;
   CallNumberPtr number() const;
   TargetPtr target() const;
+  CallerPtr caller() const;
   /// Its number allows only a child that deduplicates calls.
   bool is_strict() const;
+
+ private:
+  bool split_extension();
 };
+
+/// As CallView::extension; empty if there is nothing to say. Both may be null.
+Bytes extension_bytes(const CallerInfo* caller, const Trace* trace);
 
 /// Changes a call that has been written, with its part header, without moving a byte.
 class WrittenCall {
@@ -186,6 +197,8 @@ class PartBuffer {
     call.write_header(at);
     copy(copy(copy(at + CallView::kHeader, call.id), call.message), call.body);
   }
+  /// Any call.
+  void add_whole(const CallView& call);
   void add(const ReplyView& reply) {
     char* at = begin_part(kReplyKind, ReplyView::kHeader + reply.place.size() + reply.body.size());
     reply.write_header(at);

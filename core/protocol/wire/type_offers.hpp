@@ -22,7 +22,8 @@ inline constexpr std::string_view kStoreOffer = "a store";
 /// Likewise for a node that can use a store of format 2, or of format 3.
 inline constexpr std::string_view kFormat2Offer = "store format 2";
 inline constexpr std::string_view kFormat3Offer = "store format 3";
-/// Likewise for a node that knows the messages ph.keyed and ph.find, and checks who sends them.
+/// Likewise for a node that knows the messages ph.keyed, ph.find and ph.replay and the extension of a call,
+/// and checks who sends them.
 inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
 
 /// What a node says of one of its worker types.

@@ -9,6 +9,7 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/api/sending.hpp"
+#include "core/api/topic_position.hpp"
 #include "core/api/views.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
@@ -157,8 +158,10 @@ struct AdminMessage {
 AdminMessage message_of(AdminArgs& args) {
   AdminMessage message{args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
   if (message.name == kStopEntity) args.refuse("message", "is reserved: use the verb stop");
-  // These verbs call as the node itself, which would skip the client's rights, masks and scope of keys.
-  if (message.name == kKeyedMessage || message.name == kFindMessage || message.name == kRebuildView)
+  // These verbs call through the node's program, which would skip the client's rights, masks and scope of
+  // keys.
+  if (message.name == kKeyedMessage || message.name == kFindMessage || message.name == kRebuildView ||
+      message.name == kReplayMessage)
     args.refuse("message", "is reserved: send it as an ordinary call");
   return message;
 }
@@ -167,7 +170,7 @@ void call(AdminAsked& r) {
   auto message = message_of(r.args);
   const auto timeout = field_of(r.args, "timeout_ms", std::chrono::milliseconds(5'000));
   r.args.done();
-  r.hub.call_raw(message.id, message.name, std::move(message.body), timeout, true)
+  r.hub.call_raw(message.id, message.name, std::move(message.body), timeout, true, r.who.caller())
       .then([answer = r.answer](const Result<Bytes>& reply) {
         if (reply) return answer({0, *reply});
         answer(error_reply(reply.error()));
@@ -188,7 +191,7 @@ void cast(AdminAsked& r) {
   // Nobody would hear that the message found nobody; here somebody is still listening.
   if (!r.hub.lookup(message.id) && !r.is_entity(message.id) && r.hub.status().joined)
     return r.fail(no_such_child(message.id));
-  answer_nil(r)(r.hub.cast_raw(message.id, message.name, std::move(message.body)));
+  answer_nil(r)(r.hub.cast_raw(message.id, message.name, std::move(message.body), r.who.caller()));
 }
 
 void metadata(AdminAsked& r) {

@@ -154,8 +154,9 @@ class WorkerHost;
 class AdminHub : public HubPort {
  public:
   virtual Future<Bytes> call_raw(std::string_view id, std::string_view message, Bytes body,
-                                 std::chrono::milliseconds timeout, bool named) = 0;
-  virtual Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body) = 0;
+                                 std::chrono::milliseconds timeout, bool named, CallerPtr caller) = 0;
+  virtual Result<void> cast_raw(std::string_view id, std::string_view message, Bytes body,
+                                CallerPtr caller) = 0;
   virtual std::vector<ChildInfo> list_some(ListFilter filter, Scope scope) const = 0;
   virtual std::string dump() const = 0;
   virtual Metrics metrics() const = 0;

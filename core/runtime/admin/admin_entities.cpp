@@ -121,7 +121,7 @@ void resolve_messages(AdminAsked& r, bool retry) {
     const bool rings = (i + 1 == all.size() || all[i + 1].receiver != id) && r.hub.lookup(id);
     r.hub.store()->ask(all[i], [&hub = r.hub, answer = r.answer, total = all.size(), counts, id,
                                 rings](const store::Answer& said) {
-      if (rings) static_cast<void>(hub.cast_raw(id, kDoorbell, Bytes(kInboxEdited)));
+      if (rings) static_cast<void>(hub.cast_raw(id, kDoorbell, Bytes(kInboxEdited), nullptr));
       if (said.outcome == store::Outcome::done) ++counts->found;
       if (++counts->answered < total) return;
       if (said.outcome == store::Outcome::conflict)
@@ -243,7 +243,7 @@ void stored::resolve_message(AdminAsked& r) {
           {ErrorCode::no_such_child,
            "no message has the tag '" + resolve.tag + "'" +
                (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
-    static_cast<void>(hub.cast_raw(said.ids.at(0), kDoorbell, Bytes(kInboxEdited)));
+    static_cast<void>(hub.cast_raw(said.ids.at(0), kDoorbell, Bytes(kInboxEdited), nullptr));
     answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.ids[0]}})});
   });
 }

@@ -14,7 +14,7 @@ namespace processhub::runtime::insight {
 namespace {
 
 constexpr std::size_t kLargestShownState = 1U << 20;
-constexpr std::size_t kMostListed = 100;  // timers, and reminders
+constexpr std::size_t kMostListed = 100;  // timers, reminders, and waiting handlers
 
 /// Takes the id, and writes the request to the audit log.
 std::string audited_id(AdminAsked& r, std::string_view verb) {
@@ -35,14 +35,15 @@ CellPtr local_worker(const AdminAsked& r, const std::string& id) {
   return r.fail({ErrorCode::moved, "the child '" + id + "' has no worker on this node"}), nullptr;
 }
 
-const char* activity_of(const WorkerCell& cell) {
+const char* activity_of(const WorkerCell& cell, bool has_waiting_handler) {
   if (cell.stopping) return "stopping";
   if (!cell.begun.up) return "starting";
   if (cell.state == CellState::frozen) return "moving";
   if (cell.state == CellState::running) return "running";
   if (cell.activity() != nullptr && cell.activity()->is_exclusive()) return "waiting in an exclusive handler";
   if (cell.passivated()) return "passivated";
-  return cell.state == CellState::queued ? "waiting for a thread" : "idle";
+  if (cell.state == CellState::queued) return "waiting for a thread";
+  return has_waiting_handler ? "waiting in a handler" : "idle";
 }
 
 Json state_json(const Result<Bytes>& state, const WorkerClass* type, const Masks& masks) {
@@ -109,7 +110,9 @@ void inspect_child(AdminAsked& r) {
   const auto cell = local_worker(r, id);
   if (!cell) return;
   auto shard = cell->engine().table().lock(cell->serial());
-  const auto* activity = activity_of(*cell);
+  const auto waiting =
+      cell->activity() != nullptr ? cell->turn().waiting.list() : std::vector<WaitingHandler>();
+  const auto* activity = activity_of(*cell, !waiting.empty());
   const auto mailbox = cell->messages();
   const auto running = cell->activity() != nullptr ? cell->turn().running() : TurnState::Running();
   shard.unlock();
@@ -124,6 +127,9 @@ void inspect_child(AdminAsked& r) {
     out["running"] = {{"place", running.place.name}, {"ms", (boot_now() - running.since) / milliseconds(1)}};
     if (running.place.message != nullptr) out["running"]["message"] = *running.place.message;
   }
+  if (!waiting.empty()) out["waiting_handlers"] = waiting.size();
+  for (const auto& one : std::span(waiting).first(std::min(waiting.size(), kMostListed)))
+    out["waiting"].push_back({{"message", *one.message}, {"ms", (boot_now() - one.since) / milliseconds(1)}});
   const auto now = std::chrono::steady_clock::now();
   for (const auto& timer : r.hub.workers()->threads().timers_of(cell->serial()))
     if (timer.id < kStopCheck && out["timers"].size() < kMostListed)

@@ -58,7 +58,9 @@ Right right_for(Deed deed) {
 
 std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
   const auto right = right_for(asked.deed);
-  if (who.rights.ids.empty() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
+  if (asked.deed == Deed::send && asked.args.contains("message") && asked.args["message"].is_string())
+    if (auto no = message_refusal(who, asked.args["message"].get_ref<const std::string&>())) return no;
+  if (who.rights.reaches_all() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }
 

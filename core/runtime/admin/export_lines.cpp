@@ -215,6 +215,8 @@ Json line_of_message(const AdminHub& hub, const store::Message& message, bool de
   if (message.delay != 0) out["delay_us"] = message.delay;
   if (message.attempts != 0) out["attempts"] = message.attempts;
   if (!message.error.empty()) out["error"] = message.error;
+  if (auto origin = Json::parse(message.origin, nullptr, false); origin.is_object())
+    out["origin"] = std::move(origin);
   if (dead) out["dead"] = true;
   return out;
 }
@@ -280,6 +282,10 @@ store::Message message_of_line(const Json& line) {
   out.sent = take_time(args, "sent_us");
   out.attempts = std::min<std::uint32_t>(args.count("attempts").value_or(0), 1'000'000);
   out.error = storable_text(args.text_or("error", {}));
+  if (const auto origin = args.take("origin")) {
+    if (!origin->is_object()) args.refuse("origin", "must be an object");
+    out.origin = json_line(*origin);
+  }
   args.flag_or("dead", false);
   args.done();
   for (const auto& good : {check_send(out.receiver, envelope), check_stored_name("the tag", out.tag)})

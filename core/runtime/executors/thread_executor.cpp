@@ -85,7 +85,7 @@ ThreadExecutor::ThreadExecutor(const HubConfig& config)
 
 void ThreadExecutor::run(WorkerEngine& engine) {
   engine_ = &engine;
-  engine.observation().recent_time = now();
+  read_clocks();
   handlers_.emplace(engine_);
   for (std::uint32_t lane = 0; lane < pool_.threads(); ++lane) spawn_pool_thread(lane);
   timers_.start([this](const WorkerTimer& timer) { engine_->on_timer(timer); },
@@ -212,12 +212,20 @@ bool ThreadExecutor::spawn_missing_threads() try {
   return false;
 }
 
+/// A pause between the two readings only lowers the difference, which never falls.
+void ThreadExecutor::read_clocks() {
+  const auto boot = boot_now();
+  const auto ahead = boot - std::chrono::ceil<Duration>(steady_now().time_since_epoch());
+  engine_->observation().recent_time.store(boot, std::memory_order_relaxed);
+  if (ahead > suspended_for_.load()) suspended_for_ = ahead;
+}
+
 std::chrono::steady_clock::duration ThreadExecutor::watch(SteadyTime now) {
   roster_.reap();
   spawn_missing_threads();
   if (now >= handlers_due_) {
     handlers_due_ = now + kHandlersEvery;
-    engine_->observation().recent_time.store(boot_now(), std::memory_order_relaxed);
+    read_clocks();
     find_stuck(now);
     engine_->port().call([now](WorkerEvents& events) { events.on_watch(now); });
   }

@@ -43,6 +43,9 @@ class ThreadExecutor final : public WorkerExecutor {
 
   // -- WorkerExecutor
   Time now() const override { return boot_now(); }
+  Time rough_now() const override {
+    return coarse_monotonic_now() + suspended_for_.load(std::memory_order_relaxed);
+  }
   SteadyTime steady_now() const override { return std::chrono::steady_clock::now(); }
   std::chrono::system_clock::time_point wall_now() const override { return std::chrono::system_clock::now(); }
   void schedule(CellPtr cell) override;
@@ -65,6 +68,8 @@ class ThreadExecutor final : public WorkerExecutor {
 
  private:
   using Clock = std::chrono::steady_clock;
+
+  void read_clocks();
 
   /// What the timer thread last saw of one run queue.
   struct Lane {
@@ -107,6 +112,7 @@ class ThreadExecutor final : public WorkerExecutor {
 
   // What the timer thread has found.
   std::atomic<std::uint32_t> replaced_threads_{0};
+  std::atomic<Duration> suspended_for_{};  ///< how far now() is ahead of the monotonic clock
   mutable Mutex found_mutex_{};
   std::pair<Duration, std::string> behind_ PH_GUARDED_BY(found_mutex_){};  ///< the longest wait, and whose
   std::vector<StuckWorker> stuck_ PH_GUARDED_BY(found_mutex_){};

@@ -99,6 +99,7 @@ class HookRunner {
   }
   void unsubscribe(SubscriptionId id) { topics_.remove(id); }
   std::vector<std::pair<SubscriptionId, std::string>> subscriptions() const { return topics_.list(); }
+  std::uint64_t take_dropped(SubscriptionId id) { return topics_.take_dropped(id); }
   void published(SubscriptionId id, std::shared_ptr<const TopicMessage> message);
 
   /// Reports a handler that has been running for more than a second, and ends starts whose child_data

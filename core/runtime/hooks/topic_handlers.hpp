@@ -36,6 +36,13 @@ class TopicHandlers {
     dropped = enqueue(dropped) ? 0 : dropped + 1;
   }
 
+  /// How many have found no room since the last one that did. The next message no longer reports them.
+  std::uint64_t take_dropped(SubscriptionId id) {
+    const LockGuard lock(mutex_);
+    const auto found = subscriptions_.find(id);
+    return found != subscriptions_.end() ? std::exchange(found->second.dropped, 0) : 0;
+  }
+
  private:
   struct Subscription {
     std::string pattern{};

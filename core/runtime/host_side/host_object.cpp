@@ -51,7 +51,7 @@ void HostObject::construct(std::shared_ptr<const WorkerClass> type, const Bytes&
 
 void HostObject::handle(std::uint64_t step, const host::Message& message) {
   if (std::exchange(is_closed_for_move_, false)) link_->set_closed_for_move(false);
-  if (is_durable) running_code.handler = last_message_ = step;
+  running_code.handler = last_message_ = step;
   const auto* handler = type_->find(message.name);
   Delivery delivery{message.name, message.body.bytes, message.named};
   if (message.wants_answer)

@@ -18,6 +18,11 @@ const Metadata& ObjectContext::metadata() const {
   return *metadata_;
 }
 
+CallerInfo ObjectContext::caller() const {
+  auto now = facts();
+  return {now.caller_kind, std::move(now.caller), std::move(now.user)};
+}
+
 /// A pointer that was returned earlier in the same handler stays valid.
 const TopicMessage* ObjectContext::topic() const {
   auto message = ask<std::optional<TopicMessage>>("topic");

@@ -31,6 +31,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   std::chrono::system_clock::time_point now() const override { return host_.platform.wall_now(); }
   bool recovered() const override { return facts().recovered; }
   std::string call_id() const override { return facts().call_id; }
+  CallerInfo caller() const override;
   const TopicMessage* topic() const override;
   HubAccess& hub() override;
   void cast_raw(std::string_view to, std::string_view message, Bytes body) override;

@@ -317,9 +317,10 @@ void HostedWorker::Requests::warn(Frame& frame) {
 
 Bytes HostedWorker::Requests::context(Frame& /*frame*/) {
   const auto generation = cell_.generation();
-  return encode_body(host::ContextFacts{std::string(to_string(cell_.role())), generation.epoch,
-                                        generation.restarts, cell_.recovered(), cell_.call_id(),
-                                        cell_.metadata()});
+  auto caller = cell_.caller();
+  return encode_body(host::ContextFacts{
+      std::string(to_string(cell_.role())), generation.epoch, generation.restarts, cell_.recovered(),
+      cell_.call_id(), cell_.metadata(), caller.kind, std::move(caller.name), std::move(caller.user)});
 }
 
 Bytes HostedWorker::Requests::topic(Frame& /*frame*/) {

@@ -7,6 +7,7 @@
 #include "core/protocol/wire/note_text.hpp"
 #include "core/protocol/wire/request_codec.hpp"
 #include "core/runtime/hosts/host_frames.hpp"
+#include "processhub/caller_info.hpp"
 #include "processhub/topic.hpp"
 
 namespace processhub::runtime::host {
@@ -19,7 +20,10 @@ struct ContextFacts {
   bool recovered = false;
   std::string call_id{};
   Metadata metadata{};
-  PROCESSHUB_FIELDS(role, epoch, restarts, recovered, call_id, metadata)
+  CallerInfo::Kind caller_kind{};
+  std::string caller{};
+  std::string user{};
+  PROCESSHUB_FIELDS(role, epoch, restarts, recovered, call_id, metadata, caller_kind, caller, user)
 };
 
 struct News {
@@ -66,7 +70,7 @@ PH_HOST_VALUE(HubStats, v.messages_in, v.messages_out, v.published, v.gaps, v.re
               v.loop_lag_avg, v.queue_wait_max);
 PH_HOST_VALUE(HubStatus, v.node, v.hub_id, v.locked, v.partitioned, v.joined, v.children_local,
               v.children_total, v.digest, v.stats);
-PH_HOST_VALUE(TopicMessage, v.topic, v.message, v.body, v.publisher, v.number, v.missed, v.reliable);
+PH_HOST_VALUE(TopicMessage, v.topic, v.message, v.body, v.publisher, v.number, v.missed, v.reliable, v.order);
 
 }  // namespace processhub::protocol::detail
 

@@ -1,6 +1,6 @@
-// Sampler: decides which messages are timed. Reading the clock costs as much as a short handler, so it picks
-// every message of a slow stream, and about 500 a second of a fast one. Any thread: a race only changes
-// which message is picked.
+// Sampler: decides which messages are timed exactly. Reading that clock costs as much as a short handler, so
+// it picks every message of a slow stream, and about 500 a second of a fast one. Any thread: a race only
+// changes which message is picked.
 #pragma once
 
 #include <algorithm>

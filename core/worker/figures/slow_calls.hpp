@@ -1,4 +1,4 @@
-// SlowCalls: the slowest timed messages of a node, for 30 to 60 seconds. Any thread.
+// SlowCalls: the slowest messages of a node, for 30 to 60 seconds. Any thread.
 #pragma once
 
 #include <atomic>

@@ -37,6 +37,7 @@ std::string other_value(const config::Option& option) {
                                                         {"hosts_per_type", "2,model=4"},
                                                         {"gateway", "127.0.0.1:4712"},
                                                         {"gateway_min_tls", "1.3"},
+                                                        {"gateway_json", "lossless"},
                                                         {"gateway_origin", "https://shop.example"},
                                                         {"otlp_endpoint", "http://127.0.0.1:4318"},
                                                         {"trace_sample", "0.5"}};

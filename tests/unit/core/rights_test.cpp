@@ -14,7 +14,7 @@ namespace rights_test {
 using namespace processhub;
 
 Rights rights_of(const std::string& rights, const std::string& ids = {}) {
-  const auto read = config::read_rights(rights, ids);
+  const auto read = config::read_rights({rights, ids});
   REQUIRE_MESSAGE(read, read.error().message);
   return *read;
 }
@@ -48,10 +48,11 @@ TEST_CASE("rights: ids are narrowed by how they begin, with or without a star") 
 
 TEST_CASE("rights: what cannot be meant is refused with its name") {
   const auto error = [](const std::string& rights, const std::string& ids) {
-    const auto read = config::read_rights(rights, ids);
+    const auto read = config::read_rights({rights, ids});
     return read ? std::string() : read.error().message;
   };
-  CHECK(error("write", "").find("'write' is none of read, call, query, operate, node") != std::string::npos);
+  CHECK(error("write", "").find("'write' is none of read, call, subscribe, query, operate, node") !=
+        std::string::npos);
   CHECK(error("call", "*").find("`ids`") != std::string::npos);
   CHECK(error("call", "a*b").find("`ids`") != std::string::npos);
   CHECK(error("", "shop-").find("`ids` needs `rights`") != std::string::npos);
@@ -73,6 +74,37 @@ TEST_CASE("rights: a refusal names the key, what it wanted and what it lacks") {
   CHECK(refusal(app, Right::call, "broadcast", {})->message ==
         "the key 'app' reaches shop-* only, and broadcast concerns others, too");
   CHECK(refusal(ops, Right::operate, "stop", own)->code == ErrorCode::refused);
+}
+
+TEST_CASE("rights: a subscription must stay within the listed topics") {
+  const auto may = [](const config::WrittenRights& written, std::string_view pattern) {
+    return !topic_refusal({"app", {}, config::read_rights(written).value()}, Right::subscribe, "it", pattern);
+  };
+  const config::WrittenRights listed{.rights = "subscribe", .topics = "news.>, stock.*.price"};
+  for (const auto* pattern : {"news.a", "news.*.b", "news.>", "stock.x.price", "stock.*.price"})
+    CHECK_MESSAGE(may(listed, pattern), pattern);
+  for (const auto* pattern : {"news", ">", "*.a", "stock.>", "stock.x.*", "stock.x.price.old"})
+    CHECK_FALSE_MESSAGE(may(listed, pattern), pattern);
+  CHECK(may({"call"}, ">"));
+  CHECK_FALSE(may({"read"}, "news"));
+  CHECK_FALSE(may({"call", "shop-"}, "news"));
+}
+
+TEST_CASE("rights: no name lets a user reach what another user reaches") {
+  const auto shared =
+      config::read_rights({"call", "cart/{user}, cart/{user}/*, order/{user}-*", {}, "to.{user}.>", true});
+  const std::array names{"a", "ab", "a/b", "a-b", "a.b", "*", ">", "a*", "{user}", "A"};
+  for (const std::string name : names) {
+    const auto rights = shared.value().for_user(name);
+    CHECK(rights.ok() == (name.find_first_of("/-.*>") == std::string::npos));
+    for (const std::string other : names) {
+      if (!rights || !shared->for_user(other)) continue;
+      for (const auto& id : {"cart/" + other, "cart/" + other + "/x", "order/" + other + "-1"})
+        CHECK_MESSAGE(rights->reaches(id) == (name == other), name, " and ", id);
+      CHECK(!topic_refusal({"web", {}, *rights}, Right::subscribe, "it", "to." + other + ".x") ==
+            (name == other));
+    }
+  }
 }
 
 TEST_CASE("rights: a key that is for a node is for the one of its name") {

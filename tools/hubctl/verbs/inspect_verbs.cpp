@@ -24,6 +24,18 @@ void print_schedule(std::ostream& out, const Json& inside) {
   table.print(out << '\n');
 }
 
+/// The first table shows a single one, unless another handler is running.
+void print_waiting_handlers(std::ostream& out, const Json& inside) {
+  const auto count = inside.value("waiting_handlers", std::size_t{0});
+  if (count <= (inside.contains("running") ? 0U : 1U)) return;
+  TextTable table({"WAITING HANDLER", "FOR"});
+  for (const auto& one : inside.at("waiting"))
+    table.add({shown_text(one.value("message", "")), short_time(one.value("ms", std::uint64_t{0}))});
+  table.print(out << '\n');
+  if (const auto shown = inside.at("waiting").size(); count > shown)
+    out << "and " << count - shown << " more\n";
+}
+
 void print_inside(std::ostream& out, const Json& inside, const Command& /*command*/) {
   std::string running;
   if (inside.contains("running")) {
@@ -31,12 +43,16 @@ void print_inside(std::ostream& out, const Json& inside, const Command& /*comman
     running = code.value("place", "") +
               (code.contains("message") ? " of '" + code.value("message", "") + "'" : "") + " for " +
               short_time(code.value("ms", std::uint64_t{0}));
+  } else if (inside.contains("waiting")) {
+    const auto& oldest = inside.at("waiting").at(0);
+    running = "'" + oldest.value("message", "") + "' for " + short_time(oldest.value("ms", std::uint64_t{0}));
   }
   TextTable table({"ID", "TYPE", "NODE", "ACTIVITY", "MAILBOX", "RUNNING"});
   table.add({shown_text(inside.value("id", "")), shown_text(inside.value("type", "")),
              shown_text(inside.value("node", "")), shown_text(inside.value("activity", "")),
              std::to_string(inside.value("mailbox", 0)), shown_text(running)});
   table.print(out);
+  print_waiting_handlers(out, inside);
   print_schedule(out, inside);
   if (inside.contains("state_error"))
     out << "\nno state: " << shown_text(inside.value("state_error", "")) << '\n';

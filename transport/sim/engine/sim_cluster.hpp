@@ -102,6 +102,7 @@ class SimCluster : private NodeObserver {
   void note(const std::string& text);
 
   // -- what a user does; the reference stays valid
+  CallerPtr caller{};  ///< of the calls and casts that enter at a node
   const Operation& start(std::string_view node, std::vector<ChildSpec> specs, StartOptions options = {});
   const Operation& stop(std::string_view node, protocol::event::Select select,
                         std::vector<std::string> values, StopOptions options = {});

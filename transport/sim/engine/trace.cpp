@@ -186,6 +186,7 @@ struct EventText {
   std::string operator()(const event::UnsubscribeTopic& e) {
     return fmt::format("unsubscribe {} {}", e.key, e.pattern.empty() ? "all" : e.pattern);
   }
+  std::string operator()(const event::AskTopicPosition& e) { return fmt::format("position {}", e.number); }
   std::string operator()(const event::LeaveCluster& e) { return fmt::format("leave #{}", e.token); }
   std::string operator()(const event::WorkerUp& e) { return fmt::format("worker {} up", e.serial); }
   std::string operator()(const event::LoadMeasured& e) {

@@ -61,6 +61,8 @@ class SimNetwork {
   void share_name(const std::string& name, std::vector<HostId> hosts) {
     shared_names_[name] = {std::move(hosts), 0};
   }
+  /// Others see the host's connections as those of this key.
+  void set_principal(HostId host, PrincipalPtr who) { principals_[host] = std::move(who); }
   /// Opens the host's sockets. Its connections, links and subscriptions start empty.
   void attach(HostId host, Deliver deliver);
   enum class Detach : std::uint8_t {
@@ -201,6 +203,7 @@ class SimNetwork {
   CompactSet<std::pair<HostId, HostId>> cuts_{};
   std::map<std::pair<HostId, HostId>, Duration> clogs_{};
   NetworkCounters counters_{};
+  std::map<HostId, PrincipalPtr> principals_{};
 };
 
 }  // namespace processhub::sim

@@ -88,8 +88,9 @@ void SimNetwork::arrive(std::uint64_t id, bool there, Frame frame) {
 void SimNetwork::deliver(const Connection& c, bool there, Frame frame) {
   ++counters_.delivered;
   if (there) {
-    hosts_[c.listener].deliver(
-        protocol::event::RouteFrame{c.route, std::move(frame.bytes), anonymous_principal()});
+    const auto key = principals_.find(c.dialer);
+    hosts_[c.listener].deliver(protocol::event::RouteFrame{
+        c.route, std::move(frame.bytes), key != principals_.end() ? key->second : anonymous_principal()});
   } else if (c.subscription) {
     hosts_[c.dialer].deliver(protocol::event::Publication{std::move(frame.publication)});
   } else if (dials_.contains(c.dial)) {

@@ -12,7 +12,7 @@ void report_arrival(const protocol::Event& event, TransportEvents& to) {
   if (const auto* frame = get_if<protocol::event::LinkFrame>(&event))
     return to.on_link_frame(frame->link, frame->frame);
   if (const auto* frame = get_if<protocol::event::RouteFrame>(&event))
-    return to.on_route_frame(frame->route, frame->frame);
+    return to.on_frame_from(frame->route, frame->who, frame->frame);
   if (const auto* publication = get_if<protocol::event::Publication>(&event))
     return to.on_publication(*publication->frame);
   if (const auto* up = get_if<protocol::event::LinkUp>(&event)) return to.on_link_up(up->link);

@@ -130,10 +130,19 @@ Result<void> Cluster::leave(std::string_view node) {
   return pending.ready() ? without_value(pending.result()) : unanswered("leave", node);
 }
 
+void Cluster::set_caller(CallerInfo caller) {
+  if (!caller && caller != CallerInfo())
+    throw std::invalid_argument("processhub::testing: a caller with a name or user needs a kind");
+  impl_->cluster.caller = caller ? counted(std::move(caller)) : nullptr;
+}
+
 void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::string_view message, Bytes body,
                              const CallOptions& options, Answer answer) {
   if (auto why = impl_->cannot_ask(node)) return answer(*why);
-  if (!options.idempotency_key.empty()) wrap_with_key(message, body, options.idempotency_key);
+  const auto& caller = impl_->cluster.caller;
+  if (!options.idempotency_key.empty())
+    wrap_with_key(message, body, options.idempotency_key,
+                  caller ? Principal{caller->name, {}, {}, caller->kind, caller->user}.key_scope() : "");
   const auto& op = impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
                                        in_range(options.timeout), options.retry, options.to);
   impl_->expect(op, [answer = std::move(answer)](const Operation* answered) {

@@ -75,15 +75,17 @@ Result<FileText> read_text(const std::string& path) {
 
 struct Contents {
   KeyPair keys{};
-  std::string rights{};
-  std::string ids{};
+  config::WrittenRights rights{};
+  bool limits_rights = false;
 
   std::string* named(std::string_view name) {
-    return name == "public"   ? &keys.public_key
-           : name == "secret" ? &keys.secret_key
-           : name == "rights" ? &rights
-           : name == "ids"    ? &ids
-                              : nullptr;
+    return name == "public"     ? &keys.public_key
+           : name == "secret"   ? &keys.secret_key
+           : name == "rights"   ? &rights.rights
+           : name == "ids"      ? &rights.ids
+           : name == "messages" ? &rights.messages
+           : name == "topics"   ? &rights.topics
+                                : nullptr;
   }
 };
 
@@ -95,12 +97,14 @@ Result<void> take_line(Contents& contents, std::string_view line) {
   std::string* const place = contents.named(name);
   if (place == nullptr)
     return {ErrorCode::invalid,
-            "only `public` and `secret` are known, and `rights` and `ids` beside a public key"};
+            "only `public` and `secret` are known, and `rights`, `ids`, `messages` and `topics` beside a "
+            "public key"};
   if (!place->empty()) return {ErrorCode::invalid, fmt::format("`{}` is given twice", name)};
   const auto value = config::read_value(entry->value, config::Reading::foreign);
   const bool is_half = name == "public" || name == "secret";
   if (value && (is_half ? is_key(*value) : !value->empty())) {
     *place = *value;
+    contents.limits_rights = contents.limits_rights || !is_half;
     return {};
   }
   return {ErrorCode::invalid,
@@ -177,8 +181,9 @@ Result<KeyPair> read_key_file(const std::string& path) {
     return bad_file(path, "others than its owner may read or change it; chmod 600 " + path);
   }
   if (!contents) return contents.error();
-  if (!contents->rights.empty() || !contents->ids.empty())
-    return bad_file(path, "`rights` and `ids` belong in the public key's file in allow_dir");
+  if (contents->limits_rights)
+    return bad_file(path,
+                    "`rights`, `ids`, `messages` and `topics` belong in the public key's file in allow_dir");
   if (keys->secret_key.empty()) return bad_file(path, "it has no `secret`; a key pair is needed here");
   KeyText derived{};
   if (zmq_curve_public(derived.data(), keys->secret_key.c_str()) != 0)
@@ -196,7 +201,7 @@ Result<std::string> read_public_key(const std::string& path) {
 Result<AllowedKey> read_allowed_key(const std::string& path) {
   auto contents = read_public_file(path);
   if (!contents) return contents.error();
-  auto rights = config::read_rights(contents->rights, contents->ids);
+  auto rights = config::read_rights(contents->rights);
   if (!rights) return bad_file(path, rights.error().message);
   return AllowedKey{std::move(contents->keys.public_key), std::move(*rights)};
 }

@@ -57,9 +57,10 @@ class WorkerLink {
 /// Of the worker whose turn the calling thread is in; null outside of turns.
 PROCESSHUB_API WorkerLink* current_worker_link();
 
-/// In a durable worker, names the run of the handler whose code the calling thread runs; otherwise 0.
+/// Names the run of the handler whose code the calling thread runs; 0: none.
 PROCESSHUB_API std::uint64_t current_handler() noexcept;
-/// For a coroutine that another handler's code may resume: it keeps its own call_id() and transaction.
+/// For a coroutine that another handler's code may resume: it keeps its own call_id(), caller() and
+/// transaction.
 PROCESSHUB_API void continue_handler(std::uint64_t handler);
 
 }  // namespace processhub::detail

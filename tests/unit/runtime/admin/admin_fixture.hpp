@@ -72,12 +72,12 @@ class FakeHub final : public AdminHub {
   }
 
   Future<Bytes> call_raw(std::string_view, std::string_view message, Bytes body,
-                         std::chrono::milliseconds timeout, bool named) override {
+                         std::chrono::milliseconds timeout, bool named, CallerPtr) override {
     asked = Json{
         {"message", message}, {"body", Json::from_msgpack(body)}, {"ms", timeout.count()}, {"named", named}};
     return Future<Bytes>(call_result);
   }
-  Result<void> cast_raw(std::string_view, std::string_view, Bytes) override { return cast_result; }
+  Result<void> cast_raw(std::string_view, std::string_view, Bytes, CallerPtr) override { return cast_result; }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return parent == child.spec.parent ? std::vector{child} : std::vector<ChildInfo>{};
   }

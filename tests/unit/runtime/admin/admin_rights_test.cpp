@@ -68,7 +68,7 @@ TEST_CASE("admin: a key may do what its rights say, to the children that it reac
   const auto may = [&](const Row& row, const std::string& rights, const std::string& ids) {
     FakeHub hub;
     hub.asker =
-        std::make_shared<Principal>(Principal{"ops", "10.0.0.7", config::read_rights(rights, ids).value()});
+        std::make_shared<Principal>(Principal{"ops", "10.0.0.7", config::read_rights({rights, ids}).value()});
     const bool done = ask(hub, row.verb, row.args).code != refused;
     CHECK(hub.refusals.size() == (done ? 0U : 1U));
     if (!done) CHECK(hub.changes.empty());

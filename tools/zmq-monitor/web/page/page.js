@@ -338,6 +338,7 @@ function insideOf(child) {
   const due = (ms) => ms < 0 ? `${span(-ms)} ago` : `in ${span(ms)}`;
   const {running} = child;
   fact('Activity', running ? `in ${running.place}${running.message ? ` of '${running.message}'` : ''} for ${span(running.ms)}` : child.activity);
+  if (child.waiting) fact('Waiting', child.waiting.slice(0, 5).map((one) => `'${one.message}' for ${span(one.ms)}`).join(', ') + (child.waiting_handlers > 5 ? `, and ${child.waiting_handlers - 5} more` : ''));
   fact('Mailbox', String(child.mailbox ?? 0));
   fact('Timers', ...(child.timers || []).map((timer) => h('div', {}, due(timer.due_in_ms))));
   fact('Reminders', ...(child.reminders || []).map((one) => h('div', {}, `${one.name} (${one.message}) ${due(one.due_us / 1000 - Date.now())}`)));

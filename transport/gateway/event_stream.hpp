@@ -1,0 +1,42 @@
+// EventStream: the server-sent events of one request. A reader that is too slow misses events, and is told
+// how many. Its owner locks.
+#pragma once
+
+#include <cstdint>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "core/protocol/topics/topic_reader.hpp"
+#include "transport/gateway/exchange.hpp"
+
+namespace processhub::gateway {
+
+class EventStream {
+ public:
+  /// It resumes if the request has the id of an event.
+  explicit EventStream(ExchangePtr exchange);
+
+  /// `data`: one line of JSON.
+  static std::string event(std::string_view data, std::string_view id);
+
+  Exchange& exchange() const { return *exchange_; }
+  bool has_ended() const { return has_ended_; }
+  void add_missed(std::uint64_t count) { missed_ += count; }
+  /// Reports what was missed, and then writes the events. False: the reader is too slow, or has left.
+  bool write(std::string_view events);
+  /// Without an event. A browser remembers it all the same.
+  void write_id(std::string_view id);
+  void end();
+
+  protocol::TopicReader reader{};
+  bool needs_id = true;  ///< with the next position
+  bool may_ask = false;  ///< for a page of the replay: the subscription is in place, and no request is open
+
+ private:
+  const ExchangePtr exchange_;
+  std::uint64_t missed_ = 0;  ///< not yet reported
+  bool has_ended_ = false;
+};
+
+}  // namespace processhub::gateway
