@@ -13,6 +13,7 @@ import importlib
 from types import ModuleType
 from typing import TYPE_CHECKING
 
+from processhub.context import CallerInfo as CallerInfo  # noqa: F401
 from processhub.context import Context as Context  # noqa: F401
 from processhub.context import Generation as Generation  # noqa: F401
 from processhub.coroutines import Pending as Pending  # noqa: F401

@@ -242,7 +242,7 @@ class Activation:
     # -- what Context and Task use
     def switch_to(self, handler: int) -> None:
         self.handler = handler
-        if self._durable:
+        if not self._node_is_old:
             self._channel.queue(('handler', handler))
 
     def check_thread(self) -> None:

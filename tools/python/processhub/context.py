@@ -21,6 +21,7 @@ Duration = float | timedelta  # a number is seconds
 
 LONGEST_DELAY = 100 * 365 * 24 * 3600.0  # seconds; the node counts nanoseconds in 64 bits
 ROLES = 'none', 'active', 'passive'
+CALLER_KINDS = '', 'key', 'token'
 
 
 class Generation(NamedTuple):
@@ -28,6 +29,17 @@ class Generation(NamedTuple):
 
     epoch: int
     restarts: int
+
+
+class CallerInfo(NamedTuple):
+    """Who has sent a message. It is false if the sender is not identified."""
+
+    kind: str = ''  # 'key' or 'token'
+    name: str = ''
+    user: str = ''  # from the token's `user_header`
+
+    def __bool__(self) -> bool:
+        return bool(self.kind)
 
 
 def milliseconds(duration: Duration) -> int:
@@ -82,6 +94,12 @@ class Context:
         return self._details()[4] or ''
 
     @property
+    def caller(self) -> CallerInfo:
+        """Who has sent the handler's message, until it has answered. Grant nothing because it is empty."""
+        kind, name, user = self._details()[6:9]
+        return CallerInfo(CALLER_KINDS[kind], name, user) if kind in (1, 2) else CallerInfo()
+
+    @property
     def metadata(self) -> dict[str, str]:
         flat = self._details()[5] or []
         return dict(zip(flat[::2], flat[1::2]))
@@ -91,7 +109,7 @@ class Context:
         return self._activation.environment.now()
 
     def _details(self) -> list[Any]:
-        return padded(decode(self._activation.ask('context')), 6)
+        return padded(decode(self._activation.ask('context')), 9)
 
     def _message(self, name: str, body: Any) -> tuple[str, bytes]:
         self._activation.check_thread()  # the encoder is for one thread

@@ -16,7 +16,7 @@ from typing import Any, Callable
 
 from processhub.activation import COROUTINE_WAITS, DEFERS_MOVE, HANDLER_WAITS, Environment
 from processhub.channel import LENGTH, Channel, decode_error, encode_error, frame, padded
-from processhub.context import Duration, milliseconds
+from processhub.context import CALLER_KINDS, CallerInfo, Duration, milliseconds
 from processhub.encoding import decode, encoder
 from processhub.errors import Error
 from processhub.keys import Key, key_bytes
@@ -45,11 +45,11 @@ class Node:
     delivered if its receiver runs here. `refusals` lists the errors of messages without a caller that did
     not fit a handler, and `errors` those that their handlers raised. `dead_letters` lists the sent messages
     and reminders whose transactional handler failed in every attempt. `warnings` lists what a node would log
-    about the workers' states.
+    about the workers' states. Set `caller` to give the test's later messages that `ctx.caller`.
     """
 
     def __init__(self, *classes: type, now: datetime = START) -> None:
-        self.now = now
+        self.now, self.caller = now, CallerInfo()
         self.casts: list[Message] = []
         self.sends: list[Message] = []
         self.broadcasts: list[Message] = []
@@ -131,16 +131,16 @@ class Node:
                    timeout: Duration = 5.0, *, idempotency_key: Key = None) -> 'Future[Any]':
         """Starts a call without passing time, to test handlers that overlap. Use `advance` to complete it."""
         key = key_bytes(idempotency_key)
-        answer = self._call(child, message, self._encode(body), milliseconds(timeout), key)
+        answer = self._call(child, message, self._encode(body), milliseconds(timeout), key, self.caller)
         self.advance(0)
         return answer
 
     def cast(self, child: str, message: str, body: Any = None) -> None:
-        self._deliver(self._find(child).id, Letter(message, self._encode(body)))
+        self._deliver(self._find(child).id, Letter(message, self._encode(body), caller=self.caller))
         self.advance(0)
 
     def send(self, child: str, message: str, body: Any = None, *, idempotency_key: Key = None) -> None:
-        letter = self._sent(message, self._encode(body))
+        letter = self._sent(message, self._encode(body))._replace(caller=self.caller)
         if self._store.admit(self._find(child), letter, key_bytes(idempotency_key)):
             self._deliver(child, letter)
         self.advance(0)
@@ -350,12 +350,13 @@ class Node:
         except Error as refusal:
             self._report(letter.answer, refusal)
 
-    def _call(self, to: str, name: str, body: bytes, timeout: int, key: bytes = b'') -> 'Future[Any]':
+    def _call(self, to: str, name: str, body: bytes, timeout: int, key: bytes = b'',
+              caller: CallerInfo = CallerInfo()) -> 'Future[Any]':
         answer: Future[Any] = Future()
         if to in self._mocks or name == FIND:
             self._schedule(0, self._ask_mock, to, Letter(name, body, answer))
         else:
-            self._deliver(to, Letter(name, body, answer, f'call-{next(self._numbers)}'), key)
+            self._deliver(to, Letter(name, body, answer, f'call-{next(self._numbers)}', caller=caller), key)
         self._schedule(timeout, settle, answer, Error('timeout', 'no answer in time'))
         return answer
 
@@ -410,8 +411,9 @@ class Node:
         if self._frames[-1][0] == 'saved':
             return self._result_of_saved(child, letter)
         call_id = letter.call_id if letter and child.durable else ''
+        kind, name, user = letter.caller if letter else CallerInfo()
         details = ['none', child.epoch, child.restarts, child.object.recovered, call_id,
-                   list(itertools.chain(*child.metadata.items()))]
+                   list(itertools.chain(*child.metadata.items())), CALLER_KINDS.index(kind), name, user]
         return frame('result', None, self._encode(details))
 
     def _result_of_saved(self, child: Child, letter: Letter | None) -> bytes:

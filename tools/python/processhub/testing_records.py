@@ -6,6 +6,7 @@ import threading
 from concurrent.futures import Future
 from typing import Any, Callable, NamedTuple
 
+from processhub.context import CallerInfo
 from processhub.errors import Error
 
 
@@ -41,6 +42,7 @@ class Letter(NamedTuple):
     is_sent: bool = False
     reminder: str | None = None  # its name
     failures: int = 0
+    caller: CallerInfo = CallerInfo()
 
 
 @dataclasses.dataclass
