@@ -86,6 +86,10 @@ std::optional<std::string> Exchange::next(const std::string& kind, std::chrono::
     if (end != std::string::npos) {
       auto data = buffer_.substr(at + begin.size(), end - at - begin.size());
       buffer_.erase(0, end + 2);
+      if (const auto id = data.find("\nid: "); id != std::string::npos) {
+        last_event_id_ = data.substr(id + 5);
+        data.erase(id);
+      }
       return data;
     }
     if (!read_more(deadline)) return std::nullopt;

@@ -31,6 +31,8 @@ class Exchange {
   /// Waits for the interim response "100 Continue", and removes it from what all() returns.
   bool may_continue(std::chrono::milliseconds limit = std::chrono::seconds(20));
   bool ended() const { return ended_; }
+  /// Of the latest event with an id that next() has returned.
+  const std::string& last_event_id() const { return last_event_id_; }
 
  private:
   bool read_more(std::chrono::steady_clock::time_point deadline);
@@ -38,6 +40,7 @@ class Exchange {
   int socket_ = -1;
   bool ended_ = false;
   std::string buffer_{};
+  std::string last_event_id_{};
 };
 
 /// Each ends in the middle of the header "Host".

@@ -1,0 +1,105 @@
+// Tokens of a proxy, which names the user of each request.
+#include "tests/unit/gateway/gateway_fixture.hpp"
+#include "transport/gateway/tokens.hpp"
+
+namespace processhub::hub_test::users_test {
+
+using namespace gateway_fixture;
+
+struct Cart : Worker {
+  static void handlers(Handlers<Cart>& h) { h.on<&Cart::add>().on<&Cart::get>().view<&Cart::view>(); }
+  std::vector<std::string>& state() { return buyers; }
+  void add(const Add& /*message*/) { buyers.push_back(ctx().caller().name + ':' + ctx().caller().user); }
+  std::vector<std::string> get(const Get& /*message*/) const { return buyers; }
+  Total view() const { return {std::ssize(buyers)}; }
+  std::vector<std::string> buyers{};
+};
+
+constexpr const char* kWeb = "[web]\ntoken = web-0123456789abcdef\nuser_header = X-User\n";
+
+struct Site : Port {
+  explicit Site(const std::string& rights)
+      : Port({}, kWeb + rights, WorkerTypes().entity<Cart>("cart", {.durable = true})) {}
+  std::string as(const std::string& user, const std::string& line, Headers headers = {}) const {
+    headers.emplace_back("Authorization: Bearer web-0123456789abcdef");
+    if (!user.empty()) headers.push_back("x-user: " + user);
+    return ask(line, "", std::move(headers));
+  }
+};
+
+TEST_CASE("users: each reaches only its own entities, messages, topics and rows") {
+  const Site site(
+      "rights = call, query\nids = cart/{user}, cart/{user}/*\nmessages = add, get\ntopics = "
+      "carts.{user}.>\n");
+  for (const auto& [user, line, status] : std::vector<std::tuple<std::string, std::string, int>>{
+           {"ada", "POST /v1/call/cart/ada/add", 200},
+           {"ada", "POST /v1/call/cart/ada/saved/add", 200},
+           {"adam", "POST /v1/call/cart/adam/add", 200},
+           {"Zo\xc3\xab *", "POST /v1/call/cart/Zo%C3%AB%20*/get", 403},
+           {"Zo\xc3\xab", "POST /v1/call/cart/Zo%C3%AB/get", 200},
+           {"ada", "POST /v1/call/cart/adam/get", 403},
+           {"ada", "POST /v1/cast/cart/adam/add", 403},
+           {"ada", "POST /v1/send/cart/adam/add", 403},
+           {"ada", "POST /v1/call/cart/ada/crash", 403},
+           {"ada", "POST /v1/send/cart/ada/crash", 403},
+           {"ada/saved", "POST /v1/call/cart/ada/saved/get", 403},
+           {"*", "GET /v1/topics/carts.*.x", 403},
+           {"ada.x", "GET /v1/topics/carts.ada.x.y", 403},
+           {"ada", "GET /v1/topics/carts.adam.x", 403},
+           {"ada", "GET /v1/topics/carts.*.x", 403},
+           {"ada", "GET /v1/topics/%3E", 403},
+           {"", "POST /v1/call/cart/ada/get", 401},
+           {"ada\r\nX-User: adam", "POST /v1/call/cart/ada/get", 400},
+           {"\xff", "POST /v1/call/cart/%ff/get", 400},
+           {std::string(256, 'a'), "GET /v1/views/cart", 400}}) {
+    const auto answer = site.as(user, line);
+    INFO(user, ": ", line, "\n", answer);
+    CHECK(status_of(answer) == status);
+  }
+  const auto rows = Json::parse(body_of(site.as("ada", "GET /v1/views/cart"))).at("rows");
+  REQUIRE(rows.size() == 2);
+  CHECK((rows[0].at("id") == "cart/ada" && rows[1].at("id") == "cart/ada/saved"));
+  Exchange own(site.number, "GET /v1/topics/carts.ada.*?access_token=web-0123456789abcdef", {"X-User: ada"});
+  REQUIRE(site.reaches("processhub_gateway_streams", 1));
+}
+
+TEST_CASE("users: a handler sees them, and their idempotency keys are their own") {
+  const Site site("rights = call\n");
+  for (const auto* user : {"ada", "bob", "ada"})
+    CHECK(status_of(site.as(user, "POST /v1/call/cart/1/add", {"Idempotency-Key: k"})) == 200);
+  CHECK(status_of(site.as("eve", "POST /v1/cast/cart/1/add")) == 202);
+  CHECK(status_of(site.as("joe", "POST /v1/send/cart/1/add")) == 202);
+  CHECK(eventually([&] {
+    return Json::parse(body_of(site.as("ada", "POST /v1/call/cart/1/get"))) ==
+           Json{"web:ada", "web:bob", "web:eve", "web:joe"};
+  }));
+}
+
+TEST_CASE("users: the right to subscribe allows no call") {
+  const Site site("rights = subscribe\n");
+  CHECK(status_of(site.as("ada", "POST /v1/call/c/get")) == 403);
+  Exchange stream(site.number, "GET /v1/topics/%3E?access_token=web-0123456789abcdef", {"X-User: ada"});
+  CHECK(site.reaches("processhub_gateway_streams", 1));
+}
+
+TEST_CASE("users: rights that would not separate them are refused with their line") {
+  const Port port;
+  for (const auto& [text, expected] : std::map<std::string, std::string>{
+           {"ids = cart/{user}*", "tokens:5: `ids`: {user}* would reach"},
+           {"ids = {user}/*", "tokens:5: `ids`: {user} needs a fixed text"},
+           {"ids = cart/{User}", "tokens:5: `ids`: write {user} in lower case"},
+           {"topics = a.{user}.{user}", "tokens:5: `topics`: an entry can have {user} only once"},
+           {"topics = a..b", "tokens:5: `topics`"},
+           {"messages = a*", "tokens:5: `messages` lists whole names"}}) {
+    const auto why =
+        gateway::read_tokens(port.write_tokens(kWeb + ("rights = call\n" + text))).error().message;
+    CHECK_MESSAGE(has(why, expected), why);
+  }
+  CHECK(has(gateway::read_tokens(
+                port.write_tokens("[a]\ntoken = a-0123456789abcdef\nrights = call\nids = c/{user}"))
+                .error()
+                .message,
+            "{user} needs a token with `user_header`"));
+}
+
+}  // namespace processhub::hub_test::users_test
