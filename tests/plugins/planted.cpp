@@ -14,6 +14,10 @@ struct Spin {
   int ms = 0;
   PROCESSHUB_FIELDS(ms)
 };
+struct Doze {
+  int ms = 0;
+  PROCESSHUB_FIELDS(ms)
+};
 struct Keep {
   std::string note{};
   std::string password{};
@@ -43,7 +47,9 @@ class Vault : public ph::Worker {
 
 class Planted : public ph::Worker {
  public:
-  static void handlers(ph::Handlers<Planted>& h) { h.on<&Planted::spin>().on<&Planted::keep>(); }
+  static void handlers(ph::Handlers<Planted>& h) {
+    h.on<&Planted::spin>().on<&Planted::keep>().on<&Planted::doze>();
+  }
   Keep& state() { return kept_; }
 
  private:
@@ -52,6 +58,7 @@ class Planted : public ph::Worker {
     while (std::chrono::steady_clock::now() < until) {
     }
   }
+  ph::Task<void> doze(const Doze& m) { co_await ctx().sleep(std::chrono::milliseconds(m.ms)); }
   void keep(const Keep& m) {
     kept_ = m;
     ctx().after(1h, [] {});

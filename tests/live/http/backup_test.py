@@ -49,6 +49,15 @@ class BackupTest(OrdersTest):
         self.assertEqual(self.add(1, 'paid', 'send', 'nobody').status, 202)
         self.assertEqual(len(self.hubctl('messages')), 1)
 
+    def test_the_callers_of_sent_messages_are_restored(self):
+        self.stop_all()
+        self.start_orders(self.tokens(x='user_header = X-User'))
+        for path in 'nobody/add', 'order/1/add?after=1h':
+            self.assertEqual(self.http('POST', f'send/{path}', token='x', **{'X-User': 'a"b'}).status, 202)
+        self.restore(self.export())
+        self.assertEqual([line['origin'] for line in self.export() if 'to' in line],
+                         [{'token': 'x', 'user': 'a"b'}] * 2)
+
     def test_no_edit_leaves_a_wrong_view_unnoticed(self):
         older = line_with(self.export(), 'entity', 'order/2')
         self.put('order/2', customer='newer')

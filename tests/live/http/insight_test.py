@@ -82,6 +82,24 @@ class InsightTest(NodesTest):
         self.assertEqual(slowest['child'], 'durable')
         self.assertGreater(slowest['store_ms'], slowest['handler_ms'])
 
+    def test_each_outlier_among_many_quick_messages_is_slow(self):
+        self.hubctl('start', 'busy', '--type', 'planted')
+        with processhub.Client(self.addresses['a']) as client:
+            for _ in range(5):
+                for _ in range(2_000):
+                    client.cast('busy', 'spin', {'ms': 0})
+                client.cast('busy', 'spin', {'ms': 150})
+            client.call('busy', 'spin', {'ms': 0}, timeout=60)
+        self.assertGreaterEqual(sum(row['handler_ms'] >= 140 for row in self.monitor('slow')), 5)
+
+    def test_a_handler_that_awaits_is_seen(self):
+        for child, flags in KINDS:
+            self.hubctl('start', child, '--type', 'planted', *flags)
+            self.post('a', f'cast/{child}/doze', {'ms': 600_000})
+            waiting = eventually(lambda child=child: self.hubctl('inspect', child).get('waiting'))
+            self.assertEqual([one['message'] for one in waiting], ['doze'])
+            self.assertIn("'doze'", self.run_tool('hubctl', 'inspect', child))
+
     def test_inspect_shows_state_and_schedule_also_of_a_hung_or_dormant_child(self):
         shown = {'note': 'hello', 'password': '***'}
         for child, flags in KINDS:
@@ -115,5 +133,5 @@ class InsightTest(NodesTest):
 
     def test_types_lists_the_messages_of_cpp_and_python(self):
         text = self.run_tool('hubctl', 'types')
-        self.assertIn('sleeper (entity)\n  keep {note: string, password: string} -> null\n', text)
+        self.assertIn('sleeper (entity)\n  doze {ms: integer} -> null\n  keep {note: string, password: string} -> null\n', text)
         self.assertIn('tally\n  add {by: integer} -> {*: integer}\n', text)

@@ -6,10 +6,10 @@ TEXT, NANOSECONDS, SPAN_ID = '(?s).*', '[1-9][0-9]{0,18}', '[0-9a-f]{16}'
 ATTRIBUTES = [{'key': TEXT, 'value': {'stringValue': TEXT}}]
 SPAN = {'traceId': '[0-9a-f]{32}', 'spanId': SPAN_ID, 'parentSpanId': SPAN_ID, 'name': TEXT,
         'kind': range(1, 6), 'startTimeUnixNano': NANOSECONDS, 'endTimeUnixNano': NANOSECONDS,
-        'attributes': ATTRIBUTES, 'status': {'code': range(3), 'message': TEXT}}
+        'traceState': TEXT, 'attributes': ATTRIBUTES, 'status': {'code': range(3), 'message': TEXT}}
 REQUEST = {'resourceSpans': [{'resource': {'attributes': ATTRIBUTES},
                               'scopeSpans': [{'scope': {'name': TEXT, 'version': TEXT}, 'spans': [SPAN]}]}]}
-OPTIONAL = {'parentSpanId', 'status'}
+OPTIONAL = {'parentSpanId', 'status', 'traceState'}
 
 
 def check(value, schema=REQUEST):

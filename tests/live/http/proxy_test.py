@@ -1,60 +1,23 @@
-"""The nginx configuration of the manual, with TLS in front of three nodes."""
+"""Programs that call three nodes through nginx, with and without idempotency keys."""
 
 import contextlib
-import http.client
 import json
-import os
-import re
-import shutil
-import ssl
-import subprocess
 import threading
-import unittest
 from concurrent.futures import ThreadPoolExecutor
 
-from certificates import write_certificate
-from nodes import SOURCE, eventually, plugin
-from orders import OrdersTest
+from nodes import eventually, plugin
+from proxy import SITE, BehindNginx
 
-NGINX = shutil.which('nginx', path=f"{os.environ['PATH']}:{SOURCE}/build/nginx")
 PAGE = {'Authorization': f'Bearer {"x" * 16}', 'Sec-Fetch-Site': 'same-origin'}
 
 
-@unittest.skipUnless(NGINX, 'there is no nginx; tools/dev test gets it')
-class ProxyTest(OrdersTest):
+class ProxyTest(BehindNginx):
     def setUp(self):
         super().setUp()
-        self.ports = {name: self.reserve_port() for name in ('a', 'b', 'c', 'nginx')}
-        self.flags = plugin('orders'), self.tokens(x='rights = call'), '--gateway_origin=https://shop.example'
-        for name in 'abc':
-            self.start(name, *self.flags, port=self.ports[name])
-        self.start_nginx()
+        self.start_site(SITE, plugin('orders'), self.tokens(x='rights = call'),
+                        '--gateway_origin=https://shop.example')
         self.pool = self.enterContext(ThreadPoolExecutor(16))
         self.totals, self.callers = {}, {}
-
-    def start_nginx(self):
-        write_certificate(self.folder)
-        self.trust = ssl.create_default_context(cafile=self.folder / 'certificate.pem')
-        page = (SOURCE / 'docs/operations/reverse-proxy.md').read_text()
-        site = re.search(r'```nginx\n(.*?)```', page, re.S)[1]
-        ports = iter(self.ports.values())
-        site, count = re.subn(r'(?m)^ +(server|listen) \S+',
-                              lambda line: f'{line[1]} 127.0.0.1:{next(ports)}', site)
-        self.assertEqual(count, len(self.ports))
-        site = re.sub('/etc/nginx|/var/log/nginx|/var/www', str(self.folder), site)
-        paths = ''.join(f'{kind}_temp_path {kind};\n'
-                        for kind in ('client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'))
-        (self.folder / 'nginx.conf').write_text(
-            'daemon off; master_process off; pid nginx.pid; events {}\n'
-            f'http {{ access_log off; {paths}{site} }}')
-        nginx = self.enterContext(
-            subprocess.Popen([NGINX, '-p', self.folder, '-c', 'nginx.conf', '-e', self.folder / 'nginx.log']))
-        self.addCleanup(nginx.kill)
-        eventually((self.folder / 'nginx.pid').exists)
-
-    def connect(self):
-        return contextlib.closing(
-            http.client.HTTPSConnection('127.0.0.1', self.ports['nginx'], timeout=70, context=self.trust))
 
     def keep_adding(self, id, has_keys, done):
         with self.connect() as connection:
@@ -99,9 +62,7 @@ class ProxyTest(OrdersTest):
         with self.load(range(9), has_keys=True):
             with self.load(range(9, 12), has_keys=False):
                 for name in 'abc':
-                    self.processes[name].terminate()
-                    self.assertEqual(self.processes[name].wait(40), 0)
-                    self.start(name, *self.flags, port=self.ports[name])
+                    self.restart(name)
                     self.await_progress()
             events.read()  # it raises unless the stream has ended properly
             self.processes['a'].kill()

@@ -16,6 +16,7 @@ import otlp_schema
 from nodes import NodesTest, eventually, plugin, python_host
 
 TRACE, CALLER = '0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331'
+TRACED = {'traceparent': f'00-{TRACE}-{CALLER}-01', 'tracestate': 'shop=a:1, ,other@vendor=x y'}
 
 
 class Collector(http.server.BaseHTTPRequestHandler):
@@ -68,6 +69,9 @@ class TracesTest(CollectorTest):
     def expect(self, tree):
         self.addCleanup(lambda: self.assertEqual(self.tree(), tree))
         eventually(lambda: self.tree() == tree)
+        for span in self.spans():
+            state = 'shop=a:1,other@vendor=x y' if span['traceId'] == TRACE else None
+            self.assertEqual(span.get('traceState'), state, span)
 
     def test_a_call_across_nodes_and_hosts(self):
         self.start_with_collector('--trace_sample=0')
@@ -78,7 +82,7 @@ class TracesTest(CollectorTest):
         self.hubctl('migrate', 'sales', 'a')
         self.post('a', 'call/till/sell', {'price': 1})
         self.post('a', 'call/till/sell', {'price': 1}, {'traceparent': f'00-{"1" * 32}-{CALLER}-00'})
-        self.post('a', 'call/till/sell', {'price': 1}, {'traceparent': f'00-{TRACE}-{CALLER}-01'})
+        self.post('a', 'call/till/sell', {'price': 1}, TRACED)
         self.expect({'POST /v1/call': {'call sell': {'mailbox': {}, 'cashier/sell': {
             'call add': {'mailbox': {}, 'tally/add': {}, 'save': {}}}}}})
         self.assertEqual(len(self.spans()), 8)
@@ -87,8 +91,7 @@ class TracesTest(CollectorTest):
     def test_sent_messages_and_the_schema(self):
         self.start_with_collector('--trace_sample=1')
         self.post('a', 'call/account/ada/deposit', {'cents': 5})
-        self.post('a', 'send/account/ada/pay', {'to': 'bob', 'cents': 2},
-                  {'traceparent': f'00-{TRACE}-{CALLER}-01'})
+        self.post('a', 'send/account/ada/pay', {'to': 'bob', 'cents': 2}, TRACED)
         self.expect({'POST /v1/send': {'send': {'mailbox': {}, 'save': {}, 'account/pay': {
             'mailbox': {}, 'account/deposit': {}, 'save': {}}}}})
         roots = [span['name'] for span in self.spans() if 'parentSpanId' not in span]
