@@ -37,18 +37,43 @@ bool covers_pattern(std::string_view allowed, std::string_view wanted) {
   return allowed.empty() && wanted.empty();
 }
 
-/// `barred`: characters that a name must not have in any of these entries. Nor may it have the one that ends
-/// it in an entry: with `order/{user}-*`, ada would reach the orders of ada-b.
-Result<void> insert_user(std::vector<std::string>& entries, std::string_view user, std::string_view barred) {
-  for (auto& entry : entries) {
-    const auto at = entry.find(kUserPlaceholder);
-    if (at == std::string::npos) continue;
-    const auto found =
-        user.find_first_of(std::string(barred) + entry.substr(at + kUserPlaceholder.size(), 1));
-    if (found != std::string_view::npos)
-      return {ErrorCode::refused, "the user name '" + shortened(user) + "' contains '" + user[found] +
-                                      "', so it cannot stand for {user} in " + entry};
-    entry.replace(at, kUserPlaceholder.size(), user);
+/// An entry with {user}, of ids or of topics.
+struct UserEntry {
+  std::string_view text{};
+  bool is_prefix = false;
+
+  std::string_view before() const { return text.substr(0, text.find(kUserPlaceholder)); }
+  std::string_view after() const { return text.substr(before().size() + kUserPlaceholder.size()); }
+};
+
+std::vector<UserEntry> user_entries(const std::vector<std::string>& whole,
+                                    const std::vector<std::string>& prefixes) {
+  std::vector<UserEntry> all;
+  for (const auto* entries : {&whole, &prefixes})
+    for (const auto& text : *entries)
+      if (text.find(kUserPlaceholder) != std::string::npos) all.push_back({text, entries == &prefixes});
+  return all;
+}
+
+/// `barred`: characters that a name must not have. Nor may it have the one that ends it in an entry: with
+/// `order/{user}-*`, ada would reach the orders of ada-b. Nor may it lead into a longer entry: with
+/// `cart/{user}, cart/saved-{user}`, saved-ada would reach a cart of ada.
+Result<void> check_user(const std::vector<UserEntry>& entries, std::string_view user,
+                        std::string_view barred) {
+  const auto refuse = [&](const std::string& why, const UserEntry& entry) {
+    return Error{ErrorCode::refused, "the user name '" + shortened(user) + "' " + why +
+                                         ", so it cannot stand for {user} in " + std::string(entry.text)};
+  };
+  for (const auto& entry : entries) {
+    const auto found = user.find_first_of(std::string(barred).append(entry.after().substr(0, 1)));
+    if (found != std::string_view::npos) return refuse(std::string("contains '") + user[found] + "'", entry);
+    const auto wildcard = entry.after().find_first_of("*>");
+    const auto own = std::string(entry.before()).append(user).append(entry.after().substr(0, wildcard));
+    const bool is_open = entry.is_prefix || wildcard != std::string_view::npos;
+    for (const auto& other : entries)
+      if (other.before().size() > entry.before().size() &&
+          (own.starts_with(other.before()) || (is_open && other.before().starts_with(own))))
+        return refuse("would reach into " + std::string(other.text), entry);
   }
   return {};
 }
@@ -88,9 +113,13 @@ bool Rights::may_send(std::string_view message) const {
 
 Result<Rights> Rights::for_user(std::string_view user) const {
   auto out = *this;
-  for (const auto& inserted : {insert_user(out.ids, user, "/"), insert_user(out.whole_ids, user, "/"),
-                               insert_user(out.topics, user, "*>")})
-    if (!inserted) return inserted.error();
+  for (const auto& good : {check_user(user_entries(whole_ids, ids), user, "/"),
+                           check_user(user_entries(topics, {}), user, "*>")})
+    if (!good) return good.error();
+  for (auto* entries : {&out.ids, &out.whole_ids, &out.topics})
+    for (auto& entry : *entries)
+      if (const auto at = entry.find(kUserPlaceholder); at != std::string::npos)
+        entry.replace(at, kUserPlaceholder.size(), user);
   return out;
 }
 

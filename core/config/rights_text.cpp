@@ -58,7 +58,8 @@ Result<void> check_placeholder(const std::string& line, std::string_view word, b
     return lower(word).find(kUserPlaceholder) == std::string::npos ? Result<void>()
                                                                    : refuse("write {user} in lower case");
   if (!has_user) return refuse("{user} needs a token with `user_header`");
-  if (at == 0) return refuse("{user} needs a fixed text before it, such as cart/{user}");
+  if (at == 0 || word.find('*') < at)
+    return refuse("{user} needs a fixed text before it, such as cart/{user}");
   return word.rfind(kUserPlaceholder) == at ? Result<void>() : refuse("an entry can have {user} only once");
 }
 

@@ -107,6 +107,19 @@ TEST_CASE("rights: no name lets a user reach what another user reaches") {
   }
 }
 
+TEST_CASE("rights: a name cannot lead from one entry into another") {
+  const auto shared = config::read_rights({"call",
+                                           "cart/{user}, cart/saved-{user}, a/{user}/*, a/old/{user}",
+                                           {},
+                                           "carts.{user}, carts.paid.{user}",
+                                           true});
+  for (const auto* name : {"saved-ada", "old", "paid.ada"})
+    CHECK_FALSE_MESSAGE(shared.value().for_user(name), name);
+  for (const auto* name : {"saved", "older", "paid", "ada@example.org"})
+    CHECK_MESSAGE(shared->for_user(name), name);
+  CHECK_FALSE(config::read_rights({"call", {}, {}, "carts.*.{user}", true}));
+}
+
 TEST_CASE("rights: a key that is for a node is for the one of its name") {
   const Principal n1{"n1", {}, rights_of("node")};
   const Principal old{"n1", {}, rights_of("")};
