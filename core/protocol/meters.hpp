@@ -23,11 +23,11 @@ struct Histogram {
   std::array<std::uint64_t, kBounds.size() + 1> buckets{};
   Duration sum{};
 
-  void note(Duration took) {
+  void note(Duration took, std::uint64_t times = 1) {
     std::size_t at = 0;
     while (at < kBounds.size() && took.count() > kBounds[at]) ++at;
-    ++buckets[at];
-    sum += took;
+    buckets[at] += times;
+    sum += took * static_cast<Duration::rep>(times);
   }
   void operator+=(const Histogram& other) {
     for (std::size_t at = 0; at < buckets.size(); ++at) buckets[at] += other.buckets[at];

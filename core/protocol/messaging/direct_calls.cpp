@@ -52,6 +52,11 @@ void DirectCalls::count(Duration took, const Result<Bytes>& answer) {
   ended_.note(answer ? ErrorCode{} : answer.error().code);
 }
 
+void DirectCalls::note_sample(Duration took) {
+  const LockGuard lock(mutex_);
+  time_.note(took, kTimedOneIn);
+}
+
 void DirectCalls::end_durable(const CallNumber& number) {
   const LockGuard lock(mutex_);
   --open_;
@@ -72,6 +77,8 @@ void DirectCalls::add_to(Meters& meters) const {
   const LockGuard lock(mutex_);
   meters.call_time += time_;
   meters.calls_ended += ended_;
+  for (const auto& one : successes_)
+    meters.calls_ended.counts[0] += one.count.load(std::memory_order_relaxed);
   meters.now.calls_open += open_;
 }
 

@@ -3,6 +3,8 @@
 // thread.
 #pragma once
 
+#include <array>
+#include <atomic>
 #include <cstdint>
 #include <string_view>
 
@@ -36,12 +38,18 @@ class DirectCalls {
   CallAnswer answered(const ReplyRef& to, const Result<Bytes>& answer, Clock now) {
     const CallToken token(to.token);
     if (to.origin != self_ || !token.is_direct()) return nullptr;
-    if (token.kind() == CallToken::Kind::direct) return end(token, [](const OpenCall&) {});
-    if (!answer && !answer.error().answered) return nullptr;  // the loop may retry it
+    if (token.kind() == CallToken::Kind::direct && answer)
+      return end(token, [&](const OpenCall& call) {
+        auto& successes = successes_[token.shard()].count;
+        if ((successes.fetch_add(1, std::memory_order_relaxed) + 1) % kTimedOneIn == 0)
+          note_sample(now() - call.since);
+      });
+    if (token.kind() != CallToken::Kind::direct && !answer && !answer.error().answered)
+      return nullptr;  // the loop may retry it
     return end(token, [&](const OpenCall& call) { count(now() - call.since, answer); });
   }
 
-  /// Adds the calls to durable children that the loop has not seen.
+  /// Adds the calls that the loop has not seen.
   void add_to(Meters& meters) const;
 
   // -- loop thread
@@ -52,6 +60,12 @@ class DirectCalls {
   void settle(const CallNumber& number);
 
  private:
+  /// Of the successful calls to workers that are not durable, for which the clock and the lock cost too much.
+  static constexpr std::uint64_t kTimedOneIn = 32;
+  struct alignas(64) Successes {
+    std::atomic<std::uint64_t> count{0};
+  };
+
   template <class Look>
   CallAnswer end(CallToken token, Look look) {
     CallAnswer answer;
@@ -64,13 +78,15 @@ class DirectCalls {
   }
   void number(const Call& call, PostedMessage& message);
   void count(Duration took, const Result<Bytes>& answer);
+  void note_sample(Duration took);
   void end_durable(const CallNumber& number);
 
   CallTable& table_;
   const NodeId self_;
   Time began_{};
+  std::array<Successes, 1U << CallToken::kShardBits> successes_{};
 
-  // Of calls to durable children.
+  // Of calls to durable children, and of errors and samples.
   mutable Mutex mutex_{};
   CallNumbers numbers_ PH_GUARDED_BY(mutex_){1};  ///< a series beside that of the loop
   std::uint64_t open_ PH_GUARDED_BY(mutex_) = 0;  ///< and not adopted

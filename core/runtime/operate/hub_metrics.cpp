@@ -161,7 +161,9 @@ void add_calls(Builder& b, const MetricSources& from) {
   b.begin(MetricKind::counter, "calls_total", "Completed calls, by result: ok or the error code");
   b.add("result", "ok", core.calls_ended.counts[0]);
   add_codes(b, "result", core.calls_ended);
-  b.histogram("call_seconds", "Duration of calls", core.call_time);
+  b.histogram("call_seconds",
+              "Duration of calls; of those to a local worker that is not durable, one in 32 is timed",
+              core.call_time);
   b.gauge("messages_held", "Messages that wait for a starting or moving child",
           static_cast<double>(core.now.messages_held));
 }

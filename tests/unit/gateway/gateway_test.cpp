@@ -68,6 +68,15 @@ TEST_CASE("gateway: each failure has its status and a problem document") {
   CHECK(status_of(chunked.all()) == 413);
 }
 
+TEST_CASE("gateway: calls to a local worker count in the metrics") {
+  const Port port;
+  for (int i = 0; i < 100; ++i) REQUIRE(status_of(port.ask("POST /v1/call/c/get")) == 200);
+  REQUIRE(status_of(port.ask("POST /v1/call/c/nothing")) == 400);
+  const auto metrics = port.hub->metrics();
+  CHECK(metrics.value("processhub_calls_total", {{"result", "ok"}}) == 100);
+  CHECK(metrics.value("processhub_calls_total", {{"result", "no_such_message"}}) == 1);
+}
+
 TEST_CASE("gateway: no text in a key, message or parameter changes another part of the request") {
   const Port port;
   for (const auto& zero : {std::string("%00"), std::string(1, '\0')})
