@@ -157,11 +157,20 @@ void add_names(Json& value, ShapeOf of) {
   const auto index = [](const Json& number, std::size_t end) {
     return number.is_number_unsigned() ? std::min(number.get<std::size_t>(), end) : end;
   };
+  const auto is_list_of_pairs = [](const Json& list) {
+    return list.is_array() &&
+           std::ranges::all_of(list, [](const Json& one) { return one.is_array() && one.size() == 2; });
+  };
   if (shape.kind == ShapeKind::record) return name_record(value, shape);
   if (shape.kind == ShapeKind::optional && !value.is_null()) return add_names(value, shape.parts[0]);
   if (const auto at = index(value, shape.names.size()); at < shape.names.size() && !shape.names[at].empty())
     value = shape.names[at];
   if (!value.is_structured()) return;
+  if (shape.kind == ShapeKind::map && value.size() == 1 && value.contains(kMapTag) &&
+      is_list_of_pairs(value.front())) {
+    for (auto& pair : value.front()) add_names(pair[1], shape.parts.back());
+    return;
+  }
   if (shape.kind == (value.is_array() ? ShapeKind::list : ShapeKind::map))
     for (auto& element : value) add_names(element, shape.parts.back());
   if (!value.is_array()) return;

@@ -19,6 +19,26 @@ Result<Json> with_names(std::string_view msgpack, detail::ShapeOf shape) {
 
 }  // namespace
 
+Result<const HandlerEntry*> JsonMapping::handler_by_name(std::string_view message,
+                                                         std::string_view body) const {
+  if (!is_lossless_) return nullptr;
+  const HandlerEntry* found = nullptr;
+  bool is_ambiguous = false;
+  for (const auto& name : worker_types_.names()) {
+    const auto* handler = worker_types_.find(name)->find(message);
+    if (handler == nullptr) continue;
+    is_ambiguous = is_ambiguous ||
+                   (found != nullptr && (found->type != handler->type || found->schemas != handler->schemas));
+    found = handler;
+  }
+  if (found != nullptr && !is_ambiguous) return found;
+  if (body.find_first_not_of("{} \t\r\n") == std::string_view::npos) return nullptr;
+  return {ErrorCode::no_such_message,
+          "lossless JSON needs the receiver's class, which this node does not know, and it has " +
+              std::string(is_ambiguous ? "several messages" : "no message") + " called '" +
+              shortened(message) + "'"};
+}
+
 Result<Bytes> JsonMapping::read_message(std::string_view body, const HandlerEntry* handler) {
   const bool is_empty = body.find_first_not_of(" \t\r\n") == std::string_view::npos;
   auto message = config::parse_json_to_msgpack(is_empty ? "{}" : body);
@@ -37,6 +57,7 @@ Result<std::string> JsonMapping::read_filter(const std::string& field, std::stri
   const auto* found = is_lossless_ && type != nullptr ? types_.of_view(type->view).field(field) : nullptr;
   const auto* of = found != nullptr ? found->type : &JsonType::any();
   if (of->kind == optional) of = of->parts[0];
+  if (of->kind == bytes) return {ErrorCode::invalid, shortened(field) + ": a filter cannot compare bytes"};
   if (of->kind != time && of->kind != duration) return std::string(value);
   const auto count = read_lossless(value, *of);
   if (!count) return {ErrorCode::invalid, shortened(field) + ": " + count.error().message};

@@ -20,6 +20,9 @@ class JsonMapping {
   /// Null: the mapping is the plain one.
   JsonTypes* lossless_types() { return is_lossless_ ? &types_ : nullptr; }
 
+  /// For a receiver whose class is not known here. Null: any body will do. An error: the lossless mapping
+  /// would have to guess what its strings mean.
+  Result<const HandlerEntry*> handler_by_name(std::string_view message, std::string_view body) const;
   Result<Bytes> read_message(std::string_view body, const HandlerEntry* handler);
   /// The value of a query's parameter, as FieldEquals takes it.
   Result<std::string> read_filter(const std::string& field, std::string_view value, const WorkerClass* type);

@@ -137,6 +137,14 @@ void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& co
   if (!options) return responder->finish(options.error());
   const auto* type = hub.worker_class_of(route.id);
   const auto* handler = type != nullptr ? type->find(route.message) : nullptr;
+  if (type == nullptr) {
+    const auto by_name = json.handler_by_name(route.message, exchange->body);
+    if (!by_name) {
+      const auto exists = route.verb == "send" ? Result<void>() : check_exists(hub, route.id);
+      return responder->finish(exists ? by_name.error() : exists.error());
+    }
+    handler = *by_name;
+  }
   auto body = json.read_message(exchange->body, handler);
   if (!body) return responder->finish(body.error());
   const TraceScope scope(responder->trace());

@@ -1,9 +1,15 @@
 """The worker of python_gateway_test.py."""
 
+import enum
 from dataclasses import dataclass, field
 from datetime import datetime
 
 import processhub
+
+
+class Size(enum.Enum):
+    small = 1
+    large = 5
 
 
 @dataclass
@@ -20,6 +26,10 @@ class Porter:
     async def who(self, seconds: float = 0):
         await self.ctx.sleep(seconds)
         return list(self.ctx.caller)
+
+    @processhub.handler
+    def count(self, size: Size) -> dict[Size, Size]:
+        return {size: Size.small}
 
     @processhub.handler
     def weigh(self, parcel: Parcel) -> Parcel:

@@ -26,6 +26,9 @@ class PythonGatewayTest(OrdersTest):
     def test_values_follow_the_type_hints(self):
         parcel = {'sent': '2027-01-15T08:00:00Z', 'id': str(2**62 + 1), 'seal': '/w==', 'weights': {'7': 0.5}}
         self.assertEqual(self.call('weigh', {'parcel': parcel}), parcel)
+        self.assertEqual(self.call('count', {'size': 'large'}), {'large': 'small'})
+        for sent in '2027-01-15T08:00:00.123456789Z', '2300-12-31T00:00:00Z':
+            self.assertEqual(self.call('weigh', {'parcel': parcel | {'sent': sent}})['status'], 400)
         document = self.http('GET', 'openapi.json', token='x', **{'X-User': 'ada'}).value
         self.assertEqual(document['components']['schemas']['Parcel']['properties']['id'],
                          {'type': 'string', 'format': 'int64', 'default': '0'})

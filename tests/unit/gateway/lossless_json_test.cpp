@@ -63,11 +63,20 @@ struct Everything {
                     by_others, by_bytes, by_record, repeated, plain)
 };
 
+struct Labels {
+  std::map<std::int64_t, Point> by_number{};
+  PROCESSHUB_FIELDS(by_number)
+};
+
 struct Box : Worker {
-  static void handlers(Handlers<Box>& h) { h.on<&Box::put>().on<&Box::get>().on<&Box::scalars>(); }
+  static void handlers(Handlers<Box>& h) {
+    h.on<&Box::put>().on<&Box::get>().on<&Box::scalars>().view<&Box::view>();
+  }
   void put(const Everything& message) { content = message; }
   Everything get(const Get& /*message*/) const { return content; }
   Scalars scalars(const Scalars& message) { return content.scalars = message; }
+  Labels view() const { return {{{7, {content.scalars.id, "x"}}}}; }
+  Everything& state() { return content; }
   Everything content{};
 };
 
@@ -192,6 +201,18 @@ TEST_CASE("lossless JSON: the forms are protobuf's, and what would change a valu
     const auto answer = port.ask("POST /v1/call/box/1/scalars", "{\"" + field + "\": " + value + "}");
     CHECK_MESSAGE((status_of(answer) == 400 && has(answer, field + ": ")), value, "\n", answer);
   }
+}
+
+TEST_CASE("lossless JSON: a message for a child that does not exist yet, and a view with a map of structs") {
+  Boxes port;
+  CHECK(status_of(port.ask("POST /v1/send/late/scalars", R"({"id": "5", "bytes": "/wA="})")) == 202);
+  CHECK(status_of(port.ask("POST /v1/send/late/unknown", R"({"bytes": "/wA="})")) == 400);
+  CHECK(status_of(port.ask("POST /v1/call/late/unknown", R"({"bytes": "/wA="})")) == 404);
+  REQUIRE(port.hub->start_child({.id = "late", .type = "box", .durable = true}).get());
+  CHECK(eventually(
+      [&] { return port.json("POST /v1/call/late/get").at("/scalars/bytes"_json_pointer) == "/wA="; }));
+  CHECK(port.json("GET /v1/views/box").at("/rows/0/view/by_number"_json_pointer) ==
+        Json::parse(R"({"7": {"x": "5", "label": "x"}})"));
 }
 
 TEST_CASE("lossless JSON: openapi.json has operation ids, named schemas, formats and defaults") {

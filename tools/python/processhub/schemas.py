@@ -34,6 +34,18 @@ def _with_defaults(record: Schema, defaults: dict[str, Any]) -> Schema:
     return record
 
 
+def _exact_enum(cls: type[enum.Enum]) -> Schema:
+    """A member travels as its value. The gateway knows names for small numbers, as in C++."""
+    values = [member.value for member in cls]
+    if issubclass(cls, enum.Flag):
+        return {'type': 'integer'}
+    if values and all(type(value) is int and 0 <= value < 128 for value in values):
+        names = {member.value: member.name for member in cls}
+        return {'title': cls.__name__, 'names': [names.get(value, '') for value in range(max(values) + 1)]}
+    kinds = {type(value) for value in values}
+    return {'type': 'string'} if kinds == {str} else {'type': 'integer'} if kinds == {int} else {}
+
+
 def _schema(hint: Any, outer: tuple[type, ...], use: Use = 'message') -> Schema:
     """`outer`: the classes around it. One that contains itself accepts anything there."""
     origin, parts = typing.get_origin(hint), typing.get_args(hint)
@@ -63,7 +75,7 @@ def _schema(hint: Any, outer: tuple[type, ...], use: Use = 'message') -> Schema:
     if in_view and issubclass(hint, enum.Flag):
         return {'type': 'integer'}
     if issubclass(hint, enum.Enum):
-        return {'enum': [member.name for member in hint]}
+        return _exact_enum(hint) if is_exact else {'enum': [member.name for member in hint]}
     if (is_record(hint) or is_typed_dict(hint)) and hint not in outer:
         record = _record(fields_of(hint)[0], (*outer, hint), use)
         if is_named_tuple(hint) and not in_view:

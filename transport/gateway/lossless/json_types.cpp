@@ -167,6 +167,7 @@ const JsonType& JsonTypes::of_sent(const Bytes& schemas, const std::string& part
 
 const JsonType& JsonTypes::from_schema(const Json& schema) {
   auto& type = all_.emplace_back(JsonType{kind_of_scalar(schema), false, 1});
+  if (type.kind == JsonKind::time) type.finest = 1'000;  // a datetime has microseconds
   if (const auto* value = value_of_optional(schema)) {
     type.kind = JsonKind::optional;
     type.parts = {&from_schema(*value)};
@@ -187,6 +188,11 @@ const JsonType& JsonTypes::from_schema(const Json& schema) {
   } else if (schema_part(schema, "type") == "array") {
     type.kind = JsonKind::list;
     type.parts = {&from_schema(schema_part(schema, "items"))};
+  } else if (const auto& names = schema_part(schema, "names"); names.is_array()) {
+    type.kind = JsonKind::enumeration;
+    for (const auto& name : names) type.names.push_back(name.is_string() ? name.get<std::string>() : "");
+    if (const auto& title = schema_part(schema, "title"); title.is_string())
+      type.name = title.get<std::string>();
   } else if (schema.contains("enum")) {
     type.schema = {{"enum", schema["enum"]}};
   }

@@ -47,6 +47,7 @@ struct JsonType {
   Kind kind = Kind::any;
   bool is_unsigned = false;
   std::int64_t nanoseconds = 0;  ///< the unit of a duration or time
+  std::int64_t finest = 1;       ///< the step between two counts that it can hold
   std::vector<const JsonType*> parts{};
   std::string name{};           ///< of a record or an enumeration; it may be empty
   std::vector<Field> fields{};  ///< in the order of the struct

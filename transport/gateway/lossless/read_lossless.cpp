@@ -72,11 +72,11 @@ Json read_time(const Json& json, const JsonType& type) {
   const auto value = is_time ? parse_time(text) : parse_seconds(text);
   if (!value)
     refuse_value(is_time ? R"(a time such as "2027-01-15T08:00:00Z")" : R"(a duration such as "1.5s")", json);
-  if (*value % type.nanoseconds != 0)
+  if (*value % (type.nanoseconds * type.finest) != 0)
     throw BadRequest(json_line(json) + " is more exact than this field, whose unit is " +
-                     duration_text(type.nanoseconds));
+                     duration_text(type.nanoseconds * type.finest));
   const auto count = *value / type.nanoseconds;
-  if (count < INT64_MIN || count > UINT64_MAX)
+  if (count < INT64_MIN || count > (type.is_unsigned ? UINT64_MAX : INT64_MAX))
     throw BadRequest(json_line(json) + " is out of this field's range");
   return count < 0 ? Json(static_cast<std::int64_t>(count)) : Json(static_cast<std::uint64_t>(count));
 }
