@@ -18,6 +18,8 @@ std::string mistake_in_entity(const std::string& name, const EntityOptions& opti
   if (const auto good = check_stored_name("its name", name); !good) return good.error().message;
   if (name.find('/') != std::string::npos) return "its name must not contain '/', which separates the key";
   if (options.idle.count() <= 0) return "idle must be above 0";
+  if (type->workflow_version != 0 && (!options.durable || options.hosted || options.expire_after))
+    return "a workflow is durable, runs in no host, and is erased after `keep` instead of expire_after";
   if (options.expire_after && options.expire_after->count() <= 0) return "expire_after must be above 0";
   if (options.expire_after && !options.durable) return "expire_after needs durable = true";
   if (options.hosted && options.executor == Executor::dedicated)

@@ -148,8 +148,12 @@ Json schema_of(ShapeOf shape) {
 
 Json describe_type(const WorkerClass& type) {
   auto messages = Json::array();
-  for (const auto& handler : type.handlers) messages.push_back(describe_handler(handler));
-  return {{"type", type.type}, {"takes_any_message", type.raw != nullptr}, {"messages", std::move(messages)}};
+  for (const auto& handler : type.handlers)
+    if (!handler.name.starts_with("ph.")) messages.push_back(describe_handler(handler));
+  Json out{
+      {"type", type.type}, {"takes_any_message", type.raw != nullptr}, {"messages", std::move(messages)}};
+  if (type.workflow_version != 0) out["workflow_version"] = type.workflow_version;
+  return out;
 }
 
 void add_names(Json& value, ShapeOf of) {

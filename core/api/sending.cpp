@@ -1,11 +1,14 @@
 #include "core/api/sending.hpp"
 
 #include <algorithm>
+#include <array>
 #include <utility>
 
 #include "core/api/msgpack_json.hpp"
 #include "core/api/span.hpp"
+#include "core/base/hash.hpp"
 #include "core/base/text/strings.hpp"
+#include "processhub/send_answer.hpp"
 #include "processhub/time.hpp"
 
 namespace processhub {
@@ -44,6 +47,11 @@ std::string SentOrigin::text() const {
   if (caller) out[std::string(to_string(caller->kind))] = caller->name;
   if (caller && !caller->user.empty()) out["user"] = caller->user;
   if (!trace_state.empty()) out["tracestate"] = trace_state;
+  if (reply_to) {
+    out["reply_to"] = reply_to->id;
+    out["label"] = reply_to->label;
+    out["reply_hash"] = static_cast<std::uint32_t>(hash64(reply_to->id));  // SQL cannot compute its partition
+  }
   return out.is_null() ? std::string() : json_line(out);
 }
 
@@ -55,10 +63,42 @@ SentOrigin SentOrigin::parse(std::string_view text) {
     return found != all.end() && found->is_string() ? found->get<std::string>() : std::string();
   };
   SentOrigin out{nullptr, text_of("tracestate")};
+  if (auto id = text_of("reply_to"); !id.empty()) out.reply_to = {std::move(id), text_of("label")};
   for (const auto kind : {CallerInfo::Kind::key, CallerInfo::Kind::token})
     if (auto name = text_of(to_string(kind)); !name.empty())
       out.caller = counted(CallerInfo{kind, std::move(name), text_of("user")});
   return out;
+}
+
+Result<Bytes> embeddable_value(std::string_view msgpack) {
+  using Nested = std::array<std::array<std::array<detail::EncodedValue, 1>, 1>, 1>;
+  if (msgpack.empty()) return Bytes();
+  if (msgpack.size() > kMaxSentBody)
+    return {ErrorCode::invalid,
+            "it has " + std::to_string(msgpack.size()) + " bytes, and the limit is 1 MiB"};
+  auto nested = decode<Nested>("\x91\x91\x91" + Bytes(msgpack));
+  if (!nested) return {ErrorCode::invalid, "it is no msgpack, or is nested too deep"};
+  return std::move((*nested)[0][0][0].bytes);
+}
+
+Bytes answer_body(const std::string& label, const Result<Bytes>& answer) {
+  const auto unsendable = [&](const std::string& why) {
+    return encode(SendAnswer{label, {}, {{ErrorCode::no_reply, "the answer cannot be sent: " + why, true}}});
+  };
+  auto value = embeddable_value(answer ? std::string_view(*answer) : std::string_view());
+  if (!value) return unsendable(value.error().message);
+  auto body =
+      encode(SendAnswer{label,
+                        {std::move(*value)},
+                        answer ? std::nullopt : std::optional(detail::StoredError::of(answer.error()))});
+  return body.size() <= kMaxSentBody ? std::move(body) : unsendable("it is larger than 1 MiB");
+}
+
+Bytes dropped_body(std::string_view label) {
+  const auto error = Error::of("dropped", "an operator has dropped the message", ErrorCode::discarded);
+  Bytes body("\x93\xdb");
+  for (const unsigned shift : {24U, 16U, 8U, 0U}) body += static_cast<char>(label.size() >> shift);
+  return body.append(label).append("\xc0").append(encode(detail::StoredError::of(error)));
 }
 
 Result<void> check_stored_name(std::string_view what, std::string_view name) {

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -26,6 +27,9 @@ inline constexpr std::string_view kCycleProbe = "ph.cycle_probe";
 /// message's number.
 inline constexpr std::string_view kStopEntity = "ph.stop";
 
+/// The name of SendAnswer. Only the library sends it.
+inline constexpr std::string_view kAnswerMessage = "ph.answer";
+
 struct SendEnvelope {
   std::string message{};
   Bytes body{};
@@ -35,6 +39,8 @@ struct SendEnvelope {
 };
 
 inline constexpr const char* kInterruptedByStop = "a stop of the entity has interrupted the handler";
+inline constexpr const char* kOnlyAsAnswer =
+    "the message 'ph.answer' is reserved for the answers to sent messages";
 inline constexpr const char* kSendNeedsStore = "send needs a store, and this node has none (option store)";
 
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);
@@ -49,10 +55,26 @@ std::string tag_with_trace(std::string tag, const Trace& trace);
 Trace trace_in_tag(std::string_view tag);
 std::string tag_without_trace(std::string_view tag);
 
+/// Who gets the answer to a sent message.
+struct ReplyAddress {
+  std::string id{};
+  std::string label{};
+  PROCESSHUB_FIELDS(id, label)
+};
+/// The msgpack value, encoded again. An error: it could not be read back from a message or a record.
+Result<Bytes> embeddable_value(std::string_view msgpack);
+/// A SendAnswer. An answer that cannot be sent becomes the error `no_reply`.
+Bytes answer_body(const std::string& label, const Result<Bytes>& answer);
+/// The store answers a message that an operator drops. The tag is this text before that of the message.
+inline constexpr std::string_view kDroppedTag = "ph.dropped-";
+/// A SendAnswer with that error. The label is always a str32, because PostgreSQL builds the same bytes.
+Bytes dropped_body(std::string_view label);
+
 /// What the store keeps about the sender of a message, from format 3 on.
 struct SentOrigin {
   CallerPtr caller{};
   std::string trace_state{};
+  std::optional<ReplyAddress> reply_to{};
 
   static SentOrigin of(CallerPtr caller, const Trace& trace);
   /// A JSON object; empty if there is nothing to say.

@@ -67,6 +67,8 @@ enum class Mutation : std::uint8_t {
   commits_failed_transactions,  ///< the changes of a transactional handler stay although it returns an error
   doorbells_begin_entities,     ///< a doorbell starts a new entity although its inbox is empty
   mailbox_goes_first,           ///< sent messages and reminders wait until no call does
+  replays_newer_version,        ///< older code continues a workflow of a newer version
+  forgets_open_runs,            ///< nothing activates a workflow that was lost during a run
   effects_before_saves,         ///< a blocking function starts before the state is saved
   express_passes_fence,         ///< a message takes the express line although a fence waits
   leaves_bucket_early,          ///< a message leaves its bucket before it is in the mailbox

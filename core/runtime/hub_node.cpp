@@ -46,11 +46,13 @@ std::string told_publisher(const HubConfig& config, const BoundAddresses& bound)
   return config.advertise.substr(0, config.advertise.rfind(':')) + bound.publisher.substr(port);
 }
 
-std::shared_ptr<CrashSite> watch_for_crashes(const HubConfig& config, NodeId node,
-                                             const NodeStorage& storage) {
+std::shared_ptr<CrashSite> watch_for_crashes(const HubConfig& config, NodeId node, const NodeStorage& storage,
+                                             const WorkerTypes& types) {
   if (!config.crash_handler) return nullptr;
   install_crash_handler();
-  return std::make_shared<CrashSite>(config, node, storage.notes != nullptr);
+  auto workflows = types.names();
+  std::erase_if(workflows, [&](const auto& name) { return types.find(name)->workflow_version == 0; });
+  return std::make_shared<CrashSite>(config, node, storage.notes != nullptr, std::move(workflows));
 }
 
 }  // namespace
@@ -95,7 +97,7 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
       shared_(shared),
       endpoint_(network.told.router),
       storage_(std::move(storage)),
-      crash_site_(watch_for_crashes(config_, id_, storage_)),
+      crash_site_(watch_for_crashes(config_, id_, storage_, *shared_.types)),
       watch_({[this](const std::string& id) { return registry_.lookup(id); },
               [this](const std::string& parent) { return registry_.children_of(parent); }},
              [this](std::uint64_t serial, MonitorId monitor, ChildNews news) {

@@ -7,6 +7,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 
@@ -301,6 +302,9 @@ Answer Transactions::on(const Resolve& resolve) {
     if (!message || (!resolve.receiver.empty() && resolve.receiver != message->receiver)) continue;
     Answer answer{.ids = {message->receiver}};
     if (!resolve.retry || box == Box::dead) tables_.erase_message(box, message->receiver, message->number);
+    if (const auto to = resolve.retry ? std::nullopt : SentOrigin::parse(message->origin).reply_to)
+      append(Box::waiting, {to->id, 0, std::string(kDroppedTag) + message->tag, std::string(kAnswerMessage),
+                            dropped_body(to->label), 0, now_});
     message->retry_at = 0;
     if (resolve.retry && box == Box::waiting) tables_.put_message(box, *message);
     if (resolve.retry && box == Box::dead) {

@@ -82,6 +82,8 @@ class WorkerExecutor : public WorkerClock {
   /// Runs `work` later, where it may block, and then destroys it. False: there is no thread for it, and it is
   /// destroyed at once.
   virtual bool run_blocking(std::function<void()> work) = 0;
+  /// Not predictable, except in the simulator.
+  virtual std::uint64_t random_bits() = 0;
 
   // The rest concerns threads, and is optional.
 

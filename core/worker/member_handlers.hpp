@@ -34,6 +34,17 @@ class MemberHandlers {
              *found <= (own | protocol::kSchemaBits);
     });
   }
+  /// Among the members that are up, and this node.
+  std::uint32_t lowest_workflow_version(const WorkerClass& type) const {
+    const auto first = protocol::workflow_offer(type.type, 0);
+    auto lowest = first + type.workflow_version;
+    const LockGuard lock(mutex_);
+    for (const auto& [name, member] : members_) {
+      const auto found = std::ranges::upper_bound(member.offers, first);
+      if (member.counts_until == kNever && found != member.offers.end()) lowest = std::min(lowest, *found);
+    }
+    return static_cast<std::uint32_t>(lowest - first);
+  }
 
  private:
   struct Member {

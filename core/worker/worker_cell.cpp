@@ -75,7 +75,9 @@ bool WorkerCell::free_to_freeze() {
   if (freeze.was_cancelled.exchange(false)) stop_awaiting_spawned();
   // The stop that follows a freeze without state waits for the store.
   const auto owes_answers = [this] {
-    return durable_ && freeze.how == Freeze::without_state
+    const bool is_workflow = worker_class() != nullptr && worker_class()->workflow_version != 0;
+    if (is_workflow && is_asked_to_freeze()) return false;  // its callers follow it
+    return durable_ && (is_workflow || freeze.how == Freeze::without_state)
                ? durable_->handlers.has_waiting_caller(engine().executor().now())
                : turn().owes_answers();
   };

@@ -101,6 +101,11 @@ const Metadata& WorkerContext::metadata() const {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): an override keeps it
+void WorkerContext::send_for_answer_raw(std::string_view, std::string_view, Bytes, std::string_view) {
+  throw std::logic_error(
+      "processhub: send_for_answer needs a durable worker with a handler for ph::SendAnswer");
+}
+
 void WorkerContext::send_raw(std::string_view, std::string_view, Bytes, SendOptions) {
   throw std::logic_error("processhub: this context has no store to send to");
 }

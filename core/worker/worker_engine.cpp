@@ -59,8 +59,8 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
 SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, bool altered) {
   const auto& kind = *start.spec->spec.kind;
   const auto* worker_class = start.keep_state ? state_keeper().get() : options_.find_class(kind.type);
-  const bool wants_host =
-      worker_class != nullptr && !start.keep_state && (start.hosted || worker_class->needs_host);
+  const bool wants_host = worker_class != nullptr && !start.keep_state &&
+                          (start.hosted || worker_class->needs_host) && worker_class->workflow_version == 0;
   const auto* proxy = wants_host ? executor_->hosted_class(*worker_class) : nullptr;
   const auto make = [&] {
     SetupPtr setup(

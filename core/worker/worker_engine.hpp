@@ -39,6 +39,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
     std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
     std::shared_ptr<SpanSink> spans{};       ///< null: none are recorded
     std::shared_ptr<PriorityProxy> proxy{};  ///< may be null
+    bool recreates_workflows = false;        ///< for the test kit: the activation ends after each step
   };
   /// As the options of the same names say.
   struct Limits {
@@ -110,6 +111,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   const std::string& hub_id() const { return hub_id_; }
   const Options& options() const { return options_; }
   const Limits& limits() const { return limits_; }
+  const DurableLife::Limits& durable_limits() const { return durable_limits_; }
   WorkerExecutor& executor() const { return *executor_; }
   EventPort& port() { return port_; }
   WorkerCounters& counters() { return counters_; }

@@ -135,6 +135,10 @@ void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
       node.on_event(protocol::event::StoreAnswered{std::move(stored), {}});
     });
   };
+  durable_->ring = [this](const std::string& receiver) {
+    const DurableLife::Turn not_held(nullptr);
+    with_node([&](WorkerEvents& node) { node.cast_from_worker(receiver, kDoorbell, {}, {}); });
+  };
   if (start.tells_saves) durable_->saves.report = report;
   durable_->saves.report_short_delays = report;
   if (setup().view == nullptr || follows()) return;
@@ -150,8 +154,7 @@ bool WorkerObject::when_saved(const std::function<void()>& then) {
   if (durable_->in_waiting_transaction())
     throw std::logic_error(
         "processhub: saved() cannot be awaited in a transactional handler, or that of a sent message, "
-        "because nothing is saved until it ends. For a workflow of several steps, send the next step as a "
-        "message");
+        "because nothing is saved until it ends. For several steps, write a workflow");
   // A host cannot encode its state in the middle of a step.
   if (!durable_->has_unsaved_changes(setup().hosted ? DurableLife::State() : [this] { return record(); }))
     return false;
@@ -221,7 +224,7 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
     store::Message sent{std::string(to),  0, {}, std::move(envelope.message), std::move(envelope.body),
                         envelope.after_us};
     if (!key.empty()) sent.set_key({}, key, durable_->key_retention());
-    return send_with_save(std::move(sent));
+    return durable_->send_with_save(std::move(sent));
   }
   const auto on_answer = [engine = engine().weak_from_this(), to = std::string(to),
                           name = envelope.message](const Result<Bytes>& stored) {
@@ -236,9 +239,19 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
   });
 }
 
-void WorkerObject::send_with_save(store::Message message) {
-  const auto to = message.receiver;
-  if (durable_->transactions().send(std::move(message))) cast_raw(to, kDoorbell, {});
+void WorkerObject::send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
+                                       std::string_view label) {
+  if (!durable_ || (worker_class()->find(kAnswerMessage) == nullptr && worker_class()->raw == nullptr))
+    return WorkerContext::send_for_answer_raw(to, message, std::move(body), label);
+  auto envelope = envelope_of(message, std::move(body), {});
+  for (const auto& good : {check_send(to, envelope), check_stored_name("send_for_answer: the label", label),
+                           check_stored_name("send_for_answer: the sender's id", id())})
+    if (!good) throw std::invalid_argument(good.error().message);
+  if (durable_->saves.store().format() < 3)
+    throw std::runtime_error(std::string("send_for_answer: ") + store::kNeedsFormat3);
+  if (!durable_->admit_effect()) return;
+  durable_->send_with_save({std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body)},
+                           ReplyAddress{id(), std::string(label)});
 }
 
 Bytes WorkerObject::record() {

@@ -75,8 +75,8 @@ class WorkerObject : public CellContext {
                   Bytes body) override;
   void forget_reminder(std::string_view name) override;
   void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) override;
-  /// Adds the message to the next save, and rings its receiver afterwards.
-  void send_with_save(store::Message message);
+  void send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
+                           std::string_view label) override;
   /// Makes the next save write its view. User code; if that fails, the worker goes on with its old row.
   Result<void> rebuild_view();
   /// Its state as the store keeps it.

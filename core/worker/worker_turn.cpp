@@ -91,7 +91,8 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   auto& call = std::get<protocol::PostedMessage>(item->work);
   const auto* handler = cell.worker_class()->find(call.message);
-  if ((handler != nullptr && handler->reads) || durable.saves.is_passive()) return false;
+  if ((handler != nullptr && handler->reads) || ignores_keys(handler) || durable.saves.is_passive())
+    return false;
   if (durable.saves.store().format() < 3)
     return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
   if (durable.keys().is_looked_up(*call.number->key)) return false;
@@ -340,6 +341,8 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
   const bool is_call = !message.topic && wants_answer(message);
   if (cell_->durable() != nullptr) {
+    if (message.message == kAnswerMessage)
+      return engine_.discard(*cell_, message, {ErrorCode::refused, kOnlyAsAnswer}), true;
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
     run.reads =
         handler != nullptr && handler->reads && !(cell_->follows() && cell_->worker_class()->has_table);

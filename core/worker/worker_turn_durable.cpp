@@ -161,9 +161,12 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   durable.begin(run);
   running_code.handler = run.number;
   const bool answers = ends_with_answer(run);
-  Delivery delivery{
-      message.message, message.body, message.named_reply, answers ? durable.reply_of(run) : nullptr, {},
-      !caller};
+  Delivery delivery{message.message,
+                    message.body,
+                    message.named_reply,
+                    answers ? durable.reply_of(run) : nullptr,
+                    {},
+                    !caller && !run.reply_to};
   if (!caller && run.handler != nullptr && (answers || run.answers_later()))
     delivery.reply =
         std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, durable.reply_of(run));

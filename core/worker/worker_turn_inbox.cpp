@@ -63,7 +63,7 @@ bool takes_without_handler(Durable& durable, Inbox& inbox, store::Message& messa
 bool moves_to_inbox(WorkerCell& cell, const ReminderBook::Key& key, const Reminder& reminder) {
   auto& durable = *cell.durable();
   if (auto delayed = reminder.message == kSendMessage ? decode<SendEnvelope>(reminder.body) : Error{}) {
-    cell.send_with_save(
+    durable.send_with_save(
         {cell.id(), 0, std::move(delayed->tag), std::move(delayed->message), std::move(delayed->body)});
     return true;
   }
@@ -77,7 +77,7 @@ bool moves_to_inbox(WorkerCell& cell, const ReminderBook::Key& key, const Remind
   if (is_kept) {
     const auto tag = durable.reminders.call_id_of(key);
     durable.transactions().inbox.reminder_errors[tag] = why;
-    cell.send_with_save({cell.id(), 0, tag, storable_text(reminder.message), reminder.body});
+    durable.send_with_save({cell.id(), 0, tag, storable_text(reminder.message), reminder.body});
   } else {
     protocol::PostedMessage lost{reminder.message};
     cell.engine().discard(cell, lost, {ErrorCode::worker_crashed, why});
@@ -131,9 +131,11 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
     protocol::PostedMessage message{sent->name};
     HandlerRun run{HandlerRun::Way::sent, cell_->worker_class()->find(sent->name), &message,
                    tag_without_trace(sent->tag)};
+    auto origin = SentOrigin::parse(sent->origin);
+    if (origin.reply_to) run.reply_to = std::make_shared<const ReplyAddress>(std::move(*origin.reply_to));
     if (!durable.may_begin(run)) break;
     message.body = std::move(sent->body);
-    auto origin = SentOrigin::parse(sent->origin);
+    message.named_reply = run.reply_to != nullptr;
     message.caller = std::move(origin.caller);
     if (const auto trace = trace_in_tag(sent->tag))
       message.trace = std::make_shared<const Trace>(trace.with_state(origin.trace_state));

@@ -14,6 +14,7 @@
 #include <string>
 #include <vector>
 
+#include "core/api/sending.hpp"
 #include "tests/support/key_and_view_samples.hpp"
 #include "tests/support/store_histories.hpp"
 
@@ -259,6 +260,8 @@ class TransactionHistory {
     Message made{to, 0, "tag-" + std::to_string(++counter_), "name", Bytes(below(4), '\0'), delay};
     if (below(4) == 0) made.key = samples_.key_of_send();
     if (counter_ % 3 == 0) made.origin = R"({"token":"a\"b"})";
+    if (counter_ % 3 == 1 && delay == 0)
+      made.origin = processhub::SentOrigin{.reply_to = {{to, "\xc3\xa9'" + made.tag}}}.text();
     if (delay != 0) last_delayed_ = made.tag;
     return made;
   }

@@ -58,7 +58,7 @@ CrashMark mark_of(const CrashContacts& contacts, std::span<char*> argv) {
       static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count())};
   if (argv.size() > kUidArgument) mark.uid = store::uid_of(argv[kUidArgument]);
   if (argv.size() > kTimeArgument) mark.time_us = std::strtoull(argv[kTimeArgument], nullptr, 10);
-  if (contacts.isolates) mark.isolated_type = argv[kTypeArgument];
+  if (contacts.isolates_type(argv[kTypeArgument])) mark.isolated_type = argv[kTypeArgument];
   std::istringstream frames(argv[kStackArgument]);
   for (std::string frame; std::getline(frames, frame);) mark.stack.push_back(shown_text(frame));
   return mark;

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -20,6 +21,12 @@ struct EntityOptions {
   /// A dormant durable entity is erased when it has not been saved for so long, unless a message or a
   /// reminder waits for it. None: it stays.
   std::optional<std::chrono::milliseconds> expire_after{};
+};
+
+struct WorkflowOptions {
+  std::uint16_t version = 1;  ///< from 1. Raise it when the steps change; see Steps::version()
+  std::chrono::milliseconds keep = std::chrono::hours(7 * 24);  ///< from its end until it is erased
+  std::chrono::milliseconds idle = std::chrono::seconds(5);     ///< of waiting, until it is dormant
 };
 
 /// A section [entity.TYPE]: it declares a registered type an entity type. What it sets overrides the code.

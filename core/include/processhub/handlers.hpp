@@ -44,7 +44,9 @@ struct HandlerEntry {
   Bytes schemas{};  ///< of a handler in another language: its JSON schemas, as the host has sent them
   bool transactional = false;
   bool reentrant = false;    ///< it is not exclusive, whatever its class or entity type says
-  bool never_fails = false;  ///< it cannot answer with an error
+  bool never_fails = false;  ///< it cannot answer with an error that has to be undone
+  /// Its errors change nothing, and it may get a message twice. A call that it keeps follows the entity.
+  bool of_workflow = false;
 };
 
 /// How a worker class makes its view.

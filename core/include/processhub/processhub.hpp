@@ -22,6 +22,7 @@
 #include "processhub/reply.hpp"
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
+#include "processhub/send_answer.hpp"
 #include "processhub/status.hpp"
 #include "processhub/strategy_catalog.hpp"
 #include "processhub/table.hpp"

@@ -47,6 +47,7 @@ struct WorkerClass {
   /// Sets the state of a running worker back to what `record` has returned. Null: it cannot.
   void (*restore)(Worker&, std::string_view) = nullptr;
   ViewEntry view{};
+  std::uint32_t workflow_version = 0;  ///< 0: it is no workflow
 
   PROCESSHUB_API const HandlerEntry* find(std::string_view message) const;
 };
@@ -174,6 +175,14 @@ class PROCESSHUB_API WorkerTypes {
     c.entity = options;
     return add(std::move(c));
   }
+  /// A workflow type: W has `Flow<Output> run(Steps&, Input)`, and may receive these signals. Both functions
+  /// need <processhub/workflow.hpp>.
+  template <class W, class... Signals>
+  WorkerTypes& workflow(std::string type, WorkflowOptions options = {});
+  /// `factory()` returns a W or a std::unique_ptr<W>. It is called for each replay, on several threads at
+  /// once.
+  template <class W, class... Signals, class Factory>
+  WorkerTypes& workflow(std::string type, WorkflowOptions options, Factory factory);
   /// Registers a class built by hand. A repeated type name or two handlers of one name make `error()`
   /// non-empty.
   WorkerTypes& add(WorkerClass worker_class);

@@ -151,6 +151,13 @@ class PROCESSHUB_API WorkerContext {
   void send(std::string_view to, const M& message, SendOptions options = {}) {
     send_raw(to, message_name<M>(), detail::encode_labelled(message), options);
   }
+  /// Like send(), and the receiver's answer or error comes back exactly once, as a SendAnswer with this label
+  /// of 1 to 255 bytes without spaces. Throws std::logic_error unless this worker is durable and handles
+  /// SendAnswer. It needs store format 3.
+  template <class M>
+  void send_for_answer(std::string_view to, const M& message, std::string_view label) {
+    send_for_answer_raw(to, message_name<M>(), detail::encode_labelled(message), label);
+  }
   /// Asks another child; `then` runs as a turn of this worker, exactly once, unless the worker stops first.
   template <class R = detail::DeducedAnswer, class M, class F>
   void call(std::string_view to, const M& message, std::chrono::milliseconds timeout, F then) {
@@ -385,6 +392,8 @@ class PROCESSHUB_API WorkerContext {
                           std::string_view message, Bytes body);
   virtual void forget_reminder(std::string_view name);
   virtual void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options);
+  virtual void send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
+                                   std::string_view label);
 
   /// What the members above ask. Throws std::logic_error where there is no hub.
   virtual HubAccess& hub();

@@ -2,9 +2,26 @@
 
 #include <algorithm>
 
+#include "core/api/workflows.hpp"
 #include "core/base/hash.hpp"
 
 namespace processhub::protocol {
+
+namespace {
+
+/// A workflow that is blocked also tries again.
+void restart_entity(Parts& hub, const event::RestartChild& e) {
+  constexpr Duration kPatience = std::chrono::seconds(5);
+  auto restarted = hub.activations.restart(e.id);
+  if (!restarted || !hub.placement.facts().partitions().types().is_workflow(e.id))
+    return hub.ctx.emit(effect::CompleteVoid{e.token, std::move(restarted)});
+  hub.calls.call_entity(kRetryWorkflow, e.id, hub.ctx.now + kPatience,
+                        [&hub, token = e.token](const Result<Bytes>& answer) {
+                          hub.ctx.emit(effect::CompleteVoid{token, answer ? Result<void>() : answer.error()});
+                        });
+}
+
+}  // namespace
 
 void Dispatcher::handle_now(Event& event) {
   visit([&](auto& e) { on(e); }, event);
@@ -51,8 +68,7 @@ void Dispatcher::on(event::SubscribeTopic& e) {
 }
 
 void Dispatcher::on(event::RestartChild& e) {
-  if (hub_.requests.is_entity(e.id))
-    return hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.activations.restart(e.id)});
+  if (hub_.requests.is_entity(e.id)) return restart_entity(hub_, e);
   const auto* child = hub_.registry.winner(e.id);
   if (child == nullptr || child->value->failed || !hub_.supervisor.restart(child->uid))
     return hub_.requests.on(std::move(e));

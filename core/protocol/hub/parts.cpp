@@ -40,7 +40,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       activations(ctx, registry, registry_sync, membership, supervisor, quarantine, quorum, placement,
                   durables, children),
       requests(ctx, registry, membership, registry_sync, owners, placement, durables, quarantine,
-               std::bind_front(&CallRouter::stop_entity, &calls)),
+               std::bind_front(&CallRouter::call_entity, &calls, kStopEntity)),
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
       data_path(ctx, links, calls),
       store_poll(ctx, registry, membership, placement, activations, calls),

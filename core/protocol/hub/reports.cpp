@@ -92,6 +92,7 @@ void measure(Parts& hub) {
   m.quarantined = hub.quarantine.quarantined_count();
   m.entities_active = hub.activations.count();
   m.stored = hub.store_poll.totals();
+  m.workflows_blocked = hub.store_poll.blocked_workflows().count();
   m.views_outdated = hub.store_poll.views().count();
   m.statics_differ = hub.statics.changes().count();
 }

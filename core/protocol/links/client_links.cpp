@@ -7,6 +7,7 @@
 #include "core/api/sending.hpp"
 #include "core/api/topic_position.hpp"
 #include "core/api/views.hpp"
+#include "core/api/workflows.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -33,6 +34,9 @@ std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& ca
   if (call.message == kReplayMessage) return refusal(who, Right::node, "reading earlier publications");
   if (call.message == kStopEntity) return refusal(who, Right::operate, "stop", ids);
   if (call.message == kRebuildView) return refusal(who, Right::operate, "rebuilding a view", ids);
+  if (call.message == kListSteps) return refusal(who, Right::operate, "listing the steps", ids);
+  if (controls_workflow(call.message) && who.rights.has(Right::operate))
+    return refusal(who, Right::operate, call.message, ids);
   if (auto no = refusal(who, Right::call, "a message", ids)) return no;
   if (who.rights.messages.empty() || (call.flush && call.message.empty())) return std::nullopt;
   return message_refusal(who, name_for_handler(call.message, call.body));

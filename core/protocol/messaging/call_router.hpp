@@ -76,7 +76,8 @@ class CallRouter {
   void ring(const std::string& id) { route_doorbell({ctx_.self(), 0, id, std::string(kDoorbell)}); }
   void on_stored(const store::Send& send, const store::Answer& answer);
   /// `then` is called once, perhaps at once.
-  void stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then);
+  void call_entity(std::string_view message, const std::string& id, Time deadline,
+                   std::function<void(Result<Bytes>)> then);
   /// Messages a worker here did not get to: they are before all that wait. `removed`: the child will not run
   /// again.
   void reroute(std::vector<PostedMessage> messages, const std::string& id, bool removed);

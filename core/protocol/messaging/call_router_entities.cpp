@@ -144,9 +144,10 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
   return true;
 }
 
-void CallRouter::stop_entity(const std::string& id, Time deadline, std::function<void(Result<Bytes>)> then) {
+void CallRouter::call_entity(std::string_view message, const std::string& id, Time deadline,
+                             std::function<void(Result<Bytes>)> then) {
   const auto token = calls_.open_own(id, deadline, std::make_shared<CallTo>(std::move(then)));
-  CallRequest request{ctx_.self(), token.value(), id, std::string(kStopEntity)};
+  CallRequest request{ctx_.self(), token.value(), id, std::string(message)};
   request.timeout = deadline - ctx_.now;
   number_call(request);
   route(std::move(request), deadline);

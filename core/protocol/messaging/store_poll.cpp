@@ -36,6 +36,7 @@ void StorePoll::on_counted(const store::Totals& totals, std::uint32_t format) {
   delayed_.on_counted(totals);
   if (placement_.facts().active()) expiry_.on_polled(format);
   views_.on_polled(format);
+  blocked_.on_polled(format);
   if (totals.messages == 0) receivers_.strays = marked_.strays = marked_.so_far = {};
   if (totals.messages != 0) ask(receivers_);
   if (totals.messages != 0 && marks_strays_) sweep();
@@ -149,6 +150,7 @@ void StorePoll::on(const store::FindDue&, const store::Answer& answer) {
 void StorePoll::list(std::vector<Concern>& out) const {
   expiry_.list(out);
   views_.list(out);
+  blocked_.list(out);
   const auto& example = receivers_.strays.count != 0 ? receivers_.strays : marked_.strays;
   if (const auto count = receivers_.strays.count + marked_.strays.count; count != 0)
     out.push_back(

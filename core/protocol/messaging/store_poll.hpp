@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "core/protocol/messaging/blocked_workflows.hpp"
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/messaging/delayed_messages.hpp"
 #include "core/protocol/messaging/entity_expiry.hpp"
@@ -28,7 +29,8 @@ class StorePoll {
         activations_(activations),
         calls_(calls),
         expiry_(context, membership, placement.facts().partitions()),
-        views_(context, membership, placement.facts().partitions(), calls.queries()) {}
+        views_(context, membership, placement.facts().partitions(), calls.queries()),
+        blocked_(context, placement.facts().partitions(), calls.queries()) {}
 
   /// About once a second.
   void on_counted(const store::Totals& totals, std::uint32_t format);
@@ -41,6 +43,7 @@ class StorePoll {
   DelayedMessages& delayed() { return delayed_; }
   EntityExpiry& expiry() { return expiry_; }
   const ViewAudit& views() const { return views_; }
+  const BlockedWorkflows& blocked_workflows() const { return blocked_; }
   Time next_deadline() const { return delayed_.next_deadline(); }
   void list(std::vector<Concern>& out) const;
 
@@ -91,6 +94,7 @@ class StorePoll {
   DelayedMessages delayed_{ctx_, placement_};
   EntityExpiry expiry_;
   ViewAudit views_;
+  BlockedWorkflows blocked_;
   Time next_purge_ = kNever;
 };
 

@@ -36,6 +36,10 @@ std::uint64_t handler_offer(const WorkerClass& type, std::string_view message) {
   return names + 1 + hash64(schema) % kSchemaBits;
 }
 
+std::uint64_t workflow_offer(const std::string& type, std::uint32_t version) {
+  return (hash64("the workflow " + type) & ~kSchemaBits) + version;
+}
+
 std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds after) {
   return hash64(type + " expires after " + std::to_string(after.count()));
 }
@@ -50,6 +54,8 @@ OfferedTypes offers_of(const WorkerTypes& types, const EntityDeclarations& entit
     if (store.empty()) continue;
     if (types.find(name)->view.encode != nullptr)
       out.push_back(trait_offer(hash64(name), TypeTrait::has_view));
+    if (const auto version = types.find(name)->workflow_version; version != 0)
+      out.insert(out.end(), {trait_offer(hash64(name), TypeTrait::workflow), workflow_offer(name, version)});
     for (const auto& handler : types.find(name)->handlers)
       out.push_back(handler_offer(*types.find(name), handler.name));
   }
@@ -70,6 +76,11 @@ EntityKind EntityTypes::kind_of(std::string_view id) const {
   };
   if (is(TypeTrait::durable_entity)) return EntityKind::durable;
   return is(TypeTrait::entity) ? EntityKind::in_memory : EntityKind::none;
+}
+
+bool EntityTypes::is_workflow(std::string_view id) const {
+  return offers &&
+         std::ranges::binary_search(*offers, trait_offer(hash64(entity_type_in(id)), TypeTrait::workflow));
 }
 
 bool offers_store(const OfferedTypes& types) { return offers(types, hash64(kStoreOffer)); }

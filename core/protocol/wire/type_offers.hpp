@@ -27,7 +27,7 @@ inline constexpr std::string_view kFormat3Offer = "store format 3";
 inline constexpr std::string_view kKeysAndViewsOffer = "keys and views";
 
 /// What a node says of one of its worker types.
-enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view };
+enum class TypeTrait : std::uint8_t { entity = 1, durable_entity, has_table, has_view, workflow };
 /// `type`: the hash of its name.
 inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
   return type + static_cast<std::uint64_t>(trait);
@@ -38,6 +38,9 @@ inline std::uint64_t trait_offer(std::uint64_t type, TypeTrait trait) {
 inline constexpr std::uint64_t kSchemaBits = 0xFFFF;
 std::uint64_t handler_offer(const WorkerClass& type, std::string_view message);
 
+/// For each workflow type. The version is in kSchemaBits.
+std::uint64_t workflow_offer(const std::string& type, std::uint32_t version);
+
 /// A node offers this for each entity type with expire_after.
 std::uint64_t expiry_offer(const std::string& type, std::chrono::milliseconds after);
 
@@ -47,6 +50,7 @@ enum class EntityKind : std::uint8_t { none, in_memory, durable };
 struct EntityTypes {
   std::shared_ptr<const std::vector<std::uint64_t>> offers{};  ///< sorted
   EntityKind kind_of(std::string_view id) const;
+  bool is_workflow(std::string_view id) const;
 };
 
 /// Whether a node reaches its store, as it has been for store_wait.

@@ -11,6 +11,7 @@
 #include "core/api/sending.hpp"
 #include "core/api/topic_position.hpp"
 #include "core/api/views.hpp"
+#include "core/api/workflows.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
@@ -161,7 +162,7 @@ AdminMessage message_of(AdminArgs& args) {
   // These verbs call through the node's program, which would skip the client's rights, masks and scope of
   // keys.
   if (message.name == kKeyedMessage || message.name == kFindMessage || message.name == kRebuildView ||
-      message.name == kReplayMessage)
+      message.name == kReplayMessage || message.name == kListSteps)
     args.refuse("message", "is reserved: send it as an ordinary call");
   return message;
 }

@@ -49,6 +49,7 @@ const char* activity_of(const WorkerCell& cell, bool has_waiting_handler) {
 Json state_json(const Result<Bytes>& state, const WorkerClass* type, const Masks& masks) {
   if (!state) return {{"state_error", state.error().message}};
   Json out{{"state_bytes", state->size()}};
+  if (type != nullptr && type->workflow_version != 0) out["is_workflow"] = true;
   if (state->size() > kLargestShownState) {
     out["state_error"] = "it is larger than 1 MiB";
   } else if (auto value = json_to_show(*state)) {

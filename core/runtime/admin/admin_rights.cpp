@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 
+#include "core/api/workflows.hpp"
 #include "core/base/text/strings.hpp"
 
 namespace processhub::runtime {
@@ -57,9 +58,14 @@ Right right_for(Deed deed) {
 }  // namespace
 
 std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
-  const auto right = right_for(asked.deed);
-  if (asked.deed == Deed::send && asked.args.contains("message") && asked.args["message"].is_string())
-    if (auto no = message_refusal(who, asked.args["message"].get_ref<const std::string&>())) return no;
+  auto right = right_for(asked.deed);
+  if (asked.deed == Deed::send && asked.args.contains("message") && asked.args["message"].is_string()) {
+    const auto& message = asked.args["message"].get_ref<const std::string&>();
+    if (controls_workflow(message) && who.rights.has(Right::operate))
+      right = Right::operate;
+    else if (auto no = message_refusal(who, message))
+      return no;
+  }
   if (who.rights.reaches_all() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }

@@ -285,6 +285,12 @@ store::Message message_of_line(const Json& line) {
   if (const auto origin = args.take("origin")) {
     if (!origin->is_object()) args.refuse("origin", "must be an object");
     out.origin = json_line(*origin);
+    if (const auto read = SentOrigin::parse(out.origin); read.reply_to) {
+      for (const auto& name : {read.reply_to->id, read.reply_to->label})
+        if (const auto good = check_stored_name("a reply address", name); !good)
+          throw BadRequest(good.error().message);
+      out.origin = read.text();  // with the hash of an id that may have been edited
+    }
   }
   args.flag_or("dead", false);
   args.done();

@@ -64,7 +64,8 @@ int in_memory_file(const CrashContacts& contacts) {
 
 }  // namespace
 
-CrashSite::CrashSite(const HubConfig& config, NodeId node, bool keeps_notes)
+CrashSite::CrashSite(const HubConfig& config, NodeId node, bool keeps_notes,
+                     std::vector<std::string> workflow_types)
     : process_(::getpid()),
       node_(node.str() + " of hub '" + config.hub_id + "'"),
       contacts_{config.hub_id,
@@ -74,7 +75,8 @@ CrashSite::CrashSite(const HubConfig& config, NodeId node, bool keeps_notes)
                 absolute_path(config.security.server_key_file),
                 absolute_path(config.security.second_key_file),
                 {},
-                config.on_native_crash == "isolate"},
+                config.on_native_crash == "isolate",
+                std::move(workflow_types)},
       fd_(in_memory_file(contacts_)) {
   if (fd_ < 0) problem_ = std::string("memfd_create: ") + std::strerror(errno);
   publication_.reserve(protocol::kCrashPublicationCapacity);
@@ -125,7 +127,8 @@ bool CrashSite::publish(const CrashNote& note) const {
   protocol::write_crash_publication(
       publication_, contacts_.hub_id,
       {contacts_.node, note.child.view(), note.fingerprint_value, note.cause.view(), note.place.view(),
-       note.time_us, contacts_.isolates ? note.type.view() : std::string_view(), note.uid_value});
+       note.time_us, contacts_.isolates_type(note.type.view()) ? note.type.view() : std::string_view(),
+       note.uid_value});
   return publisher->publish_crash(publication_);
 }
 

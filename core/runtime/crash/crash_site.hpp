@@ -4,6 +4,7 @@
 
 #include <sys/types.h>
 
+#include <algorithm>
 #include <atomic>
 #include <string>
 #include <vector>
@@ -42,15 +43,22 @@ struct CrashContacts {
   std::string secret_key_file{};
   std::string server_key_file{};
   std::string second_key_file{};
-  std::vector<std::string> members{};  ///< addresses
-  bool isolates = false;               ///< on_native_crash
-  PROCESSHUB_FIELDS(hub_id, node, notes, secret_key_file, server_key_file, second_key_file, members, isolates)
+  std::vector<std::string> members{};         ///< addresses
+  bool isolates = false;                      ///< on_native_crash
+  std::vector<std::string> workflow_types{};  ///< no host can run them
+  PROCESSHUB_FIELDS(hub_id, node, notes, secret_key_file, server_key_file, second_key_file, members, isolates,
+                    workflow_types)
+
+  /// Async-signal-safe.
+  bool isolates_type(std::string_view type) const {
+    return isolates && std::ranges::count(workflow_types, type) == 0;
+  }
 };
 
 class CrashSite {
  public:
   /// `keeps_notes`: `crash_file` or else `store` can take a crash mark.
-  CrashSite(const HubConfig& config, NodeId node, bool keeps_notes);
+  CrashSite(const HubConfig& config, NodeId node, bool keeps_notes, std::vector<std::string> workflow_types);
   ~CrashSite();
   CrashSite(const CrashSite&) = delete;
   CrashSite& operator=(const CrashSite&) = delete;

@@ -1,5 +1,7 @@
 #include "core/runtime/executors/thread_executor.hpp"
 
+#include <sys/random.h>
+
 #include <algorithm>
 #include <condition_variable>
 #include <system_error>
@@ -118,6 +120,13 @@ void ThreadExecutor::schedule_again(CellPtr cell, const Runner& runner) {
 
 /// A worker that keeps up with its sender would take the mailbox from it for every few messages, and each
 /// time its memory would go to the other core and back.
+std::uint64_t ThreadExecutor::random_bits() {
+  std::uint64_t bits = 0;
+  const auto count = ::getrandom(&bits, sizeof bits, 0);
+  PH_CHECK(count == sizeof bits);
+  return bits;
+}
+
 bool ThreadExecutor::let_mail_gather(const WorkerCell& cell, const Runner& runner) {
   constexpr std::chrono::microseconds kPause{4};
   constexpr int kPauses = 4;

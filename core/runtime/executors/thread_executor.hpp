@@ -56,6 +56,7 @@ class ThreadExecutor final : public WorkerExecutor {
   bool run_blocking(std::function<void()> work) override {
     return blocking_.post(std::move(work), engine_->shared_from_this());
   }
+  std::uint64_t random_bits() override;
   bool let_mail_gather(const WorkerCell& cell, const Runner& runner) override;
   void on_mail_piling_up() override { pool_.rescue_own(); }
   void abandon(const Runner& runner) override;

@@ -75,6 +75,11 @@ void ObjectContext::call_raw(std::string_view to, std::string_view message, Byte
           options.retry, host::target_of(options.to), options.idempotency_key);
 }
 
+void ObjectContext::send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
+                                        std::string_view label) {
+  ask<void>("send_for_answer", to, message, host::Binary{body}, label);
+}
+
 void ObjectContext::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
   ask<void>("send", to, message, host::Binary{body}, options.after, options.idempotency_key);
 }

@@ -38,6 +38,8 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   void broadcast_raw(std::string_view tag, std::string_view message, Bytes body) override;
   void call_raw(std::string_view to, std::string_view message, Bytes body, const CallOptions& options,
                 std::function<void(Result<Bytes>)> then) override;
+  void send_for_answer_raw(std::string_view to, std::string_view message, Bytes body,
+                           std::string_view label) override;
   void send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) override;
   TimerId after(std::chrono::milliseconds delay, std::function<void()> action) override;
   TimerId every(std::chrono::milliseconds period, std::function<void()> action) override;

@@ -69,8 +69,9 @@ void HostedWorker::Requests::serve(Frame& frame) {
        {"trace", &R::trace},
        {"warn", &R::warn},
        {"table_write", &R::table_write}}};
-  static constexpr std::array<std::pair<std::string_view, Bytes (R::*)(Frame&)>, 12> kQueries{
+  static constexpr std::array<std::pair<std::string_view, Bytes (R::*)(Frame&)>, 13> kQueries{
       {{"send", &R::send},
+       {"send_for_answer", &R::send_for_answer},
        {"remind", &R::remind},
        {"publish", &R::publish},
        {"subscribe", &R::subscribe},
@@ -103,7 +104,7 @@ void HostedWorker::Requests::refuse_oversize(Frame& start, const std::string& ov
     const auto name = start.text();
     cell_.engine().counters().dead_letter();
     cell_.engine().port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, error.message); });
-  } else if (kind == "send" || kind == "remind" || kind == "publish" || kind == "submit") {
+  } else if (kind.starts_with("send") || kind == "remind" || kind == "publish" || kind == "submit") {
     host::append_frame(worker_.session_->connection().out(), "result", host::error_of(Result<void>(error)));
   } else if (kind == "refuse" && delivery_ != nullptr) {
     processhub::detail::refuse(*delivery_, {ErrorCode::invalid, "the handler's error " + oversize, true});
@@ -211,6 +212,14 @@ void HostedWorker::Requests::trace(Frame& frame) {
   const auto trace = frame.trace();
   trace_.reset();
   trace_.emplace(trace);
+}
+
+Bytes HostedWorker::Requests::send_for_answer(Frame& frame) {
+  const auto id = frame.text();
+  const auto name = frame.text();
+  Bytes body(frame.text());
+  cell_.send_for_answer_raw(id, name, std::move(body), frame.text());
+  return {};
 }
 
 Bytes HostedWorker::Requests::send(Frame& frame) {

@@ -45,6 +45,7 @@ class HostedWorker::Requests {
 
   // The host waits for these.
   Bytes send(Frame& frame);
+  Bytes send_for_answer(Frame& frame);
   Bytes remind(Frame& frame);
   Bytes publish(Frame& frame);
   Bytes subscribe(Frame& frame);

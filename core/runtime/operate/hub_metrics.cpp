@@ -352,6 +352,9 @@ void add_keys_and_views(Builder& b, const MetricSources& from) {
   b.counter("queries_failed_total",
             "Queries of views that failed in the store, took too long or met a full queue",
             core.queries_failed);
+  b.gauge("workflows_blocked",
+          "Workflows that are blocked, up to 1,000 of each type; one node counts each type",
+          static_cast<double>(core.now.workflows_blocked));
   b.gauge("views_outdated", "Entities whose view is outdated or missing; one node counts each type",
           static_cast<double>(core.now.views_outdated));
 }

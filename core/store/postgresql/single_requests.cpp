@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "core/api/sending.hpp"
+#include "core/base/hex.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/binary_list.hpp"
 #include "core/store/postgresql/leases.hpp"
@@ -110,6 +112,22 @@ ORDER BY number, table_number, key)sql";
   out.db.queue("SELECT set_config('enable_sort', NULL, true)");
 }
 
+/// For the rows that the statement deletes as `dead` and `waiting`.
+std::string answer_dropped() {
+  constexpr std::size_t kUpToLabel = 6;
+  std::string after_label;
+  append_hex(after_label, dropped_body({}).substr(kUpToLabel));
+  return "INSERT INTO processhub_messages (part, receiver, tag, name, body, delay, sent) "
+         "SELECT (origin ->> 'reply_hash')::bigint % " +
+         std::to_string(kPartitions) + ", origin ->> 'reply_to', '" + std::string(kDroppedTag) +
+         "' || tag, '" + std::string(kAnswerMessage) +
+         "', decode('93db', 'hex') || int4send(octet_length(label)) || label || decode('" + after_label +
+         R"sql(', 'hex'),
+  0, processhub_now()
+FROM (SELECT tag, reply_to::json AS origin FROM dead UNION ALL SELECT tag, reply_to::json FROM waiting) dropped,
+  convert_to(origin ->> 'label', 'UTF8') label WHERE origin ->> 'reply_to' <> '')sql";
+}
+
 void single(const Statements& out, const Resolve& resolve) {
   const bool has_key = resolve.number != 0;
   const std::string which = has_key ? " WHERE tag = $1 AND receiver = $2 AND part = $3 AND number = $4"
@@ -123,10 +141,13 @@ void single(const Statements& out, const Resolve& resolve) {
     sql += "waiting AS (UPDATE processhub_messages SET retry_at = 0" + unless_dead + " RETURNING receiver) ";
     sql += "/*3 , delayed AS (SELECT receiver" + delayed + ") */";
   } else {
-    sql += "waiting AS (DELETE FROM processhub_messages" + unless_dead + " RETURNING receiver) ";
+    sql += "waiting AS (DELETE FROM processhub_messages" + unless_dead + " RETURNING *) ";
+    if (out.format >= 3) sql += ", answered AS (" + answer_dropped() + ") ";
     sql += "/*3 , delayed AS (DELETE" + delayed + " RETURNING receiver) */";
   }
-  sql += " SELECT receiver FROM dead UNION ALL TABLE waiting /*3 UNION ALL TABLE delayed */ LIMIT 1";
+  sql +=
+      " SELECT receiver FROM dead UNION ALL SELECT receiver FROM waiting /*3 UNION ALL TABLE delayed */ "
+      "LIMIT 1";
   auto values = binary_values(resolve.tag, resolve.receiver, partition_of(resolve.receiver), resolve.number);
   if (!has_key) values.resize(2);
   out.db.always_await_standby();

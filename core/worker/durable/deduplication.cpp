@@ -15,7 +15,8 @@ const protocol::CallNumber* callers_number(const HandlerRun& run) {
 
 /// Only such a handler can be lost half done.
 bool may_run_again(const protocol::CallNumber& call, const HandlerEntry* handler) {
-  return call.idempotent && handler != nullptr && handler->answers_later && !handler->transactional;
+  return handler != nullptr && (call.idempotent || handler->of_workflow) && handler->answers_later &&
+         !handler->transactional;
 }
 
 }  // namespace
@@ -27,7 +28,8 @@ bool Deduplication::admit(HandlerRun& run) {
     retries_[{call->caller, call->number}].push_back(run.reply);
     return false;
   }
-  const bool has_key = call != nullptr && call->key && !run.reads && !saves_.is_passive();
+  const bool has_key =
+      call != nullptr && call->key && !run.reads && !ignores_keys(run.handler) && !saves_.is_passive();
   if (has_key && answers_by_key(run, *call)) return false;
   auto known = !run.reads ? enter(run) : call != nullptr ? known_answer(*call, run.handler) : std::nullopt;
   if (!known && has_key) {
@@ -71,6 +73,7 @@ std::optional<Result<Bytes>> Deduplication::enter(HandlerRun& run) {
   if (state != CallMemory::Seen::never && !(may_run_again(*call, run.handler) && memory.reopen(*call)))
     return answer_to_retry(*call, state);
   run.call = message.number;
+  run.is_repeat = state != CallMemory::Seen::never;
   return std::nullopt;
 }
 
@@ -105,12 +108,18 @@ void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
     memory.answer(*run.call, result);
     if (auto waiting = retries_.extract({run.call->caller, run.call->number}))
       for (auto& retry : waiting.mapped()) output_.answer(std::move(retry), Result<Bytes>(result));
+    while (auto joined = joined_.extract({run.call->caller, run.call->number}))
+      unsaved_.emplace_back(std::move(joined.mapped())).revision = saves_.due();
   }
   output_.answer(run.reply, std::move(run.known_answer ? *run.known_answer : result));
 }
 
 void Deduplication::keep(const HandlerRun& run) {
-  if (saves_.due() > saves_.done())
+  const auto* call = run.is_of_workflow() ? callers_number(run) : nullptr;
+  if (call != nullptr && memory.look_up(*call) == CallMemory::Seen::open)
+    joined_.emplace(std::pair(call->caller, call->number),
+                    UnsavedMessage{0, std::move(*run.message), run.reply, run.number});
+  else if (saves_.due() > saves_.done())
     unsaved_.push_back(
         {saves_.due(), std::move(*run.message), run.reply, run.reads || run.known_answer ? 0 : run.number});
 }
@@ -126,6 +135,8 @@ std::vector<UnsavedMessage> Deduplication::take_unsaved(
     const std::function<bool(const UnsavedMessage&)>& wanted) {
   std::vector<UnsavedMessage> taken;
   for (auto& one : std::exchange(unsaved_, {})) (wanted(one) ? taken : unsaved_).push_back(std::move(one));
+  for (auto& [call, one] : std::exchange(joined_, {}))
+    wanted(one) ? taken.push_back(std::move(one)) : static_cast<void>(joined_.emplace(call, std::move(one)));
   return taken;
 }
 

@@ -26,6 +26,11 @@ struct UnsavedMessage {
   std::uint64_t run = 0;  ///< 0: it has changed nothing
 };
 
+/// The id of a workflow is the idempotency key of its start.
+inline bool ignores_keys(const HandlerEntry* handler) {
+  return handler != nullptr && handler->of_workflow && handler->answers_later;
+}
+
 class Deduplication {
  public:
   /// `activation`: identifies it in the whole cluster.
@@ -68,6 +73,8 @@ class Deduplication {
   /// The retries of open calls, by caller and number.
   std::map<std::pair<std::uint64_t, std::uint64_t>, std::vector<std::shared_ptr<OpenReply>>> retries_{};
   std::vector<UnsavedMessage> unsaved_{};  ///< in order
+  /// The calls that wait for the end of a workflow. Whatever is saved, the next activation gets them again.
+  std::multimap<std::pair<std::uint64_t, std::uint64_t>, UnsavedMessage> joined_{};
 };
 
 }  // namespace processhub::runtime

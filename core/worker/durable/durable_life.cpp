@@ -113,6 +113,12 @@ void DurableLife::hold_action(std::function<void()> send) {
   send();
 }
 
+void DurableLife::send_with_save(store::Message message, std::optional<ReplyAddress> reply_to) {
+  auto to = message.receiver;
+  if (transactions().send(std::move(message), std::move(reply_to)))
+    hold_action([this, to = std::move(to)] { ring(to); });
+}
+
 bool DurableLife::has_unsaved_changes(const State& state) {
   if (starting_) saves.suspect_change();
   if (!state || !saves.is_only_suspected()) return output.must_wait();

@@ -50,6 +50,8 @@ class DurableLife {
   Deduplication messages;
   DurableReminders reminders;
   HandlerRuns handlers{};
+  /// Tells a receiver at once that it has a message. Set before the first turn.
+  std::function<void(const std::string& receiver)> ring{};
   IdempotencyKeys& keys();
   Duration key_retention() const { return limits_.key_retention; }
   DurableTransactions& transactions();
@@ -116,6 +118,11 @@ class DurableLife {
   bool has_unsaved_changes(const State& state);
   /// Before the running code stores a message, changes a reminder or ends the child. False: it must not.
   bool admit_effect();
+  /// Adds the message to the next save, and rings its receiver afterwards.
+  void send_with_save(store::Message message, std::optional<ReplyAddress> reply_to = {});
+  void send_answer(const ReplyAddress& to, const Result<Bytes>& answer) {
+    send_with_save(answer_message(to, answer));
+  }
 
   // -- handlers
   /// False: it has to wait for the store, and the worker runs nothing until all is saved.
@@ -188,6 +195,7 @@ class DurableLife {
   Bytes to_save(const State& state);
   void on_claimed(const store::Answer& answer);
   void on_save_ended();
+  void end_sent(const HandlerRun& run, const Result<Bytes>& result);
   bool blame_sent_message(std::uint64_t culprit, const std::string& why);
   std::vector<ReminderBook::Key> reminders_to_blame(std::uint64_t culprit);
 

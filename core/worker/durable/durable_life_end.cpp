@@ -25,7 +25,11 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
   const bool has_returned_error = open != nullptr && open->failure;
   if (has_returned_error) error = *open->failure;
   if (unsavable_) error = *unsavable_;
-  const bool is_sent = blame_sent_message(culprit, why);
+  const bool is_answer = has_returned_error && error.answered && !open->is_last_attempt;
+  std::optional<FailureRecord::AnsweredMessage> answered;
+  if (const auto to = is_answer ? handlers.find(culprit)->reply_to : nullptr)
+    answered = {transactions_->inbox.head().message, transactions_->stamp(answer_message(*to, error)), ring};
+  const bool is_sent = answered || blame_sent_message(culprit, why);
   is_undone_ = is_sent || has_returned_error;
   if (culprit != 0 || unsavable_) first_progress_ = 0;
   if (saves.is_entity() && !has_made_progress() && !transactions_->inbox.blame_taken(why)) on_own_end();
@@ -39,12 +43,12 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
   });
   // An error that a handler returns is its answer. After an exception or an interruption, the key stays free.
   std::vector<store::Key> keys;
-  if (has_returned_error && error.answered && !open->is_last_attempt && handlers.find(culprit)->key_use)
+  if (is_answer && handlers.find(culprit)->key_use)
     keys.push_back(key_with_answer(*handlers.find(culprit)->call->key, error, limits_.key_retention));
   failures_ = std::make_unique<FailureRecord>(
       saves,
       FailureRecord::Failures{std::move(failed), std::move(error), reminders_to_blame(culprit), why,
-                              std::move(keys)},
+                              std::move(keys), std::move(answered)},
       transactions_ && transactions_->is_used());
   failures_->write();
 }

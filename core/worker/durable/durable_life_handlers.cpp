@@ -53,7 +53,8 @@ bool DurableLife::may_begin(const HandlerRun& run) {
   if (!run.is_transaction() || saves.is_saved()) return true;
   const bool is_sent = run.way == HandlerRun::Way::sent;
   const bool endangers_others = handlers.any_suspended() || last_resumption_ > saves.done();
-  waits_for_save_ = run.answers_later() || (run.may_fail() && (!is_sent || endangers_others)) ||
+  const bool error_leaves = !is_sent || (run.reply_to && run.is_marked());
+  waits_for_save_ = run.answers_later() || (run.may_fail() && (error_leaves || endangers_others)) ||
                     (is_sent && transactions_->inbox.goes_one_by_one());
   return !waits_for_save_;
 }
@@ -83,7 +84,8 @@ void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
   const bool is_error = !result && (run->way == HandlerRun::Way::call || !is_dropped_reply(result));
   const bool is_misfit = is_error && !is_dropped_reply(result) && !result.error().answered &&
                          run->handler != nullptr && run == handlers.present();
-  if (is_error && !is_misfit && transaction != nullptr && !mutated(Mutation::commits_failed_transactions)) {
+  if (is_error && !is_misfit && transaction != nullptr && run->is_undone_by(result.error()) &&
+      !mutated(Mutation::commits_failed_transactions)) {
     transaction->failure = std::make_unique<const Error>(result.error());
     return;
   }
@@ -94,11 +96,19 @@ void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
   else if (is_misfit)
     run->misfit = result.error().message;
   else if (run->way == HandlerRun::Way::sent)
-    transactions_->inbox.take();
+    end_sent(*run, result);
   else if (run->way == HandlerRun::Way::reminder)
     reminders.end(*run);
   if (run != handlers.present()) last_resumption_ = saves.due();
   handlers.end(*run);
+}
+
+/// What a workflow refuses would be refused in each attempt.
+void DurableLife::end_sent(const HandlerRun& run, const Result<Bytes>& result) {
+  if (!result && run.is_of_workflow() && !run.reply_to)
+    return transactions_->inbox.give_up(returned_error_text(result.error()));
+  transactions_->inbox.take();
+  if (run.reply_to) send_answer(*run.reply_to, result);
 }
 
 /// Such a transaction has begun from a saved state, so all that is held is its own.
@@ -111,7 +121,9 @@ void DurableLife::undo_transaction() {
   output.discard();
   if (transactions_) transactions_->discard_sent();
   if (run.way == HandlerRun::Way::call) messages.answer(run, error);
-  if (run.way == HandlerRun::Way::sent) transactions_->inbox.fail(returned_error_text(error));
+  if (run.way == HandlerRun::Way::sent)
+    run.reply_to&& error.answered ? end_sent(run, error)
+                                  : transactions_->inbox.fail(returned_error_text(error));
   if (run.way == HandlerRun::Way::reminder)
     reminders.book().fail(run.reminder, saves.now, returned_error_text(error));
   handlers.end_undone(run);

@@ -42,6 +42,21 @@ void DurableReminders::forget(const std::string& name) {
   if (book_.forget(name)) saves_.change();
 }
 
+void DurableReminders::hold(Reminder reminder) {
+  PH_CHECK(!held_);
+  held_ = {reminder.due, reminder.name};
+  book_.set(std::move(reminder));
+  book_.begin(*held_);
+  saves_.change();
+}
+
+void DurableReminders::release(const std::string& name) {
+  forget(name);
+  if (!held_) return;
+  book_.end(*std::exchange(held_, std::nullopt));
+  saves_.change();
+}
+
 std::string DurableReminders::call_id_of(const ReminderBook::Key& key) const {
   if (key.second.starts_with(kReminderTag)) return key.second;
   const auto id = book_.find(key)->id;

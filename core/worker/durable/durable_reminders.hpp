@@ -4,6 +4,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -28,6 +29,11 @@ class DurableReminders {
   /// `by`: the handler that sets it, or null.
   void set(Reminder reminder, const HandlerRun* by);
   void forget(const std::string& name);
+  /// Sets one that only a later activation handles: if this one is lost, the poll finds the entity.
+  void hold(Reminder reminder);
+  /// Forgets it, also if an earlier activation has held it.
+  void release(const std::string& name);
+  bool is_holding() const { return held_.has_value(); }
   std::string call_id_of(const ReminderBook::Key& key) const;
 
   void begin(HandlerRun& run);
@@ -43,6 +49,7 @@ class DurableReminders {
   ReminderBook book_{};
   std::map<std::uint64_t, ReminderBook::Key> unsaved_{};
   std::uint64_t last_id_;
+  std::optional<ReminderBook::Key> held_{};
 };
 
 }  // namespace processhub::runtime

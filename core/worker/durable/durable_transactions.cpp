@@ -43,12 +43,17 @@ void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
   });
 }
 
-bool DurableTransactions::send(store::Message message) {
+store::Message DurableTransactions::stamp(store::Message message, std::optional<ReplyAddress> reply_to) {
+  auto origin = SentOrigin::of(nullptr, present_trace());
+  origin.reply_to = std::move(reply_to);
+  message.tag = tag_with_trace(protocol::call_id_of({activation_, ++last_tag_}), present_trace());
+  message.origin = origin.text();
+  return message;
+}
+
+bool DurableTransactions::send(store::Message message, std::optional<ReplyAddress> reply_to) {
   saves_.change();
-  if (message.tag.empty()) {
-    message.tag = tag_with_trace(protocol::call_id_of({activation_, ++last_tag_}), present_trace());
-    message.origin = SentOrigin::of(nullptr, present_trace()).text();
-  }
+  if (message.tag.empty()) message = stamp(std::move(message), std::move(reply_to));
   sent_bytes_ += message.body.size();
   const auto& added = changes_.sent.emplace_back(std::move(message));
   return (added.delay == 0 || saves_.store().format() < 3) && rung_.insert(local_hash(added.receiver)).second;

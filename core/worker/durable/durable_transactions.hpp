@@ -8,12 +8,17 @@
 #include <optional>
 #include <string>
 
+#include "core/api/sending.hpp"
 #include "core/base/containers.hpp"
 #include "core/worker/durable/inbox.hpp"
 #include "core/worker/durable/stored_tables.hpp"
 #include "core/worker/durable/stored_view.hpp"
 
 namespace processhub::runtime {
+
+inline store::Message answer_message(const ReplyAddress& to, const Result<Bytes>& answer) {
+  return {to.id, 0, {}, std::string(kAnswerMessage), answer_body(to.label, answer)};
+}
 
 class DurableTransactions {
  public:
@@ -34,10 +39,14 @@ class DurableTransactions {
   void read_tables();
   bool is_loading() const { return is_loading_; }
   /// With the next save. True: it is the first for the inbox of this receiver, who is to be rung.
-  bool send(store::Message message);
+  bool send(store::Message message, std::optional<ReplyAddress> reply_to);
+  /// Gives a new message its tag and origin.
+  store::Message stamp(store::Message message, std::optional<ReplyAddress> reply_to = {});
   void discard_sent();
   /// The entity stops itself. If a sent message causes that, later ones are meant for the next entity.
   void on_stop_self();
+  /// After that: the delayed messages are meant for the next entity too.
+  void keep_delayed_messages() { stop_discards_below_ = 0; }
   /// The worker must take no more mail for now.
   bool holds_back() const;
 

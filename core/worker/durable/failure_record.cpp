@@ -7,7 +7,8 @@ namespace processhub::runtime {
 FailureRecord::FailureRecord(Saves& saves, Failures failures, bool is_transaction)
     : saves_(saves), failures_(std::move(failures)), is_transaction_(is_transaction) {
   const bool has_calls = !failures_.calls.empty() && !mutated(Mutation::forgets_thrown_calls);
-  if ((!has_calls && failures_.reminders.empty()) || (!saves.has_record() && !saves.is_entity()))
+  if ((!has_calls && failures_.reminders.empty() && !failures_.answered) ||
+      (!saves.has_record() && !saves.is_entity()))
     stage_ = Stage::written;
 }
 
@@ -33,14 +34,21 @@ void FailureRecord::amend(Record record) {
   book.load(std::move(record.reminders));
   for (const auto& key : failures_.reminders)
     was_retry_ = book.fail(key, saves_.now, failures_.why) > 1 || was_retry_;
-  if (!failures_.keys.empty() && !record.last_table) record.last_table = 0;
+  if ((!failures_.keys.empty() || failures_.answered) && !record.last_table) record.last_table = 0;
   auto bytes = std::make_shared<const Bytes>(encode_record(record.state, memory, book.all(), record.lives,
                                                            record.publishers, record.ended, record.last_table,
                                                            record.view_shape));
   store::Changes changes{std::move(bytes), book.earliest(), record.ended, memory.newest()};
   changes.keys = std::move(failures_.keys);
-  saves_.amend(std::move(changes), is_transaction_ || record.last_table,
-               [this](bool stored) { stage_ = stored ? Stage::written : Stage::not_written; });
+  if (const auto& answered = failures_.answered) {
+    changes.taken = {answered->taken};
+    changes.sent = {answered->answer};
+  }
+  saves_.amend(std::move(changes), is_transaction_ || record.last_table, [this](bool stored) {
+    stage_ = stored ? Stage::written : Stage::not_written;
+    if (const auto& answered = failures_.answered; answered && stored)
+      answered->ring(answered->answer.receiver);
+  });
 }
 
 std::vector<UnsavedMessage> FailureRecord::finish() {

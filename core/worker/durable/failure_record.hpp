@@ -4,6 +4,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <optional>
 #include <string>
 #include <vector>
@@ -15,12 +16,19 @@ namespace processhub::runtime {
 
 class FailureRecord {
  public:
+  /// A sent message whose error goes back to its sender.
+  struct AnsweredMessage {
+    store::TakenMessage taken{};
+    store::Message answer{};
+    std::function<void(const std::string& receiver)> ring{};
+  };
   struct Failures {
     std::vector<UnsavedMessage> calls{};
     Error error{};  ///< for those calls
     std::vector<ReminderBook::Key> reminders{};
     std::string why{};  ///< for those reminders
     std::vector<store::Key> keys{};
+    std::optional<AnsweredMessage> answered{};
   };
   FailureRecord(Saves& saves, Failures failures, bool is_transaction);
 

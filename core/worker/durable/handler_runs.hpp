@@ -11,6 +11,7 @@
 #include <string>
 #include <utility>
 
+#include "core/api/sending.hpp"
 #include "core/base/check.hpp"
 #include "core/protocol/event.hpp"
 #include "core/worker/durable/open_reply.hpp"
@@ -30,6 +31,7 @@ struct HandlerRun {
   std::uint64_t number = 0;                    ///< within the activation, from 1
   bool reads = false;                          ///< the handler is const, and has had no stored effect
   bool has_ended = false;
+  bool is_repeat = false;          ///< of a call that an earlier activation has begun
   bool has_successor = false;      ///< of a reminder: an earlier attempt has set the next one
   protocol::CallNumberPtr call{};  ///< set if the memory of calls has it
   std::shared_ptr<OpenReply> reply{};
@@ -40,7 +42,13 @@ struct HandlerRun {
   std::optional<Result<Bytes>> known_answer{};
   std::optional<std::string> misfit{};  ///< why the handler could not read a sent message or a reminder
   std::optional<KeyUse> key_use{};      ///< none: it has no idempotency key, or that is ignored
+  std::shared_ptr<const ReplyAddress> reply_to{};  ///< of a sent message; null: nobody gets its answer
 
+  bool is_of_workflow() const { return handler != nullptr && handler->of_workflow; }
+  /// An error that is sent back counts as the error of a call does.
+  bool is_undone_by(const Error& error) const {
+    return !is_of_workflow() && (is_marked() || !reply_to || !error.answered);
+  }
   bool is_marked() const { return handler != nullptr && handler->transactional; }
   bool is_transaction() const { return way == Way::sent || is_marked(); }
   bool answers_later() const { return handler != nullptr && handler->answers_later; }

@@ -84,6 +84,12 @@ void Inbox::take() {
 
 // -- failures
 
+Duration Inbox::Rules::pause_after(std::uint32_t failures) const {
+  constexpr Duration kLongestBackoff = std::chrono::minutes(1);
+  return std::min<Duration>(std::min(backoff, kLongestBackoff) * (1 << std::min(failures - 1, 20U)),
+                            std::max(kLongestBackoff, backoff));
+}
+
 void Inbox::fail(const std::string& why) { count_failure(head(), why, true); }
 
 void Inbox::give_up(const std::string& why, std::uint32_t attempts) {
@@ -123,12 +129,9 @@ bool Inbox::blame_taken(const std::string& why) {
 /// `is_certain`: this message has failed. Otherwise it may be innocent, so it is tried again at once, and
 /// alone.
 void Inbox::count_failure(const Attempt& attempt, const std::string& why, bool is_certain) {
-  constexpr Duration kLongestBackoff = std::chrono::minutes(1);
   constexpr std::uint32_t kFewestIfUncertain = 3;
   const auto attempts = attempt.failed_before + 1;
-  const auto pause =
-      std::min<Duration>(std::min(rules_.backoff, kLongestBackoff) * (1 << std::min(attempts - 1, 20U)),
-                         std::max(kLongestBackoff, rules_.backoff));
+  const auto pause = rules_.pause_after(attempts);
   const store::Postpone failed{
       saves_.claim.id,    attempt.message,
       attempts,           is_certain ? saves_.now + static_cast<std::uint64_t>(pause.count()) : 0,

@@ -25,6 +25,14 @@ class Inbox {
     Duration backoff{};
     /// Reports a failed attempt, with the name of the message.
     std::function<void(const store::Postpone&, const std::string& message)> on_failure{};
+
+    /// `failures`: at least 1.
+    Duration pause_after(std::uint32_t failures) const;
+  };
+  struct Attempt {
+    store::TakenMessage message{};
+    std::string name{};
+    std::uint32_t failed_before = 0;
   };
   Inbox(Saves& saves, const Rules& rules) : saves_(saves), rules_(rules) {}
 
@@ -41,6 +49,8 @@ class Inbox {
 
   /// The head. Null: there is none, or it has to wait.
   store::Message* next();
+  /// Also while it is in its handler.
+  Attempt head() const;
   /// When the head may be tried again; nothing: it does not wait for that.
   std::optional<std::uint64_t> retry_at() const;
   /// How far the store's clock is ahead of this node's, in µs. It is `assumed`, unless the read of this page
@@ -78,13 +88,6 @@ class Inbox {
   std::map<std::string, std::string> reminder_errors{};
 
  private:
-  struct Attempt {
-    store::TakenMessage message{};
-    std::string name{};
-    std::uint32_t failed_before = 0;
-  };
-
-  Attempt head() const;
   bool is_paused() const { return page_.front().retry_at > saves_.now; }
   void on_page(const store::Answer& answer);
   void count_failure(const Attempt& attempt, const std::string& why, bool is_certain);

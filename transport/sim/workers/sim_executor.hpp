@@ -55,6 +55,7 @@ class SimExecutor final : public runtime::WorkerExecutor {
   void schedule(runtime::CellPtr cell) override;
   void arm(const runtime::WorkerTimer& timer) override;
   void disarm(const runtime::WorkerTimer& timer) override { timers_.erase(timer); }
+  std::uint64_t random_bits() override { return options_.rng.next(); }
   bool run_blocking(std::function<void()> work) override;
   const WorkerClass* hosted_class(const WorkerClass& real) override;
 
