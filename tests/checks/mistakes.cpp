@@ -4,7 +4,11 @@
 #include <processhub/worker.hpp>
 #include <vector>
 
-#ifdef FIELD_IS_JSON
+#if defined(FLOW_AWAITS_A_TASK) || defined(FLOW_AWAITS_A_FUTURE) || defined(WORKFLOW_RETURNS_A_TASK)
+#define HAS_WORKFLOW
+#include <processhub/future.hpp>
+#include <processhub/workflow.hpp>
+#elif defined(FIELD_IS_JSON)
 #include <nlohmann/json.hpp>
 #elif defined(FIELD_IS_UUID)
 #include <boost/uuid/uuid.hpp>
@@ -114,7 +118,29 @@ class Counter : public processhub::Worker {
   long total_ = 0;
 };
 
+#ifdef HAS_WORKFLOW
+processhub::Task<int> helper();
+
+struct Trip {
+#ifdef WORKFLOW_RETURNS_A_TASK
+  processhub::Task<> run(processhub::Steps&, Count);
+#else
+  processhub::Flow<> run(processhub::Steps&, Count) {
+#ifdef FLOW_AWAITS_A_TASK
+    const int value = co_await helper();
+#else
+    const processhub::Future<int> future;
+    co_await future;
+#endif
+  }
+#endif
+};
+#endif
+
 void add_to(processhub::WorkerTypes& types) {
+#ifdef HAS_WORKFLOW
+  types.workflow<Trip>("trip");
+#endif
 #ifdef FACTORY_RETURNS_A_VALUE
   types.add<Counter>("counter", [] { return Counter(); });
 #else

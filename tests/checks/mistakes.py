@@ -32,6 +32,9 @@ MISTAKES = {
     "CALLER_ASKS_OTHERWISE": "call<R> asks for another type than the message's ph_answer",
     "ANSWER_IS_UNKNOWN": "the type of the answer is unknown",
     "ARGS_FORGOTTEN": "add `using Args = ...;`",
+    "FLOW_AWAITS_A_TASK": "a workflow can await only its steps and other flows",
+    "FLOW_AWAITS_A_FUTURE": "a workflow can await only its steps and other flows",
+    "WORKFLOW_RETURNS_A_TASK": "a workflow class has one public function ph::Flow<Output> run",
     "FACTORY_FORGOTTEN": "register a factory",
     "FACTORY_RETURNS_A_VALUE": "a factory takes nothing or const Args&, returns std::unique_ptr<W>",
 }

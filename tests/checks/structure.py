@@ -46,6 +46,7 @@ LAYERS = [
     *[(folder, [*API, STORE, PROTOCOL_ROOT, *PROTOCOL[:at + 1]]) for at, folder in enumerate(PROTOCOL)],
     ('core/protocol/', [*API, STORE, PROTOCOL_ROOT, PROTOCOL[0]]),
     ('core/worker/', [*API, STORE, 'core/protocol/', 'core/worker/']),
+    ('core/workflow/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/workflow/']),
     ('core/node/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/node/']),
     ('core/runtime/', [*API, STORE, 'core/protocol/', 'core/worker/', 'core/node/', 'core/runtime/']),
     ('core/', []),
@@ -60,7 +61,7 @@ LAYERS = [
     ('transport/reporter/', ['core/', 'transport/assembly/']),
     ('examples/', [INTERFACE, '<own folder>']),
     ('tools/', ['core/', 'strategies/', 'transport/', 'tools/']),
-    ('tests/live/store/', ['core/', 'transport/', 'tests/', 'examples/bank/']),
+    ('tests/live/store/', ['core/', 'transport/', 'tests/', 'examples/bank/', 'examples/checkout/']),
     ('tests/', ['core/', 'strategies/', 'transport/', 'tools/', 'tests/']),
 ]
 
@@ -88,7 +89,7 @@ THIRD_PARTY = [
      'msgpack only in message.hpp, forms.hpp and named_forms.hpp, and in core/protocol/wire/codec*'),
     (r'(xxhash|spdlog/|absl/|fmt/|nlohmann/)',
      ['core/base/', 'core/api/', 'core/config/', 'core/protocol/', 'core/worker/', 'core/runtime/',
-      'strategies/', 'transport/', 'tools/'],
+      'core/workflow/', 'strategies/', 'transport/', 'tools/'],
      'public headers and examples need no such library'),
 ]
 # Libraries that few files know, so that they can be replaced.
@@ -112,7 +113,7 @@ BANS = [
     (r'\bzmq\b|\bzmq_\w+', 'knows ZeroMQ; the core only knows its transport port'),
 ]
 # The simulator runs these folders in virtual time.
-WITHOUT_THREADS = ['core/worker/', 'core/node/']
+WITHOUT_THREADS = ['core/worker/', 'core/workflow/', 'core/node/']
 THREAD_BANS = [
     (r'\b\w*_clock\s*::\s*now\b|\bboot_now\b', 'reads a clock; ask the executor'),
     (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b',

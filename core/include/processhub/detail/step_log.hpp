@@ -1,0 +1,58 @@
+// Between the typed steps of workflow.hpp and the library, which keeps their journal. Turns of the workflow
+// only.
+#pragma once
+
+#include <chrono>
+#include <coroutine>
+#include <cstdint>
+#include <functional>
+#include <optional>
+#include <string>
+#include <string_view>
+
+#include "processhub/send_answer.hpp"
+
+namespace processhub::detail {
+
+/// Part of the store format.
+enum class StepKind : std::uint8_t { run, call, send, sleep, receive, now, random };
+
+/// Takes the step's idempotency key, and returns its encoded result. Any thread.
+using StepWork = std::function<Result<Bytes>(std::string_view key)>;
+
+struct StepRequest {
+  StepKind kind{};
+  std::string_view name{};
+  std::string_view to{};
+  std::string_view message{};  ///< that is sent or received
+  Bytes body{};
+  std::optional<std::chrono::milliseconds> delay{};
+  StepWork work{};
+};
+
+class StepReader {
+ public:
+  /// An error: the value does not fit the step's type.
+  virtual Result<void> read(const EncodedValue& value, const std::optional<StoredError>& error) = 0;
+
+ protected:
+  ~StepReader() = default;
+};
+
+class StepLog {
+ public:
+  virtual const std::string& id() const = 0;
+  virtual std::uint32_t version() const = 0;
+  /// Returns the position of the step.
+  virtual std::uint32_t begin(StepRequest request) = 0;
+  /// False: the flow has to suspend. Otherwise `reader` has the result.
+  virtual bool take(std::uint32_t position, StepReader& reader) = 0;
+  virtual void suspend(std::uint32_t position, StepReader& reader, std::coroutine_handle<> flow) = 0;
+  /// Nobody can await the step any more.
+  virtual void release(std::uint32_t position) = 0;
+
+ protected:
+  ~StepLog() = default;
+};
+
+}  // namespace processhub::detail

@@ -1,0 +1,277 @@
+// Workflows: coroutines that survive the death of their node. A workflow is a durable entity whose state is
+// the journal of its steps. After each activation its function runs from the top, and finished steps return
+// their stored results. See docs/guide/workflows.md.
+#pragma once
+
+#include <chrono>
+#include <cstdint>
+#include <functional>
+#include <memory>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <type_traits>
+#include <utility>
+#include <vector>
+
+#include "processhub/flow.hpp"
+#include "processhub/worker.hpp"
+
+namespace processhub {
+
+inline constexpr std::uint32_t kMaxWorkflowSteps = 10'000;
+
+/// Ends the open or next `sleep` or `receive` with the reason "cancelled". Only the first one counts.
+struct CancelWorkflow {
+  using ph_answer = void;
+  PROCESSHUB_FIELDS()
+};
+/// Makes a blocked workflow try again, as `hubctl restart` does.
+struct RetryWorkflow {
+  using ph_answer = void;
+  PROCESSHUB_FIELDS()
+};
+
+enum class WorkflowStatus : std::uint8_t {
+  pending,  ///< it has signals, and has not been started
+  running,  ///< also while it waits
+  blocked,
+  completed,
+  failed,     ///< its function has returned an error
+  cancelled,  ///< the same after a step was cancelled
+};
+
+/// The view of every workflow type, for find().
+struct WorkflowView {
+  WorkflowStatus status = WorkflowStatus::pending;
+  std::string step{};  ///< that it waits for, or is blocked at
+  std::uint32_t version = 0;
+  std::chrono::sys_time<std::chrono::milliseconds> started{};
+  PROCESSHUB_FIELDS(status, step, version, started)
+};
+
+namespace detail {
+template <class T>
+Result<Bytes> stored_result(const T& value) {
+  if constexpr (!IsResult<T>::value) {
+    return encode_named(value);
+  } else if (!value) {
+    return value.error();
+  } else if constexpr (std::is_void_v<typename T::value_type>) {
+    return Bytes();
+  } else {
+    return stored_result(*value);
+  }
+}
+
+template <class Work>
+decltype(auto) run_with_key(Work& work, [[maybe_unused]] std::string_view key) {
+  if constexpr (std::is_invocable_v<Work&, std::string_view>) {
+    return work(key);
+  } else {
+    static_assert(std::is_invocable_v<Work&>,
+                  "the function of steps.run() takes nothing, or std::string_view key");
+    return work();
+  }
+}
+}  // namespace detail
+
+/// The steps of one workflow. Each begins when it is created, so several can be open at once. A replay must
+/// create the same steps in the same order, or the workflow is blocked. Names need not be unique. Only the
+/// workflow's function may use it, and not the function of a `run`.
+class Steps {
+ public:
+  explicit Steps(detail::StepLog& log) : log_(log) {}
+  Steps(const Steps&) = delete;
+  Steps& operator=(const Steps&) = delete;
+
+  /// Such as "checkout/17".
+  const std::string& id() const { return log_.id(); }
+  /// Fixed at the start: the lowest WorkflowOptions::version among the members.
+  std::uint32_t version() const { return log_.version(); }
+
+  /// Runs `work(key)` or `work()` on the pool for blocking work: at least once, always with the same
+  /// idempotency key, and after all earlier results are saved. What it returns is the result, also an error.
+  /// If it throws it is retried, and after send_attempts the workflow is blocked. The flow continues only
+  /// when no `run` is open, so `work` may capture its locals by reference.
+  template <class Work>
+  [[nodiscard]] auto run(std::string_view name, Work&& work) {
+    static_assert(
+        detail::kMayBeAwaitedUnnamed<Work>,
+        "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
+        "the lambda a name, `auto pay = [card] {...}; co_await steps.run(name, pay)`");
+    const auto shared = std::make_shared<std::decay_t<Work>>(std::forward<Work>(work));
+    using Returned = std::remove_cvref_t<decltype(detail::run_with_key(*shared, {}))>;
+    const auto encoded = [shared](std::string_view key) -> Result<Bytes> {
+      if constexpr (std::is_void_v<Returned>)
+        return detail::run_with_key(*shared, key), Bytes();
+      else
+        return detail::stored_result(detail::run_with_key(*shared, key));
+    };
+    return Step<Result<typename detail::ValueOf<Returned>::Type>>(
+        log_, {.kind = Kind::run, .name = name, .work = encoded});
+  }
+  /// A durable child, entity or workflow handles the message exactly once. It has no timeout.
+  template <class R = detail::DeducedAnswer, class M>
+  [[nodiscard]] Step<Result<detail::AnswerTo<R, M>>> call(std::string_view name, std::string_view to,
+                                                          M&& message) {
+    return {log_, with_message(Kind::call, name, to, std::forward<M>(message))};
+  }
+  /// The same without an answer. It need not be awaited.
+  template <class M>
+  Step<void> send(std::string_view name, std::string_view to, M&& message) {
+    return {log_, with_message(Kind::send, name, to, std::forward<M>(message))};
+  }
+  /// Its end is fixed when it is first reached. An error: the workflow is cancelled.
+  [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::milliseconds duration) {
+    return {log_, {.kind = Kind::sleep, .name = name, .delay = duration}};
+  }
+  /// The next signal of this type, also one that came earlier. An error: `timeout`, or the workflow is
+  /// cancelled.
+  template <class Signal>
+  [[nodiscard]] Step<Result<Signal>> receive(
+      std::string_view name, std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
+    return {log_, {.kind = Kind::receive, .name = name, .message = message_name<Signal>(), .delay = timeout}};
+  }
+  [[nodiscard]] Step<std::chrono::system_clock::time_point> now(std::string_view name) {
+    return {log_, {.kind = Kind::now, .name = name}};
+  }
+  /// From the system's generator; in the test kit, from its seed.
+  [[nodiscard]] Step<std::uint64_t> random(std::string_view name) {
+    return {log_, {.kind = Kind::random, .name = name}};
+  }
+
+ private:
+  using Kind = detail::StepKind;
+
+  template <class M>
+  static detail::StepRequest with_message(Kind kind, std::string_view name, std::string_view to,
+                                          M&& message) {
+    static_assert(detail::kMayBeAwaitedUnnamed<M>,
+                  "g++ 12 destroys temporaries like this one twice inside co_await: give the message a name, "
+                  "`const Take take{...}; co_await steps.call(name, to, take)`");
+    using Message = std::remove_cvref_t<M>;
+    return {kind, name, to, message_name<Message>(), detail::encode_labelled<Message>(message)};
+  }
+
+  detail::StepLog& log_;
+};
+
+namespace detail {
+
+/// What the library knows of a workflow class. Immutable after registration.
+struct WorkflowDefinition {
+  struct Message {
+    HandlerEntry handler{};                                   ///< without its function
+    Result<Bytes> (*with_names)(std::string_view) = nullptr;  ///< decodes it, and encodes it for the journal
+  };
+  WorkflowOptions options{};
+  Message input{};
+  std::vector<Message> signals{};
+  /// An error: the stored input does not fit. It throws what the factory throws.
+  std::function<Result<Flow<Result<Bytes>>>(Steps&, const EncodedValue& input)> replay{};
+  /// The stored output, as a handler would answer it.
+  Result<Bytes> (*answer)(const EncodedValue& output, bool named) = nullptr;
+  std::vector<IncompleteType> incomplete_types{};
+};
+PROCESSHUB_API WorkerClass workflow_class(std::string type, WorkflowDefinition definition);
+
+template <class M, class Answer>
+WorkflowDefinition::Message workflow_message(IncompleteTypes& incomplete) {
+  incomplete.inspect<M>();
+  return {{.name = std::string(message_name<M>()),
+           .type = full_type_name<M>(),
+           .check = &check_as<M>,
+           .message_shape = &shape_of<M>,
+           .answer_shape = &shape_of<Answer>},
+          [](std::string_view body) { return stored_result(decode<M>(body)); }};
+}
+
+template <class Function>
+struct WorkflowSignature {};
+template <class W, class Out, class In>
+struct WorkflowSignature<Flow<Out> (W::*)(Steps&, In)> {
+  using Message = std::remove_cvref_t<In>;
+  using Answer = Out;
+};
+template <class W, class Out, class In>
+struct WorkflowSignature<Flow<Out> (W::*)(Steps&, In) const>
+    : WorkflowSignature<Flow<Out> (W::*)(Steps&, In)> {};
+
+template <class Output, class W, class Input>
+Flow<Result<Bytes>> run_workflow(Steps& steps, std::unique_ptr<W> object, Result<Input> input) {
+  const auto flow = object->run(steps, std::move(*input));
+  if constexpr (std::is_void_v<Output>) {
+    co_await flow;
+    co_return Bytes();
+  } else {
+    const auto output = co_await flow;
+    co_return stored_result(output);
+  }
+}
+
+template <class W, class Factory>
+std::unique_ptr<W> make_workflow(const Factory& factory) {
+  if constexpr (requires {
+                  { factory() } -> std::same_as<W>;
+                }) {
+    return std::unique_ptr<W>(new W(factory()));  // it need not be movable
+  } else {
+    static_assert(kMakes<Factory, W>,
+                  "the factory of a workflow takes nothing, and returns W or std::unique_ptr<W>");
+    std::unique_ptr<W> object = factory();
+    if (!object) throw std::runtime_error("the factory made nothing");
+    return object;
+  }
+}
+
+template <class W, class... Signals, class Factory>
+WorkflowDefinition define_workflow(WorkflowOptions options, Factory factory) {
+  using Signature = WorkflowSignature<decltype(&W::run)>;
+  using Input = typename Signature::Message;
+  using Value = typename ValueOf<typename Signature::Answer>::Type;
+  static_assert(answers_as_declared<Signature>(),
+                "a workflow returns another type than the ph_answer of its input");
+  IncompleteTypes incomplete;
+  incomplete.inspect<Value>();
+  WorkflowDefinition all{
+      options, workflow_message<Input, Value>(incomplete), {workflow_message<Signals, void>(incomplete)...}};
+  all.replay = [shared = std::make_shared<const Factory>(std::move(factory))](
+                   Steps& steps, const EncodedValue& stored) -> Result<Flow<Result<Bytes>>> {
+    auto input = decode_stored<Input>(stored);
+    if (!input) return input.error();
+    return run_workflow<typename Signature::Answer>(steps, make_workflow<W>(*shared), std::move(input));
+  };
+  all.answer = [](const EncodedValue& output, bool named) {
+    const auto value = decode_stored<Value>(output);
+    return value ? answer_of(value, named) : output.bytes;
+  };
+  all.incomplete_types = incomplete.take();
+  return all;
+}
+
+}  // namespace detail
+
+template <class W, class... Signals, class Factory>
+WorkerTypes& WorkerTypes::workflow(std::string type, WorkflowOptions options, Factory factory) {
+  constexpr bool has_run = requires { typename detail::WorkflowSignature<decltype(&W::run)>::Message; };
+  static_assert(has_run, "a workflow class has one public function ph::Flow<Output> run(ph::Steps&, Input)");
+  if (error_.empty() && (options.version == 0 || options.keep.count() < 0))
+    error_ = "workflow type '" + type + "': its version must be at least 1, and keep must not be negative";
+  if constexpr (has_run)
+    add(detail::workflow_class(std::move(type),
+                               detail::define_workflow<W, Signals...>(options, std::move(factory))));
+  return *this;
+}
+
+template <class W, class... Signals>
+WorkerTypes& WorkerTypes::workflow(std::string type, WorkflowOptions options) {
+  constexpr bool can = std::is_default_constructible_v<W>;
+  static_assert(can,
+                "a workflow class has no default constructor: register a factory, "
+                "types.workflow<W>(name, {}, [&] { return W{...}; })");
+  if constexpr (can) workflow<W, Signals...>(std::move(type), options, [] { return W(); });
+  return *this;
+}
+
+}  // namespace processhub

@@ -1,0 +1,97 @@
+#include "core/workflow/recorder.hpp"
+
+#include <fmt/format.h>
+
+#include <algorithm>
+#include <bit>
+
+#include "core/api/trace_mark.hpp"
+#include "core/base/hash.hpp"
+#include "core/worker/worker_engine.hpp"
+
+namespace processhub::workflow {
+
+std::string_view to_string(StepKind kind) {
+  constexpr std::array<std::string_view, 7> kNames{"run",     "call", "send",  "sleep",
+                                                   "receive", "now",  "random"};
+  const auto index = static_cast<std::size_t>(kind);
+  return index < kNames.size() ? kNames.at(index) : "unknown";
+}
+
+/// The record has the input and the output, and needs room for the rest.
+Result<Bytes> Recorder::storable(const Result<Bytes>& result) const {
+  const auto most = std::min<std::uint64_t>(kMaxSentBody, cell_.engine().durable_limits().max_state / 4);
+  const auto size = result ? result->size() : result.error().message.size() + result.error().reason.size();
+  if (size > most)
+    return {ErrorCode::invalid, fmt::format("it has {} bytes, and the limit is {}", size, most)};
+  return result ? embeddable_value(*result) : Bytes();
+}
+
+void Recorder::start(Bytes input) {
+  auto& engine = cell_.engine();
+  journal_.status = WorkflowStatus::running;
+  journal_.version = engine.members().lowest_workflow_version(*cell_.worker_class());
+  const auto first_half = engine.executor().random_bits();
+  journal_.run = fmt::format("{:016x}{:016x}", first_half, engine.executor().random_bits());
+  journal_.started = now();
+  journal_.ended = {};
+  journal_.input = {std::move(input)};
+  auto trace = without_mark(present_trace());
+  if (!trace && engine.options().spans) trace = engine.options().spans->start_trace();
+  if (!is_sampled(trace)) return;
+  journal_.traceparent = trace.str();
+  journal_.tracestate = trace.state();
+}
+
+void Recorder::end_step(std::uint32_t position, Result<Bytes> result) {
+  has_ended_step_ = true;
+  journal_.steps.update(position, [&](StepRecord& step) {
+    PH_CHECK(!step.ended);
+    step.ended = now();
+    if (result)
+      step.value = {std::move(*result)};
+    else
+      step.error = StoredError::of(result.error());
+    if (!journal_.traceparent.empty())
+      export_span(position, std::string(to_string(step.kind)) + ' ' + step.name, step.began, step.error);
+  });
+}
+
+void Recorder::end(Result<Bytes> output) {
+  using enum WorkflowStatus;
+  journal_.status = output                                             ? completed
+                    : journal_.cancellation == Cancellation::delivered ? cancelled
+                                                                       : failed;
+  journal_.ended = now();
+  journal_.step.clear();
+  journal_.signals.clear();
+  if (output)
+    journal_.output = {std::move(*output)};
+  else
+    journal_.error = StoredError::of(detail::as_answer(output.error()));
+  if (!journal_.traceparent.empty())
+    export_span(0, "workflow " + cell_.worker_class()->type, journal_.started, journal_.error);
+}
+
+/// Each activation derives the same ids, because a step can end on another node than it began.
+Trace Recorder::trace_of(std::uint32_t position) const {
+  if (journal_.traceparent.empty()) return {};
+  auto trace = Trace::parse(journal_.traceparent);
+  if (!trace) return {};
+  trace->span = std::bit_cast<SpanId>(hash64(journal_.key_of(position)) | 1U);
+  return trace->with_state(journal_.tracestate);
+}
+
+void Recorder::export_span(std::uint32_t position, std::string name, WallTime began,
+                           const std::optional<StoredError>& error) const {
+  const auto& spans = cell_.engine().options().spans;
+  const auto trace = trace_of(position);
+  if (!spans || !trace) return;
+  const auto parent = position == 0 ? Trace::parse(journal_.traceparent).value().span : trace_of(0).span;
+  const auto end = cell_.engine().executor().now();
+  spans->record({trace, parent, Span::Kind::internal, std::move(name),
+                 end - std::max(now() - began, Duration()), end, cell_.id(),
+                 error ? std::string(to_string(error->code)) : std::string()});
+}
+
+}  // namespace processhub::workflow

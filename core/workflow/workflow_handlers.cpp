@@ -1,0 +1,210 @@
+// The messages of a workflow, and who waits for its end.
+#include <algorithm>
+#include <cstdlib>
+
+#include "core/api/idempotency.hpp"
+#include "core/api/workflows.hpp"
+#include "core/worker/worker_engine.hpp"
+#include "core/workflow/workflow_worker.hpp"
+
+namespace processhub::workflow {
+
+namespace {
+
+using Way = runtime::HandlerRun::Way;
+
+constexpr std::size_t kMostWaiters = 1'000;
+constexpr std::size_t kMostKeptSignals = 10'000;
+
+struct ShownStep {
+  std::uint32_t position = 0;
+  std::string name{};
+  std::string kind{};
+  std::string peer{};
+  WallTime began_us{};
+  std::optional<WallTime> due_us{};
+  std::optional<WallTime> ended_us{};
+  std::uint32_t failures = 0;
+  std::string error{};
+  PROCESSHUB_FIELDS(position, name, kind, peer, began_us, due_us, ended_us, failures, error)
+};
+
+struct ShownWorkflow {
+  std::string status{};
+  std::uint32_t version = 0;
+  WallTime started_us{};
+  std::optional<WallTime> ended_us{};
+  std::string error{};  ///< why it has failed or is blocked
+  bool is_cancel_pending = false;
+  std::uint64_t kept_signals = 0;
+  std::vector<ShownStep> steps{};
+  PROCESSHUB_FIELDS(status, version, started_us, ended_us, error, is_cancel_pending, kept_signals, steps)
+};
+
+std::string shown_error(const StoredError& error) {
+  return storable_text((error.reason.empty() ? std::string(to_string(error.code)) : error.reason) + ": " +
+                       error.message);
+}
+
+Error not_started(const std::string& id) {
+  return {ErrorCode::no_such_child, "the workflow '" + id + "' has not been started"};
+}
+
+}  // namespace
+
+// -- the input
+
+void WorkflowWorker::start(Delivery& delivery) {
+  auto input = definition_->input.with_names(delivery.body);
+  if (!input) return detail::refuse(delivery, input.error()), advance();
+  auto accepted = accept_input(std::move(*input));
+  if (accepted && !journal_.has_ended()) accepted = add_waiter(delivery);
+  if (!accepted) detail::answer(delivery, accepted);
+  const bool gets_output = journal_.has_ended() && (handler_run().reply_to || handler_run().way == Way::call);
+  if (const auto reply = std::exchange(delivery.reply, nullptr))
+    reply->finish(gets_output ? output(delivery.named_reply) : Bytes());
+  advance();
+}
+
+/// The stored input may come from another version of its type.
+Result<void> WorkflowWorker::accept_input(Bytes input) {
+  auto value = recorder_->storable(std::move(input));
+  if (!value) return {ErrorCode::invalid, "the input cannot be stored: " + value.error().message};
+  if (journal_.status == WorkflowStatus::pending) {
+    if (handler_run().is_repeat)
+      return {ErrorCode::unknown, "the workflow that this call has started is erased"};
+    return recorder_->start(std::move(*value)), Result<void>();
+  }
+  const detail::ReadsState any_version;
+  const auto stored = definition_->input.with_names(journal_.input.bytes);
+  if (*value == journal_.input.bytes || (stored && *value == *stored)) return {};
+  return Error::of(key_reused().reason, "the workflow '" + ctx().id() + "' was started with another input");
+}
+
+/// Takes the reply of a call, or the reply address of a sent message.
+Result<void> WorkflowWorker::add_waiter(Delivery& delivery) {
+  auto& run = handler_run();
+  if (run.way != Way::call && !run.reply_to) return {};
+  const auto now = cell().engine().executor().now();
+  std::erase_if(callers_, [now](const Caller& one) {
+    const bool is_gone = one.deadline != Time() && one.deadline <= now;
+    if (is_gone) one.reply->finish({ErrorCode::timeout, "the workflow has not ended in time"});
+    return is_gone;
+  });
+  if ((run.reply_to ? journal_.waiters.size() : callers_.size()) >= kMostWaiters)
+    return {ErrorCode::overloaded, "1,000 callers wait for this workflow already"};
+  if (run.reply_to)
+    journal_.waiters.push_back(*std::exchange(run.reply_to, nullptr));
+  else
+    callers_.push_back({std::exchange(delivery.reply, nullptr), delivery.named_reply, run.deadline});
+  return {};
+}
+
+Result<Bytes> WorkflowWorker::output(bool named) const {
+  return journal_.error ? journal_.error->error() : definition_->answer(journal_.output, named);
+}
+
+void WorkflowWorker::answer_waiters(const std::optional<Error>& instead) {
+  for (const auto& caller : std::exchange(callers_, {}))
+    caller.reply->finish(instead ? *instead : output(caller.named));
+  const TraceScope scope(recorder_->trace_of(0));
+  for (const auto& to : std::exchange(journal_.waiters, {}))
+    ctx().send_raw(to.id, kAnswerMessage, answer_body(to.label, instead ? *instead : output(true)), {});
+}
+
+void WorkflowWorker::on_stop(StopReason /*reason*/) {
+  if (cell().durable()->has_ended_child())
+    answer_waiters(detail::as_answer(
+        Error::of("erased", "the workflow '" + ctx().id() + "' was stopped before its end")));
+}
+
+// -- while it runs
+
+void WorkflowWorker::signal(Delivery& delivery) {
+  const auto type = std::ranges::find(definition_->signals, delivery.message,
+                                      [](const auto& one) { return std::string_view(one.handler.name); });
+  auto body = type->with_names(delivery.body);
+  body ? detail::answer(delivery, keep_signal(delivery.message, std::move(*body)))
+       : detail::refuse(delivery, body.error());
+  advance();
+}
+
+/// A late signal is normal. Only a sender that waits is told.
+Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
+  if (journal_.has_ended() && handler_run().way != Way::call && !handler_run().reply_to) return {};
+  if (journal_.has_ended()) return Error::of("ended", "the workflow '" + ctx().id() + "' has ended");
+  if (journal_.signals.size() >= kMostKeptSignals)
+    return {ErrorCode::overloaded, "the workflow keeps 10,000 signals already"};
+  auto value = recorder_->storable(std::move(body));
+  if (!value) return {ErrorCode::invalid, "the signal cannot be stored: " + value.error().message};
+  journal_.signals.put({std::string(name), ++journal_.last_signal}, {std::move(*value)});
+  if (journal_.status == WorkflowStatus::pending) journal_.ended = recorder_->now();
+  return {};
+}
+
+/// A sent one may overtake the input, as a signal can.
+void WorkflowWorker::cancel(Delivery& delivery) {
+  const bool is_pending = journal_.status == WorkflowStatus::pending;
+  if (is_pending && handler_run().way == Way::call)
+    return detail::answer(delivery, Result<void>(not_started(ctx().id()))), advance();
+  if (journal_.cancellation == Cancellation::none && !journal_.has_ended())
+    journal_.cancellation = Cancellation::requested;
+  if (is_pending) journal_.ended = recorder_->now();
+  detail::answer(delivery, Result<void>());
+  advance();
+}
+
+void WorkflowWorker::retry(Delivery& delivery) {
+  const bool is_unknown = journal_.status == WorkflowStatus::pending && handler_run().way == Way::call;
+  if (journal_.block) journal_.block->retry_at = recorder_->now();
+  detail::answer(delivery, is_unknown ? not_started(ctx().id()) : Result<void>());
+  advance();
+}
+
+/// An answer for an earlier workflow of this id has another label.
+void WorkflowWorker::take_answer(Delivery& delivery) {
+  auto answer = decode<SendAnswer>(delivery.body);
+  if (!answer) return detail::refuse(delivery, answer.error());
+  const auto& label = answer->label;
+  const auto position =
+      static_cast<std::uint32_t>(std::strtoul(label.c_str() + label.rfind('-') + 1, nullptr, 10));
+  const auto step = journal_.steps.find(position);
+  if (label == journal_.key_of(position) && step != journal_.steps.end() &&
+      step->second.kind == StepKind::call && !step->second.ended) {
+    auto result = answer->error ? answer->error->error() : Result<Bytes>(std::move(answer->value.bytes));
+    if (const auto value = recorder_->storable(result); !value)
+      result = Error{ErrorCode::no_reply, "the answer cannot be stored: " + value.error().message, true};
+    recorder_->end_step(position, std::move(result));
+  }
+  detail::answer(delivery, Result<void>());
+  advance();
+}
+
+void WorkflowWorker::wake(Delivery& delivery) {
+  detail::answer(delivery, Result<void>());
+  advance();
+}
+
+// -- for tools
+
+/// The latest steps, and a few earlier ones that are still open.
+void WorkflowWorker::list_steps(Delivery& delivery) {
+  constexpr std::size_t kLatest = 500;
+  if (is_empty()) return detail::answer(delivery, Result<void>(not_started(ctx().id())));
+  ShownWorkflow shown{
+      std::string(detail::kEnumNames<WorkflowStatus>[static_cast<std::size_t>(journal_.status)]),
+      journal_.version, journal_.started};
+  if (journal_.has_ended()) shown.ended_us = journal_.ended;
+  shown.error = journal_.block ? journal_.block->why : journal_.error ? shown_error(*journal_.error) : "";
+  shown.is_cancel_pending = journal_.cancellation == Cancellation::requested && !journal_.has_ended();
+  shown.kept_signals = journal_.signals.size();
+  for (const auto& [position, step] : journal_.steps)
+    if (position + kLatest > journal_.steps.size() || (!step.ended && shown.steps.size() < kLatest))
+      shown.steps.push_back({position, step.name, std::string(to_string(step.kind)), step.peer, step.began,
+                             step.due, step.ended, step.failures,
+                             step.error ? shown_error(*step.error) : step.last_failure});
+  delivery.named_reply = true;
+  detail::answer(delivery, shown);
+}
+
+}  // namespace processhub::workflow
