@@ -1,0 +1,160 @@
+// What blocks a workflow, what brings it back, and versions.
+#include "tests/sim/testkit/testing_kit_flows.hpp"
+
+namespace testing_kit_blocked_workflows_test {
+
+using namespace testing_kit_flows;
+
+/// Runs the steps that `script` names, where "?" and "!" receive, "." sleeps, and "#" is "a" with another
+/// type.
+Function script(Log& ran, std::string names) {
+  return [&ran, names = std::move(names)](ph::Steps& steps) -> Text {
+    for (const char letter : names) {
+      const std::string name(1, letter == '#' || letter == '.' ? 'a' : letter);
+      if (letter == '?')
+        co_await steps.receive<Note>("wait");
+      else if (letter == '!')
+        co_await steps.receive<Other>("wait");
+      else if (letter == '.')
+        co_await steps.sleep(name, 1s);
+      else if (letter == '#')
+        co_await steps.run(name, [] { return 1; });
+      else
+        co_await steps.run(name, [&] { return ran.emplace_back(name); });
+    }
+    co_return "done";
+  };
+}
+
+TEST_CASE("blocked workflows: changed code repeats and skips nothing, and a rollback continues") {
+  for (const auto& [changed, why] : std::vector<std::pair<std::string, std::string>>{
+           {"xab?c", "step 1, run 'a': the function now has run 'x' there"},
+           {"ba?c", "step 1, run 'a': the function now has run 'b' there"},
+           {"a?c", "step 2, run 'b': the function now has receive 'wait'"},
+           {".b?c", "the function now has sleep 'a'"},
+           {"ab!c", "of the signal 'other' there"},
+           {"ab", "step 3, receive 'wait' of the signal 'note': the journal has it"},
+           {"#b?c", "step 1, run 'a': its stored result does not fit"}}) {
+    CAPTURE(changed);
+    Log ran;
+    Flows flows(script(ran, "ab?c"));
+    flows.begin();
+    flows.deploy(script(ran, changed));
+    REQUIRE(flows.send("a", "flow/1", Note{}));
+    flows.run_for(3min);
+    CHECK((flows.view().status == Status::blocked && flows.shows(why)));
+    CHECK(ran == Log{"a", "b"});
+    flows.deploy(script(ran, "ab?cd"));
+    flows.run_for(70s);
+    CHECK(flows.view().status == Status::completed);
+    CHECK(ran == Log{"a", "b", "c", "d"});
+  }
+}
+
+TEST_CASE("blocked workflows: a run that keeps throwing waits for an operator") {
+  Log keys;
+  bool works = false;
+  Flows flows([&](ph::Steps& steps) -> Text {
+    co_return co_await steps.run("pay", [&](std::string_view key) {
+      keys.emplace_back(key);
+      return works ? std::string("paid") : throw std::runtime_error("the bank is closed");
+    });
+  });
+  flows.begin("flow/1", 10min);
+  REQUIRE(flows.call("a", "flow/1", Note{}));
+  CHECK((keys.size() == 6 && flows.view().status == Status::blocked && flows.view().step == "pay"));
+  CHECK(flows.shows("it has thrown 6 times: the bank is closed"));
+  REQUIRE(flows.restart_child("a", "flow/1"));
+  flows.run_for(10min);
+  works = true;
+  REQUIRE(flows.restart_child("a", "flow/1"));
+  CHECK(flows.result() == "paid");
+  CHECK(keys == Log(13, keys.at(0)));
+}
+
+TEST_CASE("blocked workflows: an exception undoes no wait, and a destructor makes no step") {
+  struct Guard {
+    ph::Steps& steps;
+    ~Guard() { steps.send("undo", "counter/1", Add{1}); }
+  };
+  bool throws = true;
+  Flows flows([&](ph::Steps& steps) -> Text {
+    const Guard guard{steps};
+    const auto note = steps.receive<Note>("note");
+    if (throws) throw std::runtime_error("a bug");
+    co_return (co_await note).value().text;
+  });
+  flows.begin("flow/1", 3min);
+  CHECK(flows.shows("its function has thrown after the step 'note': a bug"));
+  throws = false;
+  REQUIRE(flows.call("a", "flow/1", ph::RetryWorkflow{}));
+  flows.run_for(1min);
+  CHECK((flows.list("a").empty() && *flows.call("a", "counter/1", Add{}) == 0));
+  REQUIRE(flows.call("a", "flow/1", Note{"fixed"}));
+  CHECK(flows.result() == "fixed");
+}
+
+ph::Flow<> tick(ph::Steps& steps) { co_await steps.now("tick"); }
+
+TEST_CASE("blocked workflows: each mistake is named") {
+  const std::vector<std::pair<Function, std::string>> mistakes{
+      {[](ph::Steps& steps) -> Text {
+         for (;;) co_await tick(steps);
+       },
+       "step 10001, now 'tick': a workflow has at most 10,000 steps"},
+      {[](ph::Steps& steps) -> Text {
+         const auto unawaited = steps.run("lost", [] { FAIL("its captures are gone"); });
+         co_return "";
+       },
+       "run 'lost': its Step was destroyed before it was awaited"},
+      {[](ph::Steps& steps) -> Text { co_return std::to_string((co_await steps.receive<Add>("add"))->by); },
+       "the signal 'add' is not listed"},
+      {[](ph::Steps& steps) -> Text { co_return co_await steps.call("call", "no id", Begin{}); },
+       "call 'call': send: the receiver's id"},
+      {[](ph::Steps& steps) -> Text { co_return co_await steps.run("", [] { return std::string(); }); },
+       "the name of a step"},
+      {[](ph::Steps& steps) -> Text {
+         co_return co_await steps.run("large", [] { return std::string(2 << 20, 'x'); });
+       },
+       "run 'large': its result cannot be stored"},
+      {[](ph::Steps&) -> Text { co_return std::string(2 << 20, 'x'); }, "its result cannot be stored"},
+      {[](ph::Steps& steps) -> Text {
+         co_await steps.run("outer", [&] { steps.send("inner", "counter/1", Add{}); });
+         co_return "";
+       },
+       "the function of a run cannot create steps"}};
+  for (const auto& [function, why] : mistakes) {
+    CAPTURE(why);
+    Flows flows(function);
+    flows.begin("flow/1", 1min);
+    CHECK(flows.view().status == Status::blocked);
+    CHECK(flows.shows(why));
+    CHECK((flows.waiting_messages().empty() && flows.check()));
+  }
+}
+
+TEST_CASE("workflow versions: a new one takes the lowest of the members, and older code leaves it alone") {
+  const Function versioned = [](ph::Steps& steps) -> Text {
+    if (steps.version() >= 2) co_await steps.now("inserted");
+    co_await steps.receive<Note>("wait");
+    co_return std::to_string(steps.version());
+  };
+  Flows flows(versioned);
+  flows.add_node("b", {}, types_with(versioned, {.version = 2}));
+  REQUIRE(flows.settle());
+  for (int i = 2; i < 10; ++i) flows.begin("flow/" + std::to_string(i));
+  flows.deploy(versioned, {.version = 2});
+  flows.begin();
+  for (int i = 2; i < 10; ++i) {
+    REQUIRE(flows.send("a", "flow/" + std::to_string(i), Note{}));
+    CHECK(flows.result("flow/" + std::to_string(i)) == "1");
+  }
+  REQUIRE(flows.leave("b"));
+  flows.deploy(versioned);
+  REQUIRE(flows.call("a", "flow/1", Note{}, 20s));
+  CHECK(flows.shows("it has version 2, and this node's code has version 1"));
+  flows.deploy(versioned, {.version = 2});
+  CHECK(flows.result() == "2");
+}
+
+}  // namespace testing_kit_blocked_workflows_test
