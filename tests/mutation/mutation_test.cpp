@@ -20,6 +20,7 @@
 #include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
+#include "tools/hub-sim/workflows/workflows.hpp"
 #include "transport/sim/engine/checker_switch.hpp"
 
 namespace mutation_test {
@@ -41,6 +42,7 @@ using Play = std::string (*)(std::uint64_t seed);
 
 std::string play_swarm(std::uint64_t seed) { return violation_of(run_swarm(seed, {}, {})); }
 std::string play_bank(std::uint64_t seed) { return violation_of(run_bank(seed, {}, {})); }
+std::string play_workflows(std::uint64_t seed) { return violation_of(run_workflows(seed, {}, {})); }
 /// For a bug that repeats messages without end: with a fast store, one seed takes minutes.
 std::string play_slow_bank(std::uint64_t seed) {
   return violation_of(run_bank(seed, {.faults = {{"store_delay_max", "100ms"}}}, {}));
@@ -120,6 +122,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
     {Mutation::mailbox_goes_first, "mailbox_goes_first", 400, nullptr, play_bank},
     {Mutation::effects_before_saves, "effects_before_saves", 400, nullptr, play_bank},
+    {Mutation::forgets_open_runs, "forgets_open_runs", 400, nullptr, play_workflows},
+    {Mutation::replays_newer_version, "replays_newer_version", 400, nullptr, play_workflows},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},

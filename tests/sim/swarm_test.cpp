@@ -6,6 +6,7 @@
 
 #include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
+#include "tools/hub-sim/workflows/workflows.hpp"
 
 namespace swarm_test {
 
@@ -57,6 +58,14 @@ TEST_CASE("random lives of clusters keep the invariants, part 10 of 10") { play_
 
 TEST_CASE("a bank under faults loses no transfer, part 1 of 2") { play_bank(1); }
 TEST_CASE("a bank under faults loses no transfer, part 2 of 2") { play_bank(2); }
+
+TEST_CASE("workflows under faults and an upgrade all end, and are exact") {
+  for (std::uint64_t seed = 1; seed <= seed_count() / 10; ++seed)
+    if (const auto broken = run_workflows(seed, {}).violation)
+      FAIL_CHECK(broken->invariant << ": " << broken->what
+                                   << "\n  replay: build/release/hub-sim --workflows --replay " << seed
+                                   << " --trace");
+}
 
 TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a passive instance") {
   const SwarmOptions small{

@@ -10,6 +10,7 @@
 #include <fmt/ranges.h>
 
 #include "tools/hub-sim/bank/bank.hpp"
+#include "tools/hub-sim/workflows/workflows.hpp"
 
 namespace po = boost::program_options;
 
@@ -87,6 +88,7 @@ po::options_description described() {
           "planned changes only: members join, leave and restart, children move; nobody "
           "crashes, and no call may fail")                                                                  //
       ("bank", po::bool_switch(), "a bank of entities and durable children that pay each other with send")  //
+      ("workflows", po::bool_switch(), "orders as workflows, with an upgrade that inserts a step")          //
       ("fault", po::value<std::vector<std::string>>()->composing(),
        "NAME=VALUE, instead of what the seeds draw; can be repeated")                         //
       ("list-faults", "the names and usual values of all fault options")                      //
@@ -171,10 +173,13 @@ Arguments read_arguments(int argc, const char* const* argv) {
   out.swarm.stores = values["stores"].as<double>();
   if (!values["stores"].defaulted()) out.runner.replay_flags += fmt::format(" --stores {}", out.swarm.stores);
   if (out.swarm.planned) out.runner.replay_flags += " --planned";
-  if (values["bank"].as<bool>()) {
-    if (out.shrink || !out.runner.write_plan.empty()) throw std::invalid_argument("--bank has no plans");
-    out.runner.play_seed = sim::run_bank;
-    out.runner.replay_flags += " --bank";
+  for (const auto& [name, play] :
+       {std::pair("bank", &sim::run_bank), std::pair("workflows", &sim::run_workflows)}) {
+    if (!values[name].as<bool>()) continue;
+    if (out.shrink || !out.runner.write_plan.empty())
+      throw std::invalid_argument(fmt::format("--{} has no plans", name));
+    out.runner.play_seed = play;
+    out.runner.replay_flags += fmt::format(" --{}", name);
   }
   if (values.contains("fault")) {
     read_faults(values["fault"].as<std::vector<std::string>>(), out.swarm);
