@@ -133,6 +133,13 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: sent messages have failed every attempt, and are dead letters"
           action: "hubctl messages --dead shows the errors; then hubctl messages retry TAG, or drop TAG"
+      - alert: ProcessHubWorkflowsBlocked
+        expr: sum by (hub) (processhub_workflows_blocked) > 0
+        for: 3m
+        labels: {severity: warning}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: {{ $value }} workflows are blocked"
+          action: "zmq-monitor doctor names one and its step; hubctl inspect ID shows why"
       - alert: ProcessHubNotSettled
         expr: processhub_settled == 0
         for: 5m

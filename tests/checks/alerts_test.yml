@@ -220,6 +220,15 @@ tests:
       - {expr: *firing, eval_time: 13m, exp_samples: [{labels: '{alertname="ProcessHubSentMessagesDead"}', value: 1}]}
       - {expr: *firing, eval_time: 17m}
 
+  - name: two workflows are blocked until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_workflows_blocked{hub="shop",node="a"}', values: '2x9 0x5'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 2m}
+      - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="ProcessHubWorkflowsBlocked"}', value: 1}]}
+      - {expr: *firing, eval_time: 12m}
+
   - name: a node does not agree with the others until 10m
     interval: 15s
     input_series:

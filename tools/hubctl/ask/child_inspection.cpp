@@ -2,6 +2,9 @@
 
 #include <algorithm>
 
+#include "core/api/msgpack_json.hpp"
+#include "core/api/workflows.hpp"
+
 namespace processhub::hubctl {
 
 namespace {
@@ -34,19 +37,15 @@ Result<Json> inspect_worker(const LookOptions& options, const std::string& id, c
   return inside;
 }
 
-}  // namespace
-
-Result<Json> inspect_child(const LookOptions& options, const std::string& id) {
-  auto client = connect_to(options.endpoints, options.patience, options.security);
-  if (!client) return client.error();
-  const auto child = ask(*client, {"lookup", {{"id", id}}}, options.patience);
+Result<Json> inspect_any(const LookOptions& options, Client& client, const std::string& id) {
+  const auto child = ask(client, {"lookup", {{"id", id}}}, options.patience);
   if (!child && child.error().code != ErrorCode::no_such_child) return child.error();
   const auto node = child ? node_to_inspect(*child) : std::string();
   auto inside = node.empty() ? Error{ErrorCode::moved} : inspect_worker(options, id, node);
   if (!inside && inside.error().code != ErrorCode::moved) return inside;
   if (!inside) inside = Json{{"id", id}, {"activity", child ? "not running" : "dormant"}};
   if (inside->contains("state_bytes") || (child && !child->value("durable", false))) return inside;
-  const auto stored = ask(*client, {"inspect-state", {{"id", id}, {"stored", true}}}, options.patience);
+  const auto stored = ask(client, {"inspect-state", {{"id", id}, {"stored", true}}}, options.patience);
   if (!stored && !child)
     return stored.error().code == ErrorCode::no_such_child || stored.error().code == ErrorCode::invalid
                ? child
@@ -54,6 +53,28 @@ Result<Json> inspect_child(const LookOptions& options, const std::string& id) {
   if (!stored) return inside;
   inside->erase("state_error");
   inside->update(*stored);
+  return inside;
+}
+
+/// The steps replace the journal in the state, which is long, and which the store keeps elsewhere.
+void add_steps(Json& inside, const Result<Bytes>& answer) {
+  auto steps = answer ? json_to_show(*answer) : answer.error();
+  if (!steps) return static_cast<void>(inside["workflow_error"] = steps.error().message);
+  inside["workflow"] = std::move(*steps);
+  inside.erase("reminders");
+  if (!inside.contains("state") || !inside["state"].is_object()) return;
+  inside["state"] = {{"input", inside["state"].value("input", Json())},
+                     {"output", inside["state"].value("output", Json())}};
+}
+
+}  // namespace
+
+Result<Json> inspect_child(const LookOptions& options, const std::string& id) {
+  auto client = connect_to(options.endpoints, options.patience, options.security);
+  if (!client) return client.error();
+  auto inside = inspect_any(options, *client, id);
+  if (inside && inside->erase("is_workflow") != 0)
+    add_steps(*inside, client->call_raw(id, kListSteps, {}, options.patience).get());
   return inside;
 }
 

@@ -36,6 +36,46 @@ void print_waiting_handlers(std::ostream& out, const Json& inside) {
     out << "and " << count - shown << " more\n";
 }
 
+std::optional<std::int64_t> ms_at(const Json& record, const char* key) {
+  const auto time = record.value(key, Json());
+  return time.is_number() ? std::optional(time.get<std::int64_t>() / 1'000) : std::nullopt;
+}
+
+std::vector<std::string> step_row(const Json& step) {
+  const auto now = wall_us() / 1'000;
+  const auto began = ms_at(step, "began_us").value_or(now);
+  const auto ended = ms_at(step, "ended_us");
+  const auto due = ms_at(step, "due_us");
+  const auto failures = step.value("failures", 0);
+  const auto took = ended ? short_time(std::max<std::int64_t>(*ended - began, 0))
+                    : due ? "open, due " + due_in(*due - now)
+                          : "open";
+  return {to_line(step.value("position", Json())),
+          shown_text(step.value("name", "")),
+          shown_text(step.value("kind", "") +
+                     (step.value("peer", "").empty() ? "" : " " + step.value("peer", ""))),
+          due_in(began - now - 1),
+          took,
+          failures == 0 ? "" : std::to_string(failures),
+          shown_text(step.value("error", ""))};
+}
+
+void print_workflow(std::ostream& out, const Json& inside) {
+  if (inside.contains("workflow_error"))
+    out << "\nno steps: " << shown_text(inside.value("workflow_error", "")) << '\n';
+  if (!inside.contains("workflow")) return;
+  const auto& workflow = inside.at("workflow");
+  out << "\nThe workflow is " << shown_text(workflow.value("status", ""));
+  if (const auto version = workflow.value("version", 0); version != 0) out << ", in version " << version;
+  if (const auto kept = workflow.value("kept_signals", 0); kept != 0) out << "; signals that wait: " << kept;
+  if (workflow.value("is_cancel_pending", false)) out << "; its next sleep or receive will be cancelled";
+  if (const auto error = workflow.value("error", ""); !error.empty()) out << ": " << shown_text(error);
+  out << '\n';
+  TextTable table({"STEP", "NAME", "KIND", "BEGAN", "TOOK", "FAILURES", "ERROR"});
+  for (const auto& step : workflow.at("steps")) table.add(step_row(step));
+  if (!workflow.at("steps").empty()) table.print(out << '\n');
+}
+
 void print_inside(std::ostream& out, const Json& inside, const Command& /*command*/) {
   std::string running;
   if (inside.contains("running")) {
@@ -53,6 +93,7 @@ void print_inside(std::ostream& out, const Json& inside, const Command& /*comman
              std::to_string(inside.value("mailbox", 0)), shown_text(running)});
   table.print(out);
   print_waiting_handlers(out, inside);
+  print_workflow(out, inside);
   print_schedule(out, inside);
   if (inside.contains("state_error"))
     out << "\nno state: " << shown_text(inside.value("state_error", "")) << '\n';
@@ -92,7 +133,11 @@ std::string outline(const Json& schema) {
 
 void print_types(std::ostream& out, const Json& types, const Command& /*command*/) {
   for (const auto& type : types) {
-    out << shown_text(type.value("type", "")) << (type.value("entity", false) ? " (entity)\n" : "\n");
+    out << shown_text(type.value("type", ""))
+        << (type.contains("workflow_version")
+                ? " (workflow, version " + to_line(type["workflow_version"]) + ")\n"
+            : type.value("entity", false) ? " (entity)\n"
+                                          : "\n");
     for (const auto& message : type.at("messages"))
       out << "  "
           << shown_text(message.value("name", "") + " " + outline(message.at("schema")) + " -> " +
@@ -120,7 +165,7 @@ Result<Json> run_inspect(const Command& command, const LookOptions& options, con
 std::vector<Verb> inspect_verbs() {
   return {{{"inspect",
             "ID",
-            "shows a child's state, mailbox, timers and running handler",
+            "shows a child's state, mailbox, timers and handlers, or a workflow's steps",
             1,
             1,
             {},

@@ -17,13 +17,22 @@
 
 namespace processhub::hubctl {
 
-namespace {
-
 Result<Json> find_page(Client& client, const FindRequest& request, std::chrono::milliseconds timeout) {
   const auto page =
       client.call_raw(find_id(request.type), kFindMessage, encode(request), timeout, true).get();
   return page ? json_to_show(*page) : page.error();
 }
+
+std::string id_before(std::string prefix) {
+  if (prefix.empty()) return prefix;
+  const auto last = static_cast<unsigned char>(prefix.back());
+  prefix.pop_back();
+  while (!is_utf8(prefix)) prefix.pop_back();
+  if (last > '!') prefix += static_cast<char>(std::min<int>(last - 1, '~'));
+  return prefix;
+}
+
+namespace {
 
 Result<std::vector<FieldEquals>> conditions_of(const Command& command) {
   std::vector<FieldEquals> all;
@@ -38,16 +47,6 @@ Result<std::vector<FieldEquals>> conditions_of(const Command& command) {
                                               : FieldEquals(field, text.substr(equals + 1)));
   }
   return all;
-}
-
-/// A valid id that sorts shortly before all that have the prefix.
-std::string id_before(std::string prefix) {
-  if (prefix.empty()) return prefix;
-  const auto last = static_cast<unsigned char>(prefix.back());
-  prefix.pop_back();
-  while (!is_utf8(prefix)) prefix.pop_back();
-  if (last > '!') prefix += static_cast<char>(std::min<int>(last - 1, '~'));
-  return prefix;
 }
 
 /// Overload, the loss of a node, or an unavailable store.

@@ -10,6 +10,7 @@
 
 #include "core/base/text/shown_text.hpp"
 #include "tools/hubctl/ask/child_inspection.hpp"
+#include "tools/hubctl/verbs/view_verbs.hpp"
 #include "tools/zmq-monitor/view/asking.hpp"
 #include "tools/zmq-monitor/view/end_signals.hpp"
 #include "tools/zmq-monitor/web/cluster_watch.hpp"
@@ -39,8 +40,20 @@ Result<Json> find_children(const LookOptions& options, const WebServer::Query& q
   return hubctl::ask_one(endpoints, question, options.patience, options.security);
 }
 
+Result<Json> find_workflows(const LookOptions& options, const WebServer::Query& query) {
+  auto client = hubctl::connect_to(options.endpoints, options.patience, options.security);
+  if (!client) return client.error();
+  const auto type = part_of(query, "type");
+  const FindRequest request{
+      type, {{"status", part_of(query, "status")}}, hubctl::id_before(type + '/' + part_of(query, "key"))};
+  return hubctl::find_page(*client, request, options.patience);
+}
+
 Result<Json> answer(const LookOptions& options, const std::string& what, const WebServer::Query& query) {
   if (what == "children") return find_children(options, query);
+  if (what == "types")
+    return hubctl::ask_one(options.endpoints, {"types"}, options.patience, options.security);
+  if (what == "workflows") return find_workflows(options, query);
   if (what == "explain" && !part_of(query, "id").empty()) return explain(options, part_of(query, "id"));
   if (what == "inspect" && !part_of(query, "id").empty())
     return hubctl::inspect_child(options, part_of(query, "id"));

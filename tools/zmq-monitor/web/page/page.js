@@ -339,6 +339,7 @@ function insideOf(child) {
   const {running} = child;
   fact('Activity', running ? `in ${running.place}${running.message ? ` of '${running.message}'` : ''} for ${span(running.ms)}` : child.activity);
   if (child.waiting) fact('Waiting', child.waiting.slice(0, 5).map((one) => `'${one.message}' for ${span(one.ms)}`).join(', ') + (child.waiting_handlers > 5 ? `, and ${child.waiting_handlers - 5} more` : ''));
+  if (child.workflow) fact('Workflow', ...workflowOf(child.id, child.workflow));
   fact('Mailbox', String(child.mailbox ?? 0));
   fact('Timers', ...(child.timers || []).map((timer) => h('div', {}, due(timer.due_in_ms))));
   fact('Reminders', ...(child.reminders || []).map((one) => h('div', {}, `${one.name} (${one.message}) ${due(one.due_us / 1000 - Date.now())}`)));
@@ -376,6 +377,57 @@ function explanation(child) {
     h('details', {}, h('summary', {}, 'As JSON'), h('pre', {}, JSON.stringify({...child, events: undefined}, null, 2)))];
 }
 
+// --------------------------------------------------------------------------------------------------- workflows
+
+function workflowOf(id, workflow) {
+  const took = (ms) => ms < 1000 ? `${Math.round(ms)} ms` : span(ms);
+  const row = (step) => h('tr', {}, ...[String(step.position), step.name, `${step.kind} ${step.peer}`, new Date(step.began_us / 1000).toLocaleString(),
+    step.ended_us ? took((step.ended_us - step.began_us) / 1000) : step.due_us ? `due in ${span(Math.max(0, step.due_us / 1000 - Date.now()))}` : 'open',
+    (step.failures ? `${step.failures} × thrown. ` : '') + step.error].map((text) => h('td', {}, text)));
+  const advice = {blocked: `Retry it with: hubctl restart ${id}`, running: `Cancel it with: hubctl call ${id} cancel_workflow`}[workflow.status];
+  return [h('div', {className: workflow.error ? 'bad-text' : ''}, `${workflow.status}, version ${workflow.version}` + (workflow.error ? `: ${workflow.error}` : '')),
+    h('div', {className: 'aside'}, advice || ''),
+    h('table', {id: 'steps'}, h('thead', {}, h('tr', {}, ...['', 'Step', 'Kind', 'Began', 'Took', 'Error'].map((name) => h('th', {scope: 'col'}, name)))),
+      h('tbody', {}, ...workflow.steps.map(row)))];
+}
+
+function workflowRow({id, view}) {
+  const button = h('button', {type: 'button'}, h('span', {className: 'id'}, id),
+    h('span', {className: 'kind'}, view.status === 'pending' ? '' : `version ${view.version} · started ${new Date(view.started).toLocaleString()}`),
+    h('span', {className: 'where'}, view.step));
+  button.addEventListener('click', async () => {
+    state.explained = id;
+    $('explain-id').textContent = shown(id);
+    const body = await ask('inspect', {id}).then(insideOf, (error) => h('p', {className: 'aside'}, error.message));
+    if (state.explained !== id) return;
+    $('explain-body').replaceChildren(body);
+    if (!$('explain').open) $('explain').showModal();
+  });
+  return h('li', {}, button);
+}
+
+/// Only on request, because a query may read all views of its type.
+async function listWorkflows() {
+  const type = $('workflow-type').value, key = $('workflow-key').value.trim();
+  const empty = (text) => h('li', {className: 'empty'}, text);
+  try {
+    const page = await ask('workflows', {type, status: $('workflow-status').value, key});
+    $('workflows').replaceChildren(...page.rows.map(workflowRow), ...(page.next ? [empty('The first 100. Enter a key to see later ones.')] : page.rows.length ? [] : [empty('None has this status.')]));
+  } catch (error) {
+    $('workflows').replaceChildren(empty(error.message));
+  }
+}
+
+async function findWorkflowTypes() {
+  const names = (await ask('types', {}).catch(() => [])).filter((type) => type.workflow_version).map((type) => type.type);
+  if (!names.length || !$('workflows-card').hidden) return;
+  $('workflow-type').replaceChildren(...names.map((name) => h('option', {value: name}, name)));
+  $('workflows-card').hidden = false;
+  listWorkflows();
+}
+
+$('workflow-filter').addEventListener('change', listWorkflows);
+$('workflow-filter').addEventListener('submit', (e) => { e.preventDefault(); listWorkflows(); });
 $('close').addEventListener('click', () => $('explain').close());
 $('explain').addEventListener('click', (e) => { if (e.target === $('explain')) $('explain').close(); });
 
@@ -391,6 +443,8 @@ function takeLook(look) {
   if (look.error) return live(look.error, 'off');
   live('live', 'on');
   const known = state.look && state.look.nodes.map((n) => `${n.node}/${n.children}`).join();
+  const members = (of) => of && of.nodes.map((n) => `${n.node}/${n.state}`).join();
+  if ($('workflows-card').hidden && members(state.look) !== members(look)) findWorkflowTypes();
   state.look = look;
   showLook();
   for (const plot of plots) plot.take(look.time_us / 1000, look.nodes.filter((n) => n.state !== 'left' && n.state !== 'down'), colorOf);
