@@ -109,7 +109,7 @@ set_tests_properties(python/workers python/tally_example PROPERTIES LABELS pytho
 
 if(TARGET hubd AND TARGET plugin_chat)
   foreach(name IN ITEMS chat handlers stored_work keys views backup insight security connections proxy users
-          python_gateway traces)
+          python_gateway traces workflows)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")
     set_tests_properties(live/http_${name} PROPERTIES LABELS live TIMEOUT 180 PROCESSORS 2 SKIP_REGULAR_EXPRESSION "OK \\(skipped"
@@ -135,6 +135,7 @@ endif()
 if(NOT PROCESSHUB_SANITIZE AND CMAKE_BUILD_TYPE MATCHES "^(Release|Dev|None)$")
   file(GLOB_RECURSE protocol_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/protocol/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/worker/*.cpp" "${PROJECT_SOURCE_DIR}/core/store/transactions.cpp"
+       "${PROJECT_SOURCE_DIR}/core/workflow/*.cpp"
        "${PROJECT_SOURCE_DIR}/core/node/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/machine/sim_store.cpp")
   add_library(ph_mutable_protocol OBJECT EXCLUDE_FROM_ALL ${protocol_sources})
   target_compile_options(ph_mutable_protocol PRIVATE -O1 -g0)
@@ -229,7 +230,7 @@ endforeach()
 
 # Live tests start these; built first so that a single-target build of the tests has what it runs.
 foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
-        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_tally faulty_node keyed_caller)
+        example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_checkout plugin_tally faulty_node keyed_caller)
   if(TARGET live_tests AND TARGET ${program})
     add_dependencies(live_tests ${program})
   endif()

@@ -1,54 +1,18 @@
 """Spans reach a collector, and form one tree across nodes, hosts and `send`."""
 
-import http.server
 import json
 import os
 import re
 import socket
 import ssl
 import subprocess
-import threading
 import time
 import urllib.request
 from unittest import mock
 
 import otlp_schema
-from nodes import NodesTest, eventually, plugin, python_host
-
-TRACE, CALLER = '0af7651916cd43dd8448eb211c80319c', 'b7ad6b7169203331'
-TRACED = {'traceparent': f'00-{TRACE}-{CALLER}-01', 'tracestate': 'shop=a:1, ,other@vendor=x y'}
-
-
-class Collector(http.server.BaseHTTPRequestHandler):
-    def do_POST(self):
-        body = self.rfile.read(int(self.headers['Content-Length']))
-        if (self.path, self.headers['Content-Type']) == (self.server.path, 'application/json'):
-            self.server.headers = self.headers
-            self.server.requests.append(body)
-        status, headers, answer = self.server.answers.pop(0) if self.server.answers else (200, {}, {})
-        if status is None:
-            return
-        self.send_response(status)
-        answer = json.dumps(answer).encode()
-        for header in {**headers, 'Content-Length': len(answer)}.items():
-            self.send_header(*header)
-        self.end_headers()
-        self.wfile.write(answer)
-
-    def log_message(self, *_):
-        pass
-
-
-class CollectorTest(NodesTest):
-    def start_collector(self, *answers, path='/v1/traces', tls=None):
-        """Each answer is (status, headers, body); the status None disconnects. Later requests succeed."""
-        self.collector = server = self.enterContext(http.server.HTTPServer(('127.0.0.1', 0), Collector))
-        server.requests, server.answers, server.path = [], list(answers), path
-        if tls:
-            server.socket = tls.wrap_socket(server.socket, server_side=True)
-        threading.Thread(target=server.serve_forever, args=[0.05], daemon=True).start()
-        self.addCleanup(server.shutdown)
-        return f'{"https" if tls else "http"}://127.0.0.1:{server.server_port}'
+from collector import CALLER, TRACE, TRACED, CollectorTest
+from nodes import eventually, plugin, python_host
 
 
 class TracesTest(CollectorTest):
@@ -57,14 +21,6 @@ class TracesTest(CollectorTest):
         for name in 'ab':
             self.start(name, plugin('tally'), plugin('bank'), python_host('examples/tally/tally.py'), *flags,
                        f'--otlp_endpoint={url}')
-
-    def spans(self):
-        resources = (json.loads(body)['resourceSpans'][0] for body in self.collector.requests)
-        return [span for one in resources for span in one['scopeSpans'][0]['spans']]
-
-    def tree(self, parent=CALLER):
-        return {span['name']: self.tree(span['spanId']) for span in self.spans()
-                if span.get('parentSpanId') == parent and span['traceId'] == TRACE}
 
     def expect(self, tree):
         self.addCleanup(lambda: self.assertEqual(self.tree(), tree))

@@ -1,0 +1,36 @@
+// A workflow that does what its input says: it calls any receiver, throws, or crashes its node.
+#include <processhub/plugin.hpp>
+#include <processhub/workflow.hpp>
+
+#include <cstdlib>
+#include <filesystem>
+
+namespace {
+
+namespace ph = processhub;
+
+// clang-format off
+struct Errand { std::string to{}; std::string needs_file{}; bool aborts = false; std::string password{}; PROCESSHUB_FIELDS(to, needs_file, aborts, password) };
+struct Add    { std::int64_t by = 0; PROCESSHUB_FIELDS(by) };
+struct Total  { std::int64_t total = 0; PROCESSHUB_FIELDS(total) };
+// clang-format on
+
+struct ErrandFlow {
+  ph::Flow<ph::Result<Total>> run(ph::Steps& steps, const Errand& errand) const {
+    co_await steps.run("check", [&] {
+      if (errand.aborts) std::abort();
+      if (!errand.needs_file.empty() && !std::filesystem::exists(errand.needs_file))
+        throw std::runtime_error("the <b>file</b> is missing");
+    });
+    if (errand.to.empty()) co_return Total{};
+    co_return co_await steps.call<Total>("add", errand.to, Add{2});
+  }
+};
+
+void register_plugin(ph::PluginRegistry& registry) {
+  registry.types.workflow<ErrandFlow>("errand", {.idle = std::chrono::milliseconds(200)});
+}
+
+}  // namespace
+
+PROCESSHUB_PLUGIN(register_plugin)
