@@ -56,6 +56,17 @@ const Floors& Bench::floors() {
   return *floors_;
 }
 
+void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool in_quick,
+                        void (*measure)(Bench&, const std::string&, const MakePlace&)) {
+  cases.push_back(
+      {name + "-sqlite", in_quick, [=](Bench& bench) { measure(bench, "SQLite", sqlite_place); }});
+  cases.push_back({name + "-postgresql", in_quick, [=](Bench& bench) {
+                     const auto& database = bench.options().postgresql;
+                     if (!database.empty())
+                       measure(bench, "PostgreSQL", [&] { return postgresql_place(database); });
+                   }});
+}
+
 std::vector<Case> all_cases() {
   std::vector<Case> cases;
   cases.push_back({"raw", true, [](Bench& bench) { bench.floors(); }});
@@ -65,6 +76,7 @@ std::vector<Case> all_cases() {
   add_growth_cases(cases);
   add_durable_cases(cases);
   add_entity_cases(cases);
+  add_workflow_cases(cases);
   add_overload_cases(cases);
   add_host_cases(cases);
   add_curve_cases(cases);

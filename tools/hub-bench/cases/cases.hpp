@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "processhub/worker.hpp"
+#include "tools/hub-bench/floors/plain_database.hpp"
 #include "tools/hub-bench/measure/report.hpp"
 
 namespace processhub::hub_bench {
@@ -51,6 +52,11 @@ struct Case {
 
 std::vector<Case> all_cases();
 
+using MakePlace = std::function<std::unique_ptr<StorePlace>()>;
+/// Adds NAME-sqlite and NAME-postgresql. `measure` gets the name of the store.
+void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool in_quick,
+                        void (*measure)(Bench&, const std::string&, const MakePlace&));
+
 // One file each adds its own.
 void add_children_cases(std::vector<Case>& cases);
 void add_change_cases(std::vector<Case>& cases);
@@ -62,6 +68,7 @@ void add_host_cases(std::vector<Case>& cases);
 void add_message_cases(std::vector<Case>& cases);
 void add_overload_cases(std::vector<Case>& cases);
 void add_watch_cases(std::vector<Case>& cases);
+void add_workflow_cases(std::vector<Case>& cases);
 
 /// What this program runs when it is started as a host.
 WorkerTypes hosted_types();

@@ -15,8 +15,6 @@
 namespace processhub::hub_bench {
 namespace {
 
-using MakePlace = std::function<std::unique_ptr<StorePlace>()>;
-
 /// A store with so many dormant accounts.
 class StoredBank {
  public:
@@ -220,17 +218,6 @@ void measure_distant(Bench& bench) {
   measure_transfers(bench, name, make, bench.amount(100'000));
   measure_activations(bench, name, make);
   measure_waking(bench, name, make);
-}
-
-void add_for_each_store(std::vector<Case>& cases, const std::string& name, bool in_quick,
-                        void (*measure)(Bench&, const std::string&, const MakePlace&)) {
-  cases.push_back(
-      {name + "-sqlite", in_quick, [=](Bench& bench) { measure(bench, "SQLite", sqlite_place); }});
-  cases.push_back({name + "-postgresql", in_quick, [=](Bench& bench) {
-                     const auto& database = bench.options().postgresql;
-                     if (!database.empty())
-                       measure(bench, "PostgreSQL", [&] { return postgresql_place(database); });
-                   }});
 }
 
 }  // namespace
