@@ -54,6 +54,7 @@ nav:
           - guide/sending.md
           - guide/idempotency-keys.md
           - guide/views.md
+          - guide/workflows.md
           - guide/changing-messages.md
           - guide/workers-that-run-others.md
           - guide/testing-your-workers.md
@@ -128,6 +129,7 @@ nav:
       - Messaging: internals/messaging.md
       - Durable children: internals/durable.md
       - Entities: internals/entities.md
+      - Workflows: internals/workflows.md
       - The store's queue: internals/store-queue.md
       - PostgreSQL: internals/postgresql.md
       - Node driver: internals/node.md
