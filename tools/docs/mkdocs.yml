@@ -85,6 +85,10 @@ nav:
   - Reference:
       - Overview: reference/index.md
       - reference/cpp-api.md
+      - reference/hub.md
+      - reference/client.md
+      - reference/caller.md
+      - reference/context.md
       - reference/errors.md
       - reference/field-types.md
       - reference/python-types.md
