@@ -8,6 +8,10 @@ add_test(NAME checks/coverage
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/coverage_can_fail
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage_test.py")
+add_test(NAME checks/api_pages
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/api_pages.py" "${PROJECT_SOURCE_DIR}")
+add_test(NAME checks/api_pages_can_fail
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/api_pages_test.py")
 add_test(NAME checks/dev_script
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/dev_script_test.sh" "${PROJECT_SOURCE_DIR}/tools/dev")
 add_test(NAME checks/ci_script
@@ -61,7 +65,7 @@ set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference
 
 set_tests_properties(
   checks/structure checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
-  checks/alerts checks/dashboard
+  checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail
   PROPERTIES LABELS checks TIMEOUT 60)
 
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
