@@ -124,7 +124,7 @@ const std::array kChildOptions{
                 get_word<&ChildSpec::restart>},
     ChildOption{
         "executor", "one of pooled dedicated process",
-        "run on the thread pool, on an own thread that may block, or in a host process; default: pooled",
+        "run on the thread pool, on a dedicated thread that may block, or in a host process; default: pooled",
         set_executor_word,
         [](const ChildSpec& s) { return std::string(to_string(executor_choice(s.executor, s.hosted))); }},
     ChildOption{"tag", "text", "group name for lookups, broadcasts and stops", set_text<&ChildSpec::tag>,
@@ -189,7 +189,7 @@ Result<ChildSpec> make_child(std::string id, const std::vector<Setting>& setting
 Result<std::size_t> child_count(const std::vector<Setting>& settings) {
   const auto at =
       std::find_if(settings.begin(), settings.end(), [](const Setting& s) { return s.key == kCount; });
-  if (at == settings.end()) return {ErrorCode::invalid, "count is missing: how many children?"};
+  if (at == settings.end()) return {ErrorCode::invalid, "count is missing: set it to the number of children"};
   const auto count = parse_count(at->value, kMaxCount);
   if (!count) return {ErrorCode::invalid, at->where + ": " + count.error().message};
   return static_cast<std::size_t>(*count);

@@ -57,7 +57,7 @@ Result<void> check_repeats(const std::vector<Setting>& settings) {
     if (option && option->repeatable()) continue;
     for (std::size_t j = 0; j < i; ++j) {
       if (settings[j].key == settings[i].key)
-        return {ErrorCode::invalid, settings[i].where + ": this option comes twice"};
+        return {ErrorCode::invalid, settings[i].where + ": this option is given twice"};
     }
   }
   return {};

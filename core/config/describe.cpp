@@ -34,8 +34,7 @@ std::string described(std::string_view meaning, std::string_view unit, const std
 }
 
 std::string describe_option(const Option& option, const HubConfig& hub, std::string_view key) {
-  const std::string unit =
-      config::unit_text(option) + (option.repeatable() ? ", may come several times" : "");
+  const std::string unit = config::unit_text(option) + (option.repeatable() ? ", repeatable" : "");
   return described(option.help, unit, lines_of(key, config::option_values(hub, option)));
 }
 
@@ -109,7 +108,7 @@ std::string describe_node(const NodeConfig& node) {
                 "text", lines_of(config::kName, node.name.empty() ? Values{} : Values{node.name}));
   out +=
       described("shared library with worker types, for hubd; a relative path starts at the working directory",
-                "path, may come several times", lines_of(config::kPlugin, node.plugins));
+                "path, repeatable", lines_of(config::kPlugin, node.plugins));
   out += described("where hubd serves /metrics, /live and /ready, without authentication", "HOST:PORT",
                    lines_of(config::kMetrics, node.metrics.empty() ? Values{} : Values{node.metrics}));
   out += described("hubd writes each log line as a JSON object", "true or false",
@@ -121,7 +120,7 @@ std::string describe_node(const NodeConfig& node) {
 }
 
 std::string describe_child_section() {
-  std::string out = "# [child.ID]  or, for several alike, [children.PREFIX] with count\n";
+  std::string out = "# [child.ID]  or, for several identical children, [children.PREFIX] with count\n";
   for (const auto& option : config::child_options())
     out += described(option.help, option.unit, lines_of(option.name, {}));
   out += described("one entry of the metadata of the child", "text", lines_of("metadata.NAME", {}));
@@ -143,7 +142,7 @@ std::string describe_hook_section() {
                    lines_of(config::kHookFunction, {})) +
          described(
              "event for which it is called; child_data and child_starting each need a section of their own",
-             "name, may come several times", lines_of(config::kHookEvent, {})) +
+             "name, repeatable", lines_of(config::kHookEvent, {})) +
          described("lower numbers run first; default: 100", "count", lines_of(config::kHookPriority, {}));
 }
 
@@ -165,10 +164,10 @@ std::map<std::string, std::string> settings_in(const std::string& listing) {
 }
 
 constexpr const char* kFlags =
-    "# On a command line: --key=value or --key value; a flag wins over the file, a list in flags replaces "
+    "# On a command line: --key=value or --key value; a flag overrides the file, a list in flags replaces "
     "the file's.\n"
-    "# In the environment: PROCESSHUB_KEY=value, as PROCESSHUB_LOG_LEVEL. It wins over the file, and a flag "
-    "over it.\n"
+    "# In the environment: PROCESSHUB_KEY=value, as PROCESSHUB_LOG_LEVEL. A variable overrides the file, and "
+    "a flag overrides both.\n"
     "# With several hubs each has a section [hub.ID], its options in it, and flags are "
     "--hub.ID.key=value.\n\n";
 

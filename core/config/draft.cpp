@@ -23,7 +23,7 @@ Result<void> set_strategy_option(HubConfig& config, const Setting& setting) {
   const auto dot = setting.key.find('.');
   const auto* kind = find_strategy_kind(setting.key.substr(0, dot));
   if (!kind || dot == std::string::npos || dot + 1 == setting.key.size()) {
-    const auto hint = setting.key == "id" ? "; the id of the hub belongs into the section [hub]"
+    const auto hint = setting.key == "id" ? "; the id of the hub belongs in the section [hub]"
                                           : suggestion(setting.key, hub_option_names());
     return {ErrorCode::invalid, setting.where + ": unknown option" + hint};
   }

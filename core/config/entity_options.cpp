@@ -45,24 +45,25 @@ std::string get_entity_executor(const EntityChoice& choice) {
 
 using E = EntityChoice;
 constexpr std::array kEntityOptions{
-    EntityOption{"durable", "true or false", "its state is in the store while it is dormant; default: false",
+    EntityOption{"durable", "true or false",
+                 "keep the state in the store while the entity is dormant; default: false",
                  set_parsed<&E::durable, parse_flag>, get_chosen_flag<&E::durable>},
-    EntityOption{"idle", "duration", "time without a message until it is dormant; default: 2min",
+    EntityOption{"idle", "duration", "time without a message until the entity is dormant; default: 2min",
                  set_parsed<&E::idle, parse_positive_duration>,
                  [](const E& choice) { return choice.idle ? format_duration(*choice.idle) : std::string(); }},
-    EntityOption{"reentrant", "true or false",
-                 "it takes other messages while a handler waits, unless that is exclusive; default: false",
-                 set_parsed<&E::reentrant, parse_flag>, get_chosen_flag<&E::reentrant>},
+    EntityOption{
+        "reentrant", "true or false",
+        "handle other messages while a handler waits, unless that handler is exclusive; default: false",
+        set_parsed<&E::reentrant, parse_flag>, get_chosen_flag<&E::reentrant>},
     EntityOption{"executor", "pooled, dedicated or process", "as for a child; default: pooled",
                  set_entity_executor, get_entity_executor},
-    EntityOption{
-        "expire_after", "duration",
-        "time without a change until a dormant durable entity is erased, unless a message or reminder "
-        "waits; default: it stays",
-        set_parsed<&E::expire_after, parse_positive_duration>,
-        [](const E& choice) {
-          return choice.expire_after ? format_duration(*choice.expire_after) : std::string();
-        }},
+    EntityOption{"expire_after", "duration",
+                 "time without a change until a dormant durable entity is erased, unless a message or "
+                 "reminder waits; default: never",
+                 set_parsed<&E::expire_after, parse_positive_duration>,
+                 [](const E& choice) {
+                   return choice.expire_after ? format_duration(*choice.expire_after) : std::string();
+                 }},
 };
 
 }  // namespace

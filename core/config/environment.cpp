@@ -62,7 +62,8 @@ Result<std::vector<Setting>> parse_environment(const char* const* variables, con
     if (key->empty()) continue;
     Setting setting{std::move(*key), std::string(text.substr(is + 1)), name};
     if (is_quoted(setting.value))
-      return {ErrorCode::invalid, name + ": write the value without quotes; they have come with it"};
+      return {ErrorCode::invalid,
+              name + ": write the value without quotes; the variable's value contains them"};
     settings.push_back(std::move(setting));
   }
   return settings;

@@ -59,14 +59,14 @@ Result<HookChoice> make_hook(std::string id, const std::vector<Setting>& setting
 
 std::string hook_problem(const HookChoice& hook) {
   const auto what = "hook '" + hook.id + "': ";
-  if (hook.function.empty()) return what + "function is missing: which one is called?";
-  if (hook.events.empty()) return what + "event is missing: what is it told of?";
+  if (hook.function.empty()) return what + "function is missing: name the function to call";
+  if (hook.events.empty()) return what + "event is missing: name the events for which the function is called";
   for (const auto& event : hook.events) {
     if (auto text = event_problem(event); !text.empty()) return what + text;
     const auto typed = typed_hook_names();
     const bool own_kind = is_alter_hook(event) || std::find(typed.begin(), typed.end(), event) != typed.end();
     if (own_kind && hook.events.size() > 1)
-      return what + event + " takes a function of its own kind, so it stands alone";
+      return what + event + " needs its own kind of function, so it cannot be combined with other events";
     if (std::count(hook.events.begin(), hook.events.end(), event) > 1)
       return what + "event '" + event + "' is named twice";
   }

@@ -39,8 +39,7 @@ Error unknown_section(const std::string& where) {
           where +
               ": unknown section; expected hub, hub.ID, plugin.NAME, or child.ID, children.PREFIX, hook.ID, "
               "entity.TYPE, distribution, redundancy, migration, synchronization, partition_tolerance, each "
-              "also behind "
-              "hub.ID."};
+              "optionally prefixed with hub.ID."};
 }
 
 /// A place inside one hub.
@@ -164,7 +163,7 @@ class FileReader {
     }
     if (!several_form_) return {};
     return {ErrorCode::invalid,
-            where + ": this file has " + first_hub() + ", so this belongs into a section [hub.ID…]"};
+            where + ": this file has " + first_hub() + ", so this belongs in a section [hub.ID…]"};
   }
 
   std::string first_hub() const { return "[hub." + draft_.hubs.front().config.hub_id + "]"; }
@@ -208,7 +207,7 @@ class FileReader {
     for (const auto& entry : section.entries) {
       if (entry.key != kHubId) continue;
       return {ErrorCode::invalid,
-              file_.where(entry) + ": unknown option; the id of the hub belongs into the section [hub]"};
+              file_.where(entry) + ": unknown option; the id of the hub belongs in the section [hub]"};
     }
     AllowedKeys keys = hub_keys();
     for (const auto key : {kName, kMetrics, kLogJson, kLogFile}) keys.single.emplace_back(key);
@@ -221,7 +220,7 @@ class FileReader {
       if (is_node_key(setting.key)) continue;
       if (several_form_) {
         return {ErrorCode::invalid, setting.where + ": this file has " + first_hub() +
-                                        ", so an option of a hub belongs into its section"};
+                                        ", so an option of a hub belongs in its section"};
       }
       of_hub.push_back(std::move(setting));
     }
@@ -232,7 +231,7 @@ class FileReader {
     for (const auto& entry : section.entries) {
       if (!find_hub_option(entry.key)) continue;
       return {ErrorCode::invalid,
-              file_.where(entry) + ": belongs to the top of the file, before the first section"};
+              file_.where(entry) + ": belongs at the top of the file, before the first section"};
     }
     auto settings = parse_section(file_, section, {.single = {"id"}});
     if (!settings) return settings.error();

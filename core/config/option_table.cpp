@@ -136,7 +136,8 @@ const std::array kHubOptions{
     Option{"max_state", &H::max_state, Unit::bytes,
            "largest state of a durable child; a change that exceeds it is undone", 1024},
     Option{"max_active_entities", &H::max_active_entities, Unit::count,
-           "how many entities may be active on this node; idle durable ones make room for others", 1},
+           "how many entities may be active on this node; at the limit, idle durable entities are evicted",
+           1},
     Option{"max_active_bytes", &H::max_active_bytes, Unit::bytes,
            "stored size that the active durable entities of this node may have; 0: no limit"},
     Option{"activation_rate", &H::activation_rate, Unit::count,
@@ -168,7 +169,8 @@ const std::array kHubOptions{
            100},
     Option{"handler_deadline", &H::handler_deadline, Unit::duration,
            "a host that stays in a worker's code for longer is killed", 100},
-    Option{"host_memory", &H::host_memory, Unit::bytes, "a host that allocates more ends; 0: no limit"},
+    Option{"host_memory", &H::host_memory, Unit::bytes,
+           "a host that allocates more memory is terminated; 0: no limit"},
     Option{"gateway", &H::gateway, Unit::text, "HOST:PORT of the HTTP gateway; default: none"},
     Option{"gateway_tokens", &H::gateway_tokens, Unit::file,
            "file of the gateway's bearer tokens; without it the gateway listens on loopback only"},
@@ -303,12 +305,13 @@ struct Checker {
   Result<void> operator()(std::string S::*) const { return {}; }
   Result<void> operator()(std::vector<std::string> H::*m) const {
     for (const auto& value : config.*m) {
-      if (value.empty()) return {ErrorCode::invalid, "expected a value, not nothing"};
+      if (value.empty()) return {ErrorCode::invalid, "the value is empty"};
     }
     return {};
   }
   Result<void> operator()(StrategyChoice H::*m) const {
-    if ((config.*m).name.empty()) return {ErrorCode::invalid, "expected the name of a strategy, not nothing"};
+    if ((config.*m).name.empty())
+      return {ErrorCode::invalid, "the value is empty; expected the name of a strategy"};
     return {};
   }
   Result<void> operator()(double H::*m) const {

@@ -39,9 +39,9 @@ class Strictness {
     if (!known)
       return wrong(setting, "unknown option" + suggestion(std::string(dashes_) + setting.key, names()));
     if (setting.value.empty())
-      return wrong(setting, "expected a value, not nothing; leave it out for the default");
+      return wrong(setting, "the value is empty; omit the option to use its default");
     if (!seen_.insert(setting.key).second && !is_repeatable(setting.key)) {
-      return wrong(setting, "this option comes twice");
+      return wrong(setting, "this option is given twice");
     }
     return {};
   }

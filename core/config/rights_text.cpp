@@ -19,7 +19,7 @@ Result<void> add_right(Rights& to, const std::string& word) {
   const auto name = lower_case(word);
   for (const auto right : kRights)
     if (name == to_string(right)) return to.listed.push_back(right), Result<void>();
-  return {ErrorCode::invalid, "`rights`: '" + shortened(word) + "' is none of " +
+  return {ErrorCode::invalid, "`rights`: '" + shortened(word) + "' is not one of " +
                                   listed(kRights, [](Right right) { return to_string(right); })};
 }
 
@@ -28,7 +28,7 @@ Result<void> add_id(Rights& to, const std::string& word) {
   const bool has_star = word.ends_with('*');
   auto begin = word.substr(0, word.size() - (has_star ? 1 : 0));
   if (begin.empty() || begin.find('*') != std::string::npos)
-    return {ErrorCode::invalid, "`ids` lists how ids begin, such as shop-*"};
+    return {ErrorCode::invalid, "`ids` lists id prefixes, such as shop-*"};
   if (has_star && begin.ends_with(kUserPlaceholder))
     return {ErrorCode::invalid,
             "`ids`: {user}* would reach the ids of users with longer names; write {user} or {user}/*"};
@@ -76,7 +76,8 @@ Result<void> read_line(Rights& to, const std::string& line, const std::string& t
     if (auto good = check_placeholder(line, word, has_user); !good) return good;
   }
   if (line == "rights" || !to.has(Right::node)) return {};
-  return {ErrorCode::invalid, "`" + line + "` needs `rights`, and those of a node reach every child"};
+  return {ErrorCode::invalid,
+          "`" + line + "` needs `rights` without `node`, because a node reaches every child"};
 }
 
 }  // namespace

@@ -70,7 +70,7 @@ Found wildcard_has_advertise(const std::string& option, const std::string& bind,
                              const std::string& advertise_option, const std::string& advertise) {
   if (bind.empty() || !advertise.empty() || !parse_endpoint(bind)->is_wildcard()) return {};
   return problem(option, "'" + bind + "' listens on every address, so " + advertise_option +
-                             " must say which one peers shall use");
+                             " must be set to the address that peers use");
 }
 
 Found wildcards(const HubConfig& c) {
@@ -84,15 +84,16 @@ Found keys(const HubConfig& c) {
   const auto& s = c.security;
   if (s.secret_key_file.empty()) {
     if (!s.server_key_file.empty())
-      return problem("server_key_file", "means nothing without secret_key_file");
-    if (!s.allow_dir.empty()) return problem("allow_dir", "means nothing without secret_key_file");
+      return problem("server_key_file", "has no effect without secret_key_file");
+    if (!s.allow_dir.empty()) return problem("allow_dir", "has no effect without secret_key_file");
     if (!s.second_key_file.empty())
-      return problem("second_key_file", "means nothing without secret_key_file");
+      return problem("second_key_file", "has no effect without secret_key_file");
     return {};
   }
   if (s.insecure) return problem("insecure", "must be false when secret_key_file is set");
   if (!s.server_key_file.empty() && s.allow_dir.empty()) {
-    return problem("server_key_file", "needs allow_dir: with a key pair per node it says who may connect");
+    return problem("server_key_file",
+                   "needs allow_dir: with a key pair per node, allow_dir lists the keys that may connect");
   }
   return {};
 }
@@ -194,7 +195,7 @@ Found circles(const HubConfig& c) {
       up = places.find(c.static_children[up->second].parent);
     }
     if (up == places.end() || met[up->second] != i + 1) continue;
-    return problem("child", "parent: the parents of '" + std::string(up->first) + "' lead back to it",
+    return problem("child", "parent: the parents of '" + std::string(up->first) + "' form a cycle",
                    up->second);
   }
   return {};
@@ -231,7 +232,7 @@ std::string name_problem(std::string_view name) {
   }
   if (!is_utf8(name)) return "expected a name in UTF-8, not in another encoding";
   if (name.find("${") != std::string_view::npos)
-    return expected("a name", name).message + ": nobody has filled the variable in";
+    return expected("a name", name).message + ": the variable was not expanded";
   return {};
 }
 

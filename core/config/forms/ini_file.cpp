@@ -67,7 +67,8 @@ class Scanner {
     if (name.empty() || name.find('[') != std::string::npos)
       return fail(line, "expected the name of a section between the brackets, not '" + shortened(name) + "'");
     if (name.find("${") != std::string::npos)
-      return fail(line, "[" + name + "]: variables are filled in behind a =, not in the name of a section");
+      return fail(line,
+                  "[" + name + "]: variables are expanded only in values, not in the name of a section");
     file_.sections.push_back({name, line, {}});
     return {};
   }

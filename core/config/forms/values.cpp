@@ -132,7 +132,7 @@ Result<std::string> json_to_msgpack(std::string_view text) {
     return bytes_of(json::parse(text));
   } catch (const json::parse_error& e) {
     return {ErrorCode::invalid,
-            "expected JSON; what is written breaks off or goes wrong at byte " + std::to_string(e.byte)};
+            "expected JSON; the text is truncated or invalid at byte " + std::to_string(e.byte)};
   } catch (const json::exception& e) {
     return {ErrorCode::invalid, std::string("expected JSON: ") + e.what()};
   }

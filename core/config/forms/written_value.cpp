@@ -41,7 +41,9 @@ Result<std::size_t> end_of_value(std::string_view text) {
     }
   }
   if (hidden == std::string_view::npos) return text.size();
-  return {ErrorCode::invalid, "a quote is open: does the comment belong to the value?"};
+  return {
+      ErrorCode::invalid,
+      "a quote is not closed before the comment; if the comment is part of the value, quote the whole value"};
 }
 
 bool ends_with_quote(std::string_view text, const Quote& like) {
@@ -77,7 +79,7 @@ Result<std::string> variable(std::string_view text) {
   const char* value = std::getenv(name.c_str());
   if (value != nullptr && *value != 0) {
     if (text_problem(value).empty()) return std::string(value);
-    return {ErrorCode::invalid, "what " + name + " holds is no line of text in UTF-8"};
+    return {ErrorCode::invalid, "the value of " + name + " is not a single line of UTF-8 text"};
   }
   if (split < text.size()) {
     const auto otherwise = unquoted(text.substr(split + 2), Reading::plain);
@@ -85,8 +87,8 @@ Result<std::string> variable(std::string_view text) {
   }
   // Shells have this one without exporting it.
   if (const auto host = name == "HOSTNAME" ? host_name() : std::nullopt) return *host;
-  return {ErrorCode::invalid,
-          "the environment has no " + name + "; ${" + name + ":-default} does without, $${ is a plain ${"};
+  return {ErrorCode::invalid, "the environment variable " + name + " is not set; write ${" + name +
+                                  ":-default} for a default, or $${ for a literal ${"};
 }
 
 Result<std::string> with_variables(std::string_view text) {

@@ -93,7 +93,7 @@ TEST_CASE("with several hubs a flag names its hub") {
   CHECK(error_of({"--config=" + file.path(), "--hub.c.listen=tcp://127.0.0.1:7"}) ==
         "--hub.c.listen: unknown option; there is no such hub");
   CHECK(error_of({"--config=" + file.path(), "--hub.b.weight=1", "--hub.b.weight=2"}) ==
-        "--hub.b.weight: this option comes twice");
+        "--hub.b.weight: this option is given twice");
   CHECK(error_of({"--config=" + file.path(), "--hub.b.wieght=1"}) ==
         "--hub.b.wieght: unknown option; did you mean 'weight'?");
 }
@@ -107,7 +107,7 @@ TEST_CASE("wrong flags fail with the flag, what was expected and the nearest nam
   CHECK(error_of({"--listen"}) == "--listen: the required argument for option '--listen' is missing");
   CHECK(error_of({"--name", "--listen=tcp://127.0.0.1:1"}) ==
         "--name: expected a value, not the flag '--listen=tcp://127.0.0.1:1'");
-  CHECK(error_of({"--name=a", "--name=b"}) == "--name: this option comes twice");
+  CHECK(error_of({"--name=a", "--name=b"}) == "--name: this option is given twice");
   CHECK(error_of({"node.ini"}) == "unexpected argument 'node.ini': a flag is --name=value or --name value");
   CHECK(error_of({"-l", "x"}) == "unexpected argument '-l': a flag is --name=value or --name value");
   CHECK(error_of({"--name="}).find("--name: ") == 0);
@@ -127,7 +127,8 @@ TEST_CASE("validate names the option for a configuration built in code") {
   CHECK(config.validate().error().message.find("listen: 'tcp://192.168.1.1:0' can be reached") == 0);
   config = {};
   config.migration.name.clear();
-  CHECK(config.validate().error().message == "migration: expected the name of a strategy, not nothing");
+  CHECK(config.validate().error().message ==
+        "migration: the value is empty; expected the name of a strategy");
   config = {};
   config.static_children = {ChildSpec{.id = "a", .type = "t"}, ChildSpec{.id = "a", .type = "t"}};
   CHECK(config.validate().error().message == "child: there are two children with the id 'a'");

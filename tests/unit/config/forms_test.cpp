@@ -205,20 +205,22 @@ TEST_CASE("forms: what cannot be read for sure is one error with line and cause"
       {"[child.\xFC]",
        "FILE:1: this is not UTF-8, but perhaps Windows-1252 or Latin-1: save the file as UTF-8"},
       {"name = ${PH_FORMS_NONE}",
-       "FILE:1: name: the environment has no PH_FORMS_NONE; ${PH_FORMS_NONE:-default} does without, $${ is a "
-       "plain ${"},
+       "FILE:1: name: the environment variable PH_FORMS_NONE is not set; write ${PH_FORMS_NONE:-default} for "
+       "a default, or $${ for a literal ${"},
       {"name = $HOSTNAME",
        "FILE:1: name: expected ${HOSTNAME} for a variable of the environment, not '$HOSTNAME'"},
       {"name = ${HOST NAME}", "FILE:1: name: expected ${NAME} or ${NAME:-default}, not '${HOST NAME}'"},
       {"name = ${HOSTNAME", "FILE:1: name: a ${ without its }"},
       {"name = a\n[child.${X}]",
-       "FILE:2: [child.${X}]: variables are filled in behind a =, not in the name of a section"},
+       "FILE:2: [child.${X}]: variables are expanded only in values, not in the name of a section"},
       {"zone = \"east", "FILE:1: zone: expected quotes around the whole value, and no such quotes within"},
       {"zone = \"east\" \"west\"",
        "FILE:1: zone: expected quotes around the whole value, and no such quotes within"},
-      {"zone = \"east # west", "FILE:1: zone: a quote is open: does the comment belong to the value?"},
-      {"zone = # the default", "FILE:1: zone: expected a value, not nothing; leave it out for the default"},
-      {"zone = \"\"", "FILE:1: zone: expected a value, not nothing; leave it out for the default"},
+      {"zone = \"east # west",
+       "FILE:1: zone: a quote is not closed before the comment; if the comment is part of the value, quote "
+       "the whole value"},
+      {"zone = # the default", "FILE:1: zone: the value is empty; omit the option to use its default"},
+      {"zone = \"\"", "FILE:1: zone: the value is empty; omit the option to use its default"},
       {"role = ,", "FILE:1: role: expected a list such as a, b, not ','"},
       {"[child.a]\ntype = t\nrequires_role = db, web",
        "FILE:3: requires_role: expected one role, not 'db, web'"},
@@ -227,7 +229,7 @@ TEST_CASE("forms: what cannot be read for sure is one error with line and cause"
       {"Node a\nof the shop\nname = a", "FILE:2: expected key = value, not 'of the shop'"},
       {"Nothing but a title", "FILE:1: expected key = value, not 'Nothing but a title'"},
       {"[hub]\nid = a\n[HUB]\nid = b", "FILE:3: [HUB]: this section is already on line 1"},
-      {"name = a\nNAME = b", "FILE:2: NAME: this option comes twice"},
+      {"name = a\nNAME = b", "FILE:2: NAME: this option is given twice"},
   };
   for (const auto& form : forms) {
     CAPTURE(form.clean);
@@ -288,7 +290,7 @@ TEST_CASE(
   hub.name = "Z\xFCrich";
   CHECK(hub.validate().error().message == "name: expected a name in UTF-8, not in another encoding");
   hub.name = "${HOSTNAME}";
-  CHECK(hub.validate().error().message.find("nobody has filled the variable in") != std::string::npos);
+  CHECK(hub.validate().error().message.find("the variable was not expanded") != std::string::npos);
   hub = {};
   hub.hub_id = "\xFF";
   CHECK(hub.validate().error().message.find("hub.id: ") == 0);

@@ -47,7 +47,7 @@ TEST_CASE("files that are no INI files are refused at the line where they go wro
       {"[]\n", "FILE:1: expected the name of a section between the brackets, not ''"},
       {"name = a\nlisten", "FILE:2: expected key = value, not 'listen'"},
       {"= 5\n", "FILE:1: expected a key before the =, not '' (a comment starts with #)"},
-      {"name =\n", "FILE:1: name: expected a value, not nothing; leave it out for the default"},
+      {"name =\n", "FILE:1: name: the value is empty; omit the option to use its default"},
       {std::string_view("name = a\0b\n", 11), "FILE:1: name: a control character; is this a text file?"},
       {"\x7f"
        "ELF\x02\x01",
@@ -60,10 +60,10 @@ TEST_CASE("unknown keys and sections are refused, with the nearest known one") {
       {"name = a\nlisen = tcp://127.0.0.1:1\n", "FILE:2: lisen: unknown option; did you mean 'listen'?"},
       {"heartbeat = 5s\n", "FILE:1: heartbeat: unknown option"},
       {"list = 5s\n", "FILE:1: list: unknown option; did you mean 'listen'?"},
-      {"hub.id = x\n", "FILE:1: hub.id: unknown option; the id of the hub belongs into the section [hub]"},
+      {"hub.id = x\n", "FILE:1: hub.id: unknown option; the id of the hub belongs in the section [hub]"},
       {"[hub]\nname = x\n", "FILE:2: name: unknown option"},
       {"[hub]\nid = x\nlisten = tcp://127.0.0.1:1\n",
-       "FILE:3: listen: belongs to the top of the file, before the first section"},
+       "FILE:3: listen: belongs at the top of the file, before the first section"},
       {"[child.a]\ntype = t\narg = 1\n", "FILE:3: arg: unknown option; did you mean 'args'?"},
       {"[child.a]\ntype = t\ncount = 1\n", "FILE:3: count: unknown option"},
       {"[hub.a]\nid = x\n", "FILE:2: id: unknown option"},
@@ -79,16 +79,16 @@ TEST_CASE("unknown keys and sections are refused, with the nearest known one") {
 
 TEST_CASE("what stands twice is refused") {
   check_all({
-      {"name = a\nname = b\n", "FILE:2: name: this option comes twice"},
-      {"weight = 1\nweight = 1\n", "FILE:2: weight: this option comes twice"},
-      {"[redundancy]\nfactor = 1\nfactor = 2\n", "FILE:3: factor: this option comes twice"},
+      {"name = a\nname = b\n", "FILE:2: name: this option is given twice"},
+      {"weight = 1\nweight = 1\n", "FILE:2: weight: this option is given twice"},
+      {"[redundancy]\nfactor = 1\nfactor = 2\n", "FILE:3: factor: this option is given twice"},
       {"[hub]\nid = a\n[hub]\nid = b\n", "FILE:3: [hub]: this section is already on line 1"},
       {"[child.a-0]\ntype = t\n[children.a]\ntype = t\ncount = 2\n",
        "FILE:3: [children.a]: there are two children with the id 'a-0'"},
       {"[child.a]\ntype = t\nparent = b\n[child.b]\ntype = t\nparent = a\n",
-       "FILE:1: [child.a]: parent: the parents of 'a' lead back to it"},
+       "FILE:1: [child.a]: parent: the parents of 'a' form a cycle"},
       {"[child.a]\ntype = t\nmetadata.x = 1\nmetadata.x = 2\n",
-       "FILE:4: metadata.x: this option comes twice"},
+       "FILE:4: metadata.x: this option is given twice"},
   });
 }
 
@@ -128,11 +128,12 @@ TEST_CASE("children are checked where they stand") {
   check_all({
       {"[child.]\n", "FILE:1: [child.]: expected an id after 'child.'"},
       {"[children]\n", "FILE:1: [children]: expected an id after 'children.'"},
-      {"\n[children.x]\ntype = t\n", "FILE:2: [children.x]: count is missing: how many children?"},
+      {"\n[children.x]\ntype = t\n",
+       "FILE:2: [children.x]: count is missing: set it to the number of children"},
       {"[children.x]\ntype = t\ncount = many\n",
        "FILE:3: count: expected a whole number from 0 to 1000000, not 'many'"},
       {"[child.x]\ntype = t\nargs = {\"a\": \n",
-       "FILE:3: args: expected JSON; what is written breaks off or goes wrong at byte 6"},
+       "FILE:3: args: expected JSON; the text is truncated or invalid at byte 6"},
       {"[child.x]\ntype = t\nrestart = never\n",
        "FILE:3: restart: expected one of permanent transient temporary, not 'never'"},
       {"[child.x]\ntype = t\nmetadata. = 1\n", "FILE:3: metadata.: unknown option"},
@@ -145,12 +146,14 @@ TEST_CASE("hooks are checked where they stand") {
   check_all({
       {"[hook.]\n", "FILE:1: [hook.]: expected an id after 'hook.'"},
       {"[hook.a]\nevent = child_failed\n",
-       "FILE:1: [hook.a]: hook 'a': function is missing: which one is called?"},
-      {"[hook.a]\nfunction = f\n", "FILE:1: [hook.a]: hook 'a': event is missing: what is it told of?"},
+       "FILE:1: [hook.a]: hook 'a': function is missing: name the function to call"},
+      {"[hook.a]\nfunction = f\n",
+       "FILE:1: [hook.a]: hook 'a': event is missing: name the events for which the function is called"},
       {"[hook.a]\nfunction = f\nevent = child_faild\n",
        "FILE:3: event: expected the name of a hook, not 'child_faild'; did you mean 'child_failed'?"},
       {"[hook.a]\nfunction = f\nevent = child_data\nevent = child_failed\n",
-       "FILE:1: [hook.a]: hook 'a': child_data takes a function of its own kind, so it stands alone"},
+       "FILE:1: [hook.a]: hook 'a': child_data needs its own kind of function, so it cannot be combined with "
+       "other events"},
       {"[hook.a]\nfunction = f\nevent = child_failed\nevent = child_failed\n",
        "FILE:1: [hook.a]: hook 'a': event 'child_failed' is named twice"},
       {"[hook.a]\nfunction = f\npriority = first\n",
@@ -162,13 +165,13 @@ TEST_CASE("hooks are checked where they stand") {
 TEST_CASE("one nameless hub and named hubs do not mix") {
   check_all({
       {"listen = tcp://127.0.0.1:1\n[hub.a]\nweight = 1\n[hub.b]\nweight = 1\n",
-       "FILE:1: listen: this file has [hub.a], so an option of a hub belongs into its section"},
+       "FILE:1: listen: this file has [hub.a], so an option of a hub belongs in its section"},
       {"[hub.a]\nweight = 1\n[hub]\nid = b\n",
-       "FILE:3: [hub]: this file has [hub.a], so this belongs into a section [hub.ID…]"},
+       "FILE:3: [hub]: this file has [hub.a], so this belongs in a section [hub.ID…]"},
       {"[hub.a]\nweight = 1\n[redundancy]\nfactor = 2\n",
-       "FILE:3: [redundancy]: this file has [hub.a], so this belongs into a section [hub.ID…]"},
+       "FILE:3: [redundancy]: this file has [hub.a], so this belongs in a section [hub.ID…]"},
       {"[hub.a]\nweight = 1\n[child.x]\ntype = t\n",
-       "FILE:3: [child.x]: this file has [hub.a], so this belongs into a section [hub.ID…]"},
+       "FILE:3: [child.x]: this file has [hub.a], so this belongs in a section [hub.ID…]"},
       {"[hub.a]\nweight = 1\n[hub.b.child.x]\ntype = t\n",
        "FILE:3: [hub.b.child.x]: there is no section [hub.b]"},
       {"[hub.a.child.x]\ntype = t\n", "FILE:1: [hub.a.child.x]: there is no section [hub.a]"},
@@ -182,16 +185,17 @@ TEST_CASE("a hub that others could reach by accident is refused") {
        "insecure = true if "
        "the network is trusted"},
       {"insecure = true\nlisten = tcp://*:7001\n",
-       "FILE:2: listen: 'tcp://*:7001' listens on every address, so advertise must say which one peers shall "
-       "use"},
+       "FILE:2: listen: 'tcp://*:7001' listens on every address, so advertise must be set to the address "
+       "that peers use"},
       {"insecure = true\nlisten = tcp://127.0.0.1:1\npub_listen = tcp://0.0.0.0:0\n",
-       "FILE:3: pub_listen: 'tcp://0.0.0.0:0' listens on every address, so pub_advertise must say which one "
-       "peers shall use"},
+       "FILE:3: pub_listen: 'tcp://0.0.0.0:0' listens on every address, so pub_advertise must be set to the "
+       "address that peers use"},
       {"advertise = tcp://*:1\n",
        "FILE:1: advertise: expected an address that others can reach, not 'tcp://*:1'"},
-      {"allow_dir = keys\n", "FILE:1: allow_dir: means nothing without secret_key_file"},
+      {"allow_dir = keys\n", "FILE:1: allow_dir: has no effect without secret_key_file"},
       {"secret_key_file = k\nserver_key_file = s\n",
-       "FILE:2: server_key_file: needs allow_dir: with a key pair per node it says who may connect"},
+       "FILE:2: server_key_file: needs allow_dir: with a key pair per node, allow_dir lists the keys that "
+       "may connect"},
       {"secret_key_file = k\nallow_dir = d\ninsecure = true\n",
        "FILE:3: insecure: must be false when secret_key_file is set"},
   });

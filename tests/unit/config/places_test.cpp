@@ -31,7 +31,7 @@ count = 2
   CHECK(places.of("x", "partition_tolerance: there is no strategy 'static_quorum'") == "n.ini:4: ");
   CHECK(places.of("x", "hook 'h': there is no function 'f'") == "n.ini:8: ");
   CHECK(places.of("x", "child 'c-1': there is no worker type 't'") == "n.ini:11: ");
-  CHECK(places.of("x", "distribution 'rendezvous': its factory made nothing").empty());
+  CHECK(places.of("x", "distribution 'rendezvous': its factory returned null").empty());
   CHECK(places.of("x", "listen: somebody else is there") == "n.ini:3: ");
   CHECK(places.of("x", "cannot listen").empty());
   CHECK(places.of("y", "hook 'h': there is no function 'f'").empty());
