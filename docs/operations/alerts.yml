@@ -8,7 +8,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Hub {{ $labels.hub }}: a node is down"
-          action: "zmq-monitor doctor names it; its children run on the others"
+          action: "zmq-monitor doctor names the node; its children run on the other nodes"
       - alert: ProcessHubAllNodesGone
         # The other rules need a living node. This one ends a day after the hub's last scrape.
         expr: count by (hub) (last_over_time(processhub_info[1d])) unless count by (hub) (processhub_info)
@@ -22,7 +22,7 @@ groups:
         for: 15s
         labels: {severity: critical}
         annotations:
-          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} is on a side without quorum, nothing runs there"
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} has no quorum and runs no workers"
           action: "bring nodes back, or hubctl reset-cluster-size if they are gone for good"
       - alert: ProcessHubViewsDiffer
         # Where children come and go, scrapes of different moments differ: only digests that stay are compared.
@@ -33,20 +33,20 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Hub {{ $labels.hub }}: the registries of its nodes differ"
-          action: "zmq-monitor views shows cut links, registry-diff the children"
+          action: "zmq-monitor views shows blocked links, and registry-diff the children that differ"
       - alert: ProcessHubLockHeld
         expr: processhub_locked == 1 and processhub_lock_age_seconds > 30
         labels: {severity: critical}
         annotations:
           summary: "Hub {{ $labels.hub }}: the event queue of {{ $labels.node }} is locked for over 30 s"
-          action: "zmq-monitor locks tells by whom"
+          action: "zmq-monitor locks shows the holder"
       - alert: ProcessHubLoopLags
         expr: >-
           histogram_quantile(0.99, sum by (hub, node, le) (rate(processhub_loop_lag_seconds_bucket[5m]))) > 0.05
         for: 5m
         labels: {severity: warning}
         annotations:
-          summary: "Hub {{ $labels.hub }}: the loop of {{ $labels.node }} is held up"
+          summary: "Hub {{ $labels.hub }}: the event loop of {{ $labels.node }} is lagging"
           action: "the machine is overloaded, or inline handlers are slow: see processhub_inline_overruns_total"
       - alert: ProcessHubMailboxFills
         expr: processhub_mailbox_largest > 0.5 * processhub_mailbox_limit
@@ -68,7 +68,7 @@ groups:
         for: 6m
         labels: {severity: warning}
         annotations:
-          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} goes on dropping messages ({{ $labels.reason }})"
+          summary: "Hub {{ $labels.hub }}: {{ $labels.node }} keeps dropping messages ({{ $labels.reason }})"
           action: "zmq-monitor doctor says which kind, for which child, and what to do"
       - alert: ProcessHubWorkersCrash
         expr: sum by (hub, node) (increase(processhub_worker_crashes_total[5m])) > 5
@@ -96,14 +96,14 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Hub {{ $labels.hub }}: over 5 % of the calls from {{ $labels.node }} fail"
-          action: "the label result of processhub_calls_total says how"
+          action: "the label result of processhub_calls_total has the error codes"
       - alert: ProcessHubStoreSilent
         expr: processhub_store_wait_seconds > 5
         for: 30s
         labels: {severity: critical}
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $labels.node }} gets no answer from its store, durable children wait"
-          action: "zmq-monitor doctor says why: the disk is full, the server is away"
+          action: "zmq-monitor doctor shows why, such as a full disk or an unavailable server"
       - alert: ProcessHubStoreSlow
         # A scrape meets a request halfway through its wait, on average.
         expr: quantile_over_time(0.5, processhub_store_wait_seconds[5m]) > 0.5 unless processhub_store_wait_seconds > 5
@@ -111,7 +111,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "Hub {{ $labels.hub }}: the store of {{ $labels.node }} takes over a second, and so do calls to durable children"
-          action: "look at the load of its disk or server"
+          action: "check the load on the store's disk or server"
       - alert: ProcessHubStoreOverloaded
         expr: rate(processhub_store_shed_total[2m]) > 0
         for: 5m

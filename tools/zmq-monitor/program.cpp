@@ -51,15 +51,15 @@ std::vector<hubctl::VerbRule> rules() {
   std::vector<hubctl::VerbRule> all = {
       {"top",
        "",
-       "nodes and children, live on a terminal; ? there lists the keys. What is shown without a verb",
+       "live terminal view of nodes and children; ? lists the keys. This is the default verb",
        0,
        0,
-       {{"once", "", "a table, and no more; so it is where there is no terminal"},
-        {"every", "TIME", "looks again after this (default: 1s)"}},
+       {{"once", "", "print one table and exit; the default without a terminal"},
+        {"every", "TIME", "refresh interval (default: 1s)"}},
        {"tcp://10.0.0.1:7101", "top --once --json"}},
       {"hot",
        "[children|types|messages]",
-       "which of them take the most CPU time, messages or memory, measured for a second",
+       "the top consumers of CPU time, messages or memory, measured for a second",
        0,
        1,
        {{"by", "WHAT", "cpu (default), messages, mailbox, or state: the size of the encoded state"}, limit},
@@ -71,15 +71,21 @@ std::vector<hubctl::VerbRule> rules() {
        0,
        {limit},
        {}},
-      {"views", "", "who sees whom; disagreements and one-way links below", 0, 0, {}, {}},
-      {"locks", "", "who holds the event queues, and what waits behind", 0, 0, {}, {}},
+      {"views",
+       "",
+       "the membership as each node sees it, with disagreements and one-way links",
+       0,
+       0,
+       {},
+       {}},
+      {"locks", "", "the locks on the event queues, and the events that wait for them", 0, 0, {}, {}},
       {"hosts", "", "the processes that run workers, with their memory and restarts", 0, 0, {}, {}},
-      {"links", "", "every link between nodes: what ZeroMQ tells of it, what is queued", 0, 0, {}, {}},
+      {"links", "", "every link between nodes: its ZeroMQ state and queued bytes", 0, 0, {}, {}},
       {"registry-diff", "", "digests of the registries, and the children on which they differ", 0, 0, {}, {}},
       {"explain", "ID", "why a child is where it is", 1, 1, {}, {"explain till"}},
       {"timeline",
        "[ID|NODE]",
-       "what happened to a child or node, by the journals of all nodes",
+       "what happened to a child or node, from the journals of all nodes",
        0,
        1,
        {},
@@ -88,7 +94,7 @@ std::vector<hubctl::VerbRule> rules() {
       {"doctor", "", "what is wrong, and what to do about it", 0, 0, {}, {}},
       {"check",
        "",
-       "doctor for other programs",
+       "the findings of doctor, for scripts and monitoring systems",
        0,
        0,
        {{"nagios", "", "one line, and the exit codes of Nagios"}},
@@ -309,9 +315,9 @@ std::vector<std::string> with_connect(const std::vector<std::string>& arguments)
 
 int run(const std::vector<std::string>& arguments) {
   const hubctl::ProgramText text{
-      "zmq-monitor", "shows what goes on in a ProcessHub cluster. tcp://HOST:PORT alone is --connect.",
+      "zmq-monitor", "monitors a ProcessHub cluster. A bare tcp://HOST:PORT is short for --connect.",
       std::to_string(kPatience.count()) + "ms",
-      "0 done, 1 doctor found something critical, 2 wrong usage, 3 nobody answered."};
+      "0 success, 1 doctor found something critical, 2 usage error, 3 no node answered."};
   auto parsed = hubctl::parse_command_line(with_verb(with_connect(arguments)), rules(), text);
   if (!parsed) return fail(parsed.error(), kUsage);
   if (!parsed->command) {

@@ -111,7 +111,7 @@ TEST_CASE("logs: each line is a JSON object with hub, node and component, and le
   REQUIRE(live::eventually([&] {
     return cluster.log("a").find("is up") != std::string::npos && cluster.all_see({"a", "b"});
   }));
-  CHECK(live::eventually([&] { return cluster.log("a").find("a client asks") != std::string::npos; }));
+  CHECK(live::eventually([&] { return cluster.log("a").find("client request: ") != std::string::npos; }));
   std::istringstream lines(cluster.log("a").substr(0, cluster.log("a").rfind('\n')));
   std::size_t of_membership = 0;
   for (std::string line; std::getline(lines, line);) {

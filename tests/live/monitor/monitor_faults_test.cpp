@@ -164,7 +164,7 @@ const std::vector<Fault>& faults() {
          lab.subscribe_and_stall();
          lab.publish_much();
        },
-       "stalled_subscriber", node<'b'>, "bytes wait"},
+       "stalled_subscriber", node<'b'>, "bytes are unread"},
       {"stuck worker", [](Lab& lab) { lab.start_child("stuck"); }, "stuck_worker",
        [](const Lab& lab) { return lab.place("stuck"); }, "stuck"},
       {"mailbox flood",
@@ -270,7 +270,7 @@ TEST_CASE("monitor: views and doctor name a link that is cut one way within 5 s,
     const auto& findings = told["doctor"];
     return std::any_of(views.begin(), views.end(),
                        [](const Json& text) {
-                         return text.get<std::string>().find("the way from c to a is blocked") !=
+                         return text.get<std::string>().find("the path from c to a is blocked") !=
                                 std::string::npos;
                        }) &&
            std::any_of(findings.begin(), findings.end(), [](const Json& one) {

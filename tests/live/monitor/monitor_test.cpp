@@ -189,7 +189,7 @@ TEST_CASE("monitor: a killed node's children and their takeover are in timeline,
   CHECK(record.wait_exit(live::patience(std::chrono::seconds(10))) == 0);
   const auto again = live::run_program({live::program_path("zmq-monitor"), "record", file, "--for", "1s"});
   CHECK(again.exit == 2);
-  CHECK(again.err.find("is there already") != std::string::npos);
+  CHECK(again.err.find("already exists") != std::string::npos);
 }
 
 }  // namespace monitor_test

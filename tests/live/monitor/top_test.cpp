@@ -30,7 +30,7 @@ bool says(const Terminal& terminal, const std::string& name, const std::string& 
 
 }  // namespace
 
-TEST_CASE("top on a terminal: keys, a new size, and one node after the other lost until nobody answers") {
+TEST_CASE("top on a terminal: keys, a new size, and one node after the other lost until no node answers") {
   ProcessCluster cluster;
   cluster.start(Names{"a", "b", "c"});
   live::start_counters(cluster, "a", "x", 12);
@@ -53,7 +53,7 @@ TEST_CASE("top on a terminal: keys, a new size, and one node after the other los
   require_shows(terminal, "nodes > children of b");
   require_shows(terminal, "x-");
   terminal.press({"Enter"});
-  require_shows(terminal, "belongs to b, says a");
+  require_shows(terminal, "belongs to b, according to a");
   terminal.press({"Escape"});
   terminal.press({"q", "N"});
   require_shows(terminal, "NODE-");
@@ -72,7 +72,7 @@ TEST_CASE("top on a terminal: keys, a new size, and one node after the other los
   terminal.press({"Escape"});
   cluster.kill("c");
   cluster.kill("b");
-  require_shows(terminal, "nobody answers");
+  require_shows(terminal, "no node answers");
   CHECK(says(terminal, "b", "lost"));
   terminal.press({"q"});
   CHECK(eventually([&] { return terminal.exit_code() == 0; }));

@@ -96,7 +96,7 @@ TEST_CASE("doctor: a refused request is not taken for a node that tries to join"
 
 TEST_CASE("doctor: a client too many is not taken for a node that tries to join") {
   auto of = well();
-  const auto* line = "refused a client: this node has 1024 clients, and takes no more (1 so far)";
+  const auto* line = "refused a client: this node has 1024 clients, which is the limit (1 so far)";
   of.journals = {{"a", {{"events", {event(999, line)}}}}};
   CHECK(only(examine(of)).check == "too_many_clients");
 }
@@ -137,7 +137,7 @@ TEST_CASE("doctor: a backlog is judged by the time that it takes") {
   metric_of(of.now.nodes[0], "processhub_mailbox_largest") = series(49);  // below half its limit
   behind(147, 147);
   CHECK(only(examine(of)).severity == Severity::warning);
-  CHECK(only(examine(of)).text == "child 'till' is behind: a message that comes now waits for 147 s");
+  CHECK(only(examine(of)).text == "child 'till' is behind: a new message waits for 147 s");
   metric_of(of.now.nodes[1], "processhub_calls_total") =
       series(3, {{"result", "timeout"}});  // of its clients
   CHECK(only(examine(of)).severity == Severity::critical);
@@ -156,14 +156,14 @@ TEST_CASE("doctor: messages that were lost are told with the child they were for
     return only(examine(of)).text;
   };
   CHECK(told("7 messages without a taker, the last: 'add' for 'till': there is no child 'till'") ==
-        "7 messages found no worker, the last: 'add' for 'till': there is no child 'till'");
+        "7 messages were not delivered to a worker, the last: 'add' for 'till': there is no child 'till'");
   CHECK(told("a message without a taker, 'add' for 'till': its node is down") ==
-        "7 messages found no worker, the last: 'add' for 'till': its node is down");
-  CHECK(told("something else") == "7 messages found no worker");
+        "7 messages were not delivered to a worker, the last: 'add' for 'till': its node is down");
+  CHECK(told("something else") == "7 messages were not delivered to a worker");
   metric_of(of.now.nodes[0], "processhub_drops_total") = series(7, {{"reason", "mailbox_full"}});
   CHECK(told("a message without a taker, 'add' for 'till': the worker's mailbox is full").find("'till'") !=
         std::string::npos);
-  CHECK(told("something else") == "7 messages met a full mailbox; the fullest is that of 'c'");
+  CHECK(told("something else") == "7 messages were dropped at a full mailbox; the fullest is that of 'c'");
 }
 
 TEST_CASE("doctor: a node without a worker type, and one that is alone") {
@@ -232,8 +232,8 @@ TEST_CASE("doctor: an id is an argument in what it advises, and text where it is
   inside(of.before.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   inside(of.now.nodes[0])["failed_children"] = {{"count", 1}, {"one", id}};
   CHECK(only(examine(of)).advice ==
-        "hubctl lookup 'x;id>out;' tells why; hubctl restart 'x;id>out;' makes it run again, hubctl reset "
-        "'x;id>out;' one whose record cannot be read");
+        "hubctl lookup 'x;id>out;' shows why; hubctl restart 'x;id>out;' restarts the child; if its record "
+        "cannot be read, hubctl reset 'x;id>out;' erases the record");
   of = well();
   of.journals = {
       {"a",

@@ -70,16 +70,16 @@ TEST_CASE("monitor: a recording is filtered as tail filters") {
 }
 
 TEST_CASE("monitor: a file that is no recording is refused with the line that is wrong") {
-  CHECK(show("").error == "f:1: this is no recording of zmq-monitor");
-  CHECK(show("hello\n").error == "f:1: this is no recording of zmq-monitor");
-  CHECK(show("[1]\n").error == "f:1: this is no recording of zmq-monitor");
+  CHECK(show("").error == "f:1: this is not a zmq-monitor recording");
+  CHECK(show("hello\n").error == "f:1: this is not a zmq-monitor recording");
+  CHECK(show("[1]\n").error == "f:1: this is not a zmq-monitor recording");
   CHECK(show("{\"processhub_recording\":2}\n").error ==
         "f:1: the recording has version 2, and this program reads version 1");
   CHECK(show(kHeader + "{\"time_us\":1}\n").error == "f:2: an entry needs time_us and node");
   CHECK(show(kHeader + "[]\n").error == "f:2: not an object");
-  CHECK(show(kHeader + R"({"time_us":1,"node":"a","text":5})" + "\n").error == "f:2: text is no text");
+  CHECK(show(kHeader + R"({"time_us":1,"node":"a","text":5})" + "\n").error == "f:2: text is not a string");
   const auto torn = show(kHeader + kEvents + "{\"time_us\":3,\"no");
-  CHECK(torn.error == "f:4: this is no JSON");
+  CHECK(torn.error == "f:4: this is not valid JSON");
   CHECK(torn.out == kEvents);
 }
 

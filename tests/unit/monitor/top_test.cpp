@@ -153,7 +153,7 @@ TEST_CASE("top: enter leads to the children of a node and on to why one is there
   CHECK(top.selected() == "b");
   top.model.press({Key::escape});  // once too often
   CHECK_FALSE(top.model.ended());
-  CHECK(top.shows("q leaves"));
+  CHECK(top.shows("q quits"));
   top.keys("q");
   CHECK(top.model.ended());
 }
@@ -216,7 +216,7 @@ TEST_CASE("top: nodes that do not answer, or that nobody tells of any more, stay
   nobody.error = "all refuse";
   top.model.take(nobody);
   CHECK(top.names() == Names{"a", "b", "c"});
-  CHECK(top.shows("nobody answers: all refuse"));
+  CHECK(top.shows("no node answers: all refuse"));
   CHECK(top.shows(" a     lost"));
   top.model.take(three_nodes());
   CHECK_FALSE(top.shows("lost"));

@@ -25,7 +25,7 @@ TEST_CASE("monitor: a link that is blocked one way is told as such, another disa
   look.nodes[0].answers[kInspect]["peers"][0]["state"] = "down";
   const auto view = membership_view(look);
   REQUIRE(view.at("differences").size() == 1);
-  CHECK(view.at("differences")[0] == "a sees b as down, but b sees a: the way from b to a is blocked");
+  CHECK(view.at("differences")[0] == "a sees b as down, but b sees a: the path from b to a is blocked");
   auto of = well();
   of.now = look;
   CHECK(checks(of) == Names{"one_way"});
@@ -145,7 +145,8 @@ TEST_CASE("monitor: what is over is told for a minute as such, and is no fault")
   };
   const auto stuck =
       event(900, "workers", "child 'c' (type t, serial 1) has been in one handler for over 1 s");
-  const auto out = event(988, "workers", "child 'c' (type t, serial 1) is out of that handler after 89 s");
+  const auto out =
+      event(988, "workers", "child 'c' (type t, serial 1) has returned from its slow handler after 89 s");
   const auto examined = [](const Json& events, std::int64_t now_s) {
     auto of = well();
     of.journals = {{"a", {{"events", events}}}};
@@ -157,7 +158,7 @@ TEST_CASE("monitor: what is over is told for a minute as such, and is no fault")
     const auto found = examined({stuck, end}, 1'000);
     REQUIRE(found.size() == 1);
     CHECK(found[0].severity == Severity::ok);
-    CHECK(found[0].text.find("; over for 12 s") != std::string::npos);
+    CHECK(found[0].text.find("; ended 12 s ago") != std::string::npos);
     CHECK(examined({stuck, end}, 1'049).empty());
     std::ostringstream lines;
     print_findings(lines, found);
@@ -195,12 +196,12 @@ TEST_CASE(
   REQUIRE(back.size() == 1);
   CHECK(back[0].severity == Severity::ok);
   CHECK(back[0].check == "silent_node");
-  CHECK(back[0].text == "was down: silent for 3 s; over for 10 s");
+  CHECK(back[0].text == "was down: silent for 3 s; ended 10 s ago");
   // c has started since, and met b for the first time: no return.
   const auto newcomer =
       examined({down, event(980, "node b/1 is up")}, Json::array({event(995, "node b/1 is up")}));
   REQUIRE(newcomer.size() == 1);
-  CHECK(newcomer[0].text == "was down: silent for 3 s; over for 20 s");
+  CHECK(newcomer[0].text == "was down: silent for 3 s; ended 20 s ago");
   const auto of_c =
       examined(Json::array({unreached}), Json::array({event(990, "node b/1 is within reach again")}));
   REQUIRE(of_c.size() == 1);  // a still waits
@@ -209,7 +210,7 @@ TEST_CASE(
   REQUIRE(healed.size() == 1);
   CHECK(healed[0].check == "one_way");
   CHECK(healed[0].node == "a");
-  CHECK(healed[0].text.find("over for 12 s") != std::string::npos);
+  CHECK(healed[0].text.find("ended 12 s ago") != std::string::npos);
 }
 
 TEST_CASE("monitor: a child that crashes again and again is named, though each crash is mended") {
@@ -232,17 +233,18 @@ TEST_CASE("monitor: a child that crashes again and again is named, though each c
 }
 
 TEST_CASE("monitor: what several nodes tell alike is one line for people, and advice is for what goes on") {
-  const Finding fault{Severity::critical, "wrong_key", "a", "somebody at tcp://10.0.0.1:1 failed", "compare"};
+  const Finding fault{Severity::critical, "wrong_key", "a", "a peer connecting to tcp://10.0.0.1:1 failed",
+                      "compare"};
   auto same = fault;
   same.node = "b";
-  same.text = "somebody at tcp://10.0.0.2:1 failed";
+  same.text = "a peer connecting to tcp://10.0.0.2:1 failed";
   auto over = fault;
   over.severity = Severity::ok;
   std::ostringstream text;
   print_findings(text, {fault, same, fault, over});
   CHECK(text.str() ==
-        "critical [wrong_key] a, b: somebody at tcp://10.0.0.1:1 failed\n    compare\n"
-        "was [wrong_key] a: somebody at tcp://10.0.0.1:1 failed\n");
+        "critical [wrong_key] a, b: a peer connecting to tcp://10.0.0.1:1 failed\n    compare\nwas "
+        "[wrong_key] a: a peer connecting to tcp://10.0.0.1:1 failed\n");
 }
 
 TEST_CASE("monitor: links show what ZeroMQ says of each connection, and doctor what went wrong lately") {
@@ -280,7 +282,7 @@ TEST_CASE("monitor: links show what ZeroMQ says of each connection, and doctor w
        {"30+2", "28+0",
         "up, connected 2, retried 3, lost 1; hears: down, connected 0, failed 5 (protocol error 70 ms ago)",
         "! at a, tcp://a:1: 2 failed handshakes, the last one 3000 ms ago: key refused",
-        "! subscriber tcp://z:9 of a: 5000 bytes on their way to it"})
+        "! subscriber tcp://z:9 of a: 5000 bytes unread"})
     CHECK_MESSAGE(text.str().find(part) != std::string::npos, text.str());
 
   auto of = well();
@@ -341,8 +343,9 @@ TEST_CASE("monitor: registry-diff says of which node it knows not all") {
   const auto diff = registry_diff(look, {listing("a", here), breaks_off});
   CHECK(diff.at("not_compared") == Json{{"b", "no answer in time"}});
   CHECK(diff.at("differing").empty());
-  look.nodes[1].error = "nobody listens there";
-  CHECK(registry_diff(look, {listing("a", here)}).at("not_compared") == Json{{"b", "nobody listens there"}});
+  look.nodes[1].error = "nothing is listening at that address";
+  CHECK(registry_diff(look, {listing("a", here)}).at("not_compared") ==
+        Json{{"b", "nothing is listening at that address"}});
   look.nodes[1].state = "down";  // that is known
   CHECK(registry_diff(look, {listing("a", here)}).at("not_compared").empty());
 }

@@ -34,7 +34,8 @@ void check_others(const Examination& of, Findings& out) {
     if (first == nullptr && node.answered()) first = &node;
   for (const auto& other : of.now.others) {
     if (!other.answered()) {
-      out.critical("unreachable", other.endpoint, "does not answer: " + other.error, "is it started?");
+      out.critical("unreachable", other.endpoint, "does not answer: " + other.error,
+                   "check that the node is running");
       continue;
     }
     const auto name = other.answer(kStatus).value("node", other.endpoint);
@@ -42,11 +43,11 @@ void check_others(const Examination& of, Findings& out) {
                                           : differing_options(first->answer(kInspect).value("options", ""),
                                                               other.answer(kInspect).value("options", ""));
     if (differs.empty()) {
-      out.critical("another_cluster", name, "runs, but is no member of this cluster",
+      out.critical("another_cluster", name, "runs, but is not a member of this cluster",
                    "give it a seed of this cluster; if it has one, look for refusals in its log");
     } else {
       out.critical("config_differs", name, "has other cluster-wide options: " + differs,
-                   "make its configuration like that of the others and start it again");
+                   "give it the same cluster-wide options as the other nodes, and restart it");
     }
   }
 }
@@ -60,11 +61,12 @@ void check_state(const NodeLook& node, Findings& out) {
                  "hubctl reset-cluster-size");
   }
   if (!status.value("joined", false) && status.value("uptime_ms", kJoins_ms) >= kJoins_ms)
-    out.warn("joining", node.name, "has not joined yet", "wait; if it stays so, check its seeds");
+    out.warn("joining", node.name, "has not joined yet", "wait; if this persists, check its seeds");
   if (inside.value("frozen", false))
-    out.warn("frozen", node.name, "holds all redistribution", "hubctl unfreeze when the work is done");
+    out.warn("frozen", node.name, "is frozen: automatic moves and takeovers are suspended",
+             "hubctl unfreeze when the work is done");
   if (inside.value("drained", false) && inside.value("drained_ms", kForgotten_ms) >= kForgotten_ms)
-    out.warn("drained", node.name, "takes no children",
+    out.warn("drained", node.name, "is drained and accepts no children",
              "hubctl undrain " + as_argument(node.name) + " when the work is done");
   for (const auto& lock : inside.value("locks", Json::array())) {
     const auto age = lock.value("age_ms", std::uint64_t{0});
@@ -75,13 +77,13 @@ void check_state(const NodeLook& node, Findings& out) {
                 lock.value("reason", "") + ")",
             holder == "user" ? "if its owner is gone: hubctl --connect " + node.endpoint + " unlock " +
                                    lock.value("token", Json(0)).dump()
-                             : "hubctl moves shows what is under way");
+                             : "hubctl moves shows the moves in progress");
   }
   const auto skew = status.value("time_us", std::int64_t{0}) - node.clock_us;
   if (status.contains("time_us") && std::abs(skew) > kSkew_us + node.round_trip.count()) {
     out.warn("clock_skew", node.name,
              "its clock differs from this machine's by " + number(static_cast<double>(skew) / 1e6) + " s",
-             "ProcessHub does not mind, but logs and timelines are hard to read: check NTP");
+             "ProcessHub tolerates this, but logs and timelines are hard to read: check NTP");
   }
 }
 
@@ -111,9 +113,9 @@ void check_agreement(const Examination& of, Findings& out) {
     return n.answered() && !n.answer(kInspect).value("settled", true);
   });
   if (digests.size() > 1 && steady)
-    out.warn(
-        "registries_differ", "", "the nodes do not list the same children",
-        moves ? "something is under way: look again in a moment" : "zmq-monitor registry-diff shows which");
+    out.warn("registries_differ", "", "the nodes do not list the same children",
+             moves ? "a change is in progress: check again in a moment"
+                   : "zmq-monitor registry-diff shows which children differ");
 }
 
 }  // namespace

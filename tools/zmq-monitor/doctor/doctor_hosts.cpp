@@ -27,13 +27,12 @@ bool delays_neighbours(const Json& host) {
 void check_waits(const std::string& node, const Json& host, Findings& out) {
   if (delays_neighbours(host)) {
     const auto& running = host.at("running");
-    out.happened(
-        0, {Severity::critical, "host_busy", node,
-            "child '" + running.value("child", "") + "' has been in one handler for " +
-                number(running.value("ms", 0.0) / 1000) + " s, and the other workers in " +
-                name_of_host(host) + " wait",
-            "move the slow work into a blocking function, or raise hosts_per_type; the host is ended at "
-            "handler_deadline, or at host_load_deadline if the child is starting"});
+    out.happened(0, {Severity::critical, "host_busy", node,
+                     "child '" + running.value("child", "") + "' has been in one handler for " +
+                         number(running.value("ms", 0.0) / 1000) + " s, and the other workers in " +
+                         name_of_host(host) + " wait",
+                     "move the slow work into a blocking function, or raise hosts_per_type; the host is "
+                     "killed at handler_deadline, or at host_load_deadline if the child is starting"});
   }
   if (const auto blocked = host.value("blocked", Json::object()); blocked.value("ms", 0.0) >= kLongWait_ms) {
     out.critical("host_blocking_threads", node,
@@ -69,7 +68,7 @@ void check_host(const std::string& node, const Json& host, Findings& out) {
   const auto uses = name_of_host(host) + " uses " + number(memory / kMiB);
   if (limit > 0 && memory >= kNearMemoryLimit * limit)
     out.warn("host_memory", node, uses + " of " + number(limit / kMiB) + " MiB",
-             "it is ended at host_memory: fix the leak, or raise the limit");
+             "the host is terminated at host_memory: fix the leak, or raise the limit");
   if (!host.contains("last_death_ms")) return;
   const auto restarts = host.value("restarts", 0.0);
   out.happened(host.value("last_death_ms", std::int64_t{0}) * 1000,

@@ -38,12 +38,13 @@ class BadTimes {
         out.over(
             of.now_us - time.end_us,
             {Severity::critical, time.why.find(": silent") == std::string::npos ? "node_down" : "silent_node",
-             name, time.why, "its log tells what it went through"});
+             name, time.why, "see that node's log for the cause"});
     for (const auto& [ends, time] : unreached_)
       if (time.end_us > time.since_us)
-        out.over(of.now_us - time.end_us, {Severity::critical, "one_way", ends.first,
-                                           ends.second + " was out of its reach, not of others'",
-                                           "the network between the two was blocked, perhaps one way only"});
+        out.over(of.now_us - time.end_us,
+                 {Severity::critical, "one_way", ends.first,
+                  ends.second + " was unreachable from this node, but reachable from others",
+                  "the network between the two was blocked, perhaps one way only"});
   }
 
  private:
@@ -118,7 +119,7 @@ void check_log_file(const std::string& node, const Json& events, Findings& out) 
   for (const auto& event : events)
     if (const auto text = event.value("text", ""); text.rfind("log_file ", 0) == 0) last = text;
   if (last.find("until it can be written") != std::string::npos)
-    out.warn("log_file", node, last, "make room there, or mend the path: it is tried again with each line");
+    out.warn("log_file", node, last, "free disk space, or fix the path; the node retries with each log line");
 }
 
 /// What nodes said themselves.
@@ -137,9 +138,9 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
       else if (!lists_stuck_workers(node, of))
         out.happened(0, stuck);
     } else if (text.rfind("refused a second node named", 0) == 0) {
-      out.happened(ago_us, {of_refused(text, of), "duplicate_name", node, text,
-                            "two machines are set up with one name: give the second another one and start it "
-                            "again"});
+      out.happened(ago_us,
+                   {of_refused(text, of), "duplicate_name", node, text,
+                    "two nodes are configured with the same name: rename the second node and restart it"});
     } else if (text.starts_with("refused a request of ") || text.starts_with("refused a message of ")) {
       out.happened(ago_us, {Severity::warning, "request_refused", node, text,
                             "if that key is meant to do this, add the right to its file in allow_dir"});
@@ -149,14 +150,15 @@ void check_journal(const std::string& node, const Json& journal, const Examinati
     } else if (text.rfind("refused ", 0) == 0) {
       const bool options = text.find("option") != std::string::npos;
       out.happened(ago_us, {of_refused(text, of), options ? "config_differs" : "refused", node, text,
-                            options ? "make the configuration of the refused node like that of the others"
+                            options ? "give the refused node the same cluster-wide options as the other nodes"
                                     : "a node that does not belong here tries to join"});
     } else if (text.find("hello from another hub") != std::string::npos && ago_us < kRecent_us) {
       out.warn("another_cluster", node, text.substr(text.find("the hub.id")),
-               "that node has an address of this cluster among its seeds: give both the same hub.id, or take "
-               "the address out");
+               "that node has an address of this cluster among its seeds: give both the same hub.id, or "
+               "remove that seed");
     } else if (part == "queue" && text.find("freed a lock") != std::string::npos) {
-      out.happened(ago_us, {Severity::warning, "lock_freed", node, text, "whoever took the lock forgot it"});
+      out.happened(ago_us, {Severity::warning, "lock_freed", node, text,
+                            "the holder did not release the lock in time"});
     } else if (part == "queue" && lock_time_ms(text) >= kLockLong_ms) {
       out.over(ago_us, {Severity::warning, "lock_held", node, "its queue " + text, ""});
     }
@@ -182,7 +184,7 @@ void check_crashes(const Examination& of, Findings& out) {
       out.warn("crash_loop", where.first,
                "child '" + where.second + "' crashed " + std::to_string(times) + " times within a minute",
                "zmq-monitor timeline " + as_argument(where.second) +
-                   " tells why; unless a reminder throws, the child fails at max_restarts");
+                   " shows why; unless a reminder throws, the child fails at max_restarts");
 }
 
 /// The newest event of the journal whose text has `mark`; null: none.

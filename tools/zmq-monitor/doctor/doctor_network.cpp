@@ -55,25 +55,27 @@ std::optional<std::uint64_t> silence(const ClusterLook& look, const NodeLook& no
 }
 
 void check_reach(const Examination& of, Findings& out) {
-  constexpr auto kStopped = "is the process stopped or its machine overloaded? Look at it with ps and top";
+  constexpr auto kStopped =
+      "check with ps and top whether the process is stopped or its machine is overloaded";
   for (const auto& node : of.now.nodes) {
     if (node.state == "left" || node.answered() || lived_again(of.now, node)) continue;
     if (node.state != "down") {
       if (silence(of.now, node).value_or(kHeardLately_ms) < kHeardLately_ms)
-        out.warn(
-            "slow_line", node.name, "is heard by the others, and does not answer here in time: " + node.error,
-            "the way from here to " + node.endpoint + " is slow or blocked: ask again with --timeout 10s");
+        out.warn("slow_line", node.name,
+                 "is reachable from the other nodes, but does not answer zmq-monitor in time: " + node.error,
+                 "the network path from here to " + node.endpoint +
+                     " is slow or blocked: retry with --timeout 10s");
       else
         out.critical("silent_node", node.name, "is a member and does not answer: " + node.error, kStopped);
       continue;
     }
     const auto why = why_down(of, node);
     if (why.rfind("silent", 0) == 0)
-      out.critical("silent_node", node.name, "does not answer, and was given up: " + why, kStopped);
+      out.critical("silent_node", node.name, "does not answer, and was declared down: " + why, kStopped);
     else
       out.critical(
           "node_down", node.name, "is down" + (why.empty() ? why : ": " + why),
-          "look at its log and start it; if it is not to return: hubctl forget " + as_argument(node.name));
+          "check its log and start it; if it is gone for good: hubctl forget " + as_argument(node.name));
   }
 }
 
@@ -107,7 +109,7 @@ void check_links(const Examination& of, Findings& out) {
     if (state == "down" || state == "left" || state == "leaving" || state.empty()) continue;
     if (link.value("relayed", false)) {
       out.critical("one_way", link.value("from", ""), "the link from " + name + " goes through a third node",
-                   "the direct way is blocked: check firewalls and routes between the two");
+                   "the direct path is blocked: check firewalls and routes between the two");
     } else if (!link.value("session", false) && link.value("down_ms", 0) > 1000) {
       out.critical("no_session", link.value("from", ""), "there is no session from " + name,
                    "check firewalls and routes between the two");
@@ -115,8 +117,8 @@ void check_links(const Examination& of, Findings& out) {
     const auto queued = link.value("queued_data", std::uint64_t{0});
     if (queued > kMuchQueued) {
       out.warn("slow_peer", link.value("from", ""),
-               number(static_cast<double>(queued)) + " bytes from " + name + " are not confirmed",
-               "the receiver or the network is too slow for what is sent");
+               number(static_cast<double>(queued)) + " bytes from " + name + " are not acknowledged",
+               "the receiver or the network is too slow for the traffic");
     }
   }
 }
@@ -127,16 +129,16 @@ void check_incoming(const NodeLook& node, const Json& socket, Findings& out) {
   const auto why = socket.value("problem", "");
   // Whoever only looks whether somebody listens breaks off, as nodes do: no fault.
   if (why.empty() || why.rfind("disconnected", 0) == 0) return;
-  const auto text = "somebody at its address " + socket.value("endpoint", "") + " failed the handshake " +
+  const auto text = "a peer connecting to " + socket.value("endpoint", "") + " failed the handshake " +
                     number(socket.value("failed", 0.0)) + " times: " + why;
   const auto ago_us = socket.value("problem_ms", std::int64_t{0}) * 1000;
   if (why.find("key") != std::string::npos) {
     out.happened(ago_us, {Severity::warning, "wrong_key", node.name, text,
-                          "compare the key files (hubctl keygen) and allow_dir on both sides; if nobody of "
-                          "yours is meant, somebody tries to get in"});
+                          "compare the key files (hubctl keygen) and allow_dir on both sides; if the peer is "
+                          "not one of your nodes or clients, this is an unauthorized connection attempt"});
   } else {
     out.happened(ago_us, {Severity::warning, "handshake_failed", node.name, text,
-                          "who connects there does not speak this protocol"});
+                          "the connecting program does not use the ProcessHub protocol"});
   }
 }
 
@@ -155,13 +157,14 @@ void check_outgoing(const NodeLook& node, const Json& socket, const Examination&
     out.critical(
         "port_conflict", node.name,
         "something at " + endpoint + " answers, and the handshake fails: " + socket.value("problem", ""),
-        "does another program listen there? Else compare the key files and allow_dir on both sides");
+        "check whether another program listens there; otherwise compare the key files and allow_dir on both "
+        "sides");
     return;
   }
   if (kind == "link" && !is_member(of.now, endpoint) && socket.value("connected", 0) == 0 &&
       socket.value("retried", 0) >= kNoAccident)
-    out.warn("unreachable_seed", node.name, "nobody answers at " + endpoint + ", one of its seeds",
-             "start that node, or take the address out of the configuration");
+    out.warn("unreachable_seed", node.name, "no node answers at " + endpoint + ", one of its seeds",
+             "start that node, or remove the address from the configuration");
 }
 
 void check_sockets(const Examination& of, Findings& out) {
@@ -188,8 +191,8 @@ void check_alone(const Examination& of, Findings& out) {
   }
   if (!seeds.empty())
     out.warn("alone", node.name, "runs alone, though it has seeds: " + seeds,
-             "start those nodes; if they run, compare hub.id, keys and addresses on both sides, and let them "
-             "meet: hubctl join ADDRESS");
+             "start those nodes; if they run, compare hub.id, keys and addresses on both sides, and merge "
+             "them with hubctl join ADDRESS");
 }
 
 /// Subscribers that have taken nothing between the two looks, though there is something for them.
@@ -205,10 +208,11 @@ void check_subscribers(const Examination& of, Findings& out) {
     };
     if (std::none_of(earlier.begin(), earlier.end(), stalls)) continue;
     out.warn("stalled_subscriber", now.value("node", ""),
-             "what it publishes is not read by " + now.value("endpoint", "") + ": " +
+             "its publications are not being read by " + now.value("endpoint", "") + ": " +
                  number(now.value("unread", 0.0)) +
-                 " bytes wait on the way, and behind them what is kept for it",
-             "is that process stopped or overloaded? What is more than 65,536 frames is dropped for it");
+                 " bytes are unread, and further publications queue behind them",
+             "check whether that process is stopped or overloaded; above 65,536 queued frames, its "
+             "publications are dropped");
   }
 }
 

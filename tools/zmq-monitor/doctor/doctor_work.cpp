@@ -51,10 +51,11 @@ struct Drop {
   const char* advice;
 };
 constexpr std::array kDrops = {
-    Drop{"dead_letter", "dead_letters", " messages found no worker",
-         "somebody sends to children that do not run; the hook dead_letter names them"},
-    Drop{"bad_frame", "bad_frames", " frames made no sense",
-         "does another cluster, version or program use its port? Its log names the reason"},
+    Drop{"dead_letter", "dead_letters", " messages were not delivered to a worker",
+         "messages are being sent to children that are not running; the hook dead_letter names them"},
+    Drop{"bad_frame", "bad_frames", " invalid frames were dropped",
+         "check whether another cluster, version or program connects to this node's port; the node's log has "
+         "the reason"},
     Drop{"send_refused", "send_refused", " sends were refused by the network",
          "a peer or subscriber does not read; zmq-monitor links shows which"},
 };
@@ -83,9 +84,9 @@ void check_backlog(const NodeLook& node, const NodeLook& before, const Examinati
     return;
   const bool in_vain = calls_time_out(of);
   out.add(in_vain ? Severity::critical : Severity::warning, "backlog", node.name,
-          "child '" + child + "' is behind: a message that comes now waits for " + number(seconds) + " s" +
+          "child '" + child + "' is behind: a new message waits for " + number(seconds) + " s" +
               (in_vain ? ", and calls time out" : ""),
-          "its worker is too slow for what it is sent: see zmq-monitor explain " + as_argument(child) +
+          "its worker is too slow for its load: see zmq-monitor explain " + as_argument(child) +
               ", split its work, or slow the senders; the node's log names an exclusive handler that does "
               "not answer");
 }
@@ -98,7 +99,7 @@ void check_mailboxes(const NodeLook& node, Findings& out) {
       "mailbox_flood", node.name,
       "the mailbox of '" + node.answer(kMetrics).value("fullest_mailbox", "") + "' holds " + number(largest) +
           " of " + number(limit) + " messages",
-      "its worker is too slow for what it is sent: see explain, split its work, or slow the senders");
+      "its worker is too slow for its load: see zmq-monitor explain, split its work, or slow the senders");
 }
 
 void check_losses(const NodeLook& node, const NodeLook& before, const Examination& of, Findings& out) {
@@ -109,7 +110,7 @@ void check_losses(const NodeLook& node, const NodeLook& before, const Examinatio
     const auto last = last_letter(node, of, "mailbox is full");
     const auto fullest = node.answer(kMetrics).value("fullest_mailbox", "");
     out.critical("mailbox_full", node.name,
-                 number(n) + " messages met a full mailbox" +
+                 number(n) + " messages were dropped at a full mailbox" +
                      (!last.empty()      ? ", the last: " + last
                       : !fullest.empty() ? "; the fullest is that of '" + fullest + "'"
                                          : ""),
@@ -126,7 +127,7 @@ void check_losses(const NodeLook& node, const NodeLook& before, const Examinatio
   const auto came = growth(before, node, "processhub_messages_total", "direction", "in");
   if (const auto n = growth(before, node, "processhub_gaps_total"); n > kFewRepaired + kSomeRepaired * came)
     out.warn("gaps", node.name, number(n) + " publications were lost and repaired",
-             "the network drops or a subscriber is too slow");
+             "the network drops packets, or a subscriber is too slow");
 }
 
 /// Children that are not as they should be, as each node counts them for the whole cluster.
@@ -139,13 +140,15 @@ struct Trouble {
 };
 constexpr std::array kTroubles = {
     Trouble{"failed_children", "child_failed", "could not start, or crashed too often",
-            "hubctl lookup ID tells why; hubctl restart ID makes it run again, hubctl reset ID one whose "
-            "record cannot be read",
+            "hubctl lookup ID shows why; hubctl restart ID restarts the child; if its record cannot be read, "
+            "hubctl reset ID erases the record",
             false},
     Trouble{"children_nowhere", "runs_nowhere", "without a node",
-            "zmq-monitor explain ID tells what it waits for", false},
-    Trouble{"children_twice", "runs_twice", "on more than one node at once",
-            "zmq-monitor explain ID tells where; hubctl stop ID and start it if it stays so", true}};
+            "zmq-monitor explain ID shows what the child is waiting for", false},
+    Trouble{
+        "children_twice", "runs_twice", "on more than one node at once",
+        "zmq-monitor explain ID shows where; if this persists, run hubctl stop ID and start the child again",
+        true}};
 
 std::string with_id(std::string advice, const std::string& id) {
   const auto word = as_argument(id);
@@ -182,13 +185,12 @@ void check_types(const NodeLook& node, Findings& out) {
   const auto unmade = node.answer(kInspect).value("children_unmade", Json::object());
   const auto count = unmade.value("count", std::uint64_t{0});
   if (count == 0) return;
-  out.warn(
-      "missing_type", node.name,
-      "has no worker type '" + unmade.value("type", "") + "', which " + number(static_cast<double>(count)) +
-          (count == 1 ? " child needs: '" : " children need: '") + unmade.value("one", "") + "'" +
-          (count == 1 ? "" : " and others"),
-      "load the plugin there as on the other nodes; if it is not to have them, give those nodes a role that "
-      "the children require");
+  out.warn("missing_type", node.name,
+           "has no worker type '" + unmade.value("type", "") + "', which " +
+               number(static_cast<double>(count)) + (count == 1 ? " child needs: '" : " children need: '") +
+               unmade.value("one", "") + "'" + (count == 1 ? "" : " and others"),
+           "load the plugin there as on the other nodes; if this node should not run these children, give "
+           "the other nodes a role that the children require");
 }
 
 }  // namespace

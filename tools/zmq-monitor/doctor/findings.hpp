@@ -46,7 +46,7 @@ class Findings {
   void over(std::int64_t ago_us, Finding fault) {
     if (ago_us > kRecent_us) return;
     fault.severity = Severity::ok;
-    fault.text += "; over for " + number(std::max(0.0, static_cast<double>(ago_us) / 1e6)) + " s";
+    fault.text += "; ended " + number(std::max(0.0, static_cast<double>(ago_us) / 1e6)) + " s ago";
     all_.push_back(std::move(fault));
   }
   /// One that shows in single events, the last of them so long ago.

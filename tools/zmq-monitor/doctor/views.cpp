@@ -178,7 +178,7 @@ Json membership_view(const ClusterLook& look) {
       if (reaches(ab)) continue;
       const bool one_way = reaches(seen_state(b, a.name));
       differences.push_back(a.name + " sees " + b.name + " as " + (ab.empty() ? "nobody" : ab) +
-                            (one_way ? ", but " + b.name + " sees " + a.name + ": the way from " + b.name +
+                            (one_way ? ", but " + b.name + " sees " + a.name + ": the path from " + b.name +
                                            " to " + a.name + " is blocked"
                                      : ""));
     }

@@ -38,7 +38,7 @@ Json header_of(const hubctl::Command& command, const hubctl::LookOptions& option
 
 Result<void> check_header(const Json& header) {
   if (!header.is_object() || !header.contains(kMark))
-    return {ErrorCode::invalid, "this is no recording of zmq-monitor"};
+    return {ErrorCode::invalid, "this is not a zmq-monitor recording"};
   if (header[kMark] != kVersion)
     return {ErrorCode::invalid, "the recording has version " + hubctl::to_line(header[kMark]) +
                                     ", and this program reads version " + std::to_string(kVersion)};
@@ -55,7 +55,7 @@ Result<void> check_entry(const Json& entry) {
   for (const auto* text :
        {"text", "part", "level", "hop", "kind", "peer", "child", "message", "topic", "trace"})
     if (entry.contains(text) && !entry.at(text).is_string())
-      return {ErrorCode::invalid, std::string(text) + " is no text"};
+      return {ErrorCode::invalid, std::string(text) + " is not a string"};
   return {};
 }
 
@@ -92,11 +92,11 @@ bool fits(const Json& entry, const Filter& filter) {
 
 const std::vector<hubctl::OptionRule>& filter_options() {
   static const std::vector<hubctl::OptionRule> kFilters = {
-      {"node", "NAME", "only what this node told"},
-      {"child", "ID", "only what is about this child; ID* for all whose id begins so"},
+      {"node", "NAME", "only entries from this node"},
+      {"child", "ID", "only entries about this child; ID* matches an id prefix"},
       {"kind", "KIND",
-       "of messages: call, cast, reply, topic, hub, or a name; of events: moves, workers ..."},
-      {"topic", "PATTERN", "of messages: only what was published under a matching topic"}};
+       "for messages: call, cast, reply, topic, hub, or a name; for events: moves, workers ..."},
+      {"topic", "PATTERN", "for messages: only those published under a matching topic"}};
   return kFilters;
 }
 
@@ -106,14 +106,19 @@ Filter filter_of(const hubctl::Command& command, std::size_t subject) {
 }
 
 hubctl::VerbRule record_rule(const hubctl::VerbRule& tail) {
-  return {"record", "FILE " + tail.words, "tail, into a file that replay reads", 1,
-          2,        tail.options,         {"record monday.jsonl --for 10m"}};
+  return {"record",
+          "FILE " + tail.words,
+          "like tail, but writes to a file for replay",
+          1,
+          2,
+          tail.options,
+          {"record monday.jsonl --for 10m"}};
 }
 
 hubctl::VerbRule replay_rule() {
   return {"replay",
           "FILE [ID|NODE]",
-          "what was recorded, without a cluster; filters as those of tail",
+          "shows a recording, without a cluster; takes the same filters as tail",
           1,
           2,
           filter_options(),
@@ -122,7 +127,7 @@ hubctl::VerbRule replay_rule() {
 
 Result<int> record(const hubctl::Command& command, const hubctl::LookOptions& options, const Tail& tail) {
   const auto& file = command.words[0];
-  if (std::filesystem::exists(file)) return {ErrorCode::invalid, file + " is there already"};
+  if (std::filesystem::exists(file)) return {ErrorCode::invalid, file + " already exists"};
   std::ofstream out(file, std::ios::binary);
   out << hubctl::to_line(header_of(command, options)) << "\n" << std::flush;
   if (!out) return {ErrorCode::invalid, file + " cannot be written"};
@@ -132,7 +137,7 @@ Result<int> record(const hubctl::Command& command, const hubctl::LookOptions& op
   const PrintInto recording(out);
   const int exit = tail(lines);
   out.flush();
-  if (!out) return {ErrorCode::system, file + " could not be written to its end"};
+  if (!out) return {ErrorCode::system, file + " could not be written completely"};
   return exit;
 }
 
@@ -157,7 +162,7 @@ Result<void> replay(std::istream& in, const std::string& name, const Filter& fil
     ++number;
     const auto entry = Json::parse(line, nullptr, false);
     if (entry.is_discarded())
-      return wrong(number == 1 ? "this is no recording of zmq-monitor" : "this is no JSON");
+      return wrong(number == 1 ? "this is not a zmq-monitor recording" : "this is not valid JSON");
     if (auto fine = number == 1 ? check_header(entry) : check_entry(entry); !fine)
       return wrong(fine.error().message);
     if (number == 1 || !fits(entry, filter)) continue;
@@ -169,7 +174,7 @@ Result<void> replay(std::istream& in, const std::string& name, const Filter& fil
   }
   if (number > 0) return {};
   number = 1;
-  return wrong("this is no recording of zmq-monitor");
+  return wrong("this is not a zmq-monitor recording");
 }
 
 }  // namespace processhub::monitor

@@ -148,12 +148,12 @@ Result<void> follow_until(Steady::time_point until, std::chrono::milliseconds ev
 
 hubctl::VerbRule tail_rule() {
   std::vector<hubctl::OptionRule> options = {
-      {"for", "TIME", "ends after this (default: when it is told to)"},
-      {"messages", "", "instead of events every message that passes a node"}};
+      {"for", "TIME", "stop after this time (default: run until interrupted)"},
+      {"messages", "", "show every message that passes through a node, instead of events"}};
   options.insert(options.end(), filter_options().begin(), filter_options().end());
   return {"tail",
           "[ID|NODE]",
-          "events of all nodes as they happen; a slow reader loses some and is told",
+          "events of all nodes as they happen; a slow reader misses some and is notified",
           0,
           1,
           options,
@@ -169,7 +169,7 @@ static Result<void> check_part(const std::string& kind) {
     all += (part == 0 ? "" : ", ") + std::string(name);
   }
   return {ErrorCode::invalid,
-          "tail: --kind " + kind + " is none of " + all + "; with --messages call, cast, reply, topic"};
+          "tail: --kind " + kind + " is not one of " + all + "; with --messages call, cast, reply, topic"};
 }
 
 Result<void> run_tail(const hubctl::Command& command, const hubctl::LookOptions& options) {

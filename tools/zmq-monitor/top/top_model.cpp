@@ -69,21 +69,21 @@ const std::vector<Column>& TopModel::columns(Sight sight) {
 const std::vector<std::string>& TopModel::help() {
   static const std::vector<std::string> kHelp = {
       "up k, down j     one row              pgup ^b, pgdn ^f  one page",
-      "home g, end G    first, last row      ^c                leaves",
+      "home g, end G    first, last row      ^c                quits",
       "enter            the children of a node; explains a child",
-      "esc q            back; from the first page q leaves",
-      "/text enter      only rows with it; /!text those without; /enter all again",
-      "left < right >   sorts by the column beside",
-      "shift+letter     sorts by a column; once more: the other way round",
+      "esc q            back; on the first page q quits",
+      "/text enter      matching rows; /!text the other rows; /enter all rows",
+      "left < right >   sorts by the adjacent column",
+      "shift+letter     sorts by a column; press again to reverse",
       "  of nodes       Node State Up Lock Child Mbox In Out Drop Rtt",
       "                 W lag, P gaps, A incarnation",
       "  of children    Id Type tAg Node Role State gEneration",
       ":                nodes, children [NODE], explain ID, views, locks, links,",
       "                 messages, slow, hosts, doctor, events [ID|NODE], q",
       "",
-      "LAGms  longest wait of the node's loop    MBOX  waits for workers",
+      "LAGms  longest wait of the node's loop    MBOX  messages in mailboxes",
       "DROP   messages that were dropped         GAP   publications repaired",
-      "silent a member that does not answer      lost  nobody answers at all",
+      "silent a member that does not answer      lost  no node answers",
   };
   return kHelp;
 }
@@ -110,7 +110,7 @@ void TopModel::take_nodes(const Json& nodes) {
     if (there) continue;
     const auto state = before.value("state", "");
     before["state"] = state == "left" || state == "leaving" ? "left" : "down";
-    before["error"] = "no node tells of it any more";
+    before["error"] = "no node reports it any more";
     all.push_back(std::move(before));
   }
   nodes_ = without_earlier_lives(all);
@@ -221,7 +221,7 @@ void TopModel::press(Key key) {
       return enter();
     case Key::escape:  // pressed once too often it must not end all
       if (pages_.size() > 1 || !page().filter.empty()) return back();
-      message_ = "this is the first page; q leaves";
+      message_ = "this is the first page; q quits";
       return;
     case Key::character:
       return press_letter(key.letter);

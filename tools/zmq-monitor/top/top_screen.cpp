@@ -44,7 +44,7 @@ std::string state_text(const Json& node, bool reachable) {
 std::string detail_of(const Json& node, bool reachable) {
   auto out = node.value("node", "") + " incarnation " +
              std::to_string(node.value("incarnation", std::uint64_t{0})) + " " + node.value("endpoint", "");
-  if (!reachable) return out + ": as it was seen last";
+  if (!reachable) return out + ": last known state";
   if (node.contains("error")) return out + ": " + node.value("error", "");
   return out + " handled " + short_number(node.value("handled_per_s", 0.0)) + "/s";
 }
@@ -283,7 +283,7 @@ std::vector<Line> draw(TopModel& model, std::size_t width, std::size_t height) {
   model.set_room(room, width > 1 ? width - 1 : 1);
   out.push_back({" " + model.header(), Tone::title});
   out.push_back(model.error().empty() ? Line{" " + model.trail(), Tone::faint}
-                                      : Line{" nobody answers: " + model.error(), Tone::bad});
+                                      : Line{" no node answers: " + model.error(), Tone::bad});
   if (model.shows_help()) {
     out.push_back({" keys; any key goes back", Tone::head});
     for (const auto& line : TopModel::help()) out.push_back({" " + line, Tone::plain});

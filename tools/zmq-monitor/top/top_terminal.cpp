@@ -168,9 +168,9 @@ Result<void> run_live_top(const LookOptions& options, std::chrono::milliseconds 
   std::optional<TopWatch> watch;  // outlives the terminal, which must not wait for a node that is silent
   Terminal terminal;
   if (!terminal.usable())
-    return {ErrorCode::system, "this terminal cannot show it (TERM=" +
+    return {ErrorCode::system, "this terminal cannot show the live view (TERM=" +
                                    std::string(std::getenv("TERM") ? std::getenv("TERM") : "") +
-                                   "); top --once can"};
+                                   "); use top --once"};
   watch.emplace(options, every, wake);
   while (told_to_leave == 0 && !model.ended()) {
     terminal.show(model);

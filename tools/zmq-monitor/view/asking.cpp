@@ -29,7 +29,8 @@ std::function<Result<Json>()> pages_of(const NodeLook& node, const LookOptions& 
   return [pages]() -> Result<Json> {
     auto page = pages->next();
     if (!page) return page.error();
-    if (page->code != ErrorCode{}) return Error{page->code, page->body.value("error", "it refused")};
+    if (page->code != ErrorCode{})
+      return Error{page->code, page->body.value("error", "the node refused the request")};
     return std::move(page->body);
   };
 }

@@ -210,14 +210,14 @@ void print_sockets(std::ostream& out, const Json& sockets) {
     }
     if (socket.value("unread", 0) > 0) {
       out << "! subscriber " << field(socket, "endpoint") << " of " << node << ": " << field(socket, "unread")
-          << " bytes on their way to it\n";
+          << " bytes unread\n";
     }
   }
 }
 
 void print_registry_diff(std::ostream& out, const Json& diff) {
   for (const auto& [node, why] : diff.at("not_compared").items())
-    out << "! " << shown_text(node) << " was not compared, or not to the end: " << cell(why) << "\n";
+    out << "! " << shown_text(node) << " was not compared, or only in part: " << cell(why) << "\n";
   TextTable table({"NODE", "DIGEST"});
   for (const auto& [node, digest] : diff.at("digests").items()) table.add({shown_text(node), cell(digest)});
   table.print(out);
@@ -292,13 +292,13 @@ void print_explanation(std::ostream& out, const Json& child) {
   print_choice(out, child);
   print_candidates(out, child);
   for (const auto& [node, owners] : child.at("owners_by_node").items())
-    out << "  belongs to " << joined(owners) << ", says " << shown_text(node) << "\n";
+    out << "  belongs to " << joined(owners) << ", according to " << shown_text(node) << "\n";
   if (const auto wish = field(child, "wish"); !wish.empty()) {
     const auto& says = child.at("owners_by_node");
     const bool holds = std::any_of(says.begin(), says.end(), [&](const Json& owners) {
       return std::find(owners.begin(), owners.end(), wish) != owners.end();
     });
-    out << "  somebody asked for " << wish << (holds ? "" : ", which cannot have it now") << "\n";
+    out << "  migrate requested " << wish << (holds ? "" : ", which cannot own it now") << "\n";
   }
   if (const auto why = field(child, "failure"); !why.empty()) out << "  failed: " << why << "\n";
   for (const auto& frame : child.value("crash", Json::object()).value("stack", std::vector<std::string>()))

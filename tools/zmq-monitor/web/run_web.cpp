@@ -57,7 +57,7 @@ Result<Json> answer(const LookOptions& options, const std::string& what, const W
   if (what == "explain" && !part_of(query, "id").empty()) return explain(options, part_of(query, "id"));
   if (what == "inspect" && !part_of(query, "id").empty())
     return hubctl::inspect_child(options, part_of(query, "id"));
-  return {ErrorCode::invalid, "there is nothing of this name"};
+  return {ErrorCode::invalid, "not found"};
 }
 
 /// Not from the command line, which every user of the machine can read.
@@ -85,15 +85,17 @@ std::string address_of(const ListenAddress& listen, std::uint16_t port) {
 }  // namespace
 
 hubctl::VerbRule web_rule() {
-  return {"web",
-          "",
-          "the same in a browser, until it is told to end",
-          0,
-          0,
-          {{"listen", "HOST:PORT", "where (default 127.0.0.1:8080); what others reach needs a token"},
-           {"token-file", "FILE", "its first line is the token (or ZMQ_MONITOR_TOKEN has it)"},
-           {"name", "NAMES", "by which the page may be called besides addresses, with commas between"}},
-          {"web --listen 127.0.0.1:8080"}};
+  return {
+      "web",
+      "",
+      "serves the monitor as a web page, until interrupted",
+      0,
+      0,
+      {{"listen", "HOST:PORT",
+        "address to listen on (default: 127.0.0.1:8080); any but loopback needs a token"},
+       {"token-file", "FILE", "file whose first line is the token (or set ZMQ_MONITOR_TOKEN)"},
+       {"name", "NAMES", "comma-separated host names under which the page may be opened, besides addresses"}},
+      {"web --listen 127.0.0.1:8080"}};
 }
 
 Result<std::string> read_token(const std::string& path) {
@@ -103,7 +105,7 @@ Result<std::string> read_token(const std::string& path) {
   struct stat info {};
   if (::stat(path.c_str(), &info) != 0) return bad(std::string(" cannot be opened: ") + std::strerror(errno));
   if ((info.st_mode & (S_IRWXG | S_IRWXO)) != 0)
-    return bad(": others than its owner may read or change it; chmod 600 " + shell_word(path));
+    return bad(": users other than its owner can read or change it; chmod 600 " + shell_word(path));
   std::ifstream file(path);
   std::string token;
   std::getline(file, token);

@@ -20,7 +20,7 @@ Result<ListenAddress> parse_listen(std::string_view text) {
   ListenAddress out;
   if (colon != std::string_view::npos) out.host = http::host_of(text.substr(0, colon));
   if (out.host.empty())
-    return {ErrorCode::invalid, "--listen: '" + std::string(text) + "' is no HOST:PORT or [IPV6]:PORT"};
+    return {ErrorCode::invalid, "--listen: '" + std::string(text) + "' is not HOST:PORT or [IPV6]:PORT"};
   auto port = hubctl::parse_number(text.substr(colon + 1), "--listen: the port", 65'535);
   if (!port) return port.error();
   out.port = static_cast<std::uint16_t>(*port);

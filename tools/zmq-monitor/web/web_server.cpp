@@ -95,17 +95,17 @@ class WebServer::Impl {
     if (request.path == "/") return show(http::kOk, web_page());
     if (request.path == "/events") return stream();
     if (request.path.starts_with(kApi)) return ask(request);
-    return plain(http::kNotFound, "there is nothing of this name");
+    return plain(http::kNotFound, "not found");
   }
 
   std::optional<Response> refusal(const Request& request) {
     const auto& headers = request.headers;
     if (!request.only_reads() && !logs_in(request))
-      return plain(http::kNotAllowed, "this page changes nothing").with("Allow", "GET, HEAD");
+      return plain(http::kNotAllowed, "this page is read-only").with("Allow", "GET, HEAD");
     if (headers.count("host") != 1 || !host_allowed(first_of(headers, "host"), options_.names))
-      return plain(http::kMisdirected, "this name is not one of this page's: see --name");
+      return plain(http::kMisdirected, "this host name is not allowed: see --name");
     if (first_of(headers, "sec-fetch-site") == "cross-site" && request.path != "/")
-      return plain(http::kForbidden, "not for pages of others");
+      return plain(http::kForbidden, "cross-site requests are not allowed");
     if (options_.token.empty() || same_secret(cookie(first_of(headers, "cookie"), cookie_name()), session_))
       return std::nullopt;
     const auto header = first_of(headers, "authorization");
@@ -167,7 +167,7 @@ class WebServer::Impl {
       const bool first;
     };
     const Turn turn(questions_);
-    if (!turn.first) return plain(http::kUnavailable, "too many questions at once");
+    if (!turn.first) return plain(http::kUnavailable, "too many requests at once");
     const auto answer =
         answer_(request.path.substr(kApi.size()), {request.parameters.begin(), request.parameters.end()});
     if (!answer) return plain(http::kNotFound, answer.error().message);
@@ -187,7 +187,8 @@ class WebServer::Impl {
 
 Result<std::unique_ptr<WebServer>> WebServer::start(const WebOptions& options, WebFeed& feed, Answer answer) {
   if (options.token.empty() && !is_loopback(options.listen.host))
-    return {ErrorCode::invalid, "web: others reach " + options.listen.host + ": give it a --token-file"};
+    return {ErrorCode::invalid,
+            "web: " + options.listen.host + " can be reached from other machines: set --token-file"};
   if (!options.token.empty() && options.token.size() < kSmallestWebToken)
     return {ErrorCode::invalid,
             "web: the token is shorter than 16 characters; `openssl rand -hex 16` makes one"};

@@ -250,14 +250,14 @@ function showMoves(events) {
     state.movesShown.unshift(h('li', {}, h('b', {}, label), ` ${move.from} → ${move.to} `, clock(move.time).slice(0, 8)));
   }
   state.movesShown.splice(5);
-  $('moves').replaceChildren(...(state.movesShown.length ? state.movesShown : [h('li', {}, 'No moves lately')]));
+  $('moves').replaceChildren(...(state.movesShown.length ? state.movesShown : [h('li', {}, 'No recent moves')]));
 }
 
 $('filter').addEventListener('input', filterEvents);
 $('pause').addEventListener('click', () => {
   state.paused = !state.paused;
   $('pause').setAttribute('aria-pressed', state.paused);
-  $('pause').textContent = state.paused ? 'Go on' : 'Pause';
+  $('pause').textContent = state.paused ? 'Resume' : 'Pause';
   if (!state.paused) schedule();
 });
 
@@ -288,10 +288,10 @@ async function search() {
   try {
     const children = await ask('children', {q: $('search').value.trim(), node: state.chosen});
     rows = children.map(childRow);
-    if (!rows.length) rows = [h('li', {className: 'empty'}, $('search').value ? 'No id has this text.' : 'No children run here.')];
+    if (!rows.length) rows = [h('li', {className: 'empty'}, $('search').value ? 'No id contains this text.' : 'No children run here.')];
     if (children.length >= 200) rows.push(h('li', {className: 'empty'}, 'The first 200. Search to see others.'));
   } catch (error) {
-    rows = [h('li', {className: 'empty'}, `Not found out: ${error.message}`)];
+    rows = [h('li', {className: 'empty'}, `Request failed: ${error.message}`)];
   }
   if (turn === state.search) $('found').replaceChildren(...rows);
 }
@@ -327,7 +327,7 @@ async function explain(id) {
     body.replaceChildren(facts, inside, ...rest);
     if (child.known) inside.append(h('h3', {}, 'Inside'), await ask('inspect', {id}).then(insideOf, (error) => h('p', {className: 'aside'}, error.message)));
   } catch (error) {
-    body.replaceChildren(h('p', {className: 'aside'}, `Not found out: ${error.message}`));
+    body.replaceChildren(h('p', {className: 'aside'}, `Request failed: ${error.message}`));
   }
 }
 
@@ -359,13 +359,13 @@ function explanation(child) {
   const says = Object.entries(child.owners_by_node || {});
   const same = says.every(([, owners]) => owners.join() === says[0][1].join());
   if (says.length && same) fact('Belongs to', ...says[0][1].map(chip));
-  else for (const [node, owners] of says) fact(`Belongs to, says ${node}`, owners.join(', ') || 'nobody');
-  for (const [node, why] of Object.entries(child.waits || {})) fact(`Waits, says ${node}`, why);
+  else for (const [node, owners] of says) fact(`Belongs to, according to ${node}`, owners.join(', ') || 'nobody');
+  for (const [node, why] of Object.entries(child.waits || {})) fact(`Waits, according to ${node}`, why);
   fact('Failure', child.failure || '');
   if (child.crash && child.crash.stack.length) fact('Stack', h('pre', {}, child.crash.stack.join('\n')));
-  fact('Asked for on', child.origin || '');
-  fact('Chosen first', (child.first || []).join(', '));
-  fact('Wished to', child.wish || '');
+  fact('Started through', child.origin || '');
+  fact('Initial nodes', (child.first || []).join(', '));
+  fact('Migration target', child.wish || '');
   fact(`Scores of ${child.distribution}`, ...(child.candidates || []).map((c) => h('div', {}, chip(c.node), h('span', {className: 'aside'},
     c.unable ? ` cannot: ${c.unable}` : c.score === undefined ? ` ${c.why}` : ` ${Number(c.score.toPrecision(4))} (${c.why})`))));
   fact('Type', child.type + (child.tag ? `, tag ${child.tag}` : ''));
@@ -373,7 +373,7 @@ function explanation(child) {
   if (child.durable) fact('Durable', 'its state is in the store');
   const events = (child.events || []).slice(-60).reverse();
   return [facts, h('h3', {}, 'What happened to it'), h('ol', {className: 'stream'}, ...(events.length ? events.map((e) => eventRow({...e, children: []})) :
-    [h('li', {className: 'empty'}, 'Nothing that the nodes still remember.')])),
+    [h('li', {className: 'empty'}, 'No events remain in the journals of the nodes.')])),
     h('details', {}, h('summary', {}, 'As JSON'), h('pre', {}, JSON.stringify({...child, events: undefined}, null, 2)))];
 }
 
@@ -412,7 +412,7 @@ async function listWorkflows() {
   const empty = (text) => h('li', {className: 'empty'}, text);
   try {
     const page = await ask('workflows', {type, status: $('workflow-status').value, key});
-    $('workflows').replaceChildren(...page.rows.map(workflowRow), ...(page.next ? [empty('The first 100. Enter a key to see later ones.')] : page.rows.length ? [] : [empty('None has this status.')]));
+    $('workflows').replaceChildren(...page.rows.map(workflowRow), ...(page.next ? [empty('The first 100. Enter a key to see later ones.')] : page.rows.length ? [] : [empty('No workflow has this status.')]));
   } catch (error) {
     $('workflows').replaceChildren(empty(error.message));
   }
@@ -468,7 +468,7 @@ function listen() {
 
 // What stands here for too long is said to be old.
 setInterval(() => {
-  if (state.lookAt && Date.now() - state.lookAt > 5000) live(`last look ${span(Date.now() - state.lookAt)} ago`, 'off');
+  if (state.lookAt && Date.now() - state.lookAt > 5000) live(`last update ${span(Date.now() - state.lookAt)} ago`, 'off');
 }, 1000);
 
 showMoves([]);
