@@ -42,7 +42,7 @@ TEST_CASE("hubd logs its start and its end, with times in UTC") {
 TEST_CASE("hubd logs where it listens, and what its peers are told if that is another address") {
   ProcessCluster cluster;
   cluster.start("a", {"--advertise", "tcp://127.0.0.1:7999"});
-  CHECK(logged(cluster, " (peers are told tcp://127.0.0.1:7999), publishes on tcp://127.0.0.1:"));
+  CHECK(logged(cluster, " (advertised as tcp://127.0.0.1:7999), publishes on tcp://127.0.0.1:"));
   const auto log = cluster.log("a");
   CHECK(log.find("listens on tcp://127.0.0.1:7999") == std::string::npos);
 }
@@ -51,7 +51,7 @@ TEST_CASE("with log_level debug hubd tells what happens to its children and who 
   ProcessCluster cluster;
   cluster.start("a", {"--log_level", "debug"});
   REQUIRE(cluster.ask("a", {"start", "c", "--type", "counter"}).exit == live::done);
-  CHECK(logged(cluster, "a client asks: start"));
+  CHECK(logged(cluster, "client request: start"));
   CHECK(logged(cluster, "children_started c"));
 }
 
@@ -75,17 +75,17 @@ TEST_CASE("SIGHUP reads the file again: the log's level changes, and what takes 
 
   write("log_level = debug\nspec_copies = 5\n\n[child.till]\ntype = counter\n");
   reload();
-  CHECK(logged(cluster, "takes a restart: [child.till] "));
+  CHECK(logged(cluster, "need a restart: [child.till] "));
   CHECK(logged(cluster, ", spec_copies\n"));
   REQUIRE(cluster.ask("a", {"start", "c", "--type", "counter"}).exit == live::done);
-  CHECK(logged(cluster, "a client asks: start"));
+  CHECK(logged(cluster, "client request: start"));
 
   const auto file = write("log_level = loud\n");
   reload();
   CHECK(logged(cluster, "nothing was changed: " + file + ":1: log_level: "));
   write("spec_copies = 3\n");
   reload();
-  CHECK(logged(cluster, "read the configuration again\n"));
+  CHECK(logged(cluster, "reloaded the configuration\n"));
   CHECK(cluster.terminate("a") == 0);
 }
 
@@ -109,10 +109,10 @@ TEST_CASE("log_file: SIGHUP opens it anew, what it does not take is on stderr, a
   std::filesystem::create_directory(file.parent_path());
   REQUIRE(cluster.ask("a", {"start", "c", "--type", "counter"}).exit == live::done);
   cluster.process("a").send_signal(SIGHUP);
-  CHECK(has(file, "is written again"));
+  CHECK(has(file, "is writable again"));
   std::filesystem::rename(file, file.string() + ".1");
   cluster.process("a").send_signal(SIGHUP);
-  CHECK(has(file, "read the configuration again"));
+  CHECK(has(file, "reloaded the configuration"));
   CHECK(doctor().find("log_file") == std::string::npos);
 
   cluster.start("b", {"--log_file", "/dev/full"});
@@ -156,7 +156,7 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
   const auto good = directory.write("good.ini", "listen = " + cluster.endpoint("a") + "\n" + rest);
   const auto same = run_hubd({"--check", good, "--cluster", cluster.endpoint("a")});
   CHECK_MESSAGE(same.exit == 0, same.err);
-  CHECK(same.out == "no mistake was found\nhub '" + cluster.hub_id() + "' would be let in by a at " +
+  CHECK(same.out == "no mistake was found\nhub '" + cluster.hub_id() + "' would be admitted by a at " +
                         cluster.endpoint("a") + "\n");
   CHECK(same.err.find("listen: " + cluster.endpoint("a") + " is in use") != std::string::npos);
   CHECK(run_hubd({"--check", good, "--listen", "tcp://127.0.0.1:0"}).err.empty());
@@ -169,7 +169,7 @@ TEST_CASE("--check says what a start would refuse, and what keeps a node out of 
     CHECK_MESSAGE((answer.exit == 2 && answer.err.find(why) != std::string::npos), answer.exit, answer.err);
     CHECK(answer.out.empty());
   };
-  refused({"--check", good, "--pub_listen", cluster.endpoint("a")}, "is also that of listen");
+  refused({"--check", good, "--pub_listen", cluster.endpoint("a")}, "is also used by listen");
   refused({"--check", good, "--metrics", cluster.endpoint("a").substr(6)}, "metrics: the port");
   refused({"--check", good, "--redundancy.factor=3", "--cluster=" + cluster.endpoint("a")},
           "redundancy.factor is '3' here, '2' on a/");
@@ -220,9 +220,9 @@ TEST_CASE("--check reads the store, and compares it with that of the cluster") {
   ends(check("sqlite:" + file.string(), cluster.hub_id()), 0, "");
   ends(check("sqlite:" + file.string(), "bank"), 2,
        "b.ini:2: store: " + file.string() + ": belongs to the hub");
-  ends(check("sqlite:" + other.string(), cluster.hub_id()), 2, "another one than that of a");
+  ends(check("sqlite:" + other.string(), cluster.hub_id()), 2, "differs from the store of a");
   CHECK(!std::filesystem::exists(other));
-  ends(check("mysql://db/shop", cluster.hub_id()), 2, "none that this program knows");
+  ends(check("mysql://db/shop", cluster.hub_id()), 2, "is not a supported store");
   ends(check("postgresql:///shop?colour=red", cluster.hub_id()), 2, "colour");
 }
 
@@ -238,15 +238,15 @@ TEST_CASE("--check --cluster names the children of the file that run otherwise, 
     const auto out = run_hubd({"--check", path, "--listen", "tcp://127.0.0.1:0", "--hub.id", cluster.hub_id(),
                                "--cluster", cluster.endpoint("a")})
                          .out;
-    return out.substr(out.find('\n', out.find("would be let in")));
+    return out.substr(out.find('\n', out.find("would be admitted")));
   };
   const auto running = file("running.ini", 5, 150);
   cluster.start("a", {"--config", running});
   REQUIRE(live::eventually([&] { return cluster.each_runs_once(151); }));
   CHECK(told_of(running) == "\n");
   CHECK(told_of(file("edited.ini", 6, 153)) ==
-        "\nchildren of the file that the cluster does not have: 'shelf-150' and 2 more\n"
-        "children that run otherwise than the file says, until hubctl apply: 'till'\n");
+        "\nchildren in the config file that the cluster does not have: 'shelf-150' and 2 more\nchildren "
+        "whose spec differs from the config file, until hubctl apply: 'till'\n");
 }
 
 TEST_CASE("a database that is away is no mistake of the configuration, so systemd tries again") {

@@ -164,7 +164,7 @@ TEST_CASE("probes: a node is ready while it takes part in its cluster") {
   cluster.start("a", {"--metrics", "127.0.0.1:0", "--seed", "tcp://127.0.0.1:1", "--join_timeout", "1s",
                       "--discover_interval", "100ms"});
   const auto a = live::metrics_port(cluster, "a");
-  CHECK(ready(a, hub + "joins its cluster\n"));
+  CHECK(ready(a, hub + "is joining its cluster\n"));
   CHECK(ready(a, hub + "runs alone: none of its seeds has led to another node\n"));
   CHECK(probe(a, "/live") == "200 ok\n");
   CHECK(http_client::status_of(http_client::Exchange(a, "POST /live").all()) == 405);
@@ -174,7 +174,7 @@ TEST_CASE("probes: a node is ready while it takes part in its cluster") {
   CHECK(ready(a, "200 ok\n"));
   CHECK(ready(b, "200 ok\n"));
   REQUIRE(cluster.ask("a", {"drain", "b", "--yes"}).exit == live::done);
-  CHECK(ready(b, hub + "gives its children away\n"));
+  CHECK(ready(b, hub + "is draining\n"));
   CHECK(probe(a, "/ready") == "200 ok\n");
   REQUIRE(cluster.ask("a", {"undrain", "b"}).exit == live::done);
   CHECK(ready(b, "200 ok\n"));
@@ -184,7 +184,7 @@ TEST_CASE("probes: a node is ready while it takes part in its cluster") {
   REQUIRE(cluster.ask("b", {"cast", "c", "sleep", R"({"ms": 2000})"}).exit == live::done);
   const auto busy = cluster.query("b", {"lookup", "c"}).at("instances").at(0).at("node").get<std::string>();
   cluster.process(busy).send_signal(SIGTERM);
-  CHECK(ready(busy == "a" ? a : b, hub + "gives its children away\n"));
+  CHECK(ready(busy == "a" ? a : b, hub + "is draining\n"));
   CHECK(cluster.process(busy).wait_exit(live::patience(std::chrono::seconds(20))) == 0);
   CHECK(http_client::status_of(http_client::get(busy == "a" ? b : a, "/other")) == 404);
 }

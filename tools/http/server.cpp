@@ -44,7 +44,7 @@ std::optional<Response> refusal_of(const Incoming& incoming) {
       incoming.body.find('\0') != std::string::npos)
     return plain(kBadRequest, kZeroByteRefusal);
   if (incoming.is_too_large)
-    return plain(kTooLarge, "a body has " + std::to_string(kLargestBody) + " bytes at most");
+    return plain(kTooLarge, "the body is larger than " + std::to_string(kLargestBody) + " bytes");
   return std::nullopt;
 }
 
@@ -83,7 +83,8 @@ class Server::Impl final : private Service {
   explicit Impl(Handler handler) : handler_(std::move(handler)) {}
 
   Result<void> start(const std::string& host, std::uint16_t port) {
-    if (!daemon_.is_running()) return {ErrorCode::system, "there is no thread or no open file left for HTTP"};
+    if (!daemon_.is_running())
+      return {ErrorCode::system, "the HTTP server is out of threads or file descriptors"};
     auto port_socket = listen_at(host, port);
     if (!port_socket) return port_socket.error();
     listener_ = std::make_unique<Listener>(std::move(*port_socket),

@@ -253,7 +253,7 @@ int tell_interrupted(const Question& request, const Command& command, const Secu
   const auto far = client ? how_far(*client, request, command.timeout) : Result<HowFar>(client.error());
   if (!far) {
     if (printer.begun()) printer.end({{"interrupted", true}});
-    complain("", "interrupted: nobody says how far it is (" + far.error().message + ")");
+    complain("", "interrupted: the progress is unknown (" + far.error().message + ")");
     return kInterrupted;
   }
   printer.end({{"interrupted", true}, {"asked", far->asked}, {"known", far->known}, {"running", far->run}});
@@ -343,7 +343,7 @@ int show_contexts(const Command& command) {
   }
   std::ostringstream text;
   table.print(text);
-  if (all->empty()) text.str("there are none; " + shown_text(contexts_file()) + " may have some\n");
+  if (all->empty()) text.str("there are no contexts; define them in " + shown_text(contexts_file()) + "\n");
   std::cout << (command.json ? to_line(list) + "\n" : text.str()) << std::flush;
   return kDone;
 }
@@ -363,7 +363,7 @@ int run(const std::vector<std::string>& arguments) {
   if (!arguments.empty() && arguments.front() == "complete")
     return complete({arguments.begin() + 1, arguments.end()});
   ProgramText text;
-  text.exit_codes = "0 done, 1 the cluster said no, 2 wrong usage, 3 nobody answered, 130 interrupted.";
+  text.exit_codes = "0 success, 1 the request failed, 2 usage error, 3 no node answered, 130 interrupted.";
   auto parsed = parse_command_line(arguments, verb_rules(), text);
   const bool json = std::find(arguments.begin(), arguments.end(), "--json") != arguments.end();
   if (!parsed) return fail(parsed.error(), kUsage, json);

@@ -79,7 +79,7 @@ Result<void> check_ports(const NodeConfig& config) {
     });
     if (before != one)
       return {ErrorCode::invalid,
-              one->key + ": the port of " + one->address + " is also that of " + before->key};
+              one->key + ": the port of " + one->address + " is also used by " + before->key};
   }
   return {};
 }
@@ -106,8 +106,8 @@ Result<void> compare_stores(const HubConfig& hub, NodeId node, const std::string
   const auto ours = store::check_store(hub.store, hub.hub_id);
   if (!ours) return ours.error();
   if (store::same_store(*ours, theirs)) return {};
-  return {ErrorCode::invalid, "store: it is another one than that of " + std::string(node.name()) +
-                                  ", or a copy of it; all nodes need the same one"};
+  return {ErrorCode::invalid, "store: it differs from the store of " + std::string(node.name()) +
+                                  ", or is a copy of it; all nodes need the same store"};
 }
 
 Error as_mistake(const Error& error) { return {ErrorCode::invalid, error.message}; }
@@ -150,8 +150,8 @@ Result<std::string> compare_children(Client& cluster, std::span<const ChildSpec>
         changed.push_back(some[i].id);
     }
   }
-  return line_of(missing, "children of the file that the cluster does not have") +
-         line_of(changed, "children that run otherwise than the file says, until hubctl apply");
+  return line_of(missing, "children in the config file that the cluster does not have") +
+         line_of(changed, "children whose spec differs from the config file, until hubctl apply");
 }
 
 /// Not a reason to refuse a start: the cluster may already run the child with other args.
@@ -183,7 +183,7 @@ std::vector<std::string> ports_in_use(const NodeConfig& config) {
   for (const auto& one : listeners_of(config))
     if (zmq_detail::is_in_use(one.address))
       lines.push_back(one.key + ": " + one.address +
-                      " is in use; if that is not by this node, it cannot start");
+                      " is in use; unless this node is using it, the node cannot start");
   return lines;
 }
 
@@ -244,7 +244,7 @@ Result<std::string> compare(const NodeConfig& config, const std::string& address
   const auto children = compare_children(*cluster, hub->static_children);
   if (!children) return children.error();
   const auto namesake = admits.value("namesake", "");
-  return "hub '" + id + "' would be let in by " + std::string(cluster->node().name()) + " at " + address +
+  return "hub '" + id + "' would be admitted by " + std::string(cluster->node().name()) + " at " + address +
          (namesake.empty() ? "" : " once the node '" + hub->name + "' at " + namesake + " has ended") +
          (differs.empty() ? "" : ", and adopt its options: " + differs) + *children;
 }

@@ -175,7 +175,7 @@ int Daemon::run(Signals& signals, ServiceManager& manager, const std::function<v
     }
     terminated = report_terminated() || address_is_gone();
   }
-  if (!terminated) log_.info(LogPart::hub, "asked to end");
+  if (!terminated) log_.info(LogPart::hub, "shutdown requested");
   manager.end_begins(longest_end_);
   const bool stopped = stop_all(signals, manager);
   return stopped && !terminated ? kOk : kRuntimeError;
@@ -189,7 +189,8 @@ void Daemon::check_stop_timeout(const ServiceManager& manager) const {
                               format_duration(std::chrono::ceil<std::chrono::milliseconds>(*allowed)) +
                               ") is shorter than drain_timeout (" + format_duration(longest_drain_) +
                               "): a stop will ask systemd for more, and may take " +
-                              format_duration(longest_end_) + "; raise the one or lower the other");
+                              format_duration(longest_end_) +
+                              "; raise TimeoutStopSec or lower drain_timeout");
 }
 
 /// True if the node should end. Nobody can reach it, yet it would keep its durable children for as long as it
@@ -198,7 +199,8 @@ bool Daemon::address_is_gone() {
   const auto lost = addresses_.lost();
   const auto now = std::chrono::steady_clock::now();
   if (!lost) {
-    if (std::exchange(address_lost_at_, std::nullopt)) log_.info(LogPart::hub, "its listen address is back");
+    if (std::exchange(address_lost_at_, std::nullopt))
+      log_.info(LogPart::hub, "the listen address is available again");
     return false;
   }
   if (!address_lost_at_) {
@@ -206,7 +208,7 @@ bool Daemon::address_is_gone() {
     log_.error(LogPart::hub, lost->text);
   }
   if (!lost->ends_node || now - *address_lost_at_ < kAddressReturns) return false;
-  log_.error(LogPart::hub, lost->text + "; the node ends, start it again");
+  log_.error(LogPart::hub, lost->text + "; the node exits and must be restarted");
   return true;
 }
 

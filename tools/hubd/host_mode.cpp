@@ -28,7 +28,8 @@ struct HostPlugins {
 
 Result<Loaded> load_plugins_of_node() {
   const char* text = std::getenv(kPluginsVariable);
-  if (text == nullptr || !is_hex(text)) return {ErrorCode::invalid, "hubd is a host only for another hubd"};
+  if (text == nullptr || !is_hex(text))
+    return {ErrorCode::invalid, "hubd runs as a host only when another hubd starts it"};
   const auto given = decode<HostPlugins>(bytes_in_hex(text));
   if (!given) return given.error();
   ::unsetenv(kPluginsVariable);

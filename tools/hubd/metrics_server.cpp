@@ -26,8 +26,8 @@ bool leaves(const Hub& hub) {
 
 std::string why_not_ready(const Hub& hub) {
   if (!hub.termination_reason().empty()) return "has ended";
-  if (!hub.status().joined) return "joins its cluster";
-  if (leaves(hub)) return "gives its children away";
+  if (!hub.status().joined) return "is joining its cluster";
+  if (leaves(hub)) return "is draining";
   if (hub.is_partitioned()) return "has no quorum";
   if (hub.nodes().size() == 1 && hub.metrics().value("processhub_alone") > 0)
     return "runs alone: none of its seeds has led to another node";
@@ -144,11 +144,11 @@ http::Response verdict(const std::string& wrong) {
 
 http::Response answer(const Reports& reports, const http::Request& request) {
   if (!request.only_reads())
-    return http::plain(http::kNotAllowed, "this port changes nothing").with("Allow", "GET, HEAD");
+    return http::plain(http::kNotAllowed, "this port is read-only").with("Allow", "GET, HEAD");
   if (request.path == "/live") return verdict(reports.live());
   if (request.path == "/ready") return verdict(reports.ready());
   if (request.path != "/metrics" && !request.path.starts_with("/metrics/"))
-    return http::plain(http::kNotFound, "there are /metrics, /live and /ready");
+    return http::plain(http::kNotFound, "unknown path; the paths are /metrics, /live and /ready");
   return {http::kOk, "text/plain; version=0.0.4; charset=utf-8",
           prometheus::TextSerializer().Serialize(families_of(reports.metrics()))};
 }

@@ -32,8 +32,9 @@ namespace {
 /// What only the whole program can check, before anything starts.
 Result<void> check(const HubConfig& hub, WorkerTypes types) {
   if (hub.listen.empty()) {
-    return {ErrorCode::invalid,
-            "listen is not set: nobody could reach this hub (tcp://127.0.0.1:0 picks a free port)"};
+    return {
+        ErrorCode::invalid,
+        "listen is not set: no node or client could reach this hub (tcp://127.0.0.1:0 picks a free port)"};
   }
   const auto is_unknown = [&](const ChildSpec& child) { return !types.find(child.type); };
   if (std::ranges::any_of(hub.static_children, is_unknown))

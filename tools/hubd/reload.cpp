@@ -40,8 +40,9 @@ void Reload::operator()() {
   wanted->log_json = running_.log_json;
   wanted->log_file = running_.log_file;
   const auto others = config::differences(running_, *wanted);
-  if (others.empty()) return log_.info(LogPart::hub, "SIGHUP: read the configuration again");
-  log_.warn(LogPart::hub, "SIGHUP: read the configuration again; takes a restart: " + some_of(others));
+  if (others.empty()) return log_.info(LogPart::hub, "SIGHUP: reloaded the configuration");
+  log_.warn(LogPart::hub,
+            "SIGHUP: reloaded the configuration; these changes need a restart: " + some_of(others));
 }
 
 /// Leaves those of the running hubs in `wanted`, so that they do not differ.

@@ -83,7 +83,8 @@ TEST_CASE("every verb says the same of an address where nobody listens") {
     command.insert(command.end(), {"--connect", "tcp://127.0.0.1:1", "--timeout", "300ms"});
     const auto answer = run_hubctl(command);
     CHECK(answer.exit == live::nobody_answered);
-    CHECK(answer.err == "hubctl: node_down: nobody answered: tcp://127.0.0.1:1: nobody listens there\n");
+    CHECK(answer.err ==
+          "hubctl: node_down: no node answered: tcp://127.0.0.1:1: nothing is listening at that address\n");
   }
 }
 

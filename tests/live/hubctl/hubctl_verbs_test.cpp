@@ -278,7 +278,7 @@ TEST_CASE("Ctrl-C in a start or stop that takes long: it says how far that is, a
     arguments.insert(arguments.begin(),
                      {live::program_path("hubctl"), "--connect", cluster.endpoint("a"), "--timeout", "60s"});
     live::Process hubctl({arguments, errors});
-    const auto asked = "a client asks: " + request + "\n";
+    const auto asked = "client request: " + request + "\n";
     const auto before = cluster.log("a").rfind(asked);
     REQUIRE(live::eventually([&] {
       const auto at = cluster.log("a").rfind(asked);
@@ -290,10 +290,10 @@ TEST_CASE("Ctrl-C in a start or stop that takes long: it says how far that is, a
     return std::string(std::istreambuf_iterator<char>(in), {});
   };
   const auto start = interrupted({"ensure", "c", "--count", "5", "--type", "counter"}, "start");
-  CHECK_MESSAGE(start.starts_with("hubctl: interrupted: 2 of 5 run, 0 are on their way, 3 are not there; "),
+  CHECK_MESSAGE(start.starts_with("hubctl: interrupted: 2 of 5 run, 0 are starting, 3 do not exist; "),
                 start);
   const auto stop = interrupted({"stop", "c-0", "x"}, "stop");
-  CHECK_MESSAGE(stop.starts_with("hubctl: interrupted: 1 of 2 are stopped, 1 are still there; "), stop);
+  CHECK_MESSAGE(stop.starts_with("hubctl: interrupted: 1 of 2 are stopped, 1 remain; "), stop);
   const live::Terminal terminal({live::program_path("hubctl"), "--connect", cluster.endpoint("a"),
                                  "--timeout", "60s", "ensure", "d", "--count", "7", "--type", "counter"},
                                 200, 24);

@@ -128,7 +128,7 @@ TEST_CASE("operations: on a terminal hubctl asks before it does harm, and shows 
   };
   {
     const auto refused = hubctl({"drain", "b"});
-    live::require_shows(refused, "All children of this node move to others. Go on? [y/N]");
+    live::require_shows(refused, "All children of this node will move to other nodes. Continue? [y/N]");
     refused.press({"n", "Enter"});
     ends(refused, live::usage);
     CHECK(cluster.placement("a")["b"] > 0);

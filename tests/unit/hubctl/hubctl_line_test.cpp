@@ -82,12 +82,12 @@ TEST_CASE("help is a text, of the whole or of the verb") {
 
 TEST_CASE("a mistake is told in one line that names it") {
   const std::vector<std::pair<Words, std::string>> mistakes = {
-      {{"nodes", "extra"}, "nodes takes no words, and 'extra' is too much"},
+      {{"nodes", "extra"}, "nodes takes no arguments; unexpected argument 'extra'"},
       {{"lookup"}, "lookup needs: ID"},
       {{"lookup", ""}, "lookup: an argument is empty"},
       {{"nodes", "--connect", "tcp://127.0.0.1"}, "the port is missing"},
       {{"nodes", "--connect", "tcp://127.0.0.1:99999"}, "the port must be"},
-      {{"nodes", "--server-key", "c.pub"}, "--server-key needs --key"},
+      {{"nodes", "--server-key", "c.pub"}, "--server-key also needs --key"},
   };
   for (const auto& [arguments, named] : mistakes) {
     auto parsed = parse(arguments);

@@ -53,7 +53,7 @@ TEST_CASE("an answer without a value is null and bytes that are no msgpack are a
 TEST_CASE("text that is no JSON is named in the error") {
   auto json = parse_json("{", "--args");
   REQUIRE_FALSE(json.ok());
-  CHECK(json.error().message == "--args: expected JSON; what is written breaks off or goes wrong at byte 2");
+  CHECK(json.error().message == "--args: expected JSON; the text is truncated or invalid at byte 2");
 }
 
 TEST_CASE("JSON that is nested too deep is refused") {

@@ -41,13 +41,13 @@ TEST_CASE("operations: a cluster is stable when all agree and nothing moves, and
   CHECK(says(look, "the registry of b differs"));
   look = two();
   look.nodes[0].answers[1]["moves"] = Json::array({Json::object()});
-  CHECK(says(look, "on their way"));
+  CHECK(says(look, "moving to or from"));
   look = two();
   look.nodes[0].answers[1]["agreed"] = false;
   CHECK(says(look, "agree"));
   look = two();
   look.nodes[0].answers[1]["votes"] = true;
-  CHECK(says(look, "a waits for a vote"));
+  CHECK(says(look, "a is waiting for a vote"));
   look = two();
   look.nodes[0].answers[0]["joined"] = false;
   CHECK(says(look, "not joined"));

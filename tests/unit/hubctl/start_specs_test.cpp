@@ -108,11 +108,11 @@ TEST_CASE("a mistake in a file is named by its line and key") {
   const std::vector<std::pair<std::string, std::string>> mistakes = {
       {"{\"id\":\"a\",\"type\":\"t\"}\n{", ":2"},
       {"[]", ":1"},
-      {"\n[{\"id\":\"a\",\"type\":\"t\"},\n", ":2: the list that begins here does not end"},
+      {"\n[{\"id\":\"a\",\"type\":\"t\"},\n", ":2: the list that begins here is not closed"},
       {"{\"id\":\"a\",\"type\":\"t\"\n{\"id\":\"b\",\"type\":\"t\"}\n", ":1: the object that begins here"},
       {"{\"id\":\"a,\"type\":\"t\"}\n{\"id\":\"b\",\"type\":\"t\"}\n", ":1: the object that begins here"},
       {"{\"id\":\"a\",\"type\":\"t\"}\nid=b", ":2: expected a JSON object in braces, not 'id=b'"},
-      {"{\"id\":\"a\",\"type\":\"t\"}]", ":1: a bracket that belongs to no list"},
+      {"{\"id\":\"a\",\"type\":\"t\"}]", ":1: unmatched bracket"},
       {"{\"id\":\"a\",\n\"type\":\"\xE9\"}", ":2: this is not UTF-8"},
       {"{\"id\":\"a\",\"type\":\"t\",\"requires_role\":\"db,web\"}", "one role only"},
       {"{\"id\":\"a\"}", "'type'"},

@@ -32,8 +32,8 @@ Result<Json> inspect_worker(const LookOptions& options, const std::string& id, c
   if (state)
     inside->update(*state);
   else
-    (*inside)["state_error"] = state.error().code == ErrorCode::timeout ? "the worker takes no turn just now"
-                                                                        : state.error().message;
+    (*inside)["state_error"] =
+        state.error().code == ErrorCode::timeout ? "the worker is not responding" : state.error().message;
   return inside;
 }
 

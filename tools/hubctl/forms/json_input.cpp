@@ -26,7 +26,7 @@ Result<Json> parse_json(std::string_view text, std::string_view what, int levels
     return value;
   } catch (const Json::parse_error& e) {
     return {ErrorCode::invalid, std::string(what) +
-                                    ": expected JSON; what is written breaks off or goes wrong at byte " +
+                                    ": expected JSON; the text is truncated or invalid at byte " +
                                     std::to_string(e.byte)};
   }
 }
@@ -83,7 +83,7 @@ void JsonItems::skip(std::size_t size) {
 
 Result<void> JsonItems::take_bracket() {
   const bool opens = text_.front() == '[';
-  if (list_ != (opens ? List::none : List::open)) return fail(line_, "a bracket that belongs to no list");
+  if (list_ != (opens ? List::none : List::open)) return fail(line_, "unmatched bracket");
   list_ = opens ? List::open : List::closed;
   if (opens) list_line_ = line_;
   skip(1);
@@ -124,11 +124,11 @@ Result<Json> JsonItems::parse(std::string_view item) const {
 Result<std::optional<JsonItem>> JsonItems::next() {
   if (auto found = skip_to_item(); !found) return found.error();
   if (text_.empty()) {
-    if (list_ == List::open) return fail(list_line_, "the list that begins here does not end");
+    if (list_ == List::open) return fail(list_line_, "the list that begins here is not closed");
     return std::optional<JsonItem>();
   }
   const auto size = size_of_object(text_);
-  if (size == 0) return fail(line_, "the object that begins here does not end");
+  if (size == 0) return fail(line_, "the object that begins here is not closed");
   auto value = parse(text_.substr(0, size));
   if (!value) return value.error();
   JsonItem item{std::move(*value), name_ + ":" + std::to_string(line_)};

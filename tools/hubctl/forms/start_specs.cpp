@@ -220,7 +220,7 @@ Result<Specs> specs_of(const Command& command) {
   if (!spec) return spec.error();
   const auto count = parse_number(command.get("count", "1"), "--count", kMostChildren);
   if (!count) return count.error();
-  if (*count == 0) return {ErrorCode::invalid, "--count: 0 children are none to start"};
+  if (*count == 0) return {ErrorCode::invalid, "--count must be at least 1"};
   const auto nth = [kind = std::move(*spec), id = command.words.front(),
                     numbered = command.has("count")](std::uint64_t n) {
     auto one = kind;

@@ -17,7 +17,7 @@ namespace processhub::hubctl {
 
 Result<bool> confirm(const std::string& question, const std::string& verb) {
   if (::isatty(STDIN_FILENO) == 0)
-    return {ErrorCode::invalid, verb + " needs --yes where nobody can be asked"};
+    return {ErrorCode::invalid, verb + " needs --yes when standard input is not a terminal"};
   std::cerr << question << " [y/N] " << std::flush;
   std::string answer;
   std::getline(std::cin, answer);
@@ -111,9 +111,9 @@ Result<void> check_words(const std::vector<std::string>& words, const VerbRule& 
     return {ErrorCode::invalid, verb.name + ": an argument is empty"};
   if (words.size() < verb.min_words) return {ErrorCode::invalid, verb.name + " needs: " + verb.words};
   if (words.size() <= verb.max_words) return {};
-  const auto surplus = ", and '" + words[verb.max_words] + "' is too much";
+  const auto surplus = "; unexpected argument '" + words[verb.max_words] + "'";
   return {ErrorCode::invalid,
-          verb.name + (verb.max_words == 0 ? " takes no words" : " takes: " + verb.words) + surplus};
+          verb.name + (verb.max_words == 0 ? " takes no arguments" : " takes: " + verb.words) + surplus};
 }
 
 /// The verb is the first word that is neither an option nor the value of a global option.
@@ -200,7 +200,7 @@ Result<void> read_globals(const po::variables_map& map, Command& command) {
   }
   command.json = map.count("json") != 0;
   if (command.key_file.empty() && !command.server_key_file.empty())
-    return {ErrorCode::invalid, "--server-key needs --key, a key pair of your own, beside it"};
+    return {ErrorCode::invalid, "--server-key also needs --key, your own key pair"};
   if (map.count("timeout") == 0) return {};
   auto timeout = parse_duration(text_of(map, "timeout"));
   if (!timeout) return {ErrorCode::invalid, "--timeout: " + timeout.error().message};
@@ -227,7 +227,7 @@ Result<Command> make_command(const po::variables_map& map, const VerbRule& verb)
 
 Error no_such_verb(const std::string& word, const std::vector<VerbRule>& verbs, const ProgramText& program) {
   if (word.find(':') != std::string::npos)
-    return {ErrorCode::invalid, "'" + word + "' is no verb, and an address has the form tcp://HOST:PORT"};
+    return {ErrorCode::invalid, "'" + word + "' is not a verb, and an address has the form tcp://HOST:PORT"};
   std::vector<std::string> known;
   for (const auto& rule : verbs) known.push_back(rule.name);
   return {ErrorCode::invalid, "no such verb: " + word + config::suggestion(word, known) + "; " +
@@ -291,7 +291,7 @@ Result<std::chrono::milliseconds> parse_duration(std::string_view text, std::chr
   if (unit == "h") factor = 3'600'000;
   if (unit == "d") factor = 86'400'000;
   if (digits.empty() || factor == 0) {
-    return {ErrorCode::invalid, "'" + std::string(text) + "' is no time like 250ms, 5s or 2m"};
+    return {ErrorCode::invalid, "'" + std::string(text) + "' is not a duration such as 250ms, 5s or 2m"};
   }
   auto number = parse_number(digits, "the time", static_cast<std::uint64_t>(longest.count()) / factor);
   if (!number) return number.error();
@@ -302,8 +302,8 @@ Result<std::uint64_t> parse_number(std::string_view text, std::string_view what,
   std::uint64_t value = 0;
   auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), value);
   if (text.empty() || error != std::errc() || end != text.data() + text.size() || value > max) {
-    return {ErrorCode::invalid, std::string(what) + ": '" + std::string(text) + "' is no number from 0 to " +
-                                    std::to_string(max)};
+    return {ErrorCode::invalid, std::string(what) + ": '" + std::string(text) +
+                                    "' is not a number from 0 to " + std::to_string(max)};
   }
   return value;
 }

@@ -66,7 +66,7 @@ struct ProgramText {
   std::string name = "hubctl";
   std::string summary = "inspects and controls a ProcessHub cluster.";
   std::string timeout = "10s";  ///< what --timeout is by default
-  std::string exit_codes = "0 done, 1 the cluster said no, 2 wrong usage, 3 nobody answered.";
+  std::string exit_codes = "0 success, 1 the request failed, 2 usage error, 3 no node answered.";
 };
 
 /// What the user asked for: a command to run, or a text to print (--help, --version).

@@ -27,7 +27,8 @@ Result<NamedContext> read_context(const config::IniFile& file, const config::Ini
   }
   std::erase(out.connect, ' ');
   if (out.connect.empty())
-    return {ErrorCode::invalid, file.where(section) + ": connect is missing, its addresses"};
+    return {ErrorCode::invalid,
+            file.where(section) + ": connect is missing: list the addresses of the nodes"};
   return out;
 }
 
@@ -53,7 +54,7 @@ Result<std::vector<NamedContext>> read_contexts() {
   for (const auto& section : file->sections) {
     if (section.name.empty() && section.entries.empty()) continue;
     if (section.name.empty())
-      return {ErrorCode::invalid, file->where(section.entries.front()) + ": belongs into a section, [NAME]"};
+      return {ErrorCode::invalid, file->where(section.entries.front()) + ": belongs in a section, [NAME]"};
     auto context = read_context(*file, section);
     if (!context) return context.error();
     out.push_back(std::move(*context));

@@ -32,9 +32,10 @@ void add(ChangedChildren& all, const Json& told, const std::string& kind) {
 Result<bool> may(const Command& command, const FileChanges& changes) {
   if (command.has("yes")) return true;
   std::string text;
-  if (changes.changed.count > 0) text += "As their file says start anew: " + named(changes.changed) + ". ";
+  if (changes.changed.count > 0)
+    text += "These children have a changed spec and will restart: " + named(changes.changed) + ". ";
   if (changes.removed.count > 0)
-    text += "No file has these any more, they stop: " + named(changes.removed) + ". ";
+    text += "These children are no longer in any config file and will stop: " + named(changes.removed) + ". ";
   return confirm(text + kApplyQuestion, "apply");
 }
 
@@ -48,7 +49,7 @@ Result<ClusterLook> look_when_through(const LookOptions& options, Clock::time_po
       return node.answered() && node.answer(0).value("loading", false);
     });
     if (busy == look->nodes.end()) return look;
-    const auto why = busy->name + " is not through its file and its store yet";
+    const auto why = busy->name + " is still loading children from its config file and its store";
     if (Clock::now() >= deadline) return Error{ErrorCode::timeout, "nothing was done: " + why};
     progress(0, why);
   }
@@ -88,8 +89,8 @@ Result<Json> run_apply(const Command& command, const LookOptions& options, const
     const auto why = now ? unstable_because(*now) : now.error().message;
     if (why.empty() && file_changes(*now, 1).empty()) return out;
     if (Clock::now() >= deadline)
-      return Error{ErrorCode::timeout, why.empty() ? "not all have started anew yet" : why};
-    progress(0, why.empty() ? "they start anew" : why);
+      return Error{ErrorCode::timeout, why.empty() ? "not all children have restarted yet" : why};
+    progress(0, why.empty() ? "the children are restarting" : why);
     std::this_thread::sleep_for(kLookAgain);
   }
 }

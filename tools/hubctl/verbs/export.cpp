@@ -64,7 +64,7 @@ Result<Json> run_export(const Command& command, const LookOptions& options, cons
   return Error{ErrorCode::system,
                std::to_string(damaged.size()) + " of " + std::to_string(owners) +
                    " children are damaged in the store, the first is '" + damaged.front() +
-                   "'; their lines have the bytes under \"damaged\", all others are whole"};
+                   "'; their lines have the bytes under \"damaged\", all others are intact"};
 }
 
 }  // namespace processhub::hubctl

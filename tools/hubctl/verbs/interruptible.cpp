@@ -115,18 +115,20 @@ std::string interrupted_text(const Question& question, const HowFar& far) {
                           ? std::string()
                           : number(far.asked - far.known) + " of " + number(far.asked) + " are stopped, ";
     return "interrupted: " + gone + number(far.known) +
-           " are still there; the cluster goes on with what it was told, and the same `stop` ends the rest";
+           " remain; the cluster completes the requests that it has received, and the same `stop` stops the "
+           "rest";
   }
   return "interrupted: " + number(far.run) + " of " + number(far.asked) + " run, " +
-         number(far.known - far.run) + " are on their way, " + number(far.asked - far.known) +
-         " are not there; the cluster goes on with what it was told, and `ensure` starts the rest";
+         number(far.known - far.run) + " are starting, " + number(far.asked - far.known) +
+         " do not exist; the cluster completes the requests that it has received, and `ensure` starts the "
+         "rest";
 }
 
 std::string time_over_text(const Question& question) {
-  if (!is_stop(question)) return "--timeout is over; `ensure` with a longer one starts the rest";
-  return std::string("--timeout is over") +
+  if (!is_stop(question)) return "--timeout has expired; `ensure` with a longer timeout starts the rest";
+  return std::string("--timeout has expired") +
          (question.args.contains("ids") ? "" : ", and more may be left than were counted") +
-         "; the same `stop` ends the rest";
+         "; the same `stop` stops the rest";
 }
 
 std::optional<Result<void>> ask_interruptibly(Client& client, const Question& question,

@@ -62,9 +62,9 @@ Result<Json> run_join(const Command& command, const LookOptions& options, const 
   if (!one_already)
     std::set_intersection(ours->children.begin(), ours->children.end(), theirs->children.begin(),
                           theirs->children.end(), std::back_inserter(doubles));
-  const auto text = summary(*ours) + " meet " + summary(*theirs) + "; " +
+  const auto text = summary(*ours) + " will merge with " + summary(*theirs) + "; " +
                     counted(doubles.size(), "child runs", "children run") +
-                    " in both, and will run once, as after a cut";
+                    " in both, and will run once, as after a network partition";
   if (!command.has("yes") && !one_already) {
     const auto yes = confirm(text + ". " + kJoinQuestion, "join");
     if (!yes) return yes.error();

@@ -45,7 +45,7 @@ Result<Json> run_drain(const Command& command, const LookOptions& options, const
     if (Clock::now() >= deadline) {
       return {ErrorCode::timeout,
               std::to_string(left) + " children are still on " + node +
-                  "; it goes on giving them away. Workers may defer that: see zmq-monitor explain ID"};
+                  "; the drain continues. Workers may defer their moves: see zmq-monitor explain ID"};
     }
     std::this_thread::sleep_for(kLookAgain);
     auto now = children_at(*endpoint, options);
@@ -84,7 +84,7 @@ Result<Json> run_unlock(const Command& command, const LookOptions& options, cons
   const auto look = look_at(options, {{"inspect"}});
   const auto held = look ? held_locks(*look) : std::string();
   const auto text = std::string(client->node().name()) + " has no lock " + command.words[0] + "; " +
-                    (held.empty() ? "nobody holds one now" : "held now: " + held);
+                    (held.empty() ? "no lock is held now" : "held now: " + held);
   return Json{{"code", "invalid"}, {"error", text}};
 }
 
@@ -162,12 +162,16 @@ std::string unstable_because(const ClusterLook& look) {
     const auto& inside = node.answer(1);
     if (!status.value("joined", false)) return node.name + " has not joined yet";
     if (status.value("partitioned", false)) return node.name + " has no quorum";
-    if (!inside.value("agreed", false)) return node.name + " waits for others to agree on who is there";
-    if (!inside.value("settled", false)) return node.name + " does not know yet what others run";
-    if (inside.value("loading", false)) return node.name + " is not through its file and its store yet";
-    if (inside.value("votes", false)) return node.name + " waits for a vote on who is counted for the quorum";
+    if (!inside.value("agreed", false))
+      return node.name + " is waiting for the nodes to agree on the membership";
+    if (!inside.value("settled", false))
+      return node.name + " does not know yet which children the other nodes run";
+    if (inside.value("loading", false))
+      return node.name + " is still loading children from its config file and its store";
+    if (inside.value("votes", false))
+      return node.name + " is waiting for a vote on the quorum's voter configuration";
     if (const auto moves = inside.value("moves", Json::array()); !moves.empty())
-      return std::to_string(moves.size()) + " children are on their way to " + node.name + " or from it";
+      return std::to_string(moves.size()) + " children are moving to or from " + node.name;
     const auto own = status.value("digest", "");
     if (digest.empty()) digest = own;
     if (own != digest) return "the registry of " + node.name + " differs from that of " + look.nodes[0].name;
@@ -273,9 +277,9 @@ Result<Json> run_restart(const Command& command, const LookOptions& options, con
 }
 
 Result<Json> run_wait(const Command& command, const LookOptions& options, const Progress& progress) {
-  if (!command.has("stable")) return {ErrorCode::invalid, "wait: say for what: --stable"};
+  if (!command.has("stable")) return {ErrorCode::invalid, "wait needs a condition: --stable"};
   const auto began = Clock::now();
-  std::string why = "not looked yet";
+  std::string why = "not checked yet";
   FileChanges changes;
   for (int good = 0; good < 2;) {  // twice: something may just be about to begin
     auto look = look_at(options, stable_questions());
@@ -291,7 +295,7 @@ Result<Json> run_wait(const Command& command, const LookOptions& options, const 
   const auto took = std::chrono::duration_cast<std::chrono::milliseconds>(Clock::now() - began);
   Json out{{"stable", true}, {"waited_ms", took.count()}};
   if (!changes.empty())
-    out["note"] = "static children run otherwise than the nodes' files say; hubctl apply mends it";
+    out["note"] = "static children differ from the nodes' config files; run hubctl apply to update them";
   return out;
 }
 

@@ -39,12 +39,12 @@ Result<Json> run_moves(const Command& command, const LookOptions& options, const
 Json sum_of_moves(const ClusterLook& look);
 /// Makes one cluster of two. Says first what will meet, and asks unless there is --yes. Its answer:
 /// {"nodes","children","doubles"}, as they were counted before.
-inline constexpr const char* kJoinQuestion = "Both become one cluster. Go on?";
+inline constexpr const char* kJoinQuestion = "Both become one cluster. Continue?";
 Result<Json> run_join(const Command& command, const LookOptions& options, const Progress& progress);
 /// Static children run as the nodes' files say. Says first what will happen, and asks unless there is --yes.
 /// Its answer: {"changed","removed"}, how many were.
 inline constexpr const char* kApplyQuestion =
-    "They lose their state, unless they stay durable and keep their type. Go on?";
+    "They lose their state, unless they stay durable and keep their type. Continue?";
 Result<Json> run_apply(const Command& command, const LookOptions& options, const Progress& progress);
 struct ChangedChildren {
   std::size_t count = 0;

@@ -37,7 +37,7 @@ void print_reset(std::ostream& out, const Json& answer, const Command&) {
 
 std::vector<Verb> record_verbs() {
   return {
-      {{"export", "", "prints all that the store has as JSON lines", 0, 0, {}, {"export > shop.jsonl"}},
+      {{"export", "", "prints the contents of the store as JSON lines", 0, 0, {}, {"export > shop.jsonl"}},
        nullptr,
        nullptr,
        nullptr,
@@ -64,7 +64,7 @@ std::vector<Verb> record_verbs() {
        print_reset,
        nullptr,
        run_reset,
-       "What is stored of these children is lost. Go on?"},
+       "The stored state of these children will be erased. Continue?"},
   };
 }
 

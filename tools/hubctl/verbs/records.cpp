@@ -32,7 +32,8 @@ Result<std::optional<JsonItem>> next_line(JsonItems& items) {
     return Error{ErrorCode::invalid,
                  (*item)->where + ": this child was damaged in its store; fix or remove the line"};
   if (kind_of((*item)->value) == nullptr)
-    return Error{ErrorCode::invalid, (*item)->where + ": this is no record, as hubctl export writes them"};
+    return Error{ErrorCode::invalid,
+                 (*item)->where + ": this is not a record in the format of hubctl export"};
   return item;
 }
 

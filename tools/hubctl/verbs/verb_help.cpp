@@ -34,7 +34,7 @@ constexpr std::array kHelp{
          "Needs the right operate, is audited, and hides masked fields. For a hung worker or a dormant "
          "entity it "
          "shows the stored state, if there is one."},
-    Help{kInspect, "types", "Of the connected node. --json has JSON schemas."},
+    Help{kInspect, "types", "Lists the types of the connected node. --json has JSON schemas."},
     Help{kInspect, "tag"},
     Help{kInspect, "entities",
          "Reads the store in pages, sorted by id, and activates no entity. --state needs the right operate. "
@@ -70,7 +70,7 @@ constexpr std::array kHelp{
          "any more. Lists them and asks for confirmation."},
     Help{kMessages, "call",
          "With --json, a failure has the field delivered (no, yes or unknown), and reason if the handler "
-         "gave one. --idempotency-key needs a durable receiver; a repeat prints the first answer."},
+         "gave one. --idempotency-key needs a durable receiver; a retry prints the first answer."},
     Help{kMessages, "cast",
          "An unknown id is an error. What happens to the message after it was sent is not reported."},
     Help{kMessages, "send",

@@ -15,7 +15,7 @@ namespace processhub::hubctl {
 namespace {
 
 const OptionRule kYes{"yes", "", "do not ask for confirmation"};
-const OptionRule kIdempotencyKey{"idempotency-key", "KEY", "a repeat with this key has no further effect"};
+const OptionRule kIdempotencyKey{"idempotency-key", "KEY", "a retry with this key has no further effect"};
 
 Result<Question> ask_lookup(const Command& c) { return Question{"lookup", {{"id", c.words[0]}}}; }
 Result<Question> ask_tag(const Command& c) { return Question{"tag", {{"tag", c.words[0]}}}; }
@@ -210,7 +210,7 @@ std::vector<Verb> cluster_verbs() {
        nullptr,
        nullptr,
        "Nodes that are not up now lose their vote. If they still run somewhere, there may be two clusters. "
-       "Go on?"},
+       "Continue?"},
   };
 }
 
@@ -238,7 +238,7 @@ std::vector<Verb> lock_verbs() {
        show<print_fields>,
        nullptr,
        nullptr,
-       "What users ask of this node waits, for at most deadlock_recovery_timeout. Go on?"},
+       "User requests to this node will wait, for at most deadlock_recovery_timeout. Continue?"},
       {{"unlock", "TOKEN", "releases a lock", 1, 1, {}, {"unlock 7"}},
        nullptr,
        show<print_nothing>,
@@ -282,7 +282,7 @@ std::vector<Verb> operation_verbs() {
        show<print_fields>,
        nullptr,
        run_drain,
-       "All children of this node move to others. Go on?"},
+       "All children of this node will move to other nodes. Continue?"},
       {{"undrain", "NODE", "lets a drained node take children again", 1, 1, {}, {"undrain node-b"}},
        nullptr,
        show<print_nothing>,
@@ -307,7 +307,7 @@ std::vector<Verb> operation_verbs() {
        show<print_nothing>,
        nullptr,
        nullptr,
-       "Children of a node that dies do not run again before unfreeze. Go on?"},
+       "Children of a node that dies do not run again before unfreeze. Continue?"},
       {{"unfreeze", "", "resumes automatic moves and takeovers", 0, 0, {}, {}},
        ask_plain,
        show<print_nothing>},
@@ -383,7 +383,7 @@ Verb restart_verb() {
           show<print_restarted>,
           nullptr,
           run_restart,
-          "Children that run lose their state. Go on?"};
+          "Running children lose their state unless they are durable. Continue?"};
 }
 
 Verb call_verb() {
@@ -407,7 +407,7 @@ Verb send_verb() {
            "stores a message that is handled exactly once",
            2,
            3,
-           {{"after", "TIME", "it is handled no earlier, such as 90s, 1h or 7d"}, kIdempotencyKey},
+           {{"after", "TIME", "delay before the message is handled, such as 90s, 1h or 7d"}, kIdempotencyKey},
            {R"(send counter/bob add '{"by": 2}' --after 1h)"}},
           ask_send,
           show<print_nothing>};
@@ -431,7 +431,7 @@ std::vector<Verb> child_verbs() {
        show<print_stopped>,
        nullptr,
        nullptr,
-       "All these children, and those that belong to them, stop for good, on all nodes. Go on?",
+       "These children and their descendants will be stopped permanently, on all nodes. Continue?",
        stops_many},
       restart_verb(),
       call_verb(),
