@@ -42,7 +42,7 @@ Result<void> ClientEngine::wait_connected(std::chrono::milliseconds timeout) {
   connected_.wait_until(lock, until, [&]() PH_REQUIRES(mutex_) {
     return shown_gateway_ || failure_.code == ErrorCode::refused;
   });
-  if (!shown_gateway_) return {failure_.code, "nobody answered: " + failure_.message};
+  if (!shown_gateway_) return {failure_.code, "no node answered: " + failure_.message};
   // Until it knows the others, it would be lost with its first node.
   connected_.wait_until(lock, std::min(until, std::chrono::steady_clock::now() + kForOtherNodes),
                         [&]() PH_REQUIRES(mutex_) { return knows_nodes_; });

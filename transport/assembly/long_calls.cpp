@@ -130,7 +130,8 @@ class StopCall final : public LongCall<StopResult> {
     if (answer && !part && order_.ask_otherwise(part.error().code)) return std::nullopt;
     if (!part && all_.children.empty()) return part.error();
     if (!part)
-      return Error{ErrorCode::unknown, "the stop broke off after " + std::to_string(all_.children.size()) +
+      return Error{ErrorCode::unknown, "the stop was interrupted after " +
+                                           std::to_string(all_.children.size()) +
                                            " children: " + part.error().message};
     auto& stopped = part->result.children;
     std::move(stopped.begin(), stopped.end(), std::back_inserter(all_.children));

@@ -22,7 +22,7 @@ auto by_scheme(const std::string& where, Function& sqlite, Function& postgresql,
   const auto cut = where.find_first_of(":=");  // a password may follow
   return {ErrorCode::invalid,
           "store: '" + (cut == std::string::npos ? where : where.substr(0, cut + 1) + "...") +
-              "' is none that this program knows; it may be sqlite:FILE or postgresql://HOST/DATABASE"};
+              "' is not a supported store; expected sqlite:FILE or postgresql://HOST/DATABASE"};
 }
 
 /// The same complaint, about the option that names this file.

@@ -37,7 +37,7 @@ Result<std::string> read_pem(const std::string& option, const std::string& path)
   std::ostringstream text;
   text << std::ifstream(path).rdbuf();
   if (text.view().find("-----BEGIN") == std::string_view::npos)
-    return {ErrorCode::invalid, option + ": " + path + " is no readable PEM file"};
+    return {ErrorCode::invalid, option + ": " + path + " is not a readable PEM file"};
   return text.str();
 }
 
@@ -98,7 +98,7 @@ Result<bool> Certificate::load() {
   const auto expiry = credentials ? expiry_of(credentials) : -1;
   if (expiry < 0)
     return {ErrorCode::invalid,
-            "gateway_key: it does not fit gateway_certificate, or one of them is damaged"};
+            "gateway_key: it does not match gateway_certificate, or one of them is damaged"};
   const LockGuard lock(mutex_);
   settings_.certificate = std::move(*certificate);
   settings_.key = std::move(*key);

@@ -202,7 +202,7 @@ Result<std::unique_ptr<runtime::Gateway>> make_gateway(Hub::Impl& hub, const Hub
                                        "views; `rights = call` prevents that");
   const bool has_tls = files->certificate != nullptr;
   auto made = std::make_unique<HttpGateway>(hub, config, std::move(*files), std::move(*socket));
-  if (!made->is_usable()) return {ErrorCode::system, "gateway: there is no thread or no open file left"};
+  if (!made->is_usable()) return {ErrorCode::system, "gateway: out of threads or file descriptors"};
   if (!has_tls && !endpoint.is_loopback())
     hub.log().warn(
         LogPart::hub,

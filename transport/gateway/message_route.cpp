@@ -91,7 +91,7 @@ class KeyFallback final : public processhub::detail::CallSink {
     report_ignored_key(concerns_, *responder_, plain_.id, answer.error().message);
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline_ - boot_now());
     if (left.count() <= 0) {
-      responder_->finish(Error{ErrorCode::timeout, "no time was left to repeat the request without its key"});
+      responder_->finish(Error{ErrorCode::timeout, "no time was left to retry the request without its key"});
       return true;
     }
     plain_.timeout = left;
@@ -115,10 +115,9 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
   constexpr std::string_view kVersion = "/v1/";
   constexpr std::size_t kVerbSize = 4;
   if (!path.starts_with("/v1/call/") && !path.starts_with("/v1/cast/") && !path.starts_with("/v1/send/"))
-    return {
-        ErrorCode::no_such_child,
-        "there are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/views/TYPE, /v1/topics/PATTERN and "
-        "/v1/openapi.json"};
+    return {ErrorCode::no_such_child,
+            "unknown path; the routes are /v1/call, /v1/cast and /v1/send with /ID/MESSAGE, /v1/views/TYPE, "
+            "/v1/topics/PATTERN and /v1/openapi.json"};
   const auto rest = path.substr(kVersion.size() + kVerbSize + 1);
   const auto message = target.last_segment();
   if (message.empty() || rest.size() <= message.size() + 1)

@@ -73,7 +73,7 @@ Result<void> check_secret_file(const std::string& path) {
   const mode_t allowed = info.st_uid == 0 ? S_IRGRP : 0;
   if ((info.st_mode & (S_IRWXG | S_IRWXO) & ~allowed) == 0) return {};
   return {ErrorCode::invalid,
-          path + ": others than its owner may read or change it; chmod 600 " + shell_word(path)};
+          path + ": users other than its owner can read or change it; chmod 600 " + shell_word(path)};
 }
 
 Result<std::vector<Token>> read_tokens(const std::string& path) {

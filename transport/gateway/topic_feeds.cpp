@@ -25,7 +25,8 @@ void TopicFeeds::add(const std::string& pattern, const ExchangePtr& exchange) {
   UniqueLock lock(mutex_);
   // Before the subscription, so that its first event has a current id.
   if (!ask_position())
-    return exchange->respond(problem({ErrorCode::overloaded, "the node takes no subscription just now"}));
+    return exchange->respond(
+        problem({ErrorCode::overloaded, "the node cannot accept a subscription at the moment"}));
   auto found = feeds_.find(pattern);
   if (found == feeds_.end()) {
     const auto begun = hub_.begin_subscribe(

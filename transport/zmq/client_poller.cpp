@@ -146,8 +146,8 @@ class ClientPoller::Impl {
   }
 
   static std::string end_of(const Link& link, const MonitorEvent& event) {
-    if (event.what == ZMQ_EVENT_CONNECT_RETRIED) return "nobody listens there";
-    if (link.up) return "the connection broke";
+    if (event.what == ZMQ_EVENT_CONNECT_RETRIED) return "nothing is listening at that address";
+    if (link.up) return "the connection was lost";
     // A socket of another kind than ROUTER is a DISCONNECTED without a reason.
     return std::string(describe_handshake_failure(event)) +
            "; is it a hub's address, and are the keys right?";
@@ -213,7 +213,7 @@ Result<ClientOptions> client_options(const SecurityConfig& security) {
   if (security.secret_key_file.empty()) {
     if (security.server_key_file.empty()) return options;
     return {ErrorCode::invalid,
-            "a server key needs a key pair of our own (security.secret_key_file) beside it"};
+            "a server key also needs the client's own key pair (security.secret_key_file)"};
   }
   auto own = read_key_file(security.secret_key_file);
   if (!own) return own.error();

@@ -25,8 +25,8 @@ constexpr std::chrono::milliseconds kRefusalInterval{200};
 constexpr int kReopeningsPerTurn = 10;
 
 constexpr const char* kFewFiles =
-    "nearly all open files are in use: without any, who connects is sent away, and this node reaches no new "
-    "one; raise the limit of open files (LimitNOFILE, ulimit -n)";
+    "nearly all file descriptors are in use: when they run out, this node refuses new connections and cannot "
+    "connect to other nodes; raise the limit of open files (LimitNOFILE, ulimit -n)";
 
 }  // namespace
 
@@ -119,11 +119,12 @@ void ZmqTransport::read_server_monitor(Server& server) {
       server.history.note_break_off(why);
     else
       server.history.note_failure(why);
-    note_problem(fmt::format("someone at {}: {}", event->endpoint, why));
+    note_problem(fmt::format("a peer connecting to {}: {}", event->endpoint, why));
     // Who only looks whether somebody listens breaks off, as nodes do; of a refused key the ZAP handler knows
     // more.
     if (event->what == ZMQ_EVENT_HANDSHAKE_FAILED_PROTOCOL)
-      notes_.add(server.endpoint + why, "somebody at " + server.endpoint + " failed the handshake: " + why);
+      notes_.add(server.endpoint + why,
+                 "a peer connecting to " + server.endpoint + " failed the handshake: " + why);
   }
 }
 

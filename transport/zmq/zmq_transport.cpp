@@ -80,7 +80,7 @@ Result<BoundAddresses> ZmqTransport::bind(const std::string& router, const std::
   } catch (const zmq::error_t& error) {
     close_server(router_);
     close_server(publisher_);
-    return {ErrorCode::system, fmt::format("no ZeroMQ socket to listen with: {}", error.what())};
+    return {ErrorCode::system, fmt::format("cannot create a ZeroMQ socket to listen on: {}", error.what())};
   }
 }
 

@@ -161,7 +161,7 @@ TEST_CASE("a node whose open files are nearly used up by strangers says so, and 
   std::vector<live::Fd> strangers(30);
   for (auto& stranger : strangers) stranger = connected_to(port_of(cluster.endpoint("a")));
   CHECK(live::eventually(
-      [&] { return cluster.log("a").find("nearly all open files are in use") != std::string::npos; }));
+      [&] { return cluster.log("a").find("nearly all file descriptors are in use") != std::string::npos; }));
   CHECK(cluster.ask("a", {"start", "c", "--type", "counter"}).exit == live::done);
   for (int more = 0; more < 40; ++more) strangers.push_back(connected_to(port_of(cluster.endpoint("a"))));
   CHECK(is_sent_away(strangers.back()));

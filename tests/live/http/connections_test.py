@@ -122,7 +122,7 @@ class ConnectionsTest(OrdersTest):
         expiry = self.metric('certificate_expiry_timestamp_seconds')
         write_certificate(self.folder / 'new')
         (self.folder / 'new/key.pem').replace(self.folder / 'key.pem')
-        eventually(lambda: 'does not fit' in self.doctor())
+        eventually(lambda: 'does not match' in self.doctor())
         earlier = self.connect(self.trust())
         self.assertEqual(self.ask(earlier).status, 200)
         (self.folder / 'new/certificate.pem').replace(self.folder / 'certificate.pem')

@@ -113,7 +113,7 @@ DistributionCase dealt_out(bool by_arrival) {
 TEST_CASE(
     "check_distribution: one that keeps data of all children is fed them, and may not go by their order") {
   CHECK(check_distribution(dealt_out(false)));
-  CHECK(wrong(dealt_out(true)).find("another one, with another past") != std::string::npos);
+  CHECK(wrong(dealt_out(true)).find("a node with a different history") != std::string::npos);
 }
 
 TEST_CASE("check_distribution: every built-in distribution does what all must") {
@@ -161,12 +161,12 @@ TEST_CASE("check_distribution: wrong owners are named") {
   const auto owners = [](auto f) { return wrong(with({.owners = f})); };
   CHECK(owners([](const View&, const Key&, std::size_t, Owners& out) {
           out.push_back(ph::NodeId::of("node-9", 1));
-        }) == "shop-1/child-1 among no nodes: owned by node-9/1, which is no member");
+        }) == "shop-1/child-1 among no nodes: owned by node-9/1, which is not a member");
   CHECK(owners([](const View&, const Key&, std::size_t, Owners&) {}) ==
-        "shop-1/child-1 among node-1: 0 owners of 1: nowhere");
+        "shop-1/child-1 among node-1: 0 owners instead of 1: nowhere");
   CHECK(owners([](const View& view, const Key&, std::size_t, Owners& out) {
           for (const auto& m : view.members) out.push_back(m.id);
-        }) == "shop-1/child-1 among node-1, node-2: 2 owners of 1: node-1, node-2");
+        }) == "shop-1/child-1 among node-1, node-2: 2 owners instead of 1: node-1, node-2");
   CHECK(owners([](const View& view, const Key&, std::size_t n, Owners& out) {
           for (std::size_t i = 0; i < std::min(n, view.members.size()); ++i)
             out.push_back(view.members.front().id);
@@ -191,10 +191,11 @@ TEST_CASE("check_distribution: owners that differ from node to node, or move wit
   CHECK(one_owner([](const View& view, const Key&) {
           return view.self ? view.members.back().id : view.members.front().id;
         }) ==
-        "shop-1/child-1 among node-1, node-2: one node says node-1, another one, with another past, node-2");
+        "shop-1/child-1 among node-1, node-2: one node chooses node-1, but a node with a different history "
+        "chooses node-2");
   CHECK(one_owner([calls = std::make_shared<std::size_t>(0)](const View& view, const Key&) {
           return view.members[(*calls)++ % view.members.size()].id;
-        }).find("one node says") != std::string::npos);
+        }).find("one node chooses") != std::string::npos);
   CHECK(one_owner([](const View& view, const Key& key) {
           return view.members[key.id_hash % view.members.size()].id;
         }).find(" because node-") != std::string::npos);
@@ -212,7 +213,7 @@ TEST_CASE("check_distribution: the best of some members are their owners, or it 
           nodes.resize(std::min(count, nodes.size()));
         }).empty());
   CHECK(best_of([](std::size_t count, Owners& nodes) { nodes.resize(std::min(count, nodes.size())); }) ==
-        "shop-1/child-1 among node-1, node-2: owned by node-1, but best_of() these and others is node-2");
+        "shop-1/child-1 among node-1, node-2: owned by node-1, but best_of() chooses node-2");
 }
 
 TEST_CASE("check_distribution: a child that it refuses is an error, by its own reason") {

@@ -145,7 +145,7 @@ TEST_CASE("check_redundancy: wrong numbers and roles are named") {
   CHECK(wrong(idle) == "among node-1: none of its owners is active");
   Pairs both;
   both.role = [](std::size_t) { return ph::Role::active; };
-  CHECK(wrong(both) == "among node-1, node-2: one_active() is true, and 2 are");
+  CHECK(wrong(both) == "among node-1, node-2: one_active() is true, but 2 instances are active");
 }
 
 TEST_CASE("check_migration: a plan that cannot work is named") {

@@ -190,7 +190,7 @@ TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
     CHECK_MESSAGE((why.starts_with("gateway_tokens: " + c.gateway_tokens) && !has(why, "secret")), why);
   }
   for (const auto& [text, expected] : std::map<std::string, std::string>{
-           {"[a]\ntoken = a-0123456789abcdef\nrights =\n", "tokens:3: rights: expected a value"},
+           {"[a]\ntoken = a-0123456789abcdef\nrights =\n", "tokens:3: rights: the value is empty"},
            {"[a]\ntoken = a-0123456789abcdef\nrights = ${PH_UNSET:-}\n", "tokens:3: rights: is empty"},
            {"[a]\ntoken = a-0123456789abcdef\nrights = ,\n", "tokens:3: `rights`"},
            {"[a]\ntoken = a-0123456789abcdef\nrights = call\nids = ${PH_UNSET:-}\n",

@@ -259,7 +259,8 @@ TEST_CASE("a client is told of each address why nobody there answers") {
   REQUIRE_FALSE(refused);
   CHECK(refused.error().code == ErrorCode::node_down);
   for (const auto& part :
-       {nobody.router + ": nobody listens there", std::string("cannot resolve 'no-such-host.invalid'"),
+       {nobody.router + ": nothing is listening at that address",
+        std::string("cannot resolve 'no-such-host.invalid'"),
         publisher.address.publisher + ": disconnected during the handshake; is it a hub's address"})
     CHECK_MESSAGE(refused.error().message.find(part) != std::string::npos, refused.error().message);
   CHECK(Client::connect({{"nonsense"}}).error().code == ErrorCode::invalid);
@@ -276,7 +277,7 @@ TEST_CASE("a client that loses its node says so once everything is read") {
   for (int i = 0; i < 10; ++i)
     REQUIRE(node->transport->reply(node->route_frames.front().first, "bye") == SendStatus::ok);
   node.reset();
-  CHECK(client.first(What::down).text == "the connection broke");
+  CHECK(client.first(What::down).text == "the connection was lost");
   CHECK(std::count_if(client.events.begin(), client.events.end(), [](const auto& event) {
           return event.what == What::frame && event.text == "bye";
         }) == 10);

@@ -248,9 +248,9 @@ TEST_CASE("each file that lets nobody in is named once, and holds up nobody") {
   const auto notes = list->take_news().notes;
   REQUIRE(notes.size() == 3);
   CHECK(notes[0].find("broken.pub") != std::string::npos);
-  CHECK(notes[1].find("ops.txt holds a key and does not count: only files named *.pub do") !=
+  CHECK(notes[1].find("ops.txt holds a key, but is ignored: only files named *.pub are used") !=
         std::string::npos);
-  CHECK(notes[2].find("readme is no key") != std::string::npos);
+  CHECK(notes[2].find("readme is not a key file") != std::string::npos);
   write_file(directory / "another.pub", "public = " + new_keys().public_key);
   CHECK(list->allows(keys.public_key));
   CHECK(list->take_news().notes.empty());

@@ -45,7 +45,7 @@ Json read_integer(const Json& json) {
   if (const auto integer = integer_in(json)) return *integer;
   if (json.is_string()) refuse_value("a whole number of up to 64 bits", json);
   if (json.is_number_float() && std::abs(json.get<double>()) > static_cast<double>(kLargestExactInteger))
-    refuse_value("so large a number as a string of digits", json);
+    refuse_value("a string of digits for a number this large", json);
   return read_untyped(json);
 }
 
@@ -73,7 +73,7 @@ Json read_time(const Json& json, const JsonType& type) {
   if (!value)
     refuse_value(is_time ? R"(a time such as "2027-01-15T08:00:00Z")" : R"(a duration such as "1.5s")", json);
   if (*value % (type.nanoseconds * type.finest) != 0)
-    throw BadRequest(json_line(json) + " is more exact than this field, whose unit is " +
+    throw BadRequest(json_line(json) + " is more precise than this field, whose unit is " +
                      duration_text(type.nanoseconds * type.finest));
   const auto count = *value / type.nanoseconds;
   if (count < INT64_MIN || count > (type.is_unsigned ? UINT64_MAX : INT64_MAX))

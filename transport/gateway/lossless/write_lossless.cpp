@@ -142,7 +142,7 @@ Result<Json> write_lossless(std::string_view msgpack, const JsonType& type) try 
   if (msgpack.empty()) return Json();
   return written(detail::unpack_reply(msgpack).get(), type);
 } catch (const std::exception& e) {
-  return {ErrorCode::invalid, std::string("the answer is no msgpack: ") + e.what()};
+  return {ErrorCode::invalid, std::string("the answer is not valid msgpack: ") + e.what()};
 }
 
 }  // namespace processhub::gateway

@@ -94,7 +94,7 @@ void SimClient::take(protocol::Event& event) {
   if (const auto* frame = get_if<protocol::event::LinkFrame>(&event))
     core().on_frame(scheduler_.now(), frame->link, frame->frame);
   if (const auto* down = get_if<protocol::event::LinkDown>(&event))
-    core().on_down(scheduler_.now(), down->link, down->refused ? "refused" : "the connection broke");
+    core().on_down(scheduler_.now(), down->link, down->refused ? "refused" : "the connection was lost");
 }
 
 void SimClient::arm() {

@@ -155,7 +155,7 @@ void Cluster::wait(const std::function<bool()>& ready, Duration timeout) {
 
 Error Cluster::unanswered(std::string_view what, std::string_view node) const {
   if (!impl_->cluster.violations().empty()) {
-    return {ErrorCode::unknown, fmt::format("{} on {}: time stands still since {}", what, node,
+    return {ErrorCode::unknown, fmt::format("{} on {}: simulated time has stopped because of {}", what, node,
                                             text(impl_->cluster.violations().front()))};
   }
   const bool paused = impl_->node(node).life() == sim::NodeLife::paused;

@@ -108,8 +108,8 @@ class OwnerScenarios {
       const auto found = owners(*one, child, copies);
       if (auto wrong = proper(view, found, copies)) return at + *wrong;
       if (const auto again = owners(*other, child, copies); again != found) {
-        return at +
-               fmt::format("one node says {}, another one, with another past, {}", text(found), text(again));
+        return at + fmt::format("one node chooses {}, but a node with a different history chooses {}",
+                                text(found), text(again));
       }
       if (auto wrong = with_others(*one, view, child, copies, found)) return at + *wrong;
       if (nodes == (1U << kNodes) - 1) {
@@ -123,14 +123,14 @@ class OwnerScenarios {
     for (std::size_t i = 0; i < found.size(); ++i) {
       const bool member = std::any_of(view.members.begin(), view.members.end(),
                                       [&](const MemberView& m) { return m.id == found[i]; });
-      if (!member) return fmt::format("owned by {}, which is no member", found[i].str());
+      if (!member) return fmt::format("owned by {}, which is not a member", found[i].str());
       if (std::find(found.begin(), found.begin() + static_cast<std::ptrdiff_t>(i), found[i]) !=
           found.begin() + static_cast<std::ptrdiff_t>(i))
         return fmt::format("{} is named twice", found[i].name());
     }
     const auto most = std::min(copies, view.members.size());
     if (found.size() > most || (found.size() < most && !what_.may_wait))
-      return fmt::format("{} owners of {}: {}", found.size(), most, text(found));
+      return fmt::format("{} owners instead of {}: {}", found.size(), most, text(found));
     return {};
   }
 
@@ -163,8 +163,8 @@ class OwnerScenarios {
         for (const auto& member : view.members) best.insert(best.begin(), member.id);
         if (!all->best_of(key_of(child), copies, best)) return {};
         if (const auto expected = owners(*alone, child, copies); best != expected) {
-          return fmt::format("{} among {}: owned by {}, but best_of() these and others is {}", child.id,
-                             names_of(view), text(expected), text(best));
+          return fmt::format("{} among {}: owned by {}, but best_of() chooses {}", child.id, names_of(view),
+                             text(expected), text(best));
         }
       }
     }

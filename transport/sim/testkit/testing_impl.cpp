@@ -92,7 +92,7 @@ void Cluster::Impl::add_node(const std::string& name, const std::vector<std::str
                              const std::function<void(HubConfig&)>& adjust, WorkerTypes* types) {
   if (cluster.has_node(name)) {
     throw std::invalid_argument(
-        fmt::format("there is a node '{}' already; restart() gives it a new life", name));
+        fmt::format("there is a node '{}' already; restart() starts a new incarnation of it", name));
   }
   auto config = cluster.config();
   if (adjust) adjust(config);

@@ -74,7 +74,8 @@ Problem ClusterLife::start(const std::string& node, std::size_t first) {
 Problem ClusterLife::all_run(const std::string& when) {
   if (const auto quiet = cluster_.settle(std::chrono::minutes(1)); !quiet) return when + ": " + quiet.str();
   for (const auto& child : children_) {
-    if (!may_wait_ && cluster_.runs_on(child.id).empty()) return when + ": " + child.id + " runs nowhere";
+    if (!may_wait_ && cluster_.runs_on(child.id).empty())
+      return when + ": " + child.id + " is not running on any node";
   }
   return {};
 }

@@ -45,12 +45,13 @@ Problem roles(const Redundancy& one, const Redundancy& other, const std::vector<
   std::size_t active = 0;
   for (const auto owner : owners) {
     const auto role = one.role_of(owner, child, owners);
-    if (role != other.role_of(owner, child, owners)) return "role_of() does not say the same on all nodes";
+    if (role != other.role_of(owner, child, owners)) return "role_of() does not return the same on all nodes";
     if (role == Role::none) return fmt::format("{} is an owner, and has no role", owner.name());
     active += role == Role::active ? 1 : 0;
   }
   if (active == 0) return "none of its owners is active";
-  if (one.one_active() && active > 1) return fmt::format("one_active() is true, and {} are", active);
+  if (one.one_active() && active > 1)
+    return fmt::format("one_active() is true, but {} instances are active", active);
   return {};
 }
 
@@ -130,7 +131,7 @@ class MoveScenario {
     for (const auto& child : life_.children()) {
       const auto total = life_.cluster().worker<Keeper>(child.id)->state().total;
       if (keeps_state_ && total != called_)
-        return fmt::format("after {}: {} was told to add 1 {} times, and has {}", what, child.id, called_,
+        return fmt::format("after {}: {} was asked to add 1 {} times, and has {}", what, child.id, called_,
                            total);
     }
     return {};
@@ -152,12 +153,12 @@ Problem forgets_nothing(ClusterLife& life) {
   cluster.run_for(seconds(10));
   const auto& id = life.children().front().id;
   if (const auto edited = cluster.update_metadata(node_name(0), id, {{"told", "yes"}}); !edited)
-    return "metadata during a cut: " + edited.error().message;
+    return "metadata during a network partition: " + edited.error().message;
   cluster.heal();
-  if (auto wrong = life.all_run("after a cut of node-4")) return wrong;
+  if (auto wrong = life.all_run("after a partition of node-4")) return wrong;
   const auto known = cluster.lookup(node_name(3), id);
   if (!known || known->spec.metadata.count("told") == 0)
-    return "after a cut of node-4: it does not know what was said meanwhile";
+    return "after a partition of node-4: node-4 has missed a metadata update made during the partition";
   return {};
 }
 
@@ -174,7 +175,7 @@ Problem needs_what_can_be(const Maker<PartitionTolerance>& maker) {
       auto elsewhere = view;
       elsewhere.self = NodeId::of(node_name(1), 1);
       const auto needed = one->needed(view);
-      if (needed != other->needed(elsewhere)) return "needed() does not say the same on all nodes";
+      if (needed != other->needed(elsewhere)) return "needed() does not return the same on all nodes";
       if (needed > 0 && plan.lease <= Duration(0))
         return fmt::format("needed() is {}, and plan().lease is 0, which asks for no quorum", needed);
       if (present == kNodes && needed > kNodes)
@@ -214,11 +215,11 @@ Problem lives_through_a_cut(ClusterLife& life) {
   // Not only at rest: a lease has to end before anything is taken over.
   cluster.run_for(seconds(10));
   if (const auto quiet = cluster.settle(std::chrono::minutes(1)); !quiet)
-    return "while two are cut off: " + quiet.str();
+    return "while two nodes are partitioned from the rest: " + quiet.str();
   for (const auto& side : {small, large})
-    if (auto wrong = one_side(life, side)) return "while two are cut off: " + *wrong;
+    if (auto wrong = one_side(life, side)) return "while two nodes are partitioned from the rest: " + *wrong;
   cluster.heal();
-  return life.all_run("after the cut");
+  return life.all_run("after the partition");
 }
 
 }  // namespace

@@ -96,7 +96,7 @@ HostNames::Found HostNames::find(const std::string& host, const std::string& kee
       name.asked = now;
       ++shared_->lookups;
     } catch (const std::system_error& error) {
-      name.known.failure = std::string("no thread to look up a name: ") + error.what();
+      name.known.failure = std::string("cannot create a thread to resolve a host name: ") + error.what();
     }
   }
   const auto& all = name.known.addresses;

@@ -16,7 +16,7 @@ namespace {
 constexpr std::string_view kScheme = "tcp://";
 
 Error bad(std::string_view text, std::string_view why) {
-  return {ErrorCode::invalid, "'" + shortened(text) + "' is no address: " + std::string(why)};
+  return {ErrorCode::invalid, "'" + shortened(text) + "' is not a valid address: " + std::string(why)};
 }
 
 bool is_host_character(char c) {
@@ -30,12 +30,13 @@ std::string_view host_problem(std::string_view host) {
   if (host.front() == '[') {
     if (host.back() != ']' || host.find(':') == std::string_view::npos ||
         !is_numeric(std::string(host.substr(1, host.size() - 2))))
-      return "what is in the brackets is no IPv6 address";
+      return "the text in brackets is not an IPv6 address";
     return {};
   }
-  if (host.find(':') != std::string_view::npos) return "an IPv6 address stands in brackets: tcp://[::1]:7001";
+  if (host.find(':') != std::string_view::npos)
+    return "an IPv6 address must be in brackets: tcp://[::1]:7001";
   if (host != "*" && !std::all_of(host.begin(), host.end(), is_host_character))
-    return "the host has characters that no host name has";
+    return "the host name has invalid characters";
   return {};
 }
 
@@ -68,9 +69,9 @@ Result<TcpAddress> parse_bind_address(std::string_view text) { return parse(text
 Result<TcpAddress> parse_peer_address(std::string_view text) {
   auto address = parse(text);
   if (!address) return address;
-  if (address->port == 0) return bad(text, "a peer has no port 0");
+  if (address->port == 0) return bad(text, "the port of a peer cannot be 0");
   if (address->host == "*" || address->host == "0.0.0.0" || address->host == "::")
-    return bad(text, "a wildcard names no peer");
+    return bad(text, "the host of a peer cannot be a wildcard");
   return address;
 }
 

@@ -117,8 +117,8 @@ void AllowList::read(const File& file, std::map<std::string, AllowedKey>& keys) 
   const auto path = (std::filesystem::path(directory_) / file.name).string();
   const auto key = read_allowed_key(path);
   if (!is_public_key_file(file.name)) {
-    return note(file, key ? path + " holds a key and does not count: only files named *.pub do"
-                          : path + " is no key, and is not read");
+    return note(file, key ? path + " holds a key, but is ignored: only files named *.pub are used"
+                          : path + " is not a key file, and is ignored");
   }
   if (key) {
     noted_.erase(file.name);
@@ -130,7 +130,7 @@ void AllowList::read(const File& file, std::map<std::string, AllowedKey>& keys) 
     keys[file.name] = before->second;
     return;
   }
-  note(file, key.error().message + "; it lets nobody in");
+  note(file, key.error().message + "; the file grants no access");
 }
 
 void AllowList::note(const File& file, std::string text) {

@@ -108,7 +108,7 @@ Result<void> take_line(Contents& contents, std::string_view line) {
     return {};
   }
   return {ErrorCode::invalid,
-          fmt::format("`{}` {}", name, is_half ? "is not a key of 40 Z85 characters" : "says nothing")};
+          fmt::format("`{}` {}", name, is_half ? "is not a key of 40 Z85 characters" : "is empty")};
 }
 
 /// All is optional here; keys that are there are well-formed.
@@ -178,7 +178,7 @@ Result<KeyPair> read_key_file(const std::string& path) {
   if (keys != nullptr && keys->secret_key.empty() && !keys->public_key.empty())
     return bad_file(path, "it has no `secret`: this is a public key; the key pair (NAME.key) is needed here");
   if (file->open_to_others) {
-    return bad_file(path, "others than its owner may read or change it; chmod 600 " + path);
+    return bad_file(path, "users other than its owner can read or change it; chmod 600 " + path);
   }
   if (!contents) return contents.error();
   if (contents->limits_rights)

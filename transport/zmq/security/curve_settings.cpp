@@ -30,7 +30,8 @@ Result<std::optional<CurveSettings>> load_curve_settings(const SecurityConfig& s
   const bool shared_pair = security.server_key_file.empty();
   if (!shared_pair && security.allow_dir.empty()) {
     return {ErrorCode::invalid,
-            "security.allow_dir is needed: with security.server_key_file nobody may enter without it"};
+            "security.allow_dir is needed: with security.server_key_file, only the keys in allow_dir can "
+            "connect"};
   }
   auto server = shared_pair ? own : read_pair("server_key_file", security.server_key_file);
   if (!server) return server.error();

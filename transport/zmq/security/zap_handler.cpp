@@ -113,7 +113,7 @@ void ZapHandler::run() {
       const auto from = request.size() > kAddress ? std::string(text_of(request[kAddress])) : "nowhere";
       if (!allowed)
         note_denied("key " + (key.empty() ? "unknown" : key) + " from " + from,
-                    known ? "it is no node's, and wants to hear what nodes tell each other"
+                    known ? "it lacks the right 'node', which is needed to subscribe to cluster events"
                           : "it is not in allow_dir");
       else
         note_let_in(key, std::move(owner));
