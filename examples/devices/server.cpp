@@ -66,7 +66,7 @@ asio::awaitable<void> read_frame(tcp::socket& socket, google::protobuf::MessageL
   if (ntohl(size) > kLargestFrame) throw std::length_error("the frame is too large");
   std::string bytes(ntohl(size), '\0');
   co_await asio::async_read(socket, asio::buffer(bytes), asio::use_awaitable);
-  if (!message.ParseFromString(bytes)) throw std::invalid_argument("the frame is no valid message");
+  if (!message.ParseFromString(bytes)) throw std::invalid_argument("the frame is not a valid message");
 }
 
 }  // namespace devices

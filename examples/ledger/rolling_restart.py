@@ -58,7 +58,7 @@ class Cluster:
         until = time.monotonic() + limit
         while not self.settled(ledgers):
             if time.monotonic() > until:
-                sys.exit(f'the cluster does not come to rest; logs: {self.work}')
+                sys.exit(f'the cluster did not become stable; logs: {self.work}')
             time.sleep(0.05)
 
     def stop(self):
@@ -75,7 +75,7 @@ class Writers:
             self.all.append(subprocess.Popen(argv + words, stdout=subprocess.PIPE, text=True))
         for writer in self.all:
             if writer.stdout.readline().strip() != 'writing':
-                sys.exit('a writer does not begin')
+                sys.exit('a writer did not start')
 
     def signal(self, what):
         for writer in self.all:

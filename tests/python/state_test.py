@@ -158,7 +158,7 @@ class RoundTripTest(unittest.TestCase):
 
     def test_an_unknown_tag_is_not_loaded_as_another_class(self):
         data = saved(list[Deposit | Withdrawal], [Withdrawal(1)])
-        self.assertRaisesRegex(ValueError, r"load state\[0\]: the stored class 'Withdrawal' is none of",
+        self.assertRaisesRegex(ValueError, r"load state\[0\]: the stored class 'Withdrawal' is not one of",
                                Keeper(list[Deposit]).load, data)
         self.assertEqual(Keeper(list[Withdrawal | Item | Deposit]).load(data), [Withdrawal(1)])
 

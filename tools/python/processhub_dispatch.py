@@ -144,7 +144,7 @@ class Lane:
         """The error of a request whose time ran out before it was sent."""
         if self._connecting:
             return _refused(self._client and self._client._why or 'no node answered in time')
-        return Error('overloaded', 'nothing was sent: requests before it took all its time')
+        return Error('overloaded', 'nothing was sent: the request timed out behind earlier requests')
 
     def take_session(self, deadline: float, preferred: str | None) -> 'Future[Session | None]':
         """Connects for another thread, which then owns the session."""

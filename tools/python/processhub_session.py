@@ -33,7 +33,8 @@ KEYS_AND_VIEWS = 0x4fa761f5395f87a7  # likewise, of a node that knows `ph.keyed`
 FRAME_TARGET = 64 * 1024
 WINDOW = 256
 QUIET, SILENT = 1.0, 3.0  # seconds until a node is asked whether it is there, and for its answer
-BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nobody listens there', zmq.EVENT_DISCONNECTED: 'the connection broke',
+BREAKS = {zmq.EVENT_CONNECT_RETRIED: 'nothing is listening at that address',
+          zmq.EVENT_DISCONNECTED: 'the connection was lost',
           zmq.EVENT_HANDSHAKE_FAILED_AUTH: 'it does not accept our key'}
 NO_HANDSHAKE = "the handshake failed: is this a node's address, and are the keys right?"
 
@@ -191,7 +192,7 @@ class Session:
         try:
             self._socket.send(frame, zmq.NOBLOCK)
         except zmq.Again as error:
-            raise Broken(f'{self.endpoint}: {self._watch() or "the connection broke"}') from error
+            raise Broken(f'{self.endpoint}: {self._watch() or "the connection was lost"}') from error
 
     def pump(self, deadline: float) -> None:
         """Waits for something to happen, at most until the deadline, and deals with it."""
@@ -235,12 +236,12 @@ class Session:
 
     def _on_frame(self, frame: bytes) -> None:
         if len(frame) < 4 or frame[:2] != b'PH' or frame[2] != VERSION:
-            raise Broken(f'{self.endpoint} is no ProcessHub node of this version')
+            raise Broken(f'{self.endpoint} is not a ProcessHub node of this version')
         kind = frame[3]
         if kind == HELLO:
             self._on_hello(unpack(frame[4:]))
         elif kind == REFUSAL:
-            raise Broken(f'{self.endpoint} refused us: {unpack(frame[4:])[3]}')
+            raise Broken(f'{self.endpoint} refused this client: {unpack(frame[4:])[3]}')
         elif kind == RESET and self._id and frame[4:12] == struct.pack('<Q', self._id):
             raise Broken(f'{self.endpoint} does not know this session any more')
         elif kind == SESSION and len(frame) >= _header.size:

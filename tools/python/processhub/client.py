@@ -40,7 +40,7 @@ RETRY_PAUSE = 0.01
 FIRST_PAGE, LONGEST_PAGE = 1_000, 10_000  # children
 LONGEST_PART = 100_000  # children of one start
 MOST_NUMBERS = 100_000  # topics whose messages are counted
-CLOSED = 'this client is closed, or this process was forked: make a client of its own here'
+CLOSED = 'this client is closed, or this process was forked: create a new client in this process'
 
 _END_OF_REASON = ':\x1f '
 _KEY_REASONS = KEY_REUSED + _END_OF_REASON, KEY_UNSUPPORTED + _END_OF_REASON
@@ -93,8 +93,8 @@ def _raise_unless_retried(error: Error, lost: Error | None, died: set[int], has_
     if error.answered or error.code not in ('node_down', 'unknown') or not has_store:
         raise error
     if len(died) > 1:
-        raise Error('unknown', 'two nodes were lost with the call in flight; it may have ended '
-                               'them, and goes to no third node') from error
+        raise Error('unknown', 'two nodes were lost with the call in flight; the call may have '
+                               'crashed them, so it is not retried on a third node') from error
 
 
 def _check_size(session: Session, body: bytes) -> None:
@@ -387,7 +387,7 @@ class Client:
             body = make(self._number)
             _check_size(session, body)
             if not session.send(lane, CALL_REQUEST if lane == DATA else ADMIN_REQUEST, body, deadline):
-                raise Error('overloaded', 'the node takes no requests')
+                raise Error('overloaded', 'the node is not accepting requests')
             return self._answer(session, self._number, deadline) if answers else session.pump(0)
         except Broken as why:
             self._died.add(session.incarnation)

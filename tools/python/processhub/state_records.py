@@ -180,7 +180,7 @@ class Family:
         if name is None:
             return None
         if name not in self._by_name:
-            raise Misfit(f'the stored class {_quote(name)} is none of: {", ".join(self._names.values())}')
+            raise Misfit(f'the stored class {_quote(name)} is not one of: {", ".join(self._names.values())}')
         return self._record(self._by_name[name])
 
     def _record(self, cls: type) -> Record:

@@ -74,7 +74,7 @@ class Node:
     def start(self, child: str, type: str, args: Any = None, durable: bool = False, tag: str = '',
               metadata: dict[str, str] | None = None) -> None:
         if child in self._children:
-            raise Error('already_started', f"'{child}' runs already")
+            raise Error('already_started', f"'{child}' is already running")
         if type not in self._types:
             raise Error('start_failed', f"unknown type '{type}'")
         one = Child(child, type, self._encode(args), durable, tag, metadata or {}, Object(0, False))
