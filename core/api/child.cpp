@@ -43,10 +43,10 @@ Result<void> check_name(std::string_view field, std::string_view text, bool may_
 
 Result<void> check_limits(const ChildSpec& spec) {
   if (spec.args.bytes().size() > kMaxArgs) return {ErrorCode::invalid, "args are larger than 16 MiB"};
-  if (spec.restart > Restart::temporary) return {ErrorCode::invalid, "restart is no known kind"};
-  if (spec.executor > Executor::dedicated) return {ErrorCode::invalid, "executor is no known kind"};
+  if (spec.restart > Restart::temporary) return {ErrorCode::invalid, "restart has an unknown value"};
+  if (spec.executor > Executor::dedicated) return {ErrorCode::invalid, "executor has an unknown value"};
   if (spec.hosted && spec.executor == Executor::dedicated)
-    return {ErrorCode::invalid, "a hosted child has no dedicated thread"};
+    return {ErrorCode::invalid, "a hosted child cannot have a dedicated thread"};
   if (spec.max_seconds && spec.max_seconds->count() <= 0)
     return {ErrorCode::invalid, "max_seconds must be above 0"};
   if (spec.shutdown_timeout && spec.shutdown_timeout->count() < 0) {
@@ -54,7 +54,7 @@ Result<void> check_limits(const ChildSpec& spec) {
   }
   if (spec.passivate_after && spec.passivate_after->count() <= 0)
     return {ErrorCode::invalid, "passivate_after must be above 0"};
-  if (spec.entity) return {ErrorCode::invalid, "an entity is not started: a message activates it"};
+  if (spec.entity) return {ErrorCode::invalid, "an entity cannot be started: a message activates it"};
   if (spec.durable && spec.restart == Restart::temporary)
     return {ErrorCode::invalid, "a temporary child cannot be durable: it ends with its node"};
   if (spec.durable && !is_utf8(spec.id))
@@ -93,7 +93,7 @@ std::vector<std::string> ids_without_error(const Children& children) {
 
 /// What was rolled back was undone because of another.
 Error first_cause_of(const std::vector<Error>& errors) {
-  if (errors.empty()) throw std::logic_error("processhub: error() of a success");
+  if (errors.empty()) throw std::logic_error("processhub: error() was called on a successful result");
   const auto cause = std::find_if(errors.begin(), errors.end(),
                                   [](const Error& e) { return e.code != ErrorCode::rolled_back; });
   return cause == errors.end() ? errors.front() : *cause;

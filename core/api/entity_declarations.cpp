@@ -23,7 +23,7 @@ std::string mistake_in_entity(const std::string& name, const EntityOptions& opti
   if (options.expire_after && options.expire_after->count() <= 0) return "expire_after must be above 0";
   if (options.expire_after && !options.durable) return "expire_after needs durable = true";
   if (options.hosted && options.executor == Executor::dedicated)
-    return "a hosted entity has no dedicated thread";
+    return "a hosted entity cannot have a dedicated thread";
   if (options.durable && !type->save)
     return "it is durable, and its class has neither state() nor save_state() and load_state()";
   return {};

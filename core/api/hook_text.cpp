@@ -49,7 +49,7 @@ struct Text {
   }
   std::string operator()(const hook::ChildFailed& e) const { return " " + e.id + ": " + e.why; }
   std::string operator()(const hook::ChildConflict& e) const {
-    return " " + e.id + ": " + e.winner.str() + " stays, " + e.loser.str() + " goes";
+    return " " + e.id + ": " + e.winner.str() + " is kept, " + e.loser.str() + " is stopped";
   }
   std::string operator()(const hook::QuorumLost& e) const { return with(e.members); }
   std::string operator()(const hook::QuorumRegained& e) const { return with(e.members); }

@@ -59,8 +59,8 @@ Result<std::vector<Hook>> HookFunctions::make(const HubConfig& config) const {
     if (const auto typed = typed_.find(choice.function); typed != typed_.end()) {
       auto hook = typed->second;
       if (choice.events.size() > 1 || choice.events.front() != hook.event)
-        return {ErrorCode::invalid, "hook '" + choice.id + "': '" + choice.function + "' is a function for " +
-                                        hook.event + " alone"};
+        return {ErrorCode::invalid,
+                "hook '" + choice.id + "': '" + choice.function + "' handles only the event " + hook.event};
       hook.id = choice.id;
       hook.priority = choice.priority;
       out.push_back(std::move(hook));

@@ -120,7 +120,7 @@ class Builder {
       case 0xdf:
         return map(to, number(2U << (tag - 0xdeU)));
       default:
-        throw std::invalid_argument("no msgpack");
+        throw std::invalid_argument("not valid msgpack");
     }
   }
 
@@ -181,7 +181,7 @@ class Builder {
   }
 
   std::string_view take(std::uint64_t count) {
-    if (count > bytes_.size() - at_) throw std::invalid_argument("cut short");
+    if (count > bytes_.size() - at_) throw std::invalid_argument("truncated");
     auto part = bytes_.substr(at_, count);
     at_ += count;
     return part;
@@ -239,8 +239,7 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
   const auto begin = std::string(field) + ": ";
   if (dynamic_cast<const std::bad_cast*>(&why) == nullptr)  // a field of this field, or too long a list
     throw std::invalid_argument(begin + why.what());
-  if (is_too_large(found, expected))
-    throw std::invalid_argument(begin + "so large a number does not fit there");
+  if (is_too_large(found, expected)) throw std::invalid_argument(begin + "the number is out of range");
   if (found.type == msgpack::type::MAP && expected == kExpectsMap)
     throw std::invalid_argument(begin + "a key or a value of this map does not fit");
   static constexpr std::string_view kinds[] = {"null",
@@ -248,7 +247,7 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
                                                "a number of 0 or more",
                                                "a negative number",
                                                "a fraction",
-                                               "a text",
+                                               "a string",
                                                "bytes",
                                                "a list",
                                                "a map",
@@ -257,7 +256,7 @@ void throw_misfit(std::string_view field, std::string_view expected, const msgpa
   const auto index = static_cast<std::size_t>(type);
   const std::string kind(index < std::size(kinds) ? kinds[index] : "this");
   throw std::invalid_argument(begin + (expected.empty()
-                                           ? kind + " does not fit there"
+                                           ? kind + " is not valid here"
                                            : "expected " + std::string(expected) + ", not " + kind));
 }
 
@@ -289,7 +288,7 @@ const msgpack::object* alternative(const msgpack::object& from, std::size_t know
   if (!is_pair) throw std::invalid_argument("expected [number of the alternative, its value]");
   const auto index = from.via.array.ptr[0].via.u64;
   if (index >= known)
-    throw std::invalid_argument("alternative " + std::to_string(index) + " is none of the " +
+    throw std::invalid_argument("alternative " + std::to_string(index) + " is not one of the " +
                                 std::to_string(known) + " that this program knows");
   return from.via.array.ptr;
 }

@@ -81,7 +81,7 @@ void append_tagged(Bytes& out, const Json& json) {
     out += bytes_of(json);
   } else if (json.contains(kHexTag)) {
     if (json.size() != 1 || !json.front().is_string())
-      throw BadRequest("ph.hex takes one text of hex digits");
+      throw BadRequest("ph.hex takes one string of hex digits");
     out += bytes_in_hex(json.front().get<std::string>());
   } else if (json.contains(kMapTag)) {
     const auto& pairs = json.at(kMapTag);

@@ -76,7 +76,7 @@ inline Json plain_json(const msgpack::object& value, JsonUse use) {
   auto map = Json::object();
   for (const auto& [key, element] : value.via.map) {
     const bool is_text = key.type == msgpack::type::STR;
-    if (!is_text && use == JsonUse::exact) throw std::invalid_argument("a key of a map is no text");
+    if (!is_text && use == JsonUse::exact) throw std::invalid_argument("a map key is not a string");
     map[is_text ? std::string(text_in(key)) : json_line(plain_json(key, use))] = plain_json(element, use);
   }
   return map;
@@ -100,7 +100,7 @@ inline Json json_of(std::string_view msgpack, JsonUse use = JsonUse::exact) try 
   const auto value = use == JsonUse::exact ? detail::unpack_checked(msgpack) : detail::unpack_reply(msgpack);
   return detail::plain_json(value.get(), use);
 } catch (const std::exception& e) {
-  throw BadRequest(std::string("no msgpack: ") + e.what());
+  throw BadRequest(std::string("not valid msgpack: ") + e.what());
 }
 
 /// For tools. No bytes at all read as null, which is how an answer without a value travels.

@@ -157,7 +157,7 @@ std::optional<Error> refusal(const Principal& who, Right needed, std::string_vie
   if (who.rights.reaches_all()) return std::nullopt;
   const auto reach = credential_of(who) + " reaches " + reached_ids(who.rights) + " only";
   if (ids.empty())
-    return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " concerns others, too"};
+    return Error{ErrorCode::refused, reach + ", and " + std::string(what) + " also affects other ids"};
   const auto other = std::find_if(ids.begin(), ids.end(), [&](auto id) { return !who.rights.reaches(id); });
   if (other == ids.end()) return std::nullopt;
   return Error{ErrorCode::refused, reach + ", not '" + shortened(*other) + "'"};

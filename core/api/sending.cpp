@@ -77,7 +77,7 @@ Result<Bytes> embeddable_value(std::string_view msgpack) {
     return {ErrorCode::invalid,
             "it has " + std::to_string(msgpack.size()) + " bytes, and the limit is 1 MiB"};
   auto nested = decode<Nested>("\x91\x91\x91" + Bytes(msgpack));
-  if (!nested) return {ErrorCode::invalid, "it is no msgpack, or is nested too deep"};
+  if (!nested) return {ErrorCode::invalid, "it is not valid msgpack, or is nested too deep"};
   return std::move((*nested)[0][0][0].bytes);
 }
 

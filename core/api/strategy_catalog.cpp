@@ -24,7 +24,7 @@ Result<void> build_one(std::string_view kind, const std::map<std::string, Strate
   if (!made)
     return {made.error().code, std::string(kind) + " '" + choice.name + "': " + made.error().message};
   if (!*made)
-    return {ErrorCode::invalid, std::string(kind) + " '" + choice.name + "': its factory made nothing"};
+    return {ErrorCode::invalid, std::string(kind) + " '" + choice.name + "': its factory returned null"};
   out = std::move(*made);
   return {};
 }

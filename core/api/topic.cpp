@@ -27,7 +27,7 @@ Result<void> check(std::string_view name, bool wildcards) {
     if (token.empty()) return wrong("has an empty token");
     if (wildcards && (token == "*" || (token == ">" && rest.empty()))) continue;
     if (token.find_first_of("*> \t\r\n") != std::string_view::npos)
-      return wrong(wildcards ? "has a wildcard that is no whole token, or > before its end"
+      return wrong(wildcards ? "has a wildcard that is not a whole token, or a > that is not the last token"
                              : "has a wildcard or a space");
   }
   return {};
@@ -41,7 +41,8 @@ Result<void> check_topic_pattern(std::string_view pattern) { return check(patter
 
 Result<void> check_publication(std::string_view topic, std::string_view body) {
   if (body.size() <= kMaxTopicBody) return check_topic(topic);
-  return {ErrorCode::invalid, "topic '" + shortened(topic) + "': a body of more than 1 MiB is not published"};
+  return {ErrorCode::invalid,
+          "topic '" + shortened(topic) + "': a body of more than 1 MiB cannot be published"};
 }
 
 Result<void> check_publication(std::string_view topic, std::string_view message, std::string_view body) {

@@ -103,7 +103,7 @@ std::string mark_of(const Trace& trace) {
 
 Result<Trace> Trace::parse(std::string_view text) {
   constexpr std::size_t kLength = 55;
-  const Error bad{ErrorCode::invalid, "'" + std::string(text.substr(0, 80)) + "' is no traceparent"};
+  const Error bad{ErrorCode::invalid, "'" + std::string(text.substr(0, 80)) + "' is not a valid traceparent"};
   std::array<std::uint8_t, 1> version{};
   std::array<std::uint8_t, 1> flags{};
   Trace out;

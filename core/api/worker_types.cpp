@@ -72,25 +72,24 @@ std::vector<std::string> WorkerTypes::doubts() const {
   std::map<std::string_view, std::string_view> incomplete;
   for (const auto& [name, worker_class] : classes_) {
     if (!worker_class->has_handlers) {
-      out.push_back(
-          "worker type '" + name +
-          "' has no handlers(), so every message to it is refused; an empty one says that it is meant");
+      out.push_back("worker type '" + name +
+                    "' has no handlers(), so every message to it is refused; if that is intended, declare an "
+                    "empty handlers()");
     }
     for (const auto& handler : worker_class->handlers)
       if (!handler.type.empty()) types_of[handler.name].insert(handler.type);
     for (const auto& type : worker_class->incomplete_types) incomplete.emplace(type.name, type.fields);
   }
   for (const auto& [name, fields] : incomplete) {
-    out.push_back(
-        std::string(name) + " has a member that its list of fields (" + std::string(fields) +
-        ") omits, so it is neither sent nor saved; if that is meant, name it in PROCESSHUB_OMITTED, or "
-        "PROCESSHUB_ADAPT_OMITTED for an adapted type");
+    out.push_back(std::string(name) + " has a member that its list of fields (" + std::string(fields) +
+                  ") omits, so it is neither sent nor saved; if that is intended, name it in "
+                  "PROCESSHUB_OMITTED, or PROCESSHUB_ADAPT_OMITTED for an adapted type");
   }
   for (const auto& [message, types] : types_of) {
     if (types.size() < 2) continue;
     out.push_back("message '" + std::string(message) + "' is both " + std::string(*types.begin()) + " and " +
                   std::string(*std::next(types.begin())) +
-                  ", and each is taken for the other; PROCESSHUB_NAMESPACE gives them names of their own");
+                  ", and the two cannot be told apart; give them distinct names with PROCESSHUB_NAMESPACE");
   }
   return out;
 }

@@ -13,7 +13,7 @@ HomeProcess::HomeProcess() {
 
 Error HomeProcess::error() {
   return {ErrorCode::stopped,
-          "this process was forked from the one that has the hub or client: make one of its own here"};
+          "a hub or client cannot be used after fork(): create a new one in this process"};
 }
 
 }  // namespace processhub::runtime

@@ -88,7 +88,7 @@ class OneOf {
   }
   template <class T>
   friend bool holds_alternative(const OneOf& one) {
-    static_assert(kIndexOf<T> < kSize, "it is never of this type");
+    static_assert(kIndexOf<T> < kSize, "T is not an alternative of this OneOf");
     return one.index_ == kIndexOf<T>;
   }
   /// Null: it is of another type.

@@ -25,8 +25,9 @@ class HeldAnswer {
   HeldAnswer& operator=(const HeldAnswer&) = delete;
   ~HeldAnswer() {
     if (!taken_)
-      OpenAnswers::end(callbacks_, std::move(answer_),
-                       {ErrorCode::stopped, "the durable worker that asked ended before that was saved"});
+      OpenAnswers::end(
+          callbacks_, std::move(answer_),
+          {ErrorCode::stopped, "the durable worker that made this request ended before its state was saved"});
   }
   Answer take() {
     taken_ = true;
@@ -41,7 +42,7 @@ class HeldAnswer {
 
 Error overloaded(const HubConfig& config) {
   return {ErrorCode::overloaded, "the hub's command queue is full (command_queue is " +
-                                     std::to_string(config.command_queue) + ", or 128 MiB wait)"};
+                                     std::to_string(config.command_queue) + ", or 128 MiB are queued)"};
 }
 
 std::size_t body_size(const protocol::Event& event) {

@@ -16,7 +16,8 @@ NodeShutdown::NodeShutdown(Parts parts, StopWorkers how, const std::vector<Child
       how_(how) {
   if (performer_.terminated()) {
     node_.stopped.message = "the hub ended: " + performer_.why_terminated();
-    node_.process.log({LogPart::hub, LogLevel::error, "this node ends: " + performer_.why_terminated()});
+    node_.process.log(
+        {LogPart::hub, LogLevel::error, "this node is terminating: " + performer_.why_terminated()});
   }
   answers_.end_all(in_flight());  // only the core could answer them
   if (how == StopWorkers::with_state)

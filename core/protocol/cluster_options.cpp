@@ -104,7 +104,7 @@ std::string options_difference(NodeId a, std::string_view of_a, NodeId b, std::s
       differences(of_a, of_b, [&](const Options& ours, const Options& theirs, std::string_view key) {
         return " is " + said(ours, key) + " on " + a.str() + ", " + said(theirs, key) + " on " + b.str();
       });
-  return "cluster-wide options differ" + (text.empty() ? ", in a way that is not known here" : ": " + text);
+  return "cluster-wide options differ" + (text.empty() ? ", but this node cannot tell which" : ": " + text);
 }
 
 std::string options_change(std::string_view from, std::string_view to) {

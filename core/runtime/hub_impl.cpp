@@ -81,7 +81,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
       impl->log_.warn(LogPart::workers, "the entity type '" + type + "' is durable, but " +
                                             (options.durable ? "this node has no store (option store)"
                                                              : "its section says durable = false") +
-                                            ": each activation starts from nothing");
+                                            ": each activation starts without saved state");
   }
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
@@ -122,7 +122,7 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
       std::move(config),
       {types_, parts_, callbacks_, hooks_, log_,
        [this](HubNode& node, const protocol::effect::AdminQuery& query) {
-         log_.debug(LogPart::clients, "a client asks: " + query.verb);
+         log_.debug(LogPart::clients, "client request: " + query.verb);
          runtime::handle_admin(
              *this, query,
              [&node, client = query.client, request = query.request,

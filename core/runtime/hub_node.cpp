@@ -124,7 +124,7 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
 /// Where it listens, and where others find it if that is another address.
 void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told) const {
   const auto as = [](const std::string& at, const std::string& others) {
-    return at + (others == at ? "" : " (peers are told " + others + ")");
+    return at + (others == at ? "" : " (advertised as " + others + ")");
   };
   std::string seeds;
   for (const auto& seed : config_.seeds) seeds += " " + seed;

@@ -42,7 +42,7 @@ Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& p
   }
   if (!config.crash_file.empty()) {
     auto opened = parts.open_crash_file(config, [&log](const std::string& trouble) {
-      if (trouble.empty()) return log.info(LogPart::hub, "crash_file is written again");
+      if (trouble.empty()) return log.info(LogPart::hub, "crash_file is writable again");
       log.error(LogPart::hub, "crash_file cannot be written: " + trouble);
     });
     if (!opened) return opened.error();

@@ -70,7 +70,7 @@ class Backend {
   }
   /// Any thread. Throws what goes wrong.
   virtual std::unique_ptr<Reader> open_reader() const {
-    throw std::logic_error("this store takes no queries");
+    throw std::logic_error("this store does not support queries");
   }
   /// A backend with a connection of its own, which gets only KeepLease. Null: the store has a single writer.
   virtual std::unique_ptr<Backend> open_for_leases() const { return nullptr; }

@@ -53,7 +53,7 @@ HubAccess& CellContext::hub() {
 
 void CellContext::unheard(const Error& error) {
   engine().report(protocol::LogLevel::warn,
-                  describe() + ": nobody looked at a request that failed: " + error.message);
+                  describe() + ": a request failed, and its result was never checked: " + error.message);
 }
 
 void CellContext::cast_raw(std::string_view to, std::string_view message, Bytes body) {

@@ -168,7 +168,8 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
   const bool is_due = cell->freeze.hold.exchange(false) && cell->state == CellState::idle && has_mail;
   if (is_due) cell->state = CellState::queued;
   protocol::event::WorkerFrozen goes_on{.serial = serial, .busy = activity == nullptr || !activity->saving};
-  goes_on.why = goes_on.busy ? "it waits for answers of its own" : "save_state did not return in time";
+  goes_on.why =
+      goes_on.busy ? "it is waiting for answers to its own requests" : "save_state did not return in time";
   shard.unlock();
   notify(std::move(goes_on));
   if (is_due) executor_->schedule(cell);

@@ -19,10 +19,9 @@ namespace {
 class StateKeeper final : public Worker {
  public:
   static void refuse(Worker&, Delivery& delivery) {
-    detail::refuse(delivery,
-                   {ErrorCode::no_such_message,
-                    "the child waits: its state cannot be read on this node, and is kept for one that "
-                    "can (zmq-monitor explain)"});
+    detail::refuse(delivery, {ErrorCode::no_such_message,
+                              "the child waits: its state cannot be read on this node, and is kept for a "
+                              "node that can (zmq-monitor explain)"});
   }
   Bytes state{};
 };
@@ -52,7 +51,7 @@ std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* wo
                              "' has neither state() nor save_state() and load_state()");
   }
   auto worker = worker_class->make(spec.args.bytes());
-  if (!worker) throw std::runtime_error("the factory of worker type '" + spec.type + "' made nothing");
+  if (!worker) throw std::runtime_error("the factory of worker type '" + spec.type + "' returned null");
   return worker;
 }
 
@@ -266,7 +265,7 @@ Result<Bytes> WorkerObject::state_to_show() try {
   if (!type.save) return {ErrorCode::invalid, "its class has no state"};
   if (worker_) return type.record ? type.record(*worker_) : type.save(*worker_);
   if (const auto& kept = setup().passivation.state; kept && !durable_) return *kept;
-  return {ErrorCode::stopped, "it has no object just now"};
+  return {ErrorCode::stopped, "the child has no worker object at the moment"};
 } catch (const std::exception& e) {
   return {ErrorCode::worker_crashed, std::string("state() has thrown: ") + e.what()};
 } catch (...) {

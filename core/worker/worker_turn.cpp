@@ -383,7 +383,7 @@ inline bool WorkerTurn::handle_call(protocol::PostedMessage& message, Delivery& 
     answer = std::make_shared<CallerReply>(engine_.port(), cell_, message.reply);
   answer->measure(measured);
   if (!cell_->begin_call(answer)) {
-    answer->finish({ErrorCode::stopped, cell_->describe() + " was given up"});
+    answer->finish({ErrorCode::stopped, cell_->describe() + " was abandoned"});
     return true;
   }
   delivery.reply = answer;

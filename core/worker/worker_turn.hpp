@@ -174,7 +174,7 @@ bool WorkerTurn::guarded(CodePlace place, F&& code) {
   } catch (const std::exception& e) {
     why_ = e.what();
   } catch (...) {
-    why_ = "an exception that is no std::exception";
+    why_ = "an exception that is not a std::exception";
   }
   turn.show_nothing();
   return false;

@@ -149,7 +149,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
         std::make_shared<CallerReply>(engine_.port(), cell_, message.reply, &engine_.executor());
     caller->measure(measured);
     if (!cell_->begin_call(caller))
-      return caller->finish({ErrorCode::stopped, cell_->describe() + " was given up"}), true;
+      return caller->finish({ErrorCode::stopped, cell_->describe() + " was abandoned"}), true;
     cell_->turn().end_call();
   }
   const bool is_admitted = run.is_from_store() || durable.messages.admit(run);

@@ -181,7 +181,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   if (unhandled_) again.push_back(std::move(*unhandled_));
   if (call_on_stop && cell_->begun.up && cell_->constructed() && (durable == nullptr || !durable->closed())) {
     if (engine_.gate().closed()) {
-      ending.why = "on_stop was left out: this node does not know what it may run";
+      ending.why = "on_stop was skipped: this node does not know which children it may still run";
     } else {
       arm_stop_deadline(*cell_);
       const auto step = user_code("on_stop", [&] { cell_->worker().on_stop(stop_reason()); });

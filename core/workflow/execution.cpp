@@ -26,7 +26,7 @@ bool is_same_step(const StepRecord& stored, const detail::StepRequest& request) 
 std::string text_of_exception() try { throw; } catch (const std::exception& e) {
   return storable_text(e.what());
 } catch (...) {
-  return "an exception that is no std::exception";
+  return "an exception that is not a std::exception";
 }
 
 void Execution::stop(Obstacle obstacle) {
@@ -199,7 +199,7 @@ void Execution::end_due_steps() {
     else if (step.kind == StepKind::sleep)
       end_wait(position, Bytes());
     else
-      end_wait(position, Error{ErrorCode::timeout, "the signal '" + step.peer + "' has not come in time"});
+      end_wait(position, Error{ErrorCode::timeout, "the signal '" + step.peer + "' did not arrive in time"});
   }
 }
 

@@ -22,7 +22,7 @@ constexpr Duration kRunFoundAfter = 2'500ms;
 
 void WorkflowWorker::on_start(StartReason /*reason*/) {
   if (runtime::running_code.turn == nullptr || !cell().setup().entity)
-    throw std::runtime_error("a workflow is no child: send its input to TYPE/KEY");
+    throw std::runtime_error("a workflow cannot be started as a child: send its input to TYPE/KEY");
   if (cell().durable() == nullptr) throw std::runtime_error("a workflow needs a store (option store)");
   if (cell().durable()->saves.store().format() < 3)
     throw std::runtime_error(std::string("it is a workflow, and ") + store::kNeedsFormat3);

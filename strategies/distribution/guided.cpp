@@ -21,7 +21,8 @@ class Guided final : public Distribution {
     const auto wrong = [&](const std::string& text) -> Result<void> {
       return {ErrorCode::invalid, "child '" + spec.id + "': nodes: " + text};
     };
-    if (spec.nodes.empty()) return wrong("missing; the distribution 'guided' must be told where it belongs");
+    if (spec.nodes.empty())
+      return wrong("missing; the distribution 'guided' needs the nodes on which the child runs");
     // A cluster that has fewer nodes than copies are wanted takes what there is.
     const auto copies = view.members.empty() ? replicas : std::min(replicas, view.members.size());
     if (copies != 0 && spec.nodes.size() != copies) {

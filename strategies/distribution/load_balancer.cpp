@@ -163,7 +163,7 @@ class LoadBalancer final : public Distribution {
                         " children, weight " + number_text(load.weight);
       if (std::find(child.placed.begin(), child.placed.end(), load.node) != child.placed.end())
         why += ", placed there before";
-      if (load.node == child.explicit_node) why += ", asked for by hand";
+      if (load.node == child.explicit_node) why += ", requested by migrate";
       out.push_back({load.node, rules_.score(load), std::move(why)});
     }
   }

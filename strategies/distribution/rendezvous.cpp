@@ -118,7 +118,7 @@ class Rendezvous final : public Distribution {
         const auto value = score(mix(child.id_hash ^ member.name_hash), c.weight);
         const bool asked = member.id == child.explicit_node;
         out.push_back({member.id, std::ldexp(value, fixed_log::kFraction),
-                       "weight " + number_text(c.weight) + (asked ? ", asked for by hand" : "")});
+                       "weight " + number_text(c.weight) + (asked ? ", requested by migrate" : "")});
       }
     }
   }

@@ -118,7 +118,7 @@ TEST_CASE("plugin: a damaged shared library is refused with the loader's reason,
 
 TEST_CASE("plugin: a shared library that is no plugin is refused") {
   const auto path = path_of_libc();
-  CHECK(load_error(path) == "plugin '" + path + "': no plugin: it does not use PROCESSHUB_PLUGIN");
+  CHECK(load_error(path) == "plugin '" + path + "': not a plugin: it does not use PROCESSHUB_PLUGIN");
 }
 
 }  // namespace plugin_loader_test

@@ -122,9 +122,8 @@ TEST_CASE("doubts: no handlers(), and two messages of one name") {
   const auto doubts = odd.doubts();
   REQUIRE(doubts.size() == 2);
   CHECK(doubts[0] ==
-        "worker type 'watcher' has no handlers(), so every message to it is refused; an empty one says that "
-        "it is "
-        "meant");
+        "worker type 'watcher' has no handlers(), so every message to it is refused; if that is intended, "
+        "declare an empty handlers()");
   CHECK(doubts[1].starts_with("message 'add' is both "));
   CHECK(doubts[1].find("other::Add") != std::string::npos);
 }

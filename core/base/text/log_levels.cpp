@@ -52,7 +52,7 @@ Result<LogLevels> LogLevels::parse(std::string_view text) {
     const auto equals = one.find('=');
     const auto part = std::find(kParts.begin(), kParts.end(), one.substr(0, equals));
     if (equals == std::string_view::npos || part == kParts.end())
-      return expected("PART=LEVEL behind the level, PART one of " + listed(kParts), one);
+      return expected("PART=LEVEL after the level, where PART is one of " + listed(kParts), one);
     const auto own = lowest_of(one.substr(equals + 1));
     if (!own) return own.error();
     out.set(static_cast<LogPart>(part - kParts.begin()), *own);

@@ -61,7 +61,8 @@ Future<InstanceAnswers<R>> call_each(std::string_view id, const std::vector<Inst
   const auto gathered = std::make_shared<Gathered>();
   for (const auto& instance : instances)
     if (instance.state == InstanceState::running)
-      gathered->answers.push_back({instance.ref.node, Error{ErrorCode::unknown, "not asked yet"}});
+      gathered->answers.push_back(
+          {instance.ref.node, Error{ErrorCode::unknown, "the request has not been made yet"}});
   gathered->open = gathered->answers.size();
   const auto future = gathered->promise.future();
   if (gathered->open == 0)

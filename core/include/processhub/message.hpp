@@ -92,7 +92,7 @@ constexpr std::string_view expected_kind() {
   } else if constexpr (std::is_floating_point_v<F>) {
     return "a number";
   } else if constexpr (std::is_same_v<F, std::string>) {
-    return "a text";
+    return "a string";
   } else if constexpr (NumberedEnum<F>) {
     return "the name or number of one of its values";
   } else if constexpr (requires { typename F::period; }) {

@@ -49,7 +49,7 @@ struct Form<T> {
   static void take(const msgpack::object& from, T& value) {
     if (from.type == msgpack::type::BIN) {
       if (value.ParseFromArray(from.via.bin.ptr, static_cast<int>(from.via.bin.size))) return;
-      throw std::invalid_argument("the bytes are no " + std::string(value.GetTypeName()));
+      throw std::invalid_argument("the bytes are not a valid " + std::string(value.GetTypeName()));
     }
     if constexpr (kHasJson) {
       value.Clear();

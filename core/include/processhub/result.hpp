@@ -128,7 +128,7 @@ class Result {
   const T* operator->() const { return &const_cast<Result*>(this)->checked(); }
 
   const Error& error() const {
-    if (ok()) throw std::logic_error("processhub::Result: error() of a success");
+    if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
     return *std::get_if<1>(&state_);
   }
 
@@ -144,7 +144,8 @@ class Result {
   }
   /// Apart, so that checked() is inlined.
   [[noreturn, gnu::cold]] void throw_failure() const {
-    throw std::logic_error("processhub::Result: value() of a failure: " + std::get<1>(state_).message);
+    throw std::logic_error("processhub::Result: value() was called on a failed result: " +
+                           std::get<1>(state_).message);
   }
   using Kept = std::conditional_t<detail::kMayBorrow<T>, detail::KeptBytes, detail::NoBytes>;
   std::variant<T, Error> state_;
@@ -165,7 +166,7 @@ class Result<void> {
   bool ok() const { return !error_; }
   explicit operator bool() const { return ok(); }
   const Error& error() const {
-    if (ok()) throw std::logic_error("processhub::Result: error() of a success");
+    if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
     return *error_;
   }
 

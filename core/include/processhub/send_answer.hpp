@@ -65,7 +65,8 @@ struct SendAnswer {
     if (error) return error->error();
     auto decoded = detail::decode_stored<R>(value);
     if (decoded) return decoded;
-    return {ErrorCode::no_reply, "handled, but the answer is another one: " + decoded.error().message};
+    return {ErrorCode::no_reply,
+            "the message was handled, but its answer has an unexpected type: " + decoded.error().message};
   }
 };
 

@@ -82,7 +82,9 @@ class Pending {
   bool ready() const { return answer_->has_value(); }
   /// Throws std::logic_error before it is ready.
   const Result<T>& result() const {
-    if (!ready()) throw std::logic_error("processhub::testing: the answer is not there yet; step time first");
+    if (!ready())
+      throw std::logic_error(
+          "processhub::testing: the answer has not arrived yet; advance the simulated time first");
     return **answer_;
   }
 

@@ -39,7 +39,8 @@ struct TopicMessage {
   template <class M>
   Result<M> as() const {
     if (message != message_name<M>())
-      return {ErrorCode::no_such_message, "'" + message + "' is no '" + std::string(message_name<M>()) + "'"};
+      return {ErrorCode::no_such_message,
+              "'" + message + "' is not a '" + std::string(message_name<M>()) + "'"};
     return decode<M>(body);
   }
 };

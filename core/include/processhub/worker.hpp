@@ -236,10 +236,9 @@ class PROCESSHUB_API WorkerTypes {
     constexpr bool hides_state = !shows && !requires { &W::state; }
     &&!requires { &Members::state; };
     constexpr bool hides_saving = !saves && !requires { &Members::save_state; };
-    static_assert(
-        both || (!hides_state && !hides_saving),
-        "state() and save_state() of a worker class must be public, or its state stays behind when it "
-        "moves; a member that is something else needs another name");
+    static_assert(both || (!hides_state && !hides_saving),
+                  "state() and save_state() of a worker class must be public, or its state is lost when it "
+                  "moves; a member that is something else needs another name");
     if constexpr (!both && shows && requires { &W::merge_state; }) {
       constexpr bool merges = requires(W & w, const std::decay_t<decltype(w.state())>& other) {
         w.merge_state(other);

@@ -202,7 +202,8 @@ class PROCESSHUB_API WorkerContext {
     const auto child = lookup(to);
     for (const auto& instance : child ? child->instances : std::vector<Instance>())
       if (instance.state == InstanceState::running)
-        answers->push_back({instance.ref.node, Error{ErrorCode::unknown, "not asked yet"}});
+        answers->push_back(
+            {instance.ref.node, Error{ErrorCode::unknown, "the request has not been made yet"}});
     *open = answers->size();
     if (answers->empty()) state->finish(no_instance(to));
     for (std::size_t i = 0; i < answers->size(); ++i) {
@@ -218,8 +219,8 @@ class PROCESSHUB_API WorkerContext {
   template <class V = NoView, class Options = FindOptions>
   Asked<ViewPage<V>> find(std::string_view type, Options&& options) {
     static_assert(detail::kMayBeAwaitedUnnamed<Options>,
-                  "g++ 12 destroys what stands in braces inside co_await twice: give it a name, "
-                  "`const ph::FindOptions open{...}; co_await ctx().find<V>(type, open)`");
+                  "g++ 12 destroys a braced temporary inside co_await twice: give it a name, `const "
+                  "ph::FindOptions open{...}; co_await ctx().find<V>(type, open)`");
     auto [id, message, body] = detail::find_call_for<V>(type, options);
     const auto state = std::make_shared<detail::AskedState<ViewPage<V>>>(*this);
     call_raw(id, message, std::move(body), {.timeout = options.timeout},
@@ -418,8 +419,8 @@ class PROCESSHUB_API WorkerContext {
   template <class Given>
   static const std::remove_cvref_t<Given>& named(const std::remove_cvref_t<Given>& value) {
     static_assert(detail::kMayBeAwaitedUnnamed<Given> || !std::is_aggregate_v<std::remove_cvref_t<Given>>,
-                  "g++ 12 destroys what stands in braces inside co_await twice: give it a name, "
-                  "`const ph::ChildSpec spec{...}; co_await ctx().ensure_child(spec)`");
+                  "g++ 12 destroys a braced temporary inside co_await twice: give it a name, `const "
+                  "ph::ChildSpec spec{...}; co_await ctx().ensure_child(spec)`");
     return value;
   }
   static StartOptions ensuring() {

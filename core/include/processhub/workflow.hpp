@@ -220,7 +220,7 @@ std::unique_ptr<W> make_workflow(const Factory& factory) {
     static_assert(kMakes<Factory, W>,
                   "the factory of a workflow takes nothing, and returns W or std::unique_ptr<W>");
     std::unique_ptr<W> object = factory();
-    if (!object) throw std::runtime_error("the factory made nothing");
+    if (!object) throw std::runtime_error("the factory returned null");
     return object;
   }
 }

@@ -151,7 +151,7 @@ bool Supervisor::restart(const Uid& uid) {
   }
   if (child->state != LocalState::running) return false;
   end_demotion(*child);
-  if (successors_.erase(uid) != 0) events_.on_prepare_failed(*child, "it is restarted by hand", false);
+  if (successors_.erase(uid) != 0) events_.on_prepare_failed(*child, "it is being restarted manually", false);
   stop_to_renew(*child, StopReason::restart);
   return true;
 }
@@ -190,8 +190,8 @@ void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
   ++child.restarts;
   if (child.stop_reason == StopReason::restart) {
     ctx_.note(LogPart::children, LogLevel::info,
-              "restarted by hand" + (down.why.empty() ? std::string() : " (" + down.why + ")"), id);
-    ctx_.hook(hook::ChildRestarted{id, {ctx_.self(), last_serial_ + 1}, "restarted by hand"});
+              "restarted manually" + (down.why.empty() ? std::string() : " (" + down.why + ")"), id);
+    ctx_.hook(hook::ChildRestarted{id, {ctx_.self(), last_serial_ + 1}, "restarted manually"});
     launch(child, StartReason::restart);
   } else if (child.durable()) {  // promoted
     launch(child, child.reason == RunReason::move ? StartReason::move : StartReason::takeover);

@@ -32,8 +32,8 @@ Result<void> check_size(std::size_t bytes, const Gateway& to) {
   const auto size = kHeader + bytes;
   if (size <= to.longest) return {};
   return {ErrorCode::invalid, "the request has " + std::to_string(size) + " bytes, and " + to.node.str() +
-                                  " takes " + std::to_string(to.longest) +
-                                  " (max_message_size, and room for its head)"};
+                                  " accepts at most " + std::to_string(to.longest) +
+                                  " (max_message_size, plus the header)"};
 }
 
 ClientCore::ClientCore(NodeId self, std::vector<std::string> nodes, ClientPort& port, bool one_node)
@@ -105,7 +105,8 @@ void ClientCore::send_batch(MessageBatch& batch) {
 
 void ClientCore::route(ClientRequest request) {
   if (request.deadline <= now_)
-    return fail(std::move(request), {ErrorCode::refused, "no way to the child in time; nothing was sent"});
+    return fail(std::move(request),
+                {ErrorCode::refused, "no route to the child was found in time; nothing was sent"});
   if (over_)
     return fail(std::move(request), {ErrorCode::node_down, failure().message + "; nothing was sent"});
   // One that is being drained is not drained anew: under load the answer would always come to an older
@@ -151,7 +152,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   }
   if (!sent)
     return fail(again ? std::move(*again) : std::move(request),
-                {ErrorCode::overloaded, "the request is too large, or too many wait"});
+                {ErrorCode::overloaded, "the request is too large, or too many requests are queued"});
   if (!request.child.empty()) {
     if (auto* way = ways_.find(request.child)) way->last = number;
   }
@@ -336,7 +337,7 @@ void ClientCore::expire() {
     it = waiting_.erase(it);
   }
   ways_.expire(now_, [this](const ClientRequest& request) {
-    give_up(request, {ErrorCode::refused, "no way to the child in time; nothing was sent"});
+    give_up(request, {ErrorCode::refused, "no route to the child was found in time; nothing was sent"});
   });
 }
 

@@ -88,7 +88,7 @@ void ClientCore::leave_silent() {
   const auto speaks = [this](const auto& link) { return usable(link.first) && link.second.silence.speaks(); };
   const auto link = std::ranges::find_if(links_, silent);
   if (link != links_.end() && !one_node_ && std::ranges::any_of(links_, speaks))
-    drop(link->first, {ErrorCode::unknown, link->second.endpoint + " has gone silent"});
+    drop(link->first, {ErrorCode::unknown, link->second.endpoint + " has stopped responding"});
 }
 
 void ClientCore::try_next() {
@@ -176,7 +176,7 @@ void ClientCore::retire_links() {
   }
   for (const auto id : done) {
     if (auto bye = links_.at(id).session.goodbye()) port_.send(id, *bye);
-    drop(id, {ErrorCode::unknown, "the node leaves"});
+    drop(id, {ErrorCode::unknown, "the node is leaving"});
   }
 }
 

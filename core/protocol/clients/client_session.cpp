@@ -52,7 +52,7 @@ Time ClientSession::next_deadline() const {
 
 void ClientSession::on_frame(Time now, std::string_view frame) {
   auto type = take_preamble(frame);
-  if (!type) return end("the node speaks another protocol version, or is no ProcessHub node");
+  if (!type) return end("the peer uses another protocol version, or is not a ProcessHub node");
   switch (*type) {
     case FrameType::hello:
       return on_hello(now, frame);
@@ -111,7 +111,7 @@ void ClientSession::on_session_frame(Time now, std::string_view rest) {
       if (reply) clock_.note(now, replies_.emplace_back(std::move(*reply)).clock);
     }
   });
-  if (!good) end("the node sent a broken frame");
+  if (!good) end("the node sent a malformed frame");
 }
 
 std::optional<AdminReply> ClientSession::take_reply() {

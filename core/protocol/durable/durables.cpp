@@ -19,16 +19,18 @@ Concern concern_of(NodeId stranger, bool member) {
             "compare `store` of the two, and stop the node that has the wrong one"};
   return {
       "store_shared", true,
-      stranger.str() + " uses this store, and is no member here: each durable child runs on one side only",
-      "if the network is cut, mend that; else these are two clusters: hubctl join makes them one, "
-      "or give each a store of its own"};
+      stranger.str() +
+          " uses this store, but is not a member of this cluster: each durable child runs on one side only",
+      "if there is a network partition, fix it; otherwise these are two clusters: merge them with hubctl "
+      "join, or give each its own store"};
 }
 
 std::vector<store::Finding> findings_of(const store::Answer& look) {
   auto findings = look.findings;
   if (look.risk != nullptr)
     findings.push_back(
-        {"store_unsafe", std::string("the store can lose what durable children have answered: ") + look.risk,
+        {"store_unsafe",
+         std::string("the store can lose changes that durable children have acknowledged: ") + look.risk,
          "turn fsync and synchronous_commit on, and name standbys in synchronous_standby_names"});
   return findings;
 }
@@ -47,31 +49,31 @@ std::shared_ptr<const Bytes> current_spec(const Child& child) {
 
 void Durables::list(std::vector<Concern>& out) const {
   if (is_silent())
-    out.push_back({"store_silent", true, silence() + ": durable children answer nobody here",
-                   "the log of this node says what the store says; if nothing, look at its disk, its server, "
-                   "its locks and its synchronous standbys"});
+    out.push_back({"store_silent", true, silence() + ": durable children on this node cannot answer",
+                   "this node's log has the store's error; if there is none, check the store's disk, its "
+                   "server, its locks and its synchronous standbys"});
   else if (slowest_.took >= kSlow)
     out.push_back({"store_slow", false,
                    "the store took " + seconds_text(slowest_.took) +
                        " to answer, and so does every call that changes a durable child",
-                   "look at the load of its disk or server"});
+                   "check the load on the store's disk or server"});
   if (!refused_.empty()) out.push_back(refusal());
   if (ctx_.now < conflicts_.shown_until)
     out.push_back(
         {"store_went_back", true,
-         "the store has lost saves or messages of " + children_text(conflicts_.count) + ", last of '" +
-             conflicts_.last + "': they have restarted from what it has",
+         "the store has lost saves or messages of " + children_text(conflicts_.count) + ", most recently '" +
+             conflicts_.last + "': they have restarted from their stored state",
          "after a restore or a failover to a standby that lagged, answered changes are lost: check them "
          "against your own records"});
   for (const auto& [code, text, advice] : findings_) out.push_back({code, false, text, advice});
   const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
   if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
   if (!unreadable_.empty())
-    out.push_back(
-        {"store_damaged", true,
-         "the store has " + children_text(unreadable_.size()) + " whose spec cannot be read, the first is '" +
-             unreadable_.begin()->second + "'",
-         "bring back a copy of the store, or the version that wrote it; hubctl export shows what is left"});
+    out.push_back({"store_damaged", true,
+                   "the store has " + children_text(unreadable_.size()) +
+                       " whose spec cannot be read, the first is '" + unreadable_.begin()->second + "'",
+                   "restore the store from a backup, or run the version that wrote it; hubctl export shows "
+                   "what is left"});
 }
 
 void Durables::note_conflict(const std::string& id) {
@@ -89,8 +91,8 @@ Concern Durables::refusal() const {
   return {"store_refuses", true,
           "the store refuses a request for " + (id.empty() ? "this node" : "child '" + id + "'") + others +
               ": " + first.why,
-          "the request is retried, and other children go on; end the session that has the lock, or fix what "
-          "the error names"};
+          "the request is retried, and other children are not affected; end the session that has the lock, "
+          "or fix what the error names"};
 }
 
 void Durables::note_refused(const std::vector<store::Refused>& refused) {
@@ -99,7 +101,7 @@ void Durables::note_refused(const std::vector<store::Refused>& refused) {
   refused_ = refused;
   if (!changed) return;
   if (refused_.empty())
-    return ctx_.log(LogPart::children, LogLevel::info, "the store takes all requests again");
+    return ctx_.log(LogPart::children, LogLevel::info, "the store accepts all requests again");
   ctx_.log(LogPart::children, LogLevel::error, refusal().text);
 }
 
@@ -289,9 +291,10 @@ void Durables::note_read(const store::Totals& totals) {
   read_ = true;
   const bool is_new =
       since_ == 0 && totals.entities + totals.messages + totals.dead_letters + totals.delayed == 0;
-  ctx_.log(LogPart::children, LogLevel::info,
-           (is_new ? "the store is new, it has no children, entities or messages: " : "the store is read: ") +
-               store::shown_store(ctx_.config.store));
+  ctx_.log(
+      LogPart::children, LogLevel::info,
+      (is_new ? "the store is new, it has no children, entities or messages: " : "the store is loaded: ") +
+          store::shown_store(ctx_.config.store));
   events_.on_store_read();
 }
 
@@ -378,8 +381,8 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
     case store::Outcome::erased:
       return registry_.remove_spec(uid);
     case store::Outcome::taken:
-      ctx_.note(LogPart::children, LogLevel::warn, "is not started, another durable child of its id lives",
-                id);
+      ctx_.note(LogPart::children, LogLevel::warn,
+                "is not started: another durable child with this id exists", id);
       if (asked_at_ == kNever) next_.look = ctx_.now;  // that child may not be known here
       return registry_sync_.remove_spec(uid);
     case store::Outcome::outdated:

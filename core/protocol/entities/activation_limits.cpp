@@ -24,7 +24,7 @@ void ActivationLimits::list(std::vector<Concern>& out) const {
   if (ctx_.now >= refusal_shown_until_) return;
   out.push_back({"activations_refused", false, last_refusal_,
                  "raise that option, or add nodes; an entity that is not durable, or has a timer or an open "
-                 "call, makes no room"});
+                 "call, cannot be evicted"});
 }
 
 Result<bool> ActivationLimits::admit(const std::string& id, std::size_t active, std::size_t starting) {

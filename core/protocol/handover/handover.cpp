@@ -143,7 +143,7 @@ void Handover::on_freeze_failed(const LocalChild& local, const event::WorkerFroz
     return supervisor_.stop(local.uid, StopReason::conflict);
   }
   if (!answer.deferred && (!answer.busy || plan_.cold_if_refused)) return refuse(local, answer.why);
-  ctx_.note(LogPart::moves, LogLevel::info, "moves later, " + answer.why, local.spec->spec.id);
+  ctx_.note(LogPart::moves, LogLevel::info, "move postponed: " + answer.why, local.spec->spec.id);
   undo(local.uid, answer.why);
 }
 
@@ -154,7 +154,7 @@ void Handover::refuse(const LocalChild& local, const std::string& why) {
   if (!plan_.cold_if_refused) {
     stuck_[uid] = {local.serial, false, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
-              "stays here for now, its state cannot be handed over (" + why + ")", id);
+              "stays on this node for now: its state cannot be handed over (" + why + ")", id);
     return undo(uid, why);
   }
   ctx_.note(LogPart::moves, LogLevel::warn,
@@ -383,7 +383,7 @@ std::string Handover::why_stuck(const LocalChild& local, bool belongs_here) cons
   if (found == stuck_.end() || found->second.serial != local.serial) return {};
   const auto& [serial, waits, why] = found->second;
   if (waits) return "its state cannot be read here, and is kept for a node that can (" + why + ")";
-  return belongs_here ? "" : "it stays here, its state cannot be handed over (" + why + ")";
+  return belongs_here ? "" : "it stays on this node: its state cannot be handed over (" + why + ")";
 }
 
 void Handover::list_one(const Uid& uid, NodeId from, NodeId to, Phase phase, Time since,
@@ -439,7 +439,8 @@ void Handover::on_overdue(const Uid& uid, Outgoing& out) {
     send_state(uid, out);
   } else if (out.phase == Phase::frozen) {
     ctx_.note(LogPart::moves, LogLevel::warn,
-              out.to.str() + " was not ready in time, the child stays here for now", local->spec->spec.id);
+              out.to.str() + " was not ready in time, so the child stays on this node for now",
+              local->spec->spec.id);
     undo(uid, "not in time");
   } else {
     commit(uid, out);

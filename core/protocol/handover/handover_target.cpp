@@ -167,7 +167,8 @@ void Handover::on_prepare_failed(const LocalChild& local, const std::string& why
     in->unread = why;
     return begin_looking();
   }
-  ctx_.note(LogPart::moves, LogLevel::warn, "cannot take its state here (" + why + ")", local.spec->spec.id);
+  ctx_.note(LogPart::moves, LogLevel::warn, "cannot load its state on this node (" + why + ")",
+            local.spec->spec.id);
   if (in == nullptr || in->phase < Phase::preparing) return;
   links_.send(in->from, Lane::control, HandoverAbort{local.uid, in->attempt, why});
   incoming_.erase(local.uid);
@@ -247,7 +248,8 @@ void Handover::activate(LocalChild& local) {
     stuck_[local.uid] = {local.serial, true, why};
     ctx_.note(LogPart::moves, LogLevel::warn,
               "waits: its state, from " + from.str() + ", cannot be read here (" + why +
-                  "). It is kept for a node that can; a restart by hand begins anew from the args",
+                  "). The state is kept for a node that can read it; a manual restart discards it and starts "
+                  "from the args",
               local.spec->spec.id);
   }
   merged_[local.uid].insert(loser);  // should it come back: this is its state

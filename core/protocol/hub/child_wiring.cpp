@@ -107,7 +107,7 @@ void ChildWiring::on_failed(const LocalChild& child, const std::string& why) {
 }
 
 void ChildWiring::on_restless(const LocalChild& child, const std::string& why) {
-  hub_.ctx.note(LogPart::moves, LogLevel::info, "moves later, " + why, child.spec->spec.id);
+  hub_.ctx.note(LogPart::moves, LogLevel::info, "move postponed: " + why, child.spec->spec.id);
   if (auto* known = hub_.registry.find(child.uid)) hub_.placement.enqueue(*known);
 }
 

@@ -87,9 +87,10 @@ void ClusterWiring::on_quorum(bool has) {
     hub_.placement.reconsider_all();
   } else {
     if (had)
-      hub_.ctx.log(LogPart::quorum, LogLevel::error, "no quorum on this side: all children stop");
+      hub_.ctx.log(LogPart::quorum, LogLevel::error, "quorum lost: all children on this node stop");
     else
-      hub_.ctx.log(LogPart::quorum, LogLevel::warn, "no quorum yet: nothing runs here before there is one");
+      hub_.ctx.log(LogPart::quorum, LogLevel::warn,
+                   "no quorum yet: this node runs no workers until it has a quorum");
     hub_.own.commands.lock(Commands::Holder::quorum, "no quorum");
     if (had) hub_.ctx.hook(hook::QuorumLost{std::move(members)});
     hub_.own.commands.refuse_without_quorum();
@@ -105,7 +106,7 @@ void ClusterWiring::on_peer_message(NodeId peer, Message message) { dispatcher_.
 /// arrive before the takeover.
 Result<void> ClusterWiring::take_crash_report(const Principal& who, std::string_view report) {
   auto mark = decode_body<CrashMark>(report);
-  if (!mark || mark->released) return {ErrorCode::invalid, "crashed: the argument is no crash mark"};
+  if (!mark || mark->released) return {ErrorCode::invalid, "crashed: the argument is not a crash mark"};
   if (auto refused = node_refusal(who, mark->node.name())) return std::move(*refused);
   if (!hub_.membership.members().contains(mark->node))
     return {ErrorCode::invalid, "crashed: " + mark->node.str() + " is not a member of this cluster"};
@@ -142,7 +143,7 @@ Result<void> ClusterWiring::use_options(const std::string& options) {
   HubConfig config;  // nothing else of it counts for strategies
   set_cluster_options(config, options);
   if (!hub_.ctx.identity.make_strategies || cluster_wide_options(config) != options)
-    return {ErrorCode::invalid, "this node does not know all of them"};
+    return {ErrorCode::invalid, "this node does not support all of these options"};
   auto made = hub_.ctx.identity.make_strategies(config);
   if (!made) return made.error();
   auto& other = *made;

@@ -38,7 +38,7 @@ Time not_after(Event& event) {
       event);
 }
 
-const Error kNoQuorum{ErrorCode::partitioned, "no quorum on this side"};
+const Error kNoQuorum{ErrorCode::partitioned, "this node has no quorum"};
 
 /// There may never be one again: only what has a time limit of its own waits for it, and no start does.
 bool fails_without_quorum(const Event& event) {
@@ -67,7 +67,7 @@ void Commands::take(Event&& event) {
   const int priority = dispatch != nullptr ? dispatch->priority : 0;
   if (quorum_.lost() && fails_without_quorum(event)) return refuse(event, kNoQuorum);
   if (queue_.discards(priority))
-    return refuse(event, {ErrorCode::discarded, "the queue is locked and takes nothing in"});
+    return refuse(event, {ErrorCode::discarded, "the event queue is locked and discards new events"});
   auto* timeout = timeout_of(event);
   if (timeout != nullptr) *timeout = in_range(*timeout);
   const Time deadline = std::min(not_after(event), timeout == nullptr ? kNever : ctx_.now + *timeout);
@@ -100,7 +100,7 @@ std::optional<Event> Commands::next() {
   auto next = queue_.pop();
   for (; next && not_after(next->first) < ctx_.now; next = queue_.pop())
     refuse(next->first,
-           {ErrorCode::timeout, "the request came to its turn after its deadline; nothing was done"});
+           {ErrorCode::timeout, "the request's deadline passed while it was queued; nothing was done"});
   if (!next) return std::nullopt;
   const auto waited = ctx_.now - next->second;
   ctx_.stats.queue_wait_max = std::max(ctx_.stats.queue_wait_max, waited);
@@ -129,7 +129,8 @@ void Commands::on(event::UnlockQueue& e) {
   }
   ctx_.emit(effect::CompleteVoid{
       e.token,
-      Error{ErrorCode::invalid, "this node has no lock with this token: it was freed, or is another's"}});
+      Error{ErrorCode::invalid,
+            "this node has no lock with this token: the lock was released, or belongs to another node"}});
 }
 
 void Commands::lock(Holder holder, std::string reason) {
@@ -156,7 +157,7 @@ void Commands::tick() {
   }
   note_level(before);
   for (auto& event : queue_.take_overdue(ctx_.now))
-    refuse(event, {ErrorCode::timeout, "the queue stayed locked until the deadline"});
+    refuse(event, {ErrorCode::timeout, "the event queue stayed locked until the deadline"});
 }
 
 void Commands::measure() {

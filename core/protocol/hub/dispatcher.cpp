@@ -46,9 +46,9 @@ void Dispatcher::on(event::DispatchEvent& e) {
     const UserNews news{e.name, e.body, static_cast<std::uint32_t>(e.priority)};
     for (auto peer : hub_.membership.up_peers())
       if (!hub_.links.send(peer, Lane::data, news, how) && hub_.links.has_session(peer))
-        hub_.ctx.log(
-            LogPart::links, LogLevel::warn,
-            "the event '" + e.name + "' does not reach " + peer.str() + ": link_ring_bytes wait for it");
+        hub_.ctx.log(LogPart::links, LogLevel::warn,
+                     "the event '" + e.name + "' was not sent to " + peer.str() +
+                         ": the send buffer for that node is full (link_ring_bytes)");
   }
   hub_.ctx.emit(effect::UserEvent{std::move(e.name), e.from ? e.from : hub_.ctx.self(), std::move(e.body)});
 }

@@ -36,13 +36,12 @@ Result<void> Maintenance::drain() {
   if (drained_ || departure_.leaving()) return {};
   if (!membership_.joined()) return {ErrorCode::refused, "this node has not joined yet"};
   const auto view = membership_.eligible_view();
-  if (view.members.size() < 2)
-    return {ErrorCode::refused, "no other node is there that could take its children"};
+  if (view.members.size() < 2) return {ErrorCode::refused, "no other node can take this node's children"};
   drained_ = true;
   drained_since_ = ctx_.now;
-  ctx_.log(
-      LogPart::hub, LogLevel::info,
-      "drained by hand: gives its " + std::to_string(supervisor_.count()) + " children away and takes none");
+  ctx_.log(LogPart::hub, LogLevel::info,
+           "drain requested: this node hands over its " + std::to_string(supervisor_.count()) +
+               " children and accepts no new ones");
   placement_.facts().keep_without_heir(true);
   membership_.set_status(MemberStatus::leaving);
   return {};
@@ -51,7 +50,7 @@ Result<void> Maintenance::drain() {
 void Maintenance::undrain() {
   if (!drained_ || departure_.leaving()) return;
   drained_ = false;
-  ctx_.log(LogPart::hub, LogLevel::info, "takes children again");
+  ctx_.log(LogPart::hub, LogLevel::info, "this node accepts children again");
   membership_.set_status(MemberStatus::synced);
 }
 
@@ -63,7 +62,7 @@ void Maintenance::note_freeze(std::uint64_t number) {
   if (before == moves_held()) return;
   ctx_.log(
       LogPart::moves, LogLevel::warn,
-      moves_held() ? "frozen: no child moves or is taken over until this is undone" : "no longer frozen");
+      moves_held() ? "frozen: no child moves or is taken over until hubctl unfreeze" : "no longer frozen");
   settlement_.note_change();
   placement_.hold_moves(moves_held());
 }

@@ -21,8 +21,8 @@ void StallGuard::on_away(Duration away) {
   const auto peers = membership_.up_peers();
   if (peers.empty() || departure_.terminated()) return;
   ctx_.log(LogPart::hub, LogLevel::warn,
-           "this process was away for " + seconds_text(away) +
-               ": nothing runs until the others have said what they took over");
+           "this process was paused for " + seconds_text(away) +
+               ": no workers run here until the other nodes have reported which children they took over");
   stall(peers);
 }
 
@@ -30,8 +30,8 @@ void StallGuard::on_held_down(NodeId by) {
   if (departure_.terminated() || stalled_) return;
   ctx_.log(LogPart::hub, LogLevel::warn,
            by.str() +
-               " held this node down: nothing runs until the others have said what they "
-               "took over");
+               " considered this node down: no workers run here until the other nodes have reported which "
+               "children they took over");
   stall(membership_.up_peers());
 }
 
@@ -62,7 +62,7 @@ void StallGuard::check() {
     if (!have_answered()) return;
     stalled_ = false;
     ctx_.log(LogPart::hub, LogLevel::info,
-             "the others have answered: children go on here unless they run elsewhere by now");
+             "the other nodes have answered: children resume here unless they now run elsewhere");
     placement_.set_active(!quorum_.lost());
     for (const auto& uid : supervisor_.all())
       if (auto* child = registry_.find(uid)) placement_.enqueue(*child);

@@ -133,7 +133,7 @@ bool ClientLinks::make_room(const Hello& newcomer) {
 }
 
 void ClientLinks::refuse_one_too_many(RouteId route, const Hello& h) {
-  const auto why = "this node has " + std::to_string(kMaxClients) + " clients, and takes no more";
+  const auto why = "this node has " + std::to_string(kMaxClients) + " clients, which is the limit";
   if (const auto n = ++refused_as_too_many_; (n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,
              "refused a client: " + why + " (" + std::to_string(n) + " so far)");
@@ -163,7 +163,7 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
   ++ctx_.stats.messages_in;
   ctx_.housekeeping.request();
   if (part.kind != message_kind<AdminRequest>() && part.kind != message_kind<CallRequest>())
-    return handshake_.bad_frame("client message that is no request");
+    return handshake_.bad_frame("client message that is not a request");
   auto message = decode_message(part.kind, part.body, part.owner);
   if (!message) return handshake_.bad_frame("client request that does not parse");
   if (ctx_.tap != nullptr) ctx_.tap->note(tapped(Hop::received, {}, *message));

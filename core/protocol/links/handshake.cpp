@@ -68,10 +68,10 @@ bool Handshake::acceptable(const Hello& h, std::optional<RouteId> route) {
   }
   if (h.version_min > kProtocolVersion || h.version_max < kProtocolVersion) {
     refuse(route, {ctx_.config.hub_id, h.self.id, ctx_.self(),
-                   "protocol version " + std::to_string(kProtocolVersion) + " is spoken here, not " +
+                   "this node supports protocol version " + std::to_string(kProtocolVersion) + ", not " +
                        std::to_string(h.version_min) + ".." + std::to_string(h.version_max),
                    0});
-    bad_frame("hello with a protocol version that is not spoken here");
+    bad_frame("hello with an unsupported protocol version");
     return false;
   }
   if (!is_utf8(h.self.id.name())) {

@@ -216,7 +216,7 @@ void Links::on_node_hello(std::optional<RouteId> route, const Hello& h) {
   if (admission.refusal) handshake_.refuse(route, *admission.refusal);
   if (!admission.accept) return;
   if (!peers_.contains(h.self.id) && strangers_.size() >= kMaxStrangers)
-    return handshake_.bad_frame("hello of one stranger too many");
+    return handshake_.bad_frame("hello while too many unknown nodes are connecting");
   auto [at, stranger] = peers_.try_emplace(h.self.id);
   auto& peer = at->second;
   if (stranger) strangers_[h.self.id] = ctx_.now;
@@ -309,7 +309,7 @@ void Links::on_peer_frame(NodeId id, const SessionHeader& header, std::string_vi
   const auto deliver = [this, id](const Part& part) { on_part(id, part); };
   const auto skim = [this, id](std::string_view parts) { return events_.on_peer_parts(id, parts); };
   if (session->on_frame(ctx_.now, header, rest, deliver, skim)) return;
-  handshake_.bad_frame("session frame with broken contents");
+  handshake_.bad_frame("session frame with malformed contents");
   end_session(id);
   open(id, peers_[id].endpoint);
 }
@@ -339,7 +339,7 @@ void Links::on(const event::RouteFrame& f) {
       if (auto session = take_u64(in)) clients_.on_goodbye(*session);  // its goodbye
       return;
     default:
-      return handshake_.bad_frame("frame type that has no place here");
+      return handshake_.bad_frame("unexpected frame type");
   }
 }
 
@@ -353,14 +353,14 @@ void Links::on(const event::LinkFrame& f) {
     case FrameType::reset:
       return on_reset(f.link, in);
     default:
-      return handshake_.bad_frame("frame type that has no place here");
+      return handshake_.bad_frame("unexpected frame type");
   }
 }
 
 void Links::on_refusal(LinkId link, std::string_view body) {
   auto refusal = decode_front<Refusal>(body);
   if (!refusal || refusal->hub_id != ctx_.config.hub_id || refusal->to != ctx_.self())
-    return handshake_.bad_frame("refusal for another");
+    return handshake_.bad_frame("refusal that is malformed or addressed to another node");
   const auto seed =
       std::find_if(seeds_.begin(), seeds_.end(), [link](const auto& one) { return one.second.link == link; });
   // Each hello is refused. The first refusal of a join by hand closes the link; a second must not end the

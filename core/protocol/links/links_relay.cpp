@@ -84,13 +84,13 @@ void Links::on_relayed(NodeId from, std::string_view frame) {
   if (type == FrameType::hello) {
     auto hello = decode_front<Hello>(in);
     if (!hello || hello->self.id != from || hello->role != PeerRole::node)
-      return handshake_.bad_frame("relayed hello of another");
+      return handshake_.bad_frame("relayed hello that does not match its sender");
     if (handshake_.acceptable(*hello, std::nullopt)) on_node_hello(std::nullopt, *hello);
     return;
   }
   const auto header = type == FrameType::session ? take_session_header(in) : std::nullopt;
   if (!header || peer_for_session(header->session) != from)
-    return handshake_.bad_frame("relayed frame of another");
+    return handshake_.bad_frame("relayed frame that does not match its sender");
   events_.on_heard_through(from);
   on_peer_frame(from, *header, in);
 }

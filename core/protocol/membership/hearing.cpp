@@ -47,7 +47,7 @@ void Hearing::tick() {
     if (peer.asked)
       ctx_.log(LogPart::links, LogLevel::warn,
                "the publications of " + id.str() + " at " + member.record.pub +
-                   " do not arrive: they come over its session, which costs more");
+                   " do not arrive: they are received over the slower request connection instead");
   }
 }
 
@@ -59,11 +59,12 @@ std::size_t Hearing::unheard() const {
 void Hearing::list(std::vector<Concern>& out) const {
   for (const auto& [id, peer] : peers_) {
     if (!peer.asked || !membership_.is_up(id)) continue;
-    out.push_back(
-        {"publications_blocked", false,
-         "what " + std::string(id.name()) + " publishes at " + membership_.members().at(id).record.pub +
-             " does not arrive, and comes over its session",
-         "let this port through the firewall; pub_listen fixes it, pub_advertise tells another address"});
+    out.push_back({"publications_blocked", false,
+                   "the publications of " + std::string(id.name()) + " at " +
+                       membership_.members().at(id).record.pub +
+                       " do not arrive, and are received over the slower request connection instead",
+                   "open this port in the firewall; pub_listen sets a fixed port, and pub_advertise "
+                   "announces another address"});
   }
 }
 

@@ -13,14 +13,14 @@ void JoinRequests::join(const event::JoinCluster& request, const MemberRecord& s
   const auto* seed = seeds_.find(request.endpoint);
   if (request.endpoint == self.router || (seed != nullptr && seed->is_own()))
     return refuse(request.endpoint + " is this node's own address");
-  if (self.status == MemberStatus::leaving) return refuse("this node leaves");
+  if (self.status == MemberStatus::leaving) return refuse("this node is leaving");
   const bool fresh = seeds_.add(request.endpoint);
   open_.push_back({request.token, request.endpoint, ctx_.now + request.timeout, fresh, {}});
   if (const auto known = members_.up_at(request.endpoint)) {
     open_.back().met = known;
     return check();
   }
-  ctx_.log(LogPart::membership, LogLevel::info, "joins the cluster at " + request.endpoint);
+  ctx_.log(LogPart::membership, LogLevel::info, "joining the cluster at " + request.endpoint);
   links_.try_endpoint(request.endpoint);
 }
 
@@ -74,8 +74,8 @@ void JoinRequests::check() {
       continue;
     }
     open_.erase(open_.begin() + static_cast<std::ptrdiff_t>(i));
-    const auto why = join.met ? join.met.str() + " answered, but the nodes do not agree yet on who is there"
-                              : "nobody answered at " + join.endpoint;
+    const auto why = join.met ? join.met.str() + " answered, but the nodes do not agree on the membership yet"
+                              : "no node answered at " + join.endpoint;
     end(join, done ? Result<void>() : Result<void>(ErrorCode::timeout, why));
   }
 }

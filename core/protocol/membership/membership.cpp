@@ -155,19 +155,20 @@ LinkEvents::Admission Membership::on_hello(const Hello& h) {
       ctx_.log(LogPart::membership, LogLevel::error,
                "refused a second node named '" + std::string(id.name()) + "' at " + h.self.router);
     }
-    out.refusal =
-        refusal(id, "the name '" + std::string(id.name()) + "' is taken by a living node at " + self_.router);
+    out.refusal = refusal(
+        id, "the name '" + std::string(id.name()) + "' is taken by a running node at " + self_.router);
     return out;
   }
   if (use_different_stores(self_.types, h.self.types, ctx_.identity.store)) {
-    out.refusal = refusal(id, "its store is another one than that of " + self_.router + " (" +
-                                  store::shown_store(ctx_.config.store) +
-                                  "), or a copy of it: all nodes need the same file, or the same database");
+    out.refusal =
+        refusal(id, "the joining node's store differs from that of " + self_.router + " (" +
+                        store::shown_store(ctx_.config.store) +
+                        "), or is a copy of it: all nodes need the same file, or the same database");
     return out;
   }
   const auto* old = members_.up_life_of(id);
   if (old != nullptr && old->record.id.incarnation() > id.incarnation()) {
-    out.refusal = refusal(id, "a later life of '" + std::string(id.name()) + "' is a member");
+    out.refusal = refusal(id, "a newer incarnation of '" + std::string(id.name()) + "' is a member");
     out.refusal->highest_incarnation = old->record.id.incarnation();
     return out;
   }
@@ -190,7 +191,7 @@ LinkEvents::Admission Membership::challenge(const Member& old, const Hello& h) {
   if (challenge.newcomer == id && challenge.answered) {
     challengers_.erase(old.record.id);
     out.refusal = refusal(
-        id, "the name '" + std::string(id.name()) + "' is taken by a living node at " + old.record.router);
+        id, "the name '" + std::string(id.name()) + "' is taken by a running node at " + old.record.router);
     ctx_.log(LogPart::membership, LogLevel::error,
              "refused a second node named '" + std::string(id.name()) + "' at " + h.self.router);
     return out;
@@ -352,7 +353,7 @@ Result<void> Membership::forget(std::string_view name) {
   std::vector<NodeId> lost;
   for (const auto& [id, m] : members()) {
     if (id.name() != name) continue;
-    if (is_up(m)) return {ErrorCode::invalid, node + " is up: only one that is down can be forgotten"};
+    if (is_up(m)) return {ErrorCode::invalid, node + " is up: only a node that is down can be forgotten"};
     if (m.liveness == Liveness::down && !m.forgotten) lost.push_back(id);
   }
   if (lost.empty()) return {ErrorCode::invalid, "no " + node + " is down"};

@@ -57,7 +57,7 @@ void Membership::on(NodeId from, const MemberNews& news) {
   if (news.verdict == Verdict::forgotten) {
     if (is_up(m) || std::exchange(m.forgotten, true)) return;
     ctx_.log(LogPart::membership, LogLevel::info,
-             "node " + news.node.str() + " does not come back, it was said");
+             "node " + news.node.str() + " was marked as gone for good (hubctl forget)");
     return events_.on_suspicion();  // only what is shown of it changes
   }
   if (news.verdict == Verdict::left) {
@@ -83,7 +83,7 @@ void Membership::on(NodeId from, const Members& news) {
   for (const auto& r : news.up) {
     if (r.id.name() == ctx_.self().name()) {
       if (r.id.incarnation() > ctx_.self().incarnation()) {
-        return events_.terminate("a newer life of this node's name, " + r.id.str() + ", is in the cluster");
+        return events_.terminate("a newer incarnation of this node, " + r.id.str() + ", is in the cluster");
       }
       continue;
     }

@@ -26,8 +26,10 @@ bool OptionChange::on_other(NodeId node, const std::string& options, std::uint64
   if (!use(options, std::max(rank, kHolds) - kHolds)) return false;
   if (met_) tell_all();  // who was out of reach together with this node
   if (options != wish_)
-    ctx_.log(LogPart::membership, LogLevel::warn,
-             differs + "; it joins with those of the cluster, and its own count once all nodes have them");
+    ctx_.log(
+        LogPart::membership, LogLevel::warn,
+        differs +
+            "; this node joins with the cluster's options, and its own take effect once all nodes have them");
   return true;
 }
 
@@ -69,7 +71,7 @@ bool OptionChange::all_wish_the_same() const {
 bool OptionChange::use(const std::string& options, std::uint64_t changes) {
   if (const auto used = events_.use_options(options); !used) {
     ctx_.log(LogPart::membership, LogLevel::error,
-             "cannot take over the cluster-wide options of the others: " + used.error().message);
+             "cannot adopt the cluster-wide options of the other nodes: " + used.error().message);
     return false;
   }
   const auto before = links_.options();
@@ -90,16 +92,18 @@ void OptionChange::count(std::uint64_t changes) {
 void OptionChange::list(std::vector<Concern>& out) const {
   if (wish_ == links_.options()) return;
   if (!ctx_.config.adopt_options) {
-    out.push_back({"options_old", false,
-                   "was started with other cluster-wide options than those that count now: " +
-                       options_change(wish_, links_.options()),
-                   "write the new ones into its configuration before it starts again, or it is refused"});
+    out.push_back(
+        {"options_old", false,
+         "was started with cluster-wide options that differ from those now in effect: " +
+             options_change(wish_, links_.options()),
+         "put the new options in the node's configuration before it restarts, or it will be refused"});
     return;
   }
   out.push_back(
       {"options_wait", false,
        "its configuration has other cluster-wide options: " + options_change(links_.options(), wish_),
-       "they count once all nodes have them: configure the others alike, and restart them one by one"});
+       "the options take effect once all nodes have them: give the other nodes the same options, and restart "
+       "them one by one"});
 }
 
 }  // namespace processhub::protocol

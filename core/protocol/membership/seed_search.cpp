@@ -37,8 +37,8 @@ void SeedSearch::on_seed_down(const std::string& endpoint, bool barred, bool joi
   if (std::exchange(seed->barred, barred) == barred || !barred) return;
   ctx_.log(LogPart::membership, LogLevel::error,
            endpoint + " does not accept this node's key" +
-               (joined ? "" : ": nothing is started here before it is let in") +
-               "; its .pub belongs into the allow_dir there");
+               (joined ? "" : ": no children start here until the key is accepted") +
+               "; add this node's .pub file to allow_dir on that node");
 }
 
 bool SeedSearch::take_turn() {
@@ -111,11 +111,12 @@ void SeedSearch::list(std::vector<Concern>& out, bool joined) const {
   if (joined && is_lost())
     out.push_back({"alone", true,
                    "runs alone: none of its seeds (" + others + ") has ever led to another node",
-                   "start the others, or correct the seeds; a name must stand for all nodes"});
+                   "start the other nodes, or correct the seeds; a host name must resolve to all nodes"});
   for (const auto& seed : seeds_.all())
     if (seed.barred)
-      out.push_back({"key_refused", true, "its key is not accepted at " + seed.endpoint,
-                     "put its .pub into the allow_dir there, or give it the cluster's key"});
+      out.push_back(
+          {"key_refused", true, "its key is not accepted at " + seed.endpoint,
+           "add this node's .pub file to allow_dir on that node, or give this node the cluster's key"});
 }
 
 Time SeedSearch::next_deadline(bool joined) const {

@@ -18,7 +18,8 @@ void CallEnds::end(const ReplyRef& to, Result<Bytes>&& result) {
 void CallEnds::send(NodeId origin, CallReply& reply) {
   if (links_.give(origin, reply, Sending::as_answer(reply))) return;
   // That node reads too slowly. Whoever waits there is told at least that much, at once.
-  give_up_answer(reply, ctx_.config.max_message_size, "the answer does not fit into the link, which is full");
+  give_up_answer(reply, ctx_.config.max_message_size,
+                 "the answer cannot be sent: the link's send buffer is full");
   if (links_.give(origin, reply, Sending::as_answer(reply, Sending::kSpare))) return;
   ctx_.count_dead_letter(links_.has_session(origin) ? ErrorCode::overloaded : ErrorCode::node_down);
 }

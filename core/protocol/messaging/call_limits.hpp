@@ -110,10 +110,9 @@ class CallDeaths {
   std::optional<Error> note(NodeId died) {
     if (!first_) first_ = died;
     if (!died || died == first_) return std::nullopt;
-    return Error{ErrorCode::unknown,
-                 first_.str() + " and then " + died.str() +
-                     " were lost with the call in flight; it may have ended them, and goes "
-                     "to no third node"};
+    return Error{ErrorCode::unknown, first_.str() + " and then " + died.str() +
+                                         " were lost with the call in flight; the call may have crashed "
+                                         "them, so it is not retried on a third node"};
   }
 
  private:

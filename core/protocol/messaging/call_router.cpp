@@ -149,11 +149,12 @@ void CallRouter::send(CallRequest& request, NodeId to, Time until) {
     if (auto knows = check_knows_keys_and_views(to, request); !knows)
       return ends_.fail(request, knows.error());
   if (++request.hops > kMaxHops)
-    return ends_.fail(request, ErrorCode::moved, "child '" + request.id + "' moves faster than the message");
+    return ends_.fail(request, ErrorCode::moved,
+                      "child '" + request.id + "' keeps moving: the message was forwarded too many times");
   // Its caller has given up, and may have sent later calls on a shorter way.
   if (request.token != 0 && request.hops > 1 && until <= ctx_.now)
     return ends_.fail(request, ErrorCode::timeout,
-                      "child '" + request.id + "' has moved before it got to the call");
+                      "child '" + request.id + "' moved before it handled the call");
   request.timeout = std::max(Duration::zero(), until - ctx_.now);
   const NodeId origin = request.origin;
   if (origin == ctx_.self()) request.origin = {};  // the receiver knows who sends

@@ -30,7 +30,8 @@ Result<void> CallRouter::check_knows_keys_and_views(NodeId node, const CallReque
   if (node == ctx_.self()) return {};
   const auto member = membership_.members().find(node);
   if (member == membership_.members().end() || !member->second.record.types)
-    return {ErrorCode::moved, ctx_.self().str() + " has not met " + node.str() + " yet"};
+    return {ErrorCode::moved,
+            ctx_.self().str() + " has not completed a handshake with " + node.str() + " yet"};
   if (knows_keys_and_views(member->second.record.types)) return {};
   return refusal_by_older_node(node, request.message);
 }

@@ -50,7 +50,7 @@ bool HeldMessages::ends_nowhere(const CallRequest& request) {
   const auto* child = registry_.winner(request.id);
   const auto why = child == nullptr ? std::string() : placement_.facts().why_nowhere(*child);
   if (why.empty()) return false;
-  ends_.fail(request, ErrorCode::stopped, "child '" + request.id + "' runs nowhere: " + why);
+  ends_.fail(request, ErrorCode::stopped, "child '" + request.id + "' is not running on any node: " + why);
   return true;
 }
 

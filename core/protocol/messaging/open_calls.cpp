@@ -189,7 +189,8 @@ void OpenCalls::answer_client(const OpenCall& call, Result<Bytes>&& result) {
   if (reply.code == ErrorCode::node_down && !reply.answered && !links_.has_session(call.at))
     reply.at = call.at;
   if (links_.clients().give(call.client, reply, Sending::as_answer(reply))) return;
-  give_up_answer(reply, ctx_.config.max_message_size, "the answer does not fit: the client reads too slowly");
+  give_up_answer(reply, ctx_.config.max_message_size,
+                 "the answer cannot be sent: the client reads too slowly");
   links_.clients().give(call.client, reply, Sending::as_answer(reply, Sending::kSpare));
 }
 

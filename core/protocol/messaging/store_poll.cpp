@@ -153,12 +153,11 @@ void StorePoll::list(std::vector<Concern>& out) const {
   blocked_.list(out);
   const auto& example = receivers_.strays.count != 0 ? receivers_.strays : marked_.strays;
   if (const auto count = receivers_.strays.count + marked_.strays.count; count != 0)
-    out.push_back(
-        {"messages_undeliverable", false,
-         "sent messages wait for '" + example.first + "', which " + example.why +
-             (count > 1 ? ", and for " + std::to_string(count - 1) + " more" : ""),
-         "start it as a durable child, or declare a durable entity type; else see hubctl messages, and "
-         "drop them"});
+    out.push_back({"messages_undeliverable", false,
+                   "sent messages wait for '" + example.first + "', which " + example.why +
+                       (count > 1 ? ", and for " + std::to_string(count - 1) + " more" : ""),
+                   "start it as a durable child, or declare a durable entity type; otherwise list the "
+                   "messages with hubctl messages, and drop them"});
   if (!totals_ || (totals_->messages == 0 && totals_->dead_letters == 0) ||
       !placement_.facts().partitions().polls(0))
     return;

@@ -32,7 +32,7 @@ Step next_step(const RunningFacts& f) {
   // While somebody may run it, the new owner asks for it.
   if (f.has_owners || !f.leaving) return {};
   if (f.newcomer_expected) return {Act::wait};
-  return stop(StopReason::shutdown, "stopped, no member is left to hand it to");
+  return stop(StopReason::shutdown, "stopped, no node is left to take it over");
 }
 
 Step next_step(const ReplicaFacts& f) {

@@ -232,19 +232,20 @@ std::string PlacementFacts::why_waiting(const Child& child) const {
   if (const auto* local = supervisor_.find(child.uid)) return handover_.why_stuck(*local, belongs_here);
   if (!belongs_here) return {};
   if (child.value->quarantined()) return "it is quarantined until it is restarted or stopped";
-  if (child.value->failed) return "it failed, and is not started until somebody says so";
-  if (!active_) return "this node may run nothing now: no quorum, or it was away";
+  if (child.value->failed) return "it has failed, and does not run until it is restarted";
+  if (!active_ && quorum_.lost()) return "this node runs no workers: it has no quorum";
+  if (!active_) return "this node runs no workers until the other nodes report which children they took over";
   if (!membership_.joined()) return "this node has not joined yet";
-  if (!membership_.agreed()) return "the nodes do not agree yet on who is there";
-  if (!settled()) return "what other nodes run is not known yet";
+  if (!membership_.agreed()) return "the nodes do not agree on the membership yet";
+  if (!settled()) return "this node does not know yet which children the other nodes run";
   const auto* other = instances(child).other_lister();
   if (is_held(child, other)) return "redistribution is frozen";
-  if (events_.runs_out_of_sight(child)) return "a node that is no member here has claimed it in the store";
+  if (events_.runs_out_of_sight(child)) return "a node outside this cluster has claimed it in the store";
   if (reservations_.contains(child.uid)) return "a generation is being reserved";
-  if (other != nullptr) return "it is asked for from " + std::string(other->node.name());
+  if (other != nullptr) return "a handover was requested from " + std::string(other->node.name());
   if (instances(child).first_unresolved())
-    return "a node that was to start it has not said what became of it";
-  return "its turn comes";
+    return "a node that was chosen to start it has not reported the result";
+  return "it is queued to start";
 }
 
 std::string PlacementFacts::why_nowhere(const Child& child) const {

@@ -98,9 +98,9 @@ bool Placement::resolve_conflict(Child& child) {
   ctx_.hook(hook::ChildConflict{child.spec->spec.id, winner->uid, child.uid});
   // Equal specs: several nodes declare it and had not met yet. Nobody's wish is lost.
   const bool equal = winner->spec->spec.kind == child.spec->spec.kind;
-  const auto* what = equal               ? "started by several nodes, the earliest start counts"
-                     : winner->durable() ? "started twice with different specs, the durable one counts"
-                                         : "started twice with different specs, the earliest start counts";
+  const auto* what = equal               ? "started by several nodes, the earliest start wins"
+                     : winner->durable() ? "started twice with different specs, the durable one wins"
+                                         : "started twice with different specs, the earliest start wins";
   ctx_.note(LogPart::moves, equal ? LogLevel::info : LogLevel::warn, what, child.spec->spec.id);
   registry_.remove_spec(child.uid);
   return true;

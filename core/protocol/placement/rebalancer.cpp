@@ -61,8 +61,8 @@ void Rebalancer::shift(const LoadShift& shift) {
     owners.clear();
     owners_.find(key, *child->spec->spec.kind, owners);
     if (owners != wanted) continue;
-    ctx_.note(LogPart::moves, LogLevel::info, "goes to " + shift.to.str() + ", which has more room",
-              child->spec->spec.id);
+    ctx_.note(LogPart::moves, LogLevel::info,
+              "moves to " + shift.to.str() + ", which has more spare capacity", child->spec->spec.id);
     registry_sync_.set_value(child->uid, child->value->placed_at(std::move(wanted), ctx_.self()));
     --left;
   }

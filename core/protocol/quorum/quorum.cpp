@@ -277,8 +277,8 @@ bool Quorum::forget_lost(const Names& here) {
 
 Result<void> Quorum::reset_size() {
   if (!plan_.count_seats)
-    return {ErrorCode::invalid, "partition_tolerance '" + std::string(strategy_->name()) +
-                                    "' counts no cluster size that could be reset"};
+    return {ErrorCode::invalid,
+            "partition_tolerance '" + std::string(strategy_->name()) + "' has no cluster size to reset"};
   const auto here = present();
   if (plan_.by_vote) {
     reset_roll();

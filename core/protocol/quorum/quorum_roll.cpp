@@ -141,7 +141,7 @@ void Quorum::list(std::vector<Concern>& out) const {
   if (storage_.waited() >= kSlowWrite)
     out.push_back({"votes_unsaved", true,
                    "its quorum votes have not been stored for " + seconds_text(storage_.waited()) +
-                       ": until they are, it helps to admit no node",
+                       ": until they are, it cannot vote to admit a node",
                    "the log of this node says why its store or crash_file does not answer"});
 }
 

@@ -82,7 +82,7 @@ bool Families::end_orphans(const std::string& parent) {
     if (was_stopped || is_ours(*child)) end(*child, was_stopped);
   }
   if (!some && spared)
-    ctx_.note(LogPart::children, LogLevel::warn, "is missing, its durable children live on", parent);
+    ctx_.note(LogPart::children, LogLevel::warn, "is missing, but its durable children keep running", parent);
   return some;
 }
 

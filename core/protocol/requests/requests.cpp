@@ -96,7 +96,7 @@ std::optional<Error> Requests::parent_problem(const ChildSpec& spec) const {
     return Error{ErrorCode::invalid, what + "is an entity, which has no children"};
   if (parent == nullptr)
     return Error{ErrorCode::no_such_child,
-                 what + "does not exist; in one call it stands before its children"};
+                 what + "does not exist; within one call, list a parent before its children"};
   if (is_stopping(*parent)) return Error{ErrorCode::stopped, what + "is being stopped"};
   return {};
 }
@@ -111,7 +111,7 @@ void Requests::begin_start(std::uint32_t id, Op& op, ChildSpec&& spec) {
       op.start.options.check_existing || op.start.options.ensure ? registry_.winner(spec.id) : nullptr;
   if (living != nullptr && !op.start.options.ensure)
     return op.item_done(
-        at, Error{ErrorCode::already_started, "child '" + spec.id + "' lives already" +
+        at, Error{ErrorCode::already_started, "child '" + spec.id + "' already exists" +
                                                   (living->value->quarantined() ? ", in quarantine" : "")});
   if (living == nullptr) return create_item(id, op, at, std::move(spec));
   op.start.kept.emplace(at, std::move(spec));
@@ -313,8 +313,8 @@ void Requests::on(event::RestartChild restart) {
   if (child != nullptr && !child->value->failed) {
     const auto at = std::find_if(child->entries().begin(), child->entries().end(),
                                  [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
-    const auto where = at == child->entries().end() ? " does not run now, and is not failed"
-                       : at->node == ctx_.self()    ? " starts or ends here just now"
+    const auto where = at == child->entries().end() ? " is neither running nor failed"
+                       : at->node == ctx_.self()    ? " is starting or stopping on this node"
                                                     : " runs on " + std::string(at->node.name());
     return ctx_.emit(
         effect::CompleteVoid{restart.token, Error{ErrorCode::moved, "'" + restart.id + "'" + where}});

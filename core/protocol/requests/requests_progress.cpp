@@ -64,8 +64,8 @@ void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
   if (!child.spec) {
     op.item_done(item, Error{ErrorCode::stopped, "'" + op.id_of(item) + "' was stopped before it moved"});
   } else if (!membership_.is_up(op.target)) {
-    op.item_done(item, Error{ErrorCode::node_down,
-                             op.target.str() + " went before '" + op.id_of(item) + "' was there"});
+    op.item_done(item, Error{ErrorCode::node_down, op.target.str() + " left or went down before '" +
+                                                       op.id_of(item) + "' had moved there"});
   } else if (entry != nullptr && entry->state == InstanceState::running && entry->role != Role::passive) {
     op.item_done(item, std::nullopt);  // a replica that is there already has yet to be the active one
   }

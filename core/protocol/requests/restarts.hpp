@@ -33,7 +33,8 @@ class Restarts {
     for (auto it = open_.begin(); it != open_.end();) {
       auto& [token, look_at] = it->second;
       if (look_at <= ctx_.now && !silence.empty()) {
-        ctx_.emit(effect::CompleteVoid{token, Error{ErrorCode::timeout, silence + "; the restart goes on"}});
+        ctx_.emit(
+            effect::CompleteVoid{token, Error{ErrorCode::timeout, silence + "; the restart continues"}});
         it = open_.erase(it);
         continue;
       }

@@ -199,11 +199,13 @@ void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
     return children_text(ids.count) + " ('" + ids.first.front() + "'" + (ids.count > 1 ? ", ...)" : ")");
   };
   std::string text;
-  if (found.changed.count > 0) text = named(found.changed) + " of its file run otherwise than it says now";
+  if (found.changed.count > 0)
+    text = named(found.changed) + " run with a spec that differs from this node's config file";
   if (found.removed.count > 0)
-    text += (text.empty() ? "" : ", ") + named(found.removed) + " run that no node's file has any more";
-  out.push_back(
-      {"files_changed", false, std::move(text), "hubctl apply brings the cluster to what the files say"});
+    text += (text.empty() ? "" : ", ") + named(found.removed) +
+            " still run, but are no longer in any node's config file";
+  out.push_back({"files_changed", false, std::move(text),
+                 "run hubctl apply to make the cluster match the config files"});
 }
 
 void StaticChildren::tell_changes(FileChanges found) {
@@ -227,7 +229,8 @@ bool StaticChildren::renew(std::size_t index) {
   if (wanted.metadata.empty()) wanted.metadata = now.metadata;  // what was set since is kept
   now.metadata = wanted.metadata;
   if (spec_hash(now) != spec_hash(wanted)) {
-    ctx_.note(LogPart::children, LogLevel::info, "goes on with what its file says now", spec.id);
+    ctx_.note(LogPart::children, LogLevel::info, "continues with the changed spec from its config file",
+              spec.id);
     durables_.renew(*child, SpecRecord{requests_.new_uid(), SharedSpec(std::move(wanted)), {}, 1});
   }
   set(spec.id, spec_hashes_[index], false);
@@ -261,7 +264,9 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     const auto& spec = ctx_.config.static_children[index];
     if (applying.by_hand || !is_of_another_kind(spec)) return choose(spec.id);
     ctx_.note(LogPart::children, LogLevel::warn,
-              "would lose its state by what its file says now, hubctl apply does that", spec.id);
+              "is not updated: the changed spec in its config file would discard its state; run hubctl apply "
+              "to update it anyway",
+              spec.id);
   };
   if (applying.pass && !go_through(*applying.pass, count, choose_if_changed, choose)) return true;
   applying.pass.reset();
@@ -271,7 +276,7 @@ bool StaticChildren::go_on_applying(std::size_t count) {
     return false;
   }
   ctx_.log(LogPart::children, LogLevel::info,
-           children_text(applying.chosen.size()) + " start anew as the files say, or stop");
+           children_text(applying.chosen.size()) + " are restarted or stopped to match the config files");
   applying.stop = requests_.end_all(std::move(applying.chosen));
   return true;
 }

@@ -180,7 +180,7 @@ void StopRequests::stop_missing(Op& op, std::size_t item) {
   const auto& id = op.id_of(item);
   if (registry_.winner(id) != nullptr)
     return op.item_done(item,
-                        Error{ErrorCode::moved, "another child has the id '" + id + "' by now: ask again"});
+                        Error{ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"});
   if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
   // This node has only its crash mark. Nodes across a network partition may still list the child.
   if (op.token != 0 && quarantine_.stop(id)) return op.item_done(item, std::nullopt);

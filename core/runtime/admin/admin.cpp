@@ -32,7 +32,7 @@ void nodes(AdminAsked& r) {
 Error not_listed(const AdminAsked& r, const std::string& id) {
   if (!r.is_entity(id)) return no_such_child(id);
   return {ErrorCode::no_such_child,
-          "the entity '" + shortened(id) + "' is not active; hubctl entities lists those that are stored"};
+          "the entity '" + shortened(id) + "' is not active; hubctl entities lists the stored entities"};
 }
 
 void lookup(AdminAsked& r) {
@@ -425,7 +425,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
       hub.note_refused(*query.who, *no);
       return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
     }
-    if (const Error late{ErrorCode::timeout, "the request has come after its deadline; nothing was done"};
+    if (const Error late{ErrorCode::timeout, "the request arrived after its deadline; nothing was done"};
         is_change(asked.deed) && boot_now() > query.deadline)
       return answer(error_reply(late));
     const RequestDeadline deadline(query.deadline);

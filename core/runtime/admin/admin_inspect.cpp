@@ -144,7 +144,7 @@ void inspect_state(AdminAsked& r) {
   if (from_store) return answer_from_store(r, id);
   const auto cell = local_worker(r, id);
   if (!cell) return;
-  const Error no_turn{ErrorCode::stopped, "the worker takes no turn just now"};
+  const Error no_turn{ErrorCode::stopped, "the worker is not responding"};
   const auto inspector = [no_turn, &engine = cell->engine(), masks = r.hub.masked(),
                           answer = r.answer](WorkerCell* worker) {
     const auto result =

@@ -31,7 +31,7 @@ Json stats_json(const HubStats& stats) {
 AdminArgs::AdminArgs(std::string where, Json map, Unknown unknown)
     : where_(std::move(where)), map_(std::move(map)), unknown_(unknown) {
   if (map_.is_null()) map_ = Json::object();
-  if (!map_.is_object()) throw BadRequest(where_ + ": the arguments are no map");
+  if (!map_.is_object()) throw BadRequest(where_ + ": the arguments are not a map");
 }
 
 void AdminArgs::refuse(std::string_view key, const std::string& why) const {
@@ -88,7 +88,7 @@ std::uint32_t AdminArgs::as_count(std::string_view key, const Json& value) const
 }
 
 void AdminArgs::done() const {
-  if (unknown_ == Unknown::refused && !map_.empty()) refuse(map_.begin().key(), "is unknown here");
+  if (unknown_ == Unknown::refused && !map_.empty()) refuse(map_.begin().key(), "is not a known argument");
 }
 
 Json to_json(const Error& error) {

@@ -23,8 +23,8 @@ AdminResult end_of_reset(const store::Reset& reset, const store::Answer& said) {
   if (said.outcome == store::Outcome::unknown)
     return error_reply({ErrorCode::no_such_child, "there is no durable child '" + reset.id + "'"});
   return error_reply({ErrorCode::unknown, "'" + reset.id +
-                                              "' has started anew meanwhile, by this reset or by a move: "
-                                              "look at it before you reset it again"});
+                                              "' has restarted in the meantime, because of this reset or a "
+                                              "move: inspect it before you reset it again"});
 }
 
 }  // namespace
@@ -99,11 +99,11 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
     const auto claimed = std::make_shared<bool>(false);
     const auto end = [all, i, id, claimed](const store::Answer& last) {
       if (!*claimed)
-        return all->done(i, {{"id", id}}, Error{ErrorCode::already_started, "'" + id + "' lives already"});
+        return all->done(i, {{"id", id}}, Error{ErrorCode::already_started, "'" + id + "' already exists"});
       if (last.outcome == store::Outcome::done) return all->done(i, {{"id", id}}, std::nullopt);
       all->done(i, {{"id", id}},
                 Error{ErrorCode::start_failed,
-                      "'" + id + "' started before its state was there: stop it, and import it again"});
+                      "'" + id + "' started before its state was imported: stop it, and import it again"});
     };
     store->ask(std::move(claim), [claimed, end, alone = !record](const store::Answer& first) {
       *claimed = first.outcome == store::Outcome::done;

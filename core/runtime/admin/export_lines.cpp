@@ -137,7 +137,7 @@ store::Contents::Owner take_child(AdminArgs& args, const Json& line, const Uid& 
   spec.metadata = field_of<Metadata>(args, "metadata");
   if (const auto bytes = take_bytes(args, line, "args"); !bytes.empty()) spec.args = Payload::raw(bytes);
   spec.durable = true;
-  if (spec.id != id) args.refuse("spec", "is that of another child");
+  if (spec.id != id) args.refuse("spec", "belongs to another child");
   if (const auto good = validate(spec); !good) args.refuse("spec", good.error().message);
   return {uid, id, protocol::stored_spec({uid, protocol::SharedSpec(std::move(spec)), {}, 1})};
 }
@@ -268,7 +268,7 @@ store::TableEntry entry_of_line(const Json& line) {
   store::TableEntry out{args.count("table").value_or(0), take_bytes(args, line, "key"),
                         take_bytes(args, line, "value")};
   args.done();
-  if (out.table == 0 || out.table >> 31U != 0) args.refuse("table", "must be a number from 1 on");
+  if (out.table == 0 || out.table >> 31U != 0) args.refuse("table", "must be a number of 1 or more");
   if (out.key.empty() || out.key.size() > kMaxTableKey)
     args.refuse("key", "is missing, or longer than 1 KiB");
   if (out.value->empty()) args.refuse("value", "is missing");

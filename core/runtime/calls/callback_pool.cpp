@@ -60,7 +60,7 @@ void CallbackPool::run(const std::function<void()>& task) {
   } catch (const std::exception& e) {
     report_(std::string("a callback threw: ") + e.what());
   } catch (...) {
-    report_("a callback threw something that is no std::exception");
+    report_("a callback threw something that is not a std::exception");
   }
 }
 

@@ -184,7 +184,7 @@ bool ThreadExecutor::hand_to_own_thread(const CellPtr& cell, const Runner& runne
     DedicatedSignal::of(*cell)->raise();
   } catch (const std::system_error& e) {
     WorkerTurn(*engine_, cell, &runner)
-        .fail_start(std::string("no thread for a dedicated worker: ") + e.what());
+        .fail_start(std::string("cannot create a thread for a dedicated worker: ") + e.what());
   }
   return true;
 }
@@ -293,7 +293,7 @@ void ThreadExecutor::find_stuck(SteadyTime now) {
   for (const auto& one : found.returned)
     if (engine_->find(one.serial))
       engine_->report(protocol::LogLevel::info,
-                      name(one) + " is out of that handler after " + ms_text(one.took));
+                      name(one) + " has returned from its slow handler after " + ms_text(one.took));
   for (const auto& one : found.newly_stuck) {
     engine_->counters().stuck();
     engine_->report(

@@ -160,7 +160,7 @@ void HookRunner::guarded(const std::string& id, const std::function<void()>& han
   } catch (const std::exception& e) {
     threw(id, e.what());
   } catch (...) {
-    threw(id, "something that is no std::exception");
+    threw(id, "something that is not a std::exception");
   }
   report_slow(boot_now());  // the loop may not have looked while it ran
   watch_.runs({});

@@ -21,8 +21,7 @@ Result<void> check(const Hook& hook, const std::vector<std::string>& events) {
   }
   if (has(typed_hook_names(), hook.event)) {
     if (!hook.typed || hook.handler || hook.alter)
-      return {ErrorCode::invalid,
-              what + ": " + hook.event + " is told to functions made with processhub::on()"};
+      return {ErrorCode::invalid, what + ": " + hook.event + " needs a function made with processhub::on()"};
     return {};
   }
   if (!has(events, hook.event)) {

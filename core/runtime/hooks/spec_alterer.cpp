@@ -109,7 +109,7 @@ bool SpecAlterer::apply(const Hook& handler, ChildSpec& spec, std::string& why) 
   } catch (const std::exception& e) {
     why = e.what();
   } catch (...) {
-    why = "something that is no std::exception";
+    why = "something that is not a std::exception";
   }
   if (!rule_.throw_refuses) threw_(handler.id, why);
   return false;

@@ -99,7 +99,7 @@ class HostLoop {
     } catch (const std::exception& e) {
       host_.node.write("threw", std::string_view(e.what()));
     } catch (...) {
-      host_.node.write("threw", std::string_view("an exception that is no std::exception"));
+      host_.node.write("threw", std::string_view("an exception that is not a std::exception"));
     }
     hosted_turn = nullptr;
     host_.node.end_step();

@@ -45,7 +45,7 @@ void HostObject::construct(std::shared_ptr<const WorkerClass> type, const Bytes&
   const processhub::detail::ReadsState reading(recovered ? UnknownName::is_skipped : UnknownName::is_refused);
   type_ = std::move(type);
   worker_ = type_->make(args);
-  if (!worker_) throw std::runtime_error("the factory of worker type '" + type_->type + "' made nothing");
+  if (!worker_) throw std::runtime_error("the factory of worker type '" + type_->type + "' returned null");
   attach(*worker_, this);
 }
 

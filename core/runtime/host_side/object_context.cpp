@@ -45,7 +45,7 @@ const std::shared_ptr<ObjectLink>& ObjectContext::own_link() {
 }
 
 void ObjectContext::unheard(const Error& error) {
-  request("warn", "nobody looked at a request that failed: " + error.message);
+  request("warn", "a request failed, and its result was never checked: " + error.message);
 }
 
 void ObjectContext::finish() {

@@ -47,7 +47,7 @@ void HostPool::keep_hosts(WorkerEngine& engine, std::span<const WorkerClass* con
       const auto added = hosts_.size() < config_.max_hosts
                              ? add(key, HostPurpose::needed, engine, type->needs_host,
                                    type->needs_host ? std::exchange(first, nullptr) : nullptr)
-                             : Error{ErrorCode::overloaded, "max_hosts leaves no room"};
+                             : Error{ErrorCode::overloaded, "max_hosts is reached"};
       if (!added)
         engine.report(protocol::LogLevel::warn, "host " + std::to_string(number + 1) + " of type '" +
                                                     type->type +
@@ -205,7 +205,7 @@ Result<HostPool::HostPtr> HostPool::add(const Key& key, HostPurpose purpose, Wor
   system_->start_thread([host, owner = engine.shared_from_this()] { host->run(); });
   return hosts_[key] = host;
 } catch (const std::system_error& e) {
-  return {ErrorCode::system, std::string("no thread for a host: ") + e.what()};
+  return {ErrorCode::system, std::string("cannot create a thread for a host: ") + e.what()};
 }
 
 void HostPool::on_unused(const Host& host) {

@@ -10,7 +10,7 @@ namespace processhub::runtime {
 /// It takes the same messages as `real`, and has a state if that has one.
 WorkerClass proxy_class(const WorkerClass& real);
 
-inline constexpr const char* kStartInterrupted = "a signal has ended the wait for a host";
+inline constexpr const char* kStartInterrupted = "a signal has interrupted the wait for a host";
 
 /// Starts a host, registers the types that it offers, and returns it. `is_interrupted` is asked once the
 /// start has taken a second.

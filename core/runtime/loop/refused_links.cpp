@@ -14,8 +14,8 @@ void RefusedLinks::check(Time now, const Transport& transport, const Logger& log
     if (one.up)
       reported_.erase(one.endpoint);
     else if (one.failed >= kNoAccident && reported_.insert(one.endpoint).second)
-      log.warn(LogPart::links, one.endpoint + " does not let this node in: " + one.problem +
-                                   "; do the keys and allow_dir of both sides fit?");
+      log.warn(LogPart::links, one.endpoint + " refuses this node's connection: " + one.problem +
+                                   "; check the keys and allow_dir on both sides");
   }
 }
 

@@ -230,7 +230,8 @@ class Writer {
     for (const auto& line : lines) write(line);
     if (dropped > 0)
       write_own(LogLevel::warn,
-                std::to_string(dropped) + " log lines were dropped: they cannot be written so fast");
+                std::to_string(dropped) +
+                    " log lines were dropped: they were produced faster than they could be written");
     out_.flush();
   }
   void write(const Line& line) {
@@ -249,7 +250,7 @@ class Writer {
     const auto file = "log_file " + file_->file().path();
     const auto level = why.empty() ? LogLevel::info : LogLevel::error;
     const auto text = why.empty()
-                          ? file + ": is written again"
+                          ? file + ": is writable again"
                           : file + ": " + why + "; until it can be written, lines go to standard error";
     {
       const LockGuard lock(mutex_);

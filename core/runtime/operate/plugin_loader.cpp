@@ -99,7 +99,7 @@ Result<void> load_plugin(const std::string& path, PluginRegistry& registry) {
   void* library = ::dlopen(file.c_str(), RTLD_NOW | RTLD_LOCAL);  // stays open for the life of the program
   if (!library) return broken(path, "cannot be loaded: " + last_dl_error(file));
   const void* symbol = ::dlsym(library, kSymbol);
-  if (!symbol) return broken(path, "no plugin: it does not use PROCESSHUB_PLUGIN");
+  if (!symbol) return broken(path, "not a plugin: it does not use PROCESSHUB_PLUGIN");
   const auto& info = *static_cast<const PluginInfo*>(symbol);
   if (auto ok = check_plugin(info); !ok) return broken(path, ok.error().message);
   if (auto ok = run_registration(info, registry); !ok) return broken(path, ok.error().message);

@@ -87,7 +87,7 @@ Result<Tap::Read> Tap::read(std::uint64_t number, const TapFilter& filter, std::
       std::find_if(watchers_.begin(), watchers_.end(), [&](const auto& w) { return w.number == number; });
   if (at == watchers_.end()) {
     if (watchers_.size() == kWatchers)
-      return {ErrorCode::overloaded, "4 others watch the messages of this node already"};
+      return {ErrorCode::overloaded, "4 other clients are already watching the messages of this node"};
     at = watchers_.insert(watchers_.end(), Watcher{number, {}, 0, {}, {}});
     if (watchers_.size() == 1) passed_by_ = 0;
   }

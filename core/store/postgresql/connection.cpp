@@ -147,7 +147,8 @@ Rows Connection::next_result() {
     const bool ends = interrupted_.load();
     if (ends || (stays_silent(db_.get()) && ++silent % kPatientPolls == 0 && leads_elsewhere())) {
       close();
-      throw ServerAway(ends ? "the hub ends" : "the server hangs, and another one has taken its place");
+      throw ServerAway(ends ? "the hub is stopping"
+                            : "the server hangs, and another one has taken its place");
     }
   }
   return Rows(libpq().PQgetResult(db_.get()));

@@ -241,8 +241,8 @@ void queue_format(Connection& db, const std::string& store_id, std::uint32_t& fo
       {store_id}, [&format](const Rows& rows) {
         if (rows.count() != 1)
           throw std::runtime_error(
-              "the database has another store than when this node started; bring that one back, or restart "
-              "the node");
+              "the database holds a different store than when this node started; restore the original store, "
+              "or restart the node");
         refuse_later(rows.number(0, 0));
         format = static_cast<std::uint32_t>(rows.number(0, 0));
       });

@@ -164,8 +164,8 @@ class SqliteBackend final : public Backend {
     struct stat about {};
     if (stat(path_.c_str(), &about) != 0 || identity_ != std::pair(about.st_dev, about.st_ino))
       throw std::runtime_error(
-          "was removed or replaced while it was in use; see that it or a copy is there, then stop all nodes "
-          "and start them again");
+          "was removed or replaced while it was in use; put the file or a backup in place, then stop all "
+          "nodes and start them again");
   }
 
   const std::string path_;

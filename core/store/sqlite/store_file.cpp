@@ -93,7 +93,7 @@ void FileLock::lock(std::chrono::milliseconds patience) {
   if (result) throw std::system_error(*result, std::generic_category(), "cannot lock the store");
   throw std::system_error(
       EBUSY, std::generic_category(),
-      holder_of(shared.fd) + " keeps the lock of the file; continue or end it if it is stopped");
+      holder_of(shared.fd) + " holds the lock on the file; if that process is suspended, resume or kill it");
 }
 
 void FileLock::unlock() { ::flock(shared_->fd, LOCK_UN); }
@@ -188,8 +188,9 @@ Result<void> check_place(const std::string& path) {
   for (const auto& file : {path, path + ".lock", path + "-wal", path + "-shm"})
     if (!may_write(file) && errno != ENOENT) return refusal(file);
   if (has_only_its_log(path))
-    return {ErrorCode::invalid, "store: " + path + " is empty or gone, but its log " + path +
-                                    "-wal is not; bring the file back, or remove the log to begin anew"};
+    return {ErrorCode::invalid,
+            "store: " + path + " is empty or gone, but its log " + path +
+                "-wal is not; restore the file, or remove the log to start with an empty store"};
   return {};
 }
 

@@ -65,7 +65,7 @@ std::optional<Result<Bytes>> Deduplication::enter(HandlerRun& run) {
                                          "' is passive and runs const handlers only; call the active one"};
   auto& message = *run.message;
   if (!seen.is_new_publication(message) || !seen.number(message))
-    return Error{ErrorCode::unknown, "it was handled, and its answer is lost"};
+    return Error{ErrorCode::unknown, "the call was handled, but its answer is lost"};
   saves_.change();
   const auto* call = callers_number(run);
   if (call == nullptr) return std::nullopt;

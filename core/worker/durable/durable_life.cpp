@@ -175,7 +175,7 @@ Bytes DurableLife::to_save(const State& state) {
     note(e.what());
     throw;
   } catch (...) {
-    note("its state cannot be written down");
+    note("its state cannot be serialized");
     throw;
   }
 }

@@ -102,7 +102,7 @@ TEST_CASE("a key may do what its file says, from the next second on, and the log
   CHECK(other.error().message.find("the key 'app' reaches shop-* only, not 'cart-1'") != std::string::npos);
   CHECK(app->broadcast("any", counter_messages::Add{1}));  // nobody waits for an answer; the log has it
   CHECK(live::eventually([&] {
-    return cluster.log("a").find("reaches shop-* only, and broadcast concerns others, too") !=
+    return cluster.log("a").find("reaches shop-* only, and broadcast also affects other ids") !=
            std::string::npos;
   }));
 
@@ -183,7 +183,7 @@ TEST_CASE("a node without the key does not get in and disturbs nobody") {
   CHECK(live::eventually([&] { return other.query("z", {"nodes"}).size() == 1; }));
   CHECK(locked.cluster.all_see({"a", "b"}));
   CHECK(live::eventually([&] {
-    return other.log("z").find(locked.cluster.endpoint("a") + " does not let this node in") !=
+    return other.log("z").find(locked.cluster.endpoint("a") + " refuses this node's connection") !=
            std::string::npos;
   }));
 }

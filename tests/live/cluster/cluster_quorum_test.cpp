@@ -192,7 +192,7 @@ TEST_CASE("a strategy that counts no size cannot be told to count it anew") {
   cluster.start("a");
   const auto refused = cluster.ask("a", {"reset-cluster-size", "--yes"});
   CHECK(refused.exit == live::said_no);
-  CHECK(refused.err.find("'divergence' counts no cluster size") != std::string::npos);
+  CHECK(refused.err.find("'divergence' has no cluster size") != std::string::npos);
 }
 
 }  // namespace cluster_quorum_test

@@ -183,7 +183,7 @@ TEST_CASE("explain names the zones where they decide who runs a child") {
   REQUIRE(passed.is_object());
   const auto& candidates = passed.at("candidates");
   CHECK(candidates[0].at("why") == "weight 1, zone east");
-  CHECK(candidates[1].at("why") == "weight 1, zone east, of which a better node is chosen already");
+  CHECK(candidates[1].at("why") == "weight 1, zone east, where a better node is already chosen");
   CHECK(candidates[2].at("why") == "weight 1, zone west");
   CHECK(passed.at("owners") == Json::array({candidates[0].at("node"), "c"}));
 }

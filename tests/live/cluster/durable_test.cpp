@@ -152,8 +152,10 @@ TEST_CASE("durable: a file that gives it another type, or makes it plain, is fol
     REQUIRE(eventually([&] { return total_of_till(cluster) == 5; }));
     cluster.kill("a");
     cluster.start("a", {"--config", cluster.directory().write("edited.ini", "[child.till]\n" + section)});
-    REQUIRE(
-        eventually([&] { return cluster.log("a").find("run otherwise than it says") != std::string::npos; }));
+    REQUIRE(eventually([&] {
+      return cluster.log("a").find("run with a spec that differs from this node's config file") !=
+             std::string::npos;
+    }));
     const auto applied = cluster.ask("a", {"apply", "--yes"});
     REQUIRE_MESSAGE(applied.exit == 0, applied.err);
     CHECK(eventually([&] {
@@ -225,7 +227,7 @@ TEST_CASE("durable: an import says how many it has taken, and every node knows t
   const auto imported = live::run_hubctl(
       {"--connect", cluster.control("a"), "import", cluster.directory().write("some.jsonl", lines.str())});
   CHECK(imported.exit == 1);
-  CHECK(imported.out == "bea: 'bea' lives already\n2 imported\n");
+  CHECK(imported.out == "bea: 'bea' already exists\n2 imported\n");
   for (const auto* node : {"a", "b"}) CHECK(cluster.ask(node, {"lookup", "cyd"}).exit == 0);
 }
 

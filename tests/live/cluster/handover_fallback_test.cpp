@@ -76,7 +76,8 @@ TEST_CASE("children whose state cannot be had stay, are named, and move with it 
   CHECK(drained.others_moved());
   for (const auto& name : kStubborn) {
     CHECK_MESSAGE(eventually([&] {
-                    return drained.logged("stays here for now, its state cannot be handed over", name);
+                    return drained.logged("stays on this node for now: its state cannot be handed over",
+                                          name);
                   }),
                   name);
   }

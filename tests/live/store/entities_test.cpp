@@ -150,7 +150,7 @@ TEST_CASE("entities: a store that has only an entity or a message is not called 
     for (const auto& words :
          {Words{"call", "counter/1", "add", R"({"by": 1})"}, Words{"send", "nobody", "add"}}) {
       const auto address = store(words[0], 3);
-      for (const auto* line : {"the store is new", "the store is read"}) {
+      for (const auto* line : {"the store is new", "the store is loaded"}) {
         const Node node(address);
         CHECK(eventually([&] { return has(node.cluster.log("a"), line); }));
         if (has(line, "new")) node(words);

@@ -106,7 +106,7 @@ TEST_CASE("durable: a client's call that two nodes die of goes to no third one")
   live::Process caller(live::Program{argv});
   four.kill_two_that_handle_it();
   const auto said = caller.read_rest(30s);
-  CHECK_MESSAGE((has(said, "unknown") && has(said, "no third node")), said);
+  CHECK_MESSAGE((has(said, "unknown") && has(said, "not retried on a third node")), said);
   four.check_till_is_free();
 }
 
@@ -207,7 +207,7 @@ TEST_CASE("durable: an imported child lives on though its parent was just stoppe
   const auto file = cluster.directory().write("export.json", cluster.query("a", {"export"}).dump());
   REQUIRE(cluster.ask("a", {"stop", "shop"}).exit == live::done);
   REQUIRE(cluster.ask("a", {"import", file}).exit == live::done);
-  REQUIRE(eventually([&] { return has(cluster.log("a"), "its durable children live on"); }));
+  REQUIRE(eventually([&] { return has(cluster.log("a"), "but its durable children keep running"); }));
   CHECK(cluster.query("a", {"call", "till", "get"}) == Json{{"total", 5}});
 }
 

@@ -177,7 +177,7 @@ TEST_CASE("large events on narrow lines: no start waits for them, and what finds
   for (const char* name : {"second", "third"}) cluster.dispatch("a", name, "y" + body, Scope::global);
   CHECK(cluster.run_until([&] { return trio.seen.whole == 3; }, 60s));
   CHECK(trio.seen.suspicions == 0);
-  CHECK(trio.warned("the event 'third' does not reach b"));
+  CHECK(trio.warned("the event 'third' was not sent to b"));
   CHECK_FALSE(trio.warned("'second'"));
   CHECK(cluster.violations().empty());
 }
@@ -193,7 +193,7 @@ TEST_CASE("a flood of casts that fills the links leaves room for a short event")
   trio.seen.body = std::string(2 * cast.size(), 'y');  // what the casts leave of a ring is less
   cluster.dispatch("a", "short", trio.seen.body, Scope::global);
   CHECK(cluster.run_until([&] { return trio.seen.whole == 3; }, 5s));
-  CHECK_FALSE(trio.warned("does not reach"));
+  CHECK_FALSE(trio.warned("was not sent to"));
 }
 
 TEST_CASE("a flood of topics to nodes that PUB does not reach: starts and calls pass it") {
@@ -203,7 +203,8 @@ TEST_CASE("a flood of topics to nodes that PUB does not reach: starts and calls 
     auto& cluster = trio.cluster;
     cluster.faults().pub_loss = 1;
     cluster.node("b").submit(event::SubscribeTopic{protocol::SubscriberKind::program, 1, "news"});
-    REQUIRE(cluster.run_until([&] { return trio.warned("they come over its session"); }, 20s));
+    REQUIRE(cluster.run_until(
+        [&] { return trio.warned("they are received over the slower request connection"); }, 20s));
     REQUIRE(trio.quiet.settle(20s));
     trio.seen.suspicions = 0;  // heartbeats were missed until the copies came
 

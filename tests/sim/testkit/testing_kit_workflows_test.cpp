@@ -198,7 +198,7 @@ TEST_CASE("workflows: a stop tells whoever waits, and does not start it again") 
   CHECK(flows.send("a", "flow/1", ph::SendAnswer{}).error().code == ph::ErrorCode::refused);
   const auto started =
       flows.start("a", {{.id = "child", .type = "flow", .max_restarts = 0, .durable = true}});
-  CHECK(started->error().message.find("a workflow is no child") != std::string::npos);
+  CHECK(started->error().message.find("a workflow cannot be started as a child") != std::string::npos);
 }
 
 TEST_CASE("workflows: more runs than the pool takes all end") {

@@ -86,15 +86,15 @@ TEST_CASE("messages: what does not fit names the type and is no_such_message") {
   const auto wrong = decode<GetBoth>(bytes({0x91, 0xa1, 'x'}));
   REQUIRE_FALSE(wrong);
   CHECK(wrong.error().code == ErrorCode::no_such_message);
-  CHECK(wrong.error().message == "payload does not fit GetBoth: by: expected a whole number, not a text");
+  CHECK(wrong.error().message == "payload does not fit GetBoth: by: expected a whole number, not a string");
   const auto inside = decode<GetBoth>(bytes({0x92, 0x01, 0x91, 0x05}));
   REQUIRE_FALSE(inside);
   CHECK(inside.error().message ==
-        "payload does not fit GetBoth: inner: text: expected a text, not a number of 0 or more");
+        "payload does not fit GetBoth: inner: text: expected a string, not a number of 0 or more");
   // JSON tools write whole numbers of more than 64 bits like this.
   const auto large = decode<GetBoth>(bytes({0x91}) + encode(1e20));
   REQUIRE_FALSE(large);
-  CHECK(large.error().message == "payload does not fit GetBoth: by: so large a number does not fit there");
+  CHECK(large.error().message == "payload does not fit GetBoth: by: the number is out of range");
 }
 
 TEST_CASE("messages: field names are kept in lists, maps and optional values, too") {

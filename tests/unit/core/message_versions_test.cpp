@@ -180,7 +180,7 @@ TEST_CASE("an alternative that only a newer program knows is refused with its nu
   using Older = std::variant<v2::Kind>;
   const auto refused = decode<Older>(encode(std::variant<v2::Kind, std::string>("till")));
   REQUIRE_FALSE(refused);
-  CHECK(refused.error().message.find("alternative 1 is none of the 1 that this program knows") !=
+  CHECK(refused.error().message.find("alternative 1 is not one of the 1 that this program knows") !=
         std::string::npos);
   const auto bare = decode<Older>(encode(std::string("till")));
   REQUIRE_FALSE(bare);

@@ -51,12 +51,12 @@ TEST_CASE("rights: what cannot be meant is refused with its name") {
     const auto read = config::read_rights({rights, ids});
     return read ? std::string() : read.error().message;
   };
-  CHECK(error("write", "").find("'write' is none of read, call, subscribe, query, operate, node") !=
+  CHECK(error("write", "").find("'write' is not one of read, call, subscribe, query, operate, node") !=
         std::string::npos);
   CHECK(error("call", "*").find("`ids`") != std::string::npos);
   CHECK(error("call", "a*b").find("`ids`") != std::string::npos);
   CHECK(error("", "shop-").find("`ids` needs `rights`") != std::string::npos);
-  CHECK(error("node", "shop-").find("a node reach every child") != std::string::npos);
+  CHECK(error("node", "shop-").find("a node reaches every child") != std::string::npos);
 }
 
 TEST_CASE("rights: a refusal names the key, what it wanted and what it lacks") {
@@ -72,7 +72,7 @@ TEST_CASE("rights: a refusal names the key, what it wanted and what it lacks") {
   CHECK(refusal(app, Right::call, "call", others)->message ==
         "the key 'app' reaches shop-* only, not 'cart-1'");
   CHECK(refusal(app, Right::call, "broadcast", {})->message ==
-        "the key 'app' reaches shop-* only, and broadcast concerns others, too");
+        "the key 'app' reaches shop-* only, and broadcast also affects other ids");
   CHECK(refusal(ops, Right::operate, "stop", own)->code == ErrorCode::refused);
 }
 

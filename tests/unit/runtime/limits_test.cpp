@@ -227,7 +227,7 @@ TEST_CASE("limits: a larger max_message_size and max_state count for typed messa
   CHECK(said->other.size() == large.other.size());
   // From its record. A slow build reads that for longer than `restart_child` waits, and the restart goes on.
   if (const auto restarted = node.hub->restart_child("note").get(); !restarted)
-    CHECK_MESSAGE(restarted.error().message.ends_with("the restart goes on"), restarted.error().message);
+    CHECK_MESSAGE(restarted.error().message.ends_with("the restart continues"), restarted.error().message);
   const auto length = node.client->call<Total>("note", Get{}, 100s).get();
   REQUIRE_MESSAGE(length.ok(), length.error().message);
   CHECK(length->total == std::ssize(large.other));

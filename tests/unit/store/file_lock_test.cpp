@@ -23,7 +23,7 @@ TEST_CASE("file lock: a waiter gives up, names the holder, and gets the lock onc
   FileLock holder(folder / "lock");
   FileLock waiter(folder / "lock");
   holder.lock(0ms);
-  const auto named = "process " + std::to_string(::getpid()) + " keeps the lock";
+  const auto named = "process " + std::to_string(::getpid()) + " holds the lock";
   CHECK_THROWS_WITH_AS(waiter.lock(10ms), doctest::Contains(named.c_str()), std::system_error);
   holder.unlock();
   CHECK_NOTHROW(waiter.lock(20s));

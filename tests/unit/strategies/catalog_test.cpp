@@ -126,7 +126,7 @@ TEST_CASE("catalog: a factory that makes nothing is an error and no crash") {
   });
   HubConfig config;
   config.migration.name = "empty";
-  CHECK(catalog.build(config).error().message == "migration 'empty': its factory made nothing");
+  CHECK(catalog.build(config).error().message == "migration 'empty': its factory returned null");
 }
 
 }  // namespace catalog_test

@@ -48,7 +48,8 @@ TEST_CASE("guided: a start that does not say where is refused, with what was exp
   };
   CHECK(why({"b"}, 1).empty());
   CHECK(why({"b", "a"}, 2).empty());
-  CHECK(why({}, 1) == "child 'c': nodes: missing; the distribution 'guided' must be told where it belongs");
+  CHECK(why({}, 1) ==
+        "child 'c': nodes: missing; the distribution 'guided' needs the nodes on which the child runs");
   CHECK(why({"a"}, 2) == "child 'c': nodes: expected 2, one for each copy, not 1");
   CHECK(why({"a", "b", "c"}, 5).empty());
   CHECK(why({"a", "a"}, 2) == "child 'c': nodes: 'a' is named twice");

@@ -261,7 +261,7 @@ TEST_CASE("rendezvous: the scores that people are shown are those that decide") 
     CHECK(ranked == placement.owners(child(i), 4));
     CHECK(scores.back().score == 0);
     for (const auto& score : scores) {
-      const bool asked = score.why == "weight 1, asked for by hand";
+      const bool asked = score.why == "weight 1, requested by migrate";
       CHECK(asked == (score.node.name() == "b"));
     }
   }

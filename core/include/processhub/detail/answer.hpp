@@ -80,7 +80,8 @@ Result<R> decode_answer(const Result<Bytes>& answer) {
   if (!answer) return answer.error();
   auto value = decode_owned<R>(*answer);
   if (!value)
-    return {ErrorCode::no_reply, "handled, but the answer is another one: " + value.error().message};
+    return {ErrorCode::no_reply,
+            "the message was handled, but its answer has an unexpected type: " + value.error().message};
   return value;
 }
 

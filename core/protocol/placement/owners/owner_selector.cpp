@@ -185,9 +185,9 @@ std::span<const NodeId> OwnerSelector::find_new(const ChildSpec& spec) {
 /// A node that is named must be able to run it, too: the child would wait there for ever.
 Result<void> OwnerSelector::check(const ChildSpec& spec) const {
   if (spec.durable && !strategies_.redundancy->one_active())
-    return {ErrorCode::invalid, "child '" + spec.id +
-                                    "' is durable, so one instance serves; with this redundancy, '" +
-                                    std::string(strategies_.redundancy->name()) + "', all do"};
+    return {ErrorCode::invalid,
+            "child '" + spec.id + "' is durable, so only one instance may be active, but the redundancy '" +
+                std::string(strategies_.redundancy->name()) + "' makes all instances active"};
   std::optional<Result<void>> good;
   ask(spec.id, [&](auto& d) { good = d.check(spec, replicas(spec), view_); });
   if (!good)
@@ -212,8 +212,8 @@ Result<NodeId> OwnerSelector::target(std::string_view name, const Child& child) 
     const bool there =
         std::any_of(membership_.members().begin(), membership_.members().end(),
                     [&](const auto& m) { return m.first.name() == name && membership_.is_up(m.first); });
-    const auto why =
-        there ? node + " takes none now: it joins, is drained or leaves" : "no " + node + " may own children";
+    const auto why = there ? node + " accepts no children now: it is joining, drained or leaving"
+                           : "no " + node + " may own children";
     return {ErrorCode::invalid, why + "; there are: " + names_of(view_)};
   }
   std::vector<NodeId> owners;
@@ -254,7 +254,7 @@ void OwnerSelector::explain_zones(const ChildSpec& kind, const std::vector<NodeI
     auto& why = candidates[static_cast<std::size_t>(node - able.begin())].why;
     why += (why.empty() ? "zone " : ", zone ") + member->zone;
     if (!is_chosen(*node) && std::any_of(node, able.end(), is_chosen))
-      why += ", of which a better node is chosen already";
+      why += ", where a better node is already chosen";
   }
 }
 

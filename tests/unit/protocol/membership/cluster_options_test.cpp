@@ -119,7 +119,7 @@ TEST_CASE("cluster options: whatever a stranger sends, the text stays short and 
     return options_difference(NodeId::of("a", 1), "x=1\n", NodeId::of("b", 2), theirs);
   };
   CHECK(text("") == "cluster-wide options differ: x is '1' on a/1, not given on b/2");
-  CHECK(text("x=1") == "cluster-wide options differ, in a way that is not known here");
+  CHECK(text("x=1") == "cluster-wide options differ, but this node cannot tell which");
   CHECK(text("garbage\n\n=\nx=1\n") == "cluster-wide options differ:  is not given on a/1, '' on b/2");
   CHECK(text("x=\x1b[2J\r\x7f") ==
         "cluster-wide options differ: x is '1' on a/1, '?[2J?"

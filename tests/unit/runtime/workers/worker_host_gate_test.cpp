@@ -109,7 +109,7 @@ TEST_CASE("a worker can be stopped behind closed gates, its on_stop is left out"
     t.host->stop(1, StopReason::conflict);
     const auto down = t.events.wait_down(1);
     CHECK(down.exit == WorkerExit::stopped);
-    CHECK(down.why.find("on_stop was left out") != std::string::npos);
+    CHECK(down.why.find("on_stop was skipped") != std::string::npos);
     CHECK(down.leftovers.size() == 1);
     CHECK(t.log->lines() == std::vector<std::string>{"destroyed"});
   }
@@ -125,7 +125,7 @@ TEST_CASE("a worker that has to stop where nothing may run, for lack of a quorum
     if (!stopped_first) t.host->stop(1, StopReason::no_quorum);
     const auto down = t.events.wait_down(1);
     CHECK(down.exit == WorkerExit::stopped);
-    CHECK(down.why.find("on_stop was left out") != std::string::npos);
+    CHECK(down.why.find("on_stop was skipped") != std::string::npos);
     CHECK(t.log->lines() == std::vector<std::string>{"destroyed"});
   }
 }

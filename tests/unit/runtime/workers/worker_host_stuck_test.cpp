@@ -180,7 +180,8 @@ TEST_CASE("a pooled handler that runs for over a second is reported once, and wh
   CHECK(t.events.reports_with("handler-1") == 1);
   t.door->open();
   CHECK(call->wait() == "ok");
-  CHECK(t.events.wait_report("child 'handler-1' (type handler, serial 1) is out of that handler after "));
+  CHECK(t.events.wait_report(
+      "child 'handler-1' (type handler, serial 1) has returned from its slow handler after "));
   CHECK(t.events.reports_with("handler-1") == 2);
   CHECK(t.host->counts().stuck == 1);
   CHECK(t.events.downs_of(1) == 0);

@@ -156,11 +156,11 @@ TEST_CASE("worker hub: a static child starts others from on_start on, and sees w
 
 TEST_CASE("worker hub: what cannot be is an answer that names the child") {
   auto hub = start_with_boss();
-  CHECK(attempt(hub, "twice") == "ok, child 'a' lives already");
+  CHECK(attempt(hub, "twice") == "ok, child 'a' already exists");
   CHECK(attempt(hub, "mistakes") ==
-        "child 'x': no node has the worker type 'conter' | child 'x': its parent 'nobody' does not exist; in "
-        "one call it "
-        "stands before its children | no node 'nowhere' may own children; there are: alone");
+        "child 'x': no node has the worker type 'conter' | child 'x': its parent 'nobody' does not exist; "
+        "within one call, list a parent before its children | no node 'nowhere' may own children; there are: "
+        "alone");
 }
 
 TEST_CASE("worker hub: children are changed, restarted and stopped, one or all that belong to it") {
