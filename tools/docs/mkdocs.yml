@@ -27,12 +27,13 @@ nav:
       - tutorial/1-worker.md
       - tutorial/2-cluster.md
       - tutorial/3-crash.md
-      - tutorial/4-durable.md
+      - tutorial/4-send.md
       - tutorial/5-test.md
       - tutorial/6-upgrade.md
-      - tutorial/7-bank.md
+      - tutorial/7-workflow.md
   - Concepts:
       - concepts/index.md
+      - concepts/which-do-i-use.md
       - concepts/life-cycle.md
       - concepts/messages.md
       - concepts/durability.md
@@ -55,6 +56,7 @@ nav:
           - guide/idempotency-keys.md
           - guide/views.md
           - guide/workflows.md
+          - guide/recipes.md
           - guide/changing-messages.md
           - guide/workers-that-run-others.md
           - guide/testing-your-workers.md
