@@ -84,8 +84,8 @@ Step Placement::judge(const Child& child, LocalChild& local) {
   return next_step(facts_.running(child, local));
 }
 
-/// True if the child lost against another live uid of its id and is removed here. Every node that knows both
-/// decides alike.
+/// True if the child loses against another live uid of its id: it is removed here, now or when the registry
+/// is complete. Every node that knows both decides alike.
 bool Placement::resolve_conflict(Child& child) {
   if (!child.loses || mutated(Mutation::loser_stays)) return false;
   const auto* winner = registry_.winner(child.spec->spec.id);
@@ -94,6 +94,12 @@ bool Placement::resolve_conflict(Child& child) {
   if (child.durable() && winner->durable()) {
     events_.on_durable_rivals(*winner, child);
     return false;
+  }
+  // The winner may have been stopped before this child was started. Removals come last in a snapshot.
+  if (!membership_.joined() || registry_sync_.is_pulling() ||
+      (child.heard_late && !registry_sync_.tables_current())) {
+    wait(child);
+    return true;
   }
   ctx_.hook(hook::ChildConflict{child.spec->spec.id, winner->uid, child.uid});
   // Equal specs: several nodes declare it and had not met yet. Nobody's wish is lost.
