@@ -195,8 +195,10 @@ void NodeIngress::ask(protocol::Token token, protocol::Event event, Answer answe
         [this, token, held](protocol::Event&& later) { ask(token, std::move(later), held->take()); },
         std::move(event));
   }
+  // A node that is refused its leave would end without a handover.
+  const auto cost = holds_alternative<event::LeaveCluster>(event) ? kUnlimited : QueueCost{};
   Command command{std::move(event), token, std::move(answer)};
-  if (const auto pushed = push(command, LoopTraffic::kNone, {}); !pushed)
+  if (const auto pushed = push(command, LoopTraffic::kNone, cost); !pushed)
     OpenAnswers::end(node_.callbacks, std::move(command.answer), pushed.error());
 }
 
