@@ -76,6 +76,8 @@ enum class Mutation : std::uint8_t {
   repeats_host_step,            ///< a step that a host had begun is run again after the host's crash
   forgets_keys,                 ///< an activation does not see the idempotency keys in the store
   keeps_first_view,             ///< only the first save of an activation writes its view
+  registry_file_removes_all,    ///< the dots of a registry file also remove children that it leaves out
+  registry_file_forgets_stops,  ///< a node restores the specs of its registry file, but not the dots
 };
 
 #ifdef PROCESSHUB_MUTATIONS

@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstddef>
+#include <functional>
 #include <string>
 
 #include "core/node/commands.hpp"
@@ -28,6 +29,8 @@ struct NodeContext {
   NodeProbe* probe = nullptr;
   WorkerEngine* workers = nullptr;  ///< set before the loop starts
   PriorityProxy* proxy = nullptr;   ///< the same; the simulator has none
+  /// Passes an update to the writer of `registry_file`; empty: there is none. Set before the loop starts.
+  std::function<void(protocol::RegistryUpdate&&)> save_registry{};
 
   Commands commands{process, config.command_queue, kQueueBytes};
   LoopTraffic traffic{};

@@ -134,7 +134,10 @@ void NodeLoop::finish_turn() {
   take_results_of_effects();
   leave_buckets();
   end_phase();
-  if (node_.core.kept_house()) output_.publish_views(node_.core);
+  if (node_.core.kept_house()) {
+    output_.publish_views(node_.core);
+    save_registry(false);
+  }
   end_phase();
   performer_.settle();
   renew_worker_lease();
@@ -147,6 +150,11 @@ void NodeLoop::take_results_of_effects() {
   for (auto& result : performer_.take_results()) step(std::move(result));
   node_.core.flush(now_, effects_);
   performer_.perform(effects_);
+}
+
+void NodeLoop::save_registry(bool is_last) {
+  if (!node_.save_registry) return;
+  if (auto update = node_.core.take_registry_update(is_last)) node_.save_registry(std::move(*update));
 }
 
 /// This opens the direct path, so the messages of this turn must be in their mailboxes.
@@ -163,6 +171,7 @@ void NodeLoop::renew_worker_lease() {
 
 void NodeLoop::shut_down(StopWorkers how, const std::vector<ChildInfo>& children) {
   PH_CHECK(!shutdown_);
+  save_registry(true);
   shutdown_.emplace(NodeShutdown::Parts{node_, taken_, answers_, performer_}, how, children);
   read_clock();
   if (!has_ended()) continue_shutdown();

@@ -50,6 +50,7 @@ class NodeLoop {
   void finish_turn();
   bool has_results() { return !node_.inline_answers.empty() || performer_.has_results(); }
   void take_results_of_effects();
+  void save_registry(bool is_last);
   void leave_buckets();
   void continue_shutdown();
   void renew_worker_lease();

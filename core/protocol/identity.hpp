@@ -15,6 +15,7 @@
 
 namespace processhub::protocol {
 
+struct RegistryUpdate;
 struct SharedPools;
 
 /// What the driver knows before the core exists.
@@ -37,6 +38,8 @@ struct Identity {
   /// As Store::admit(); none: all work is admitted.
   std::function<Result<void>(store::Work, Duration)> store_admits{};
   ViewTypes views{};
+  /// The content of `registry_file`; null: there is none. The core empties it when it starts.
+  std::shared_ptr<RegistryUpdate> registry{};
 };
 
 }  // namespace processhub::protocol

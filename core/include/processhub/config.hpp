@@ -163,6 +163,8 @@ struct HubConfig {
 
   std::string gateway_min_tls = "1.2";  ///< the oldest version of TLS that the gateway accepts
   std::string gateway_json = "plain";   ///< or "lossless", in which every value can be sent back unchanged
+  /// This node's copy of the ordinary children, which restart from it after all nodes were down; empty: none.
+  std::string registry_file{};
 
   /// Reads a file that describes one hub. The error names file, line and key.
   PROCESSHUB_API static Result<HubConfig> from_file(const std::string& path);

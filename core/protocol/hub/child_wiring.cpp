@@ -31,6 +31,7 @@ void ChildWiring::on_child_changed(Child& child) {
   // One that is only prepared has no row that would keep the child's record until its turn comes.
   if (!child.spec && hub_.supervisor.is_prepared(child.uid))
     hub_.supervisor.stop(child.uid, StopReason::user);
+  hub_.registry_sync.saver().on_child_changed(child);
   hub_.quarantine.on_child_changed(child);
   hub_.placement.enqueue(child);
   if (hub_.requests.waits_for(child)) hub_.requests.on_child_changed(child);

@@ -22,6 +22,7 @@ class ChildWiring final : public ChildEvents {
   void on_child_going(const Child& child) override {
     hub_.placement.on_child_going(child);
     hub_.durables.on_going(child);
+    hub_.registry_sync.saver().on_child_going(child);
     if (child.is_entity()) hub_.calls.look_again(child.spec->spec.id);
   }
   // -- RegistrySyncEvents

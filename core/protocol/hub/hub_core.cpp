@@ -50,6 +50,17 @@ Time control_deadline(const Parts& hub) {
                    hub.activations.next_deadline(),   hub.store_poll.next_deadline()});
 }
 
+void restore_registry(Parts& hub) {
+  if (const auto& file = hub.ctx.identity.registry) {
+    const auto content = std::exchange(*file, {});
+    hub.registry_sync.restore(content);
+    hub.ctx.log(LogPart::children, LogLevel::info,
+                "restored " + children_text(content.changes.added.size()) + " from registry_file " +
+                    hub.ctx.config.registry_file);
+  }
+  hub.registry_sync.saver().start();
+}
+
 /// True: there are static children left to check.
 bool check_settled(Parts& hub, std::size_t slice) {
   if (!hub.own.settlement.is_certain()) hub.quorum.look_again();
@@ -99,6 +110,7 @@ void HubCore::start(Time now, Effects& fx) {
   hub_.own.commands.start();
   hub_.own.purge.start();
   hub_.quarantine.start();
+  restore_registry(hub_);
   hub_.quorum.start();
   hub_.membership.start();
   check_settled(hub_, kSlice);
@@ -139,6 +151,7 @@ bool HubCore::keep_house(std::size_t slice) {
   more = check_settled(hub_, slice) || more;
   more = take_census(hub_) || more;
   hub_.own.departure.check();
+  more = hub_.registry_sync.saver().work(slice) || more;
   return more || hub_.own.commands.has_ready();
 }
 
@@ -171,6 +184,10 @@ std::vector<RegistryChange> HubCore::take_registry_changes() {
 std::optional<ClusterSnapshot> HubCore::take_cluster_change() {
   if (!hub_.own.settlement.take_cluster_change(hub_.own.announcer.spec_digest())) return std::nullopt;
   return make_snapshot(hub_);
+}
+
+std::optional<RegistryUpdate> HubCore::take_registry_update(bool is_last) {
+  return is_last ? hub_.registry_sync.saver().take_last_update() : hub_.registry_sync.saver().take_update();
 }
 
 DirectCalls& HubCore::direct_calls() { return hub_.calls.open_calls().direct(); }

@@ -23,6 +23,7 @@
 #include "core/protocol/event.hpp"
 #include "core/protocol/identity.hpp"
 #include "core/protocol/published.hpp"
+#include "core/protocol/registry/file/registry_update.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
 #include "processhub/strategy_catalog.hpp"
@@ -52,6 +53,8 @@ class Core {
 
   virtual std::vector<RegistryChange> take_registry_changes() = 0;
   virtual std::optional<ClusterSnapshot> take_cluster_change() = 0;
+  /// What is to be written to `registry_file` now. `is_last`: the node stops, so no change may wait.
+  virtual std::optional<RegistryUpdate> take_registry_update(bool /*is_last*/) { return std::nullopt; }
   virtual HubStats stats() const = 0;
   virtual const Meters& meters() = 0;
   /// Who is shown every message from now on; null: nobody. Outlives this or is taken back.
@@ -85,6 +88,7 @@ class HubCore final : public Core {
   Time turns_until() const override;
   std::vector<RegistryChange> take_registry_changes() override;
   std::optional<ClusterSnapshot> take_cluster_change() override;
+  std::optional<RegistryUpdate> take_registry_update(bool is_last) override;
   HubStats stats() const override;
   const Meters& meters() override;
   void set_tap(TapSink* tap) override;

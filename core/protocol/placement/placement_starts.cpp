@@ -58,6 +58,8 @@ void Placement::on(NodeId from, const Reserve& r) {
   }
   for (const auto& item : r.items) {
     auto* child = registry_.find(item.uid);
+    // Either it was removed before a restart, or this node receives its spec soon.
+    if (child == nullptr && registry_.restored_seen().contains(item.uid)) reply.higher.push_back(item);
     if (child == nullptr) continue;
     const auto known = child->highest_epoch();
     // Co-owners may reserve the same: their generations differ by the node.

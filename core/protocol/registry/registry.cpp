@@ -80,6 +80,14 @@ std::uint64_t Child::highest_epoch() const {
   return highest;
 }
 
+SpecPtr Child::spec_with_highest_epoch() const {
+  const auto highest = highest_epoch();
+  if (highest <= spec->epoch_floor) return spec;
+  SpecRecord raised = *spec;
+  raised.epoch_floor = highest;
+  return processhub::counted(std::move(raised));
+}
+
 bool Child::ran_last(const Entry& entry) const {
   return std::none_of(entries().begin(), entries().end(),
                       [&](const Entry& other) { return other.epoch > entry.epoch; });

@@ -41,6 +41,7 @@ struct Child {
   bool counted : 1 = false;      ///< its owners are, as children that they have
   bool placed_anew : 1 = false;  ///< where somebody wants it has changed: its owners are to be found again
   bool held_up : 1 = false;      ///< comes here when fewer others do
+  bool unsaved : 1 = false;      ///< in RegistrySaver's list of changes
   Uid uid{};
   SpecPtr spec{};  ///< null: removed, or its spec is still on the way
   Rare<SpecValue> value{};
@@ -71,6 +72,8 @@ struct Child {
   /// Where it was placed at first, or since, best first.
   std::span<const NodeId> placed() const;
   std::uint64_t highest_epoch() const;
+  /// For a reader that does not get its rows.
+  SpecPtr spec_with_highest_epoch() const;
   /// No instance is of a later epoch. One that is only reserved, or came to nothing, is no instance.
   bool ran_last(const Entry& entry) const;
 };
@@ -129,6 +132,10 @@ class Registry {
   // -- specs
   const SeenSet& seen() const { return seen_; }
   void merge_seen(const std::vector<SeenDots>& seen) { seen_.merge(seen); }
+  /// The dots that this node or a peer has read from a `registry_file`. An ordinary child with such a dot is
+  /// live here or has been removed. They say nothing about other children, because the file leaves those out.
+  const SeenSet& restored_seen() const { return restored_seen_; }
+  void merge_restored_seen(const std::vector<SeenDots>& seen) { restored_seen_.merge(seen); }
   /// False if the uid was seen before (nothing changes then but the epoch floor).
   bool add_spec(SpecPtr spec);
   /// Also covers the dot of a uid never seen.
@@ -210,6 +217,7 @@ class Registry {
   SlotsByName by_tag_{};
   CompactSet<Slot> with_value_{};
   SeenSet seen_{};
+  SeenSet restored_seen_{};
   std::map<NodeId, NumberRanges> live_dots_{};
   NodeMap<Table> tables_{};
   std::pair<NodeId, Table*> recent_table_{};  ///< rows come many of one table at once

@@ -50,6 +50,7 @@ void StaticChildren::merge(const StaticValue& value) {
     return;
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
+  registry_sync_.saver().on_static(value);
   erased_elsewhere_.erase(value.id);
   digest_ += value_hash(mine);
   changed_ = true;

@@ -291,7 +291,8 @@ struct PullChunk {
   std::vector<SeenDots>
       seen{};  ///< read before the first chunk, sent with the last; empty: nothing is removed
   std::vector<LiveDots> live{};
-  PROCESSHUB_FIELDS(nonce, last, as_of, specs, values, statics, tables, seen, live)
+  std::vector<SeenDots> restored_seen{};  ///< like `seen`, but it removes only ordinary children
+  PROCESSHUB_FIELDS(nonce, last, as_of, specs, values, statics, tables, seen, live, restored_seen)
 };
 
 struct Reserve {

@@ -43,6 +43,13 @@ struct SpecRecord {
 
 using SpecPtr = CountedPtr<SpecRecord>;
 
+/// Whether `registry_file` keeps this child. The store keeps durable children, and the others that are left
+/// out end with their node. All nodes must decide alike: see Registry::restored_seen().
+inline bool is_ordinary(const SpecRecord& record) {
+  const auto& kind = *record.spec.kind;
+  return !kind.durable && !kind.entity && kind.restart != Restart::temporary && !kind.crashes_with_parent;
+}
+
 }  // namespace processhub::protocol
 
 namespace processhub::protocol::detail {

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 
+#include "core/base/mutation.hpp"
 #include "core/protocol/membership/membership.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 
@@ -21,9 +22,23 @@ RegistrySync::RegistrySync(Context& context, Registry& registry, Links& links, P
       comparison_(context, registry, publications, membership, events, {pulls_, acks_, tables_}),
       snapshots_(context, registry, links, publications, membership, own_, events) {}
 
+void RegistrySync::restore(const RegistryUpdate& file) {
+  take_specs(file.changes.added, true);
+  take_values(file.changes.values);
+  for (const auto& value : file.changes.statics) events_.on_static(value);
+  if (mutated(Mutation::registry_file_removes_all)) registry_.merge_seen(file.seen);
+  if (!mutated(Mutation::registry_file_forgets_stops)) registry_.merge_restored_seen(file.seen);
+}
+
+bool RegistrySync::was_removed_before_restart(const SpecRecord& spec) const {
+  return registry_.restored_seen().contains(spec.uid) && is_ordinary(spec) &&
+         !registry_.seen().contains(spec.uid);
+}
+
 void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
   const auto& pools = ctx_.identity.pools;
   for (const auto& spec : specs) {
+    if (was_removed_before_restart(*spec)) own_.remove_spec(spec->uid);
     if (!spec->uid || !registry_.add_spec(pools ? pools->specs.share(spec) : spec)) continue;
     auto* child = registry_.find(spec->uid);
     if (child == nullptr) continue;
@@ -167,7 +182,7 @@ void RegistrySync::tick() {
 
 Time RegistrySync::next_deadline() const {
   if (!ends_.empty() || !copies_.empty()) return Time::zero();
-  return std::min(snapshots_.next_deadline(), comparison_.next_deadline());
+  return std::min({snapshots_.next_deadline(), comparison_.next_deadline(), saver_.next_deadline()});
 }
 
 }  // namespace processhub::protocol

@@ -14,6 +14,7 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/links/publications.hpp"
+#include "core/protocol/registry/file/registry_saver.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/comparison.hpp"
 #include "core/protocol/registry/sync/own_changes.hpp"
@@ -42,6 +43,9 @@ class RegistrySync {
   void set_crash(const CrashMark& mark) { own_.set_crash(mark); }
   /// From elsewhere than another node; all learn it there, and nothing is published.
   void learn(const std::vector<SpecPtr>& specs) { take_specs(specs, true); }
+  /// The content of `registry_file`, before this node has met another. Peers pull it as after a partition.
+  void restore(const RegistryUpdate& file);
+  RegistrySaver& saver() { return saver_; }
   /// This node's table. Unlisted rows (released, epoch 0) erase.
   void set_row(const TableRow& row) { own_.set_row(row); }
   /// As published; what changed since is told with the next flush.
@@ -99,6 +103,7 @@ class RegistrySync {
     Removals removals;
   };
 
+  bool was_removed_before_restart(const SpecRecord& spec) const;
   void take_specs(const std::vector<SpecPtr>& specs, bool pulled);
   void take_values(const std::vector<UidValue>& values);
   void take_table(NodeId from, const TablePart& part);
@@ -116,6 +121,7 @@ class RegistrySync {
   CurrentTables tables_;
   Comparison comparison_;
   Snapshots snapshots_;
+  RegistrySaver saver_{ctx_, registry_};
   std::list<PullEnd> ends_{};
   /// Copies of tables that have come, with their versions, until the rows that were not in them are gone.
   std::map<NodeId, std::uint64_t> copies_{};

@@ -43,16 +43,24 @@ Uid MissingDots::take() {
 }
 
 Removals::Removals(Registry& registry, const PullChunk& last) : registry_(registry) {
-  if (last.seen.empty()) return;
+  if (last.seen.empty() && last.restored_seen.empty()) return;
   registry_.merge_seen(last.seen);
+  registry_.merge_restored_seen(last.restored_seen);
   if (mutated(Mutation::keeps_what_others_removed)) return;
   theirs_.merge(last.seen);
+  their_restored_.merge(last.restored_seen);
   missing_ = MissingDots(registry_.live_dots(), last.live);
+}
+
+bool Removals::is_removed(const Uid& uid) const {
+  if (theirs_.contains(uid)) return true;
+  const auto* child = their_restored_.contains(uid) ? registry_.find(uid) : nullptr;
+  return child != nullptr && child->spec && is_ordinary(*child->spec);
 }
 
 bool Removals::work(std::size_t budget) {
   for (; budget > 0 && !missing_.empty(); --budget)
-    if (const auto uid = missing_.take(); theirs_.contains(uid)) registry_.remove_spec(uid);
+    if (const auto uid = missing_.take(); is_removed(uid)) registry_.remove_spec(uid);
   return missing_.empty();
 }
 

@@ -44,8 +44,11 @@ class Removals {
   bool work(std::size_t budget);
 
  private:
+  bool is_removed(const Uid& uid) const;
+
   Registry& registry_;
   SeenSet theirs_{};
+  SeenSet their_restored_{};
   MissingDots missing_{};  ///< they live here, and not there
 };
 

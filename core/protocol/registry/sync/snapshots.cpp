@@ -17,14 +17,6 @@ constexpr Duration kServeAgain = std::chrono::milliseconds(5);
 constexpr std::size_t kRowsPerChunk = 300;
 
 std::size_t entries_of(const PullChunk& chunk) { return chunk.specs.size() + chunk.values.size(); }
-
-SpecPtr with_highest_epoch(const Child& child) {
-  const auto highest = child.highest_epoch();
-  if (highest <= child.spec->epoch_floor) return child.spec;
-  SpecRecord raised = *child.spec;
-  raised.epoch_floor = highest;
-  return counted(std::move(raised));
-}
 }  // namespace
 
 bool Snapshots::serves_table_of(NodeId owner, const Pull& p) const {
@@ -39,9 +31,11 @@ void Snapshots::on(NodeId from, const Pull& p) {
   job.peer = from;
   job.nonce = p.nonce;
   job.as_of = pubs_.last_seq();
-  if (p.spec_digest != events_.spec_digest()) {  // after a cut, mostly only tables differ
+  const bool specs_differ = p.spec_digest != events_.spec_digest();  // after a cut, mostly only tables do
+  job.restored_seen = registry_.restored_seen().snapshot();          // no digest covers them
+  if (specs_differ || !job.restored_seen.empty()) job.live = registry_.live_dots();
+  if (specs_differ) {
     job.seen = registry_.seen().snapshot();
-    job.live = registry_.live_dots();
     job.theirs.merge(p.seen);
     job.lacking = MissingDots(job.live, p.seen);
     if (p.all_values) job.value_cursor = 0;
@@ -94,6 +88,7 @@ bool Snapshots::serve(Serving& job, std::size_t budget) {
   end.as_of = job.as_of;
   end.seen = job.seen;
   end.live = job.live;
+  end.restored_seen = job.restored_seen;
   return links_.send(job.peer, Lane::control, end);
 }
 
@@ -122,7 +117,7 @@ void Snapshots::fill_chunk(Serving& job, std::size_t budget) {
     const auto* child = registry_.find(job.lacking.take());
     if (child == nullptr || !child->spec) continue;
     bytes += size_guess(*child->spec);
-    chunk.specs.push_back(with_highest_epoch(*child));
+    chunk.specs.push_back(child->spec_with_highest_epoch());
     if (child->value->is_set()) add_value(*child);
   }
   for (; fits() && job.value_cursor != kNoSlot; ++looks) {

@@ -44,6 +44,7 @@ class Snapshots {
     std::uint64_t nonce = 0;
     std::uint64_t as_of = 0;
     std::vector<SeenDots> seen{};
+    std::vector<SeenDots> restored_seen{};
     std::vector<LiveDots> live{};
     SeenSet theirs{};
     MissingDots lacking{};        ///< of those that lived here when it was asked for
