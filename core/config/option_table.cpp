@@ -154,6 +154,8 @@ const std::array kHubOptions{
            "report a worker that crashes the process, so that no other node starts it"},
     Option{"crash_file", &H::crash_file, Unit::file,
            "file that keeps quarantines and quorum votes across restarts; default: the store"},
+    Option{"registry_file", &H::registry_file, Unit::file,
+           "file in which this node keeps the ordinary children, so that they restart after a full stop"},
     Option{"on_native_crash", &H::on_native_crash, Unit::choice,
            "after a worker has crashed this node: fail that child, or run all children of its type in hosts",
            0, "quarantine isolate"},

@@ -86,7 +86,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
   if (auto made = impl->make_http_parts(config); !made) return made.error();
-  auto node = impl->make_node(std::move(config));
+  auto node = impl->make_node(std::move(config), nullptr);
   if (!node) return node.error();
   if (auto hosts = (*node)->start_hosts(std::move(*first_host)); !hosts) return hosts.error();
   impl->use(std::move(*node));
@@ -117,7 +117,7 @@ void Hub::Impl::stop_everything() {
   nodes_.clear();
 }
 
-Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
+Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config, const HubNode* before) {
   return HubNode::make(
       std::move(config),
       {types_, parts_, callbacks_, hooks_, log_,
@@ -132,7 +132,8 @@ Result<std::unique_ptr<HubNode>> Hub::Impl::make_node(HubConfig config) {
                    client, request, reply.code, std::move(reply.body), too_long.body, too_long.code});
              });
        },
-       [this] { stopped_.ring(); }, *this, spans_});
+       [this] { stopped_.ring(); }, *this, spans_},
+      before);
 }
 
 /// A flood of changes is told together, as all that happens to children.
@@ -339,6 +340,11 @@ std::vector<protocol::Concern> Hub::Impl::concerns() const {
   if (auto failure = spans_ ? spans_->failure() : std::string(); !failure.empty())
     all.push_back({"otlp_collector", false, std::move(failure),
                    "check the collector's log, otlp_endpoint and OTEL_EXPORTER_OTLP_HEADERS"});
+  const auto* writer = node().registry_writer();
+  if (const auto trouble = writer != nullptr ? writer->trouble() : std::string(); !trouble.empty())
+    all.push_back({"registry_file", true,
+                   "registry_file cannot be written: " + node().config().registry_file + ": " + trouble,
+                   "check its disk; until then, a restart of all nodes can lose recent starts and stops"});
   return all;
 }
 

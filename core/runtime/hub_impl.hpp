@@ -95,7 +95,7 @@ class Hub::Impl final : public runtime::AdminHub {
   Result<void> submit_unaltered(request::Any request, runtime::Answer answer);
   void check_and_join(request::Join join, runtime::Answer answer);
   Result<void> pass_to_core(request::Any request, runtime::Answer answer);
-  Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config);
+  Result<std::unique_ptr<runtime::HubNode>> make_node(HubConfig config, const runtime::HubNode* before);
   void use(std::unique_ptr<runtime::HubNode> node);
   Result<void> leave_and_stop();
   Result<void> replace_node(std::string name, std::string endpoint);

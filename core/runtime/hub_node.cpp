@@ -73,10 +73,12 @@ Result<HubNode::Network> HubNode::open_network(const HubConfig& config, const Hu
   return Network{std::move(*transport), std::move(*bound), told};
 }
 
-Result<std::unique_ptr<HubNode>> HubNode::make(HubConfig config, const Shared& shared) {
+Result<std::unique_ptr<HubNode>> HubNode::make(HubConfig config, const Shared& shared,
+                                               const HubNode* before) {
   auto strategies = shared.parts.make_strategies(config);
   if (!strategies) return strategies.error();
-  auto storage = NodeStorage::open(config, shared.parts, shared.log);
+  auto storage =
+      NodeStorage::open(config, shared.parts, shared.log, before != nullptr ? &before->storage_ : nullptr);
   if (!storage) return storage.error();
   auto network = open_network(config, shared.parts);
   if (!network) return network.error();
@@ -119,6 +121,8 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
             *this) {
   node_.workers = &host_.engine();
   node_.proxy = proxy_.get();
+  if (const auto& writer = storage_.registry.writer)
+    node_.save_registry = std::bind_front(&RegistryWriter::save, writer.get());
 }
 
 /// Where it listens, and where others find it if that is another address.
@@ -152,6 +156,7 @@ protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
                               storage_.notes_at_start,
                               entities};
   identity.views = view_types_of(*shared_.types);
+  identity.registry = storage_.registry.content;
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());
   return identity;
 }
@@ -190,11 +195,18 @@ Result<void> HubNode::start_hosts(std::unique_ptr<HostConnection> first) {
   return {};
 }
 
-void HubNode::start() { loop_.start(); }
+void HubNode::start() {
+  // A promotion starts the children again under new uids.
+  if (storage_.registry.writer && !std::exchange(owns_registry_writer_, true))
+    storage_.registry.writer->replace_with_next();
+  loop_.start();
+}
 
 void HubNode::stop(StopWorkers how) {
   loop_.stop(how);
   loop_.join();
+  if (std::exchange(owns_registry_writer_, false) && how != StopWorkers::with_state)
+    storage_.registry.writer->close();
 }
 
 HubStats HubNode::stats() const {

@@ -49,8 +49,9 @@ class HubNode final : private WorkerRelay, private NodeProcess {
     BoundAddresses told{};  ///< to peers
   };
 
-  /// Builds the strategies and the transport, and binds; nothing runs before start().
-  static Result<std::unique_ptr<HubNode>> make(HubConfig config, const Shared& shared);
+  /// Builds the strategies and the transport, and binds; nothing runs before start(). `before`: the node that
+  /// Hub::promote() replaces; else null.
+  static Result<std::unique_ptr<HubNode>> make(HubConfig config, const Shared& shared, const HubNode* before);
   HubNode(HubConfig config, NodeId id, const Shared& shared, Network network, StrategySet strategies,
           NodeStorage storage);  ///< use make()
   ~HubNode() override;           ///< stop(at_once)
@@ -80,6 +81,8 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   WorkerLoad load() const { return host_.threads().load(); }
   const WorkerHost& workers() const { return host_; }
   store::Store* store() const { return storage_.children.get(); }
+  /// Null: there is no `registry_file`.
+  const RegistryWriter* registry_writer() const { return storage_.registry.writer.get(); }
 
   protocol::Token new_token() { return ++last_token_; }
   NodeIngress& ingress() { return ingress_; }
@@ -126,6 +129,8 @@ class HubNode final : private WorkerRelay, private NodeProcess {
   const Shared shared_;
   const std::string endpoint_;
   const NodeStorage storage_;
+  /// During a promotion two nodes share the writer, and only one of them may close it.
+  bool owns_registry_writer_ = storage_.registry.content != nullptr;
   const std::shared_ptr<CrashSite> crash_site_;  ///< null: `crash_handler` is off
   const std::shared_ptr<ProxyThreads> proxy_ = std::make_shared<ProxyThreads>(config_.shutdown_timeout);
   RegistryView registry_{id_};

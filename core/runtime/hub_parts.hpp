@@ -10,6 +10,7 @@
 
 #include "core/api/span.hpp"
 #include "core/runtime/operate/gateway.hpp"
+#include "core/runtime/registry_file/registry_writer.hpp"
 #include "core/store/store.hpp"
 #include "processhub/config.hpp"
 #include "processhub/hub.hpp"
@@ -31,6 +32,8 @@ struct HubParts {
   std::function<Result<std::shared_ptr<store::Store>>(const HubConfig&, ReportStore)> open_store{};
   /// Called only if `crash_file` is set.
   std::function<Result<std::shared_ptr<store::Store>>(const HubConfig&, ReportStore)> open_crash_file{};
+  /// Called only if `registry_file` is set.
+  std::function<Result<RegistryFile>(const HubConfig&, RegistryWriter::Report)> open_registry_file{};
   /// The members of the cluster behind an address, asked as a client that has this hub's keys. Waits for the
   /// answer.
   std::function<Result<std::vector<NodeInfo>>(const HubConfig&, const std::string& endpoint,

@@ -28,9 +28,20 @@ Result<store::Notes> read_notes_of_node(store::Store& from, const HubConfig& con
   return notes;
 }
 
+Result<RegistryFile> registry_file_of(const HubConfig& config, const HubParts& parts, const Logger& log,
+                                      const NodeStorage* before) {
+  if (config.registry_file.empty()) return RegistryFile{};
+  if (before != nullptr) return RegistryFile{before->registry.writer, nullptr};
+  return parts.open_registry_file(config, [&log, path = config.registry_file](const std::string& trouble) {
+    if (trouble.empty()) return log.info(LogPart::hub, "registry_file is written again");
+    log.error(LogPart::hub, "registry_file cannot be written: " + path + ": " + trouble);
+  });
+}
+
 }  // namespace
 
-Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& parts, const Logger& log) {
+Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& parts, const Logger& log,
+                                      const NodeStorage* before) {
   NodeStorage out;
   if (!config.store.empty()) {
     auto opened = parts.open_store(config, [&log](const std::string& trouble) {
@@ -55,6 +66,9 @@ Result<NodeStorage> NodeStorage::open(const HubConfig& config, const HubParts& p
              "DELETE on "
              "processhub_about, or set crash_file");
   }
+  auto registry = registry_file_of(config, parts, log, before);
+  if (!registry) return registry.error();
+  out.registry = std::move(*registry);
   if (!out.notes) return out;
   auto notes = read_notes_of_node(*out.notes, config);
   if (!notes) return notes.error();

@@ -16,9 +16,12 @@ struct NodeStorage {
   std::shared_ptr<store::Store> notes{};
   /// As protocol::Identity::notes.
   std::optional<store::Notes> notes_at_start{};
+  RegistryFile registry{};  ///< it has no content if its writer is that of the node before a promotion
 
   /// Waits until the notes are read, because no child may start before. `log` outlives the stores.
-  static Result<NodeStorage> open(const HubConfig& config, const HubParts& parts, const Logger& log);
+  /// `before`: of the node that Hub::promote() replaces; else null.
+  static Result<NodeStorage> open(const HubConfig& config, const HubParts& parts, const Logger& log,
+                                  const NodeStorage* before);
   store::Store& for_request(const store::Request& request) const {
     return store::is_about_notes(request) ? *notes : *children;
   }

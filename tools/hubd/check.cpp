@@ -19,6 +19,7 @@
 #include "tools/hubd/metrics_server.hpp"
 #include "tools/hubd/preparation.hpp"
 #include "transport/assembly/hub_check.hpp"
+#include "transport/assembly/open_registry_file.hpp"
 #include "transport/assembly/open_store.hpp"
 #include "transport/zmq/addresses/host_names.hpp"
 
@@ -44,6 +45,7 @@ HubConfig silent(HubConfig hub) {
   hub.hooks.clear();
   hub.store.clear();
   hub.crash_file.clear();
+  hub.registry_file.clear();
   hub.log_level = "off";
   // A node may be running beside the check, and its hosts may need most of the memory.
   const auto counts = HostCounts::parse(std::exchange(hub.hosts_per_type, "0"), hub.max_hosts).value();
@@ -91,6 +93,8 @@ Result<void> check_stores(const NodeConfig& config, const config::Places& places
     const auto file =
         hub.crash_file.empty() ? Result<void>() : store::check_crash_file(hub.crash_file, hub.hub_id);
     if (!file) return of_hub(hub, places, file.error());
+    const auto registry = hub.registry_file.empty() ? Result<void>() : runtime::check_registry_file(hub);
+    if (!registry) return of_hub(hub, places, registry.error());
     if (hub.store.empty()) continue;
     const auto id = store::check_store(hub.store, hub.hub_id);
     if (id) continue;

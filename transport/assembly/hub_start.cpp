@@ -10,6 +10,7 @@
 #include "processhub/strategy_catalog.hpp"
 #include "strategies/builtin.hpp"
 #include "transport/assembly/hub_check.hpp"
+#include "transport/assembly/open_registry_file.hpp"
 #include "transport/assembly/open_store.hpp"
 #include "transport/gateway/gateway.hpp"
 #include "transport/otlp/exporter.hpp"
@@ -53,6 +54,7 @@ Result<Hub> Hub::start(HubConfig config, WorkerTypes types, StrategyCatalog stra
   parts.open_crash_file = [](const HubConfig& c, runtime::HubParts::ReportStore report) {
     return store::open_crash_file(c.crash_file, c.hub_id, std::move(report));
   };
+  parts.open_registry_file = runtime::open_registry_file;
   parts.nodes_behind = nodes_behind;
   parts.make_gateway = gateway::make_gateway;
   parts.make_span_sink = otlp::make_exporter;

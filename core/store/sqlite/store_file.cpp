@@ -179,8 +179,8 @@ Result<void> check_place(const std::string& path) {
     return {ErrorCode::invalid, "store: " + path + " is a folder, not a file"};
   if (is_network_folder(path))
     return {ErrorCode::invalid, "store: " + path +
-                                    " is in a network folder, where SQLite loses data; for several "
-                                    "machines use postgresql://"};
+                                    " is in a network folder, where SQLite loses data; use a local disk, or "
+                                    "for a store of several machines postgresql://"};
   const auto refusal = [](const std::string& what) {
     return Error{ErrorCode::invalid, "store: cannot write to " + what + ": " + std::strerror(errno)};
   };
