@@ -16,6 +16,7 @@
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 #include "tests/mutation/forked_search.hpp"
+#include "tests/support/registry_restarts.hpp"
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
@@ -47,6 +48,7 @@ std::string play_workflows(std::uint64_t seed) { return violation_of(run_workflo
 std::string play_slow_bank(std::uint64_t seed) {
   return violation_of(run_bank(seed, {.faults = {{"store_delay_max", "100ms"}}}, {}));
 }
+std::string play_restarts(std::uint64_t seed) { return test::RegistryRestarts(seed).run(); }
 std::string play_votes(std::uint64_t seed) { return test::SeatModel(seed, 1 + seed % 6, true).run(300); }
 std::string play_stored_votes(std::uint64_t seed) {
   return test::SeatModel(seed, 1 + seed % 6, true, true).run(600);
@@ -124,6 +126,8 @@ const std::vector<Mutant> kMutants{
     {Mutation::effects_before_saves, "effects_before_saves", 400, nullptr, play_bank},
     {Mutation::forgets_open_runs, "forgets_open_runs", 400, nullptr, play_workflows},
     {Mutation::replays_newer_version, "replays_newer_version", 400, nullptr, play_workflows},
+    {Mutation::registry_file_removes_all, "registry_file_removes_all", 40, nullptr, play_restarts},
+    {Mutation::registry_file_forgets_stops, "registry_file_forgets_stops", 40, nullptr, play_restarts},
     {Mutation::forgets_votes, "forgets_votes", 100, nullptr, play_votes},
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},

@@ -138,11 +138,13 @@ std::vector<Words> SwarmClients::draw(SwarmUsers& users, const std::vector<std::
 SwarmCrashes::SwarmCrashes(Rng rng, bool planned) : rng_(rng) {
   here_ = rng_.chance(0.15) && !planned;
   file_ = rng_.chance(0.4);
+  registry_file_ = Rng(rng_).fork().chance(0.25);
 }
 
 void SwarmCrashes::change(Plan& plan) {
   for (const auto& option : plan.options) store_ = store_ || option.first == "store";
   if (file_) plan.options.emplace_back("crash_file", "simulated");
+  if (registry_file_) plan.options.emplace_back("registry_file", "simulated");
 }
 
 std::vector<Words> SwarmCrashes::draw(const SimCluster& cluster, const SwarmUsers& users) {

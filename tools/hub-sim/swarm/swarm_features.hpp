@@ -36,7 +36,7 @@ class SwarmClients {
 
 /// Native crashes in a swarm: in some seeds children crash their nodes, at their start or on a call that is
 /// retried. Users ensure them again and again, now and then restart or stop one, and the nodes are restarted.
-/// Some seeds give every node a crash_file. Random numbers of its own.
+/// Some seeds give every node a crash_file or a registry_file. Random numbers of its own.
 class SwarmCrashes {
  public:
   /// `planned`: nothing may crash in this seed.
@@ -46,13 +46,15 @@ class SwarmCrashes {
   /// Lines of a plan that begin now; often none.
   std::vector<Words> draw(const SimCluster& cluster, const SwarmUsers& users);
   std::string str() const {
-    return std::string(here_ ? " native_crashes" : "") + (file_ ? " crash_file" : "");
+    return std::string(here_ ? " native_crashes" : "") + (file_ ? " crash_file" : "") +
+           (registry_file_ ? " registry_file" : "");
   }
 
  private:
   Rng rng_;
   bool here_ = false;
   bool file_ = false;
+  bool registry_file_ = false;
   bool store_ = false;
 };
 

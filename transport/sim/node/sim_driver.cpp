@@ -39,6 +39,8 @@ SimDriver::SimDriver(Site site, std::unique_ptr<CorePort> core, std::unique_ptr<
 void SimDriver::start(SimWorkers& workers) {
   workers_ = &workers;
   context_.workers = &workers.engine();
+  if (site_.registry_file != nullptr)
+    context_.save_registry = std::bind_front(&SimRegistryFile::save, site_.registry_file);
   const AsThread loop_thread(&tenure_);
   loop_.start();
 }

@@ -9,6 +9,7 @@
 #include "core/node/node_ingress.hpp"
 #include "core/node/node_loop.hpp"
 #include "transport/sim/machine/sim_callbacks.hpp"
+#include "transport/sim/machine/sim_registry_file.hpp"
 #include "transport/sim/node/core_port.hpp"
 #include "transport/sim/node/sim_transport.hpp"
 #include "transport/sim/node/sim_views.hpp"
@@ -27,9 +28,10 @@ class SimDriver final : private runtime::NodeProcess,
     const SimClock& clock;
     const LoadSample& load;
     SimViews& views;
-    bool is_lean;            ///< the views are not updated
-    store::Store* children;  ///< may be null
-    store::Store* notes;     ///< may be null
+    bool is_lean;                    ///< the views are not updated
+    store::Store* children;          ///< may be null
+    store::Store* notes;             ///< may be null
+    SimRegistryFile* registry_file;  ///< may be null
     Rng rng;
     std::function<void(const protocol::Event&)> on_event;
     std::function<void(const protocol::Effect&)> on_effect;

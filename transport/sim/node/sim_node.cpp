@@ -31,6 +31,8 @@ SimNode::SimNode(Services services, std::string name, const std::string& host, H
   config_.listen = router_endpoint(host);
   config_.pub_listen = pub_endpoint(host);
   if (!config_.crash_file.empty()) crash_file_ = std::make_shared<SharedStore>(hash64(name_));
+  if (!config_.registry_file.empty())
+    registry_file_ = std::make_unique<SimRegistryFile>(services_.scheduler, Rng(rng_).fork());
 }
 
 SimNode::~SimNode() = default;
@@ -69,6 +71,7 @@ protocol::Identity SimNode::identity() {
   if (const auto* types = user_types()) offer_types(*types, config_, identity);
   identity.started_at = services_.scheduler.now();
   if (store_) identity.store_admits = std::bind_front(&SimStore::admit, store_.get());
+  if (registry_file_) identity.registry = registry_file_->read();
   return identity;
 }
 
@@ -83,6 +86,7 @@ SimDriver::Site SimNode::site() {
       .is_lean = services_.lean,
       .children = store_.get(),
       .notes = (open_crash_file_ ? open_crash_file_ : store_).get(),
+      .registry_file = registry_file_.get(),
       .rng = Rng(rng_).fork(),
       .on_event = [this](const protocol::Event& event) { services_.observer.on_event(*this, event); },
       .on_effect = [this](const protocol::Effect& effect) { services_.observer.on_effect(*this, effect); }};
@@ -115,6 +119,7 @@ void SimNode::end_life(NodeLife life, SimNetwork::Detach how) {
   process_.end(life);
   workers_->kill();
   each_store(&SimStore::close);
+  if (registry_file_) registry_file_->close(life != NodeLife::crashed);
   loop_.end();
   services_.network.detach(host_, how);
   driver_.reset();

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "transport/sim/machine/sim_network.hpp"
+#include "transport/sim/machine/sim_registry_file.hpp"
 #include "transport/sim/machine/sim_store.hpp"
 #include "transport/sim/node/sim_client.hpp"
 #include "transport/sim/node/sim_driver.hpp"
@@ -92,6 +93,8 @@ class SimNode final {
   const HubConfig& config() const { return config_; }
   /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
   SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }
+  /// Null: it has none.
+  SimRegistryFile* registry_file() { return registry_file_.get(); }
   Duration clock_offset() const { return clock_.offset(); }
   /// Virtual time this incarnation has spent paused so far.
   Duration paused_for() const { return process_.paused_for(); }
@@ -137,6 +140,7 @@ class SimNode final {
   std::shared_ptr<SimStore> store_{};          ///< of this life
   std::shared_ptr<SharedStore> crash_file_{};  ///< outlives the process
   std::shared_ptr<SimStore> open_crash_file_{};
+  std::unique_ptr<SimRegistryFile> registry_file_{};
   std::unique_ptr<SimDriver> driver_{};
   std::unique_ptr<SimWorkers> workers_{};
 };
