@@ -38,6 +38,7 @@ class HubPort {
   virtual std::optional<ChildInfo> lookup(std::string_view id) const = 0;
   virtual std::vector<ChildInfo> list(Scope scope) const = 0;
   virtual std::vector<ChildInfo> by_tag(std::string_view tag) const = 0;
+  virtual std::vector<ChildInfo> by_metadata(const Metadata& wanted) const = 0;
   virtual std::vector<ChildInfo> children_of(std::string_view parent) const = 0;
   virtual std::vector<NodeInfo> nodes(bool include_local, bool include_down) const = 0;
   virtual HubStatus status() const = 0;

@@ -25,6 +25,11 @@ struct ChildChanges {
   std::vector<NodeId> placed{};        ///< with a distribution by load: where it was placed
 };
 
+/// `changes` may be null.
+inline const Metadata& metadata_of(const SpecRecord& spec, const ChildChanges* changes) {
+  return changes != nullptr && changes->metadata ? *changes->metadata : spec.spec.kind->metadata;
+}
+
 /// The registry's answer about one id. What it points to is immutable, and may be read by other threads.
 struct ChildRecord {
   SpecPtr spec{};

@@ -101,6 +101,7 @@ std::vector<Instance> Hub::instances(std::string_view id) const {
 }
 std::vector<ChildInfo> Hub::list(Scope scope) const { return impl_->list(scope); }
 std::vector<ChildInfo> Hub::by_tag(std::string_view tag) const { return impl_->by_tag(tag); }
+std::vector<ChildInfo> Hub::by_metadata(const Metadata& wanted) const { return impl_->by_metadata(wanted); }
 std::vector<ChildInfo> Hub::children_of(std::string_view parent) const { return impl_->children_of(parent); }
 std::string Hub::dump() const { return impl_->dump(); }
 HubStatus Hub::status() const { return impl_->status(); }

@@ -71,6 +71,9 @@ class Hub::Impl final : public runtime::AdminHub {
   std::vector<ChildInfo> list(Scope scope) const override { return list_some({}, scope); }
   std::vector<ChildInfo> list_some(runtime::ListFilter filter, Scope scope) const override;
   std::vector<ChildInfo> by_tag(std::string_view tag) const override { return node().registry().by_tag(tag); }
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const override {
+    return node().registry().by_metadata(wanted);
+  }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return at_hub_priority([&] { return node().registry().children_of(parent); });
   }

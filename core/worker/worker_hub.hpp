@@ -43,6 +43,9 @@ class WorkerHub final : public RequestHub<WorkerHub> {
   std::optional<ChildInfo> lookup(std::string_view id) const override { return query(&HubPort::lookup, id); }
   std::vector<ChildInfo> list(Scope scope) const override { return query(&HubPort::list, scope); }
   std::vector<ChildInfo> by_tag(std::string_view tag) const override { return query(&HubPort::by_tag, tag); }
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const override {
+    return query<std::vector<ChildInfo>, const Metadata&>(&HubPort::by_metadata, wanted);
+  }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return query(&HubPort::children_of, parent);
   }

@@ -115,8 +115,8 @@ class SharedClient:
         """An admin request by its verb: docs/reference/wire.md."""
         return self._cluster.give('request', verb, timeout=timeout, **arguments)
 
-    def list(self, timeout: float = 5.0) -> Reply:
-        return self._cluster.give('list', timeout=timeout)
+    def list(self, timeout: float = 5.0, *, metadata: dict[str, str] | None = None) -> Reply:
+        return self._cluster.give('list', timeout=timeout, metadata=metadata)
 
     def lookup(self, child: str, timeout: float = 5.0) -> Reply:
         return self._cluster.give('lookup', child, timeout=timeout)

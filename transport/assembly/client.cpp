@@ -276,6 +276,9 @@ Future<std::vector<ChildInfo>> Client::list(ms timeout) {
 Future<std::vector<ChildInfo>> Client::by_tag(std::string_view tag, ms timeout) {
   return impl_->list("tag", Json{{"tag", std::string(tag)}}, timeout);
 }
+Future<std::vector<ChildInfo>> Client::by_metadata(const Metadata& wanted, ms timeout) {
+  return impl_->list("list", Json{{"metadata", wanted}}, timeout);
+}
 Future<std::vector<ChildInfo>> Client::children_of(std::string_view parent, ms timeout) {
   if (parent.empty())
     return Future<std::vector<ChildInfo>>(std::vector<ChildInfo>());  // a node would list all

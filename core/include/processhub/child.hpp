@@ -69,6 +69,15 @@ PROCESSHUB_API std::string_view to_string(RunReason);
 
 using Metadata = std::map<std::string, std::string>;
 
+namespace detail {
+inline bool includes(const Metadata& metadata, const Metadata& wanted) {
+  for (const auto& [key, value] : wanted)
+    if (const auto found = metadata.find(key); found == metadata.end() || found->second != value)
+      return false;
+  return true;
+}
+}  // namespace detail
+
 /// A worker under a hub's care. Only id and type are needed.
 struct ChildSpec {
   std::string id{};    ///< unique in the hub; 1..255 bytes, printable, no spaces

@@ -176,6 +176,8 @@ class PROCESSHUB_API Client {
   /// Sorted by id; without arguments and metadata of the children.
   Future<std::vector<ChildInfo>> list(ms timeout = kPatience);
   Future<std::vector<ChildInfo>> by_tag(std::string_view tag, ms timeout = kPatience);
+  /// The children that have all these pairs. A key that the node masks is `refused`.
+  Future<std::vector<ChildInfo>> by_metadata(const Metadata& wanted, ms timeout = kPatience);
   Future<std::vector<ChildInfo>> children_of(std::string_view parent, ms timeout = kPatience);
   Future<std::vector<NodeInfo>> nodes(bool include_down = false, ms timeout = kPatience);
   /// Any request of hubctl: a verb, its arguments as a msgpack map, the msgpack answer

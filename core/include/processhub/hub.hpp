@@ -150,6 +150,7 @@ class PROCESSHUB_API Hub {
   std::vector<Instance> instances(std::string_view id) const;
   std::vector<ChildInfo> list(Scope scope = Scope::global) const;  ///< sorted by id
   std::vector<ChildInfo> by_tag(std::string_view tag) const;
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const;   ///< that have all these pairs
   std::vector<ChildInfo> children_of(std::string_view parent) const;  ///< that belong to it, sorted by id
   std::string dump() const;                                           ///< one line per instance, for people
   HubStatus status() const;

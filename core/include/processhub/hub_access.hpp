@@ -47,6 +47,13 @@ class HubAccess {
   virtual std::vector<ChildInfo> children_of(std::string_view parent) const = 0;
   virtual std::vector<NodeInfo> nodes(bool include_local, bool include_down) const = 0;
   virtual HubStatus status() const = 0;
+  /// Not pure, for implementations that were written before it.
+  virtual std::vector<ChildInfo> by_metadata(const Metadata& wanted) const {
+    auto all = list(Scope::global);
+    std::erase_if(all,
+                  [&](const ChildInfo& child) { return !detail::includes(child.spec.metadata, wanted); });
+    return all;
+  }
 };
 
 }  // namespace processhub

@@ -357,6 +357,7 @@ class PROCESSHUB_API WorkerContext {
   std::optional<ChildInfo> lookup(std::string_view id) { return hub().lookup(id); }
   std::vector<ChildInfo> list(Scope scope = Scope::global) { return hub().list(scope); }  ///< sorted by id
   std::vector<ChildInfo> by_tag(std::string_view tag) { return hub().by_tag(tag); }
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) { return hub().by_metadata(wanted); }
   /// Those that belong to this child, sorted by id; costs what they are, however many others there are.
   std::vector<ChildInfo> children() { return hub().children_of(id()); }
   std::vector<ChildInfo> children_of(std::string_view parent) { return hub().children_of(parent); }

@@ -1,3 +1,4 @@
+#include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 
 #include <map>
@@ -20,6 +21,14 @@ ListFilter page_of(AdminAsked& r) {
   return filter;
 }
 
+/// As `lookup` would show it.
+bool is_masked_metadata(const std::string& key, const Masks& masks) {
+  const Json plain{{"spec", {{"metadata", Json::object({{key, ""}})}}}};
+  auto shown = plain;
+  mask(shown, masks);
+  return shown != plain;
+}
+
 /// A start or stop answers its map in any case, with the code of the first cause if a child failed.
 template <class Outcome>
 std::uint8_t code_of(const Outcome& outcome) {
@@ -36,6 +45,7 @@ AdminResult answer_to(Result<StopResult> result, std::string after = {}) {
 std::vector<std::string> selected(const AdminHub& hub, ListFilter page, Select select,
                                   const std::string& by) {
   (select == Select::prefix ? page.prefix : select == Select::tag ? page.tag : page.parent) = by;
+  page.skips_entities = true;  // a stop by id would erase them
   if (page.limit == 0) page.limit = Change::kMostChosen;
   std::vector<std::string> ids;
   for (auto& child : hub.list_some(std::move(page), Scope::global)) ids.push_back(std::move(child.spec.id));
@@ -63,8 +73,13 @@ void list(AdminAsked& r) {
   auto filter = page_of(r);
   filter.contains = r.args.text_or("contains", {});
   filter.parent = r.args.text_or("parent", {});
+  filter.metadata = field_of<Metadata>(r.args, "metadata");
   const bool specs = r.args.flag_or("specs", false);
   r.args.done();
+  for (const auto& [key, value] : filter.metadata)
+    if (is_masked_metadata(key, r.hub.masked()))
+      return r.fail({ErrorCode::refused,
+                     "the metadata '" + shortened(key) + "' is masked, and a filter would reveal its value"});
   const auto children = r.hub.list_some(std::move(filter), local ? Scope::local : Scope::global);
   if (!specs) return r.answer({0, packed(children)});
   Json out = Json::array();

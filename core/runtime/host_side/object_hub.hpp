@@ -46,6 +46,9 @@ class ObjectHub final : public RequestHub<ObjectHub> {
   std::vector<ChildInfo> by_tag(std::string_view tag) const override {
     return query<Children>(Query::by_tag, tag);
   }
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const override {
+    return query<Children>(Query::by_metadata, encode(wanted));
+  }
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return query<Children>(Query::children_of, parent);
   }

@@ -48,7 +48,7 @@ enum Flag : std::uint32_t {
   kHasMayMove = 32,
 };
 
-enum class HubQuery : std::uint8_t { lookup, list, by_tag, children_of, nodes, status };
+enum class HubQuery : std::uint8_t { lookup, list, by_tag, children_of, nodes, status, by_metadata };
 
 /// Bytes that are written as msgpack's `bin`. Reading takes nil for empty.
 struct Binary {

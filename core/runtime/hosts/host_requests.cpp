@@ -354,6 +354,8 @@ Bytes HostedWorker::Requests::hub(Frame& frame) {
       return encode_body(hub.nodes(first, frame.flag()));
     case host::HubQuery::status:
       return encode_body(hub.status());
+    case host::HubQuery::by_metadata:
+      if (const auto wanted = decode<Metadata>(key)) return encode_body(hub.by_metadata(*wanted));
   }
   throw host::Broken("sent an unknown query");
 }

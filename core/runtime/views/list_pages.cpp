@@ -20,7 +20,9 @@ std::vector<ChildInfo> ListPages::next(ListFilter filter) const {
     }
     found.filter.after = std::move(found.ids[found.at++]);
     auto child = registry_.lookup(found.filter.after);
-    const bool fits = child && (filter.tag.empty() || child->spec.tag == filter.tag) &&
+    const bool fits = child && !(filter.skips_entities && child->spec.entity) &&
+                      processhub::detail::includes(child->spec.metadata, filter.metadata) &&
+                      (filter.tag.empty() || child->spec.tag == filter.tag) &&
                       (filter.parent.empty() ||
                        child->spec.parent == filter.parent);  // the id may be another child's by now
     if (fits && runs_on(child->instances, filter.only_on)) page.push_back(std::move(*child));

@@ -55,6 +55,10 @@ struct RegistryView::Entry {
 
   std::span<const Row> rows() const { return {reinterpret_cast<const Row*>(this + 1), row_count}; }
   std::string_view id() const { return {reinterpret_cast<const char*>(rows().data() + row_count), id_size}; }
+  bool has(const Metadata& wanted) const {
+    return wanted.empty() ||
+           processhub::detail::includes(protocol::metadata_of(*spec, changes.get()), wanted);
+  }
   WorkerRef active() const {
     for (const auto& row : rows())
       if (row.serves()) return row.ref;
@@ -377,7 +381,7 @@ std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
   const auto fits = [&](const Entry& entry) {
     const auto id = entry.id();
     return id > filter.after && (!filter.on_top || is_on_top(entry.spec->spec.kind->parent)) &&
-           filter.wants(id) && runs_on(entry.rows(), filter.only_on) &&
+           filter.wants(id) && runs_on(entry.rows(), filter.only_on) && entry.has(filter.metadata) &&
            (filter.tag.empty() || entry.spec->spec.kind->tag == filter.tag);
   };
   std::vector<std::string> out;
@@ -391,6 +395,10 @@ std::vector<std::string> RegistryView::ids(const ListFilter& filter) const {
 
 std::vector<ChildInfo> RegistryView::by_tag(std::string_view tag) const {
   return to_infos(collect([&](const Entry& entry) { return entry.spec->spec.kind->tag == tag; }));
+}
+
+std::vector<ChildInfo> RegistryView::by_metadata(const Metadata& wanted) const {
+  return to_infos(collect([&](const Entry& entry) { return entry.has(wanted); }));
 }
 
 std::string RegistryView::dump() const {

@@ -51,6 +51,8 @@ struct ListFilter {
   std::string prefix{};    ///< of the id
   std::string tag{};       ///< those that have it; not with `parent`
   bool on_top = false;     ///< those whose parent is none, gone, or out of reach; not with `parent`
+  Metadata metadata{};     ///< those that have all these pairs
+  bool skips_entities = false;
   bool operator==(const ListFilter&) const = default;
   bool wants(std::string_view id) const {
     return id.starts_with(prefix) && id.find(contains) != std::string_view::npos && reach.reaches(id);
@@ -89,6 +91,7 @@ class RegistryView {
   /// limit.
   std::vector<std::string> ids(const ListFilter& filter) const;
   std::vector<ChildInfo> by_tag(std::string_view tag) const;
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const;
   /// Those that name it as their parent, sorted by id. Costs what they are.
   std::vector<ChildInfo> children_of(std::string_view parent) const;
   /// One line per instance, sorted by id.

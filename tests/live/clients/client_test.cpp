@@ -149,7 +149,8 @@ TEST_CASE(
   CHECK(*tagged.future().get() == 100);
   CHECK(client.by_tag("red").get()->size() == 1'500);
 
-  REQUIRE(client.ensure_child({.id = "cz", .type = "counter"}).get());
+  REQUIRE(client.ensure_child({.id = "cz", .type = "counter", .metadata = {{"team", "ops"}}}).get());
+  CHECK(client.by_metadata({{"team", "ops"}}).get()->size() == 1);
   const auto stopped = client.stop_by_prefix("c", {100s}).get();
   REQUIRE_MESSAGE(stopped.ok(), stopped.error().message);
   CHECK(stopped->status == CallStatus::ok);

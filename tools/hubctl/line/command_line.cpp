@@ -15,6 +15,22 @@
 
 namespace processhub::hubctl {
 
+Result<std::map<std::string, std::string>> read_pairs(const std::string& where,
+                                                      const std::vector<std::string>& words,
+                                                      bool keys_are_unique) {
+  std::map<std::string, std::string> pairs;
+  for (const auto& word : words) {
+    const auto equals = word.find('=');
+    const auto refusal = [&](const char* why) {
+      return Error{ErrorCode::invalid, where + " '" + word + why};
+    };
+    if (equals == std::string::npos || equals == 0) return refusal("' is not KEY=VALUE");
+    const bool is_new = pairs.insert_or_assign(word.substr(0, equals), word.substr(equals + 1)).second;
+    if (!is_new && keys_are_unique) return refusal("' repeats a key");
+  }
+  return pairs;
+}
+
 Result<bool> confirm(const std::string& question, const std::string& verb) {
   if (::isatty(STDIN_FILENO) == 0)
     return {ErrorCode::invalid, verb + " needs --yes when standard input is not a terminal"};

@@ -16,6 +16,11 @@ namespace processhub::hubctl {
 
 /// False: the answer is no. Error: nobody can be asked; `verb` then needs --yes.
 Result<bool> confirm(const std::string& question, const std::string& verb);
+/// Words of the form KEY=VALUE. An error begins with `where`. Unless `keys_are_unique`, the last value
+/// counts.
+Result<std::map<std::string, std::string>> read_pairs(const std::string& where,
+                                                      const std::vector<std::string>& words,
+                                                      bool keys_are_unique);
 
 /// One option of a verb. Without a value name it is a switch.
 struct OptionRule {

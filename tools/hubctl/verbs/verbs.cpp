@@ -37,6 +37,11 @@ Result<Question> ask_list(const Command& c) {
   }
   Question question{"list", {{"local", c.has("local")}}, c.has("local")};
   if (c.has("parent")) question.args["parent"] = c.get("parent");
+  if (!c.has("metadata")) return question;
+  if (c.has("tree")) return {ErrorCode::invalid, "list takes --tree or --metadata, not both"};
+  auto pairs = read_pairs("list: --metadata", c.repeated.at("metadata"), true);
+  if (!pairs) return pairs.error();
+  question.args["metadata"] = std::move(*pairs);
   return question;
 }
 
@@ -150,13 +155,9 @@ Result<Question> ask_metadata(const Command& c) {
     if (c.words.size() > 1) return {ErrorCode::invalid, "metadata takes KEY=VALUE or --clear, not both"};
     request.args["set"] = Json::object();
   }
-  for (std::size_t i = 1; i < c.words.size(); ++i) {
-    const auto equals = c.words[i].find('=');
-    if (equals == std::string::npos || equals == 0) {
-      return {ErrorCode::invalid, "metadata: '" + c.words[i] + "' is not KEY=VALUE"};
-    }
-    request.args["set"][c.words[i].substr(0, equals)] = c.words[i].substr(equals + 1);
-  }
+  const auto pairs = read_pairs("metadata:", {c.words.begin() + 1, c.words.end()}, false);
+  if (!pairs) return pairs.error();
+  if (!pairs->empty()) request.args["set"] = *pairs;
   return request;
 }
 
@@ -167,6 +168,7 @@ std::vector<Verb> cluster_verbs() {
       {"node", "NAME", "only children with an instance on this node"},
       {"state", "STATE", "only children with an instance in this state; waiting: without an instance"},
       {"parent", "ID", "only the children of this parent"},
+      {"metadata", "KEY=VALUE", "only children with this metadata; may be repeated", true},
       {"tree", "", "show each child under its parent"},
       {"wide", "", "also show the generation and ref of each instance"},
   };
@@ -431,7 +433,7 @@ std::vector<Verb> child_verbs() {
        show<print_stopped>,
        nullptr,
        nullptr,
-       "These children and their descendants will be stopped permanently, on all nodes. Continue?",
+       "These children and their descendants will be stopped, and the durable ones erased. Continue?",
        stops_many},
       restart_verb(),
       call_verb(),

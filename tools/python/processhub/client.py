@@ -309,15 +309,16 @@ class Client:
         return self._ask(CONTROL, timeout,
                          lambda number: pack([number, verb, body, self._session.on_their_clock(deadline)]))
 
-    def list(self, timeout: float = 5.0) -> Any:
-        """All children, by id. They come in pages: no answer holds up a node."""
+    def list(self, timeout: float = 5.0, *, metadata: dict[str, str] | None = None) -> Any:
+        """All children by id, or those that have all pairs of `metadata`. They come in pages."""
+        wanted: dict[str, Any] = {'metadata': metadata} if metadata else {}
         deadline, size, most = time.monotonic() + timeout, FIRST_PAGE, LONGEST_PAGE
         children: Any = []
         while True:
             behind = {'after': children[-1]['id']} if children else {}
             left = max(0.0, deadline - time.monotonic())
             try:
-                page = self.request('list', left, limit=size, **behind)
+                page = self.request('list', left, limit=size, **behind, **wanted)
             except Error as error:
                 if error.code == 'overloaded' and size > 1:  # large metadata: the answer would be too long
                     size = most = max(size // 8, 1)
@@ -325,7 +326,7 @@ class Client:
                 if error.code != 'invalid' or not behind:
                     raise
                 # A node that knows no pages.
-                every = self.request('list', left)
+                every = self.request('list', left, **wanted)
                 return children + [child for child in every if child['id'] > behind['after']]
             children += page
             if len(page) < size:

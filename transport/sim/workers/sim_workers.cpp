@@ -232,6 +232,12 @@ std::vector<ChildInfo> SimWorkers::by_tag(std::string_view tag) const {
       [&](const protocol::ChildRecord& record) { return record.spec->spec.kind->tag == tag; });
 }
 
+std::vector<ChildInfo> SimWorkers::by_metadata(const Metadata& wanted) const {
+  return site_.reader->list([&](const protocol::ChildRecord& record) {
+    return processhub::detail::includes(protocol::metadata_of(*record.spec, record.changes.get()), wanted);
+  });
+}
+
 std::vector<NodeInfo> SimWorkers::nodes(bool include_local, bool include_down) const {
   return runtime::nodes_in(site_.reader->cluster(), site_.self, include_local, include_down);
 }

@@ -123,6 +123,7 @@ class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort 
   }
   std::vector<ChildInfo> list(Scope scope) const override;
   std::vector<ChildInfo> by_tag(std::string_view tag) const override;
+  std::vector<ChildInfo> by_metadata(const Metadata& wanted) const override;
   std::vector<ChildInfo> children_of(std::string_view parent) const override {
     return site_.reader->children_of(parent);
   }

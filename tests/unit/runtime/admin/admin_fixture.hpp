@@ -92,6 +92,7 @@ class FakeHub final : public AdminHub {
                       (filter.parent.empty() || filter.parent == child.spec.parent);
     return scope == Scope::global && fits ? std::vector{child} : std::vector<ChildInfo>{};
   }
+  std::vector<ChildInfo> by_metadata(const Metadata& /*wanted*/) const override { return {}; }
   std::vector<ChildInfo> by_tag(std::string_view tag) const override {
     return tag == child.spec.tag ? std::vector{child} : std::vector<ChildInfo>{};
   }
