@@ -12,7 +12,7 @@ inline constexpr std::string_view kRetryWorkflow = "retry_workflow";
 inline bool controls_workflow(std::string_view message) {
   return message == kCancelWorkflow || message == kRetryWorkflow;
 }
-/// A reminder or a cast: the workflow goes on if it can. It may be repeated.
+/// The workflow goes on if it can. It may be repeated. As a sent message, its body is the time of the send.
 inline constexpr std::string_view kWakeWorkflow = "ph.wake";
 /// A call that lists the steps, without their values. It needs the right `operate`.
 inline constexpr std::string_view kListSteps = "ph.steps";

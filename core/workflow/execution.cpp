@@ -11,14 +11,25 @@ namespace processhub::workflow {
 
 namespace {
 
+constexpr const char* kCancelledReason = "cancelled";
+
 std::string describe_step(StepKind kind, std::string_view name, std::string_view peer) {
+  const auto* relation = kind == StepKind::receive ? "of the signal" : "to";
   return fmt::format("{} '{}'{}", to_string(kind), name,
-                     kind == StepKind::receive ? fmt::format(" of the signal '{}'", peer) : "");
+                     peer.empty() ? "" : fmt::format(" {} '{}'", relation, peer));
+}
+
+std::string_view peer_of(const detail::StepRequest& request) {
+  return request.kind == StepKind::receive ? request.message : request.to;
 }
 
 bool is_same_step(const StepRecord& stored, const detail::StepRequest& request) {
-  return stored.kind == request.kind && stored.name == request.name &&
-         (stored.kind != StepKind::receive || stored.peer == request.message);
+  return stored.kind == request.kind && stored.name == request.name && stored.peer == peer_of(request);
+}
+
+bool was_cancelled(const StepRecord& step) {
+  return (step.kind == StepKind::sleep || step.kind == StepKind::receive) && step.error &&
+         step.error->reason == kCancelledReason;
 }
 
 }  // namespace
@@ -41,11 +52,11 @@ void Execution::stop_at(std::uint32_t position, const std::string& why, bool is_
 
 // -- the function
 
-void Execution::advance() {
+void Execution::advance(WallTime inbox_taken_until) {
   try {
     if (!flow_ && !obstacle_) replay();
     while (!obstacle_ && !output_) {
-      end_due_steps();
+      end_due_steps(inbox_taken_until);
       if (!take(waiting_.position, *waiting_.reader)) break;
       std::exchange(waiting_, {}).flow.resume();
       on_paused();
@@ -97,6 +108,8 @@ bool Execution::take(std::uint32_t position, detail::StepReader& reader) {
   if (!step.ended) return false;
   const auto read = reader.read(step.value, step.error);
   if (!read) stop_at(position, "its stored result does not fit: " + read.error().message, true);
+  // Only now, because the function may never await the step that the cancellation has ended.
+  if (read && was_cancelled(step)) journal_.cancellation = Cancellation::delivered;
   return read.ok();
 }
 
@@ -115,13 +128,14 @@ std::uint32_t Execution::begin(detail::StepRequest request) {
       record(request);
     } catch (...) {
       const auto name = storable_text(request.name);
-      stop({fmt::format("step {}, {}: {}", position_, describe_step(request.kind, name, request.message),
+      stop({fmt::format("step {}, {}: {}", position_,
+                        describe_step(request.kind, name, storable_text(peer_of(request))),
                         text_of_exception()),
             name});
     }
   } else if (!is_same_step(stored->second, request)) {
     stop_at(position_,
-            "the function now has " + describe_step(request.kind, request.name, request.message) + " there",
+            "the function now has " + describe_step(request.kind, request.name, peer_of(request)) + " there",
             true);
   }
   if (!obstacle_ && !journal_.steps.at(position_).ended) watch(request);
@@ -146,9 +160,7 @@ void Execution::record(detail::StepRequest& request) {
   if (request.kind == StepKind::call)
     cell_.send_for_answer_raw(request.to, request.message, std::move(request.body),
                               journal_.key_of(position_));
-  StepRecord step{std::string(request.name), request.kind,
-                  std::string(request.kind == StepKind::receive ? request.message : request.to),
-                  recorder_.now()};
+  StepRecord step{std::string(request.name), request.kind, std::string(peer_of(request)), recorder_.now()};
   if (request.delay) step.due = step.began + std::max(in_range(*request.delay), std::chrono::milliseconds(0));
   journal_.steps.put(position_, std::move(step));
   if (request.kind == StepKind::send) recorder_.end_step(position_, Bytes());
@@ -170,37 +182,51 @@ void Execution::watch(detail::StepRequest& request) {
 // -- the end of a step
 
 void Execution::end_wait(std::uint32_t position, Result<Bytes> result) {
-  if (const auto due = journal_.steps.at(position).due) timers_.erase({*due, position});
+  if (const auto due = journal_.steps.at(position).due)
+    for (auto* deadlines : {&timers_, &overdue_}) deadlines->erase({*due, position});
   sleeps_.erase(position);
   receives_.erase(position);
   recorder_.end_step(position, std::move(result));
 }
 
-void Execution::end_due_steps() {
-  if (awaits_recreation()) return;  // the replay may have stopped before some open steps
-  if (journal_.cancellation == Cancellation::requested && (!sleeps_.empty() || !receives_.empty())) {
-    journal_.cancellation = Cancellation::delivered;
-    for (auto* open : {&sleeps_, &receives_})
-      while (!open->empty()) end_wait(*open->begin(), Error::of("cancelled", "the workflow was cancelled"));
-  }
-  for (auto at = receives_.begin(); at != receives_.end() && !journal_.signals.empty();) {
-    const auto position = *at++;
-    const auto& name = journal_.steps.at(position).peer;
-    const auto signal = journal_.signals.lower_bound(std::pair(name, std::uint64_t{0}));
-    if (signal == journal_.signals.end() || signal->first.first != name) continue;
-    end_wait(position, signal->second.bytes);
+/// It takes the first signal of its type that arrived before its deadline.
+void Execution::match_signal(std::uint32_t position) {
+  const auto& step = journal_.steps.at(position);
+  for (auto signal = journal_.signals.lower_bound(std::pair(step.peer, std::uint64_t{0}));
+       signal != journal_.signals.end() && signal->first.first == step.peer; ++signal) {
+    if (step.due && signal->second.arrived > *step.due) continue;
+    end_wait(position, signal->second.value.bytes);
     journal_.signals.erase(signal->first);
+    return;
   }
+}
+
+void Execution::end_due_steps(WallTime inbox_taken_until) {
+  if (awaits_recreation()) return;  // the replay may have stopped before some open steps
+  if (journal_.cancellation == Cancellation::requested)
+    for (auto* open : {&sleeps_, &receives_})
+      while (!open->empty())
+        end_wait(*open->begin(), Error::of(kCancelledReason, "the workflow was cancelled"));
+  for (auto at = receives_.begin(); at != receives_.end() && !journal_.signals.empty();) match_signal(*at++);
   for (const auto now = recorder_.now(); !timers_.empty() && timers_.begin()->first <= now;) {
-    const auto position = timers_.extract(timers_.begin()).value().second;
-    const auto& step = journal_.steps.at(position);
-    if (step.kind == StepKind::run)
-      ready_.insert(position);
-    else if (step.kind == StepKind::sleep)
-      end_wait(position, Bytes());
+    const auto timer = timers_.extract(timers_.begin()).value();
+    const auto kind = journal_.steps.at(timer.second).kind;
+    if (kind == StepKind::run)
+      ready_.insert(timer.second);
+    else if (kind == StepKind::sleep)
+      end_wait(timer.second, Bytes());
     else
-      end_wait(position, Error{ErrorCode::timeout, "the signal '" + step.peer + "' did not arrive in time"});
+      overdue_.insert(timer);
   }
+  while (!overdue_.empty() && overdue_.begin()->first <= inbox_taken_until) {
+    const auto position = overdue_.begin()->second;
+    end_wait(position, Error{ErrorCode::timeout,
+                             "the signal '" + journal_.steps.at(position).peer + "' did not arrive in time"});
+  }
+}
+
+std::optional<WallTime> Execution::unconfirmed_timeout() const {
+  return overdue_.empty() ? std::nullopt : std::optional(overdue_.begin()->first);
 }
 
 std::optional<WallTime> Execution::next_due() const {

@@ -40,8 +40,11 @@ class Execution final : private detail::StepLog {
     flow_.reset();
   }
 
-  /// Ends the steps that are due, and runs the function as far as it gets. Never throws.
-  void advance();
+  /// Ends the steps that are due, and runs the function as far as it gets. Never throws. A `receive` times
+  /// out only if its deadline is not after `inbox_taken_until`.
+  void advance(WallTime inbox_taken_until);
+  /// The earliest deadline that has passed, and waits for that.
+  std::optional<WallTime> unconfirmed_timeout() const;
   const std::optional<Obstacle>& obstacle() const { return obstacle_; }
   /// What the function has returned.
   std::optional<Result<Bytes>>& output() { return output_; }
@@ -80,7 +83,8 @@ class Execution final : private detail::StepLog {
   void on_paused();
   void record(detail::StepRequest& request);
   void watch(detail::StepRequest& request);
-  void end_due_steps();
+  void end_due_steps(WallTime inbox_taken_until);
+  void match_signal(std::uint32_t position);
   void end_wait(std::uint32_t position, Result<Bytes> result);
   void stop_at(std::uint32_t position, const std::string& why, bool is_misfit = false);
   void stop(Obstacle obstacle);
@@ -106,6 +110,7 @@ class Execution final : private detail::StepLog {
   std::set<std::uint32_t> sleeps_{};
   std::set<std::uint32_t> receives_{};
   std::set<std::pair<WallTime, std::uint32_t>> timers_{};
+  std::set<std::pair<WallTime, std::uint32_t>> overdue_{};  ///< receives whose timers have fired
 };
 
 /// In a catch block.

@@ -34,6 +34,12 @@ struct StepRecord {
   PROCESSHUB_FIELDS(name, kind, peer, began, due, ended, failures, last_failure, value, error)
 };
 
+struct KeptSignal {
+  EncodedValue value{};
+  WallTime arrived{};  ///< at the workflow, or in its inbox
+  PROCESSHUB_FIELDS(value, arrived)
+};
+
 struct Block {
   std::string why{};
   std::optional<WallTime> retry_at{};  ///< set if other code may fit; otherwise it waits for an operator
@@ -60,7 +66,7 @@ struct Journal {
   std::uint64_t last_signal = 0;
   Table<std::uint32_t, StepRecord> steps{};  ///< by position, from 1
   /// That no step has taken yet, by name and number.
-  Table<std::pair<std::string, std::uint64_t>, EncodedValue> signals{};
+  Table<std::pair<std::string, std::uint64_t>, KeptSignal> signals{};
   PROCESSHUB_FIELDS(status, step, version, run, started, ended, input, output, error, block, cancellation,
                     waiters, traceparent, tracestate, last_signal, steps, signals)
 

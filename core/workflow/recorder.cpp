@@ -11,6 +11,16 @@
 
 namespace processhub::workflow {
 
+namespace {
+
+/// A caller retries after a `timeout` or `overloaded`, but the error of a workflow never changes.
+Error as_final(const Error& error) {
+  if (!error.reason.empty() || error.code == ErrorCode::invalid) return error;
+  return Error::of(std::string(processhub::to_string(error.code)), error.message);
+}
+
+}  // namespace
+
 std::string_view to_string(StepKind kind) {
   constexpr std::array<std::string_view, 7> kNames{"run",     "call", "send",  "sleep",
                                                    "receive", "now",  "random"};
@@ -68,7 +78,7 @@ void Recorder::end(Result<Bytes> output) {
   if (output)
     journal_.output = {std::move(*output)};
   else
-    journal_.error = StoredError::of(detail::as_answer(output.error()));
+    journal_.error = StoredError::of(detail::as_answer(as_final(output.error())));
   if (!journal_.traceparent.empty())
     export_span(0, "workflow " + cell_.worker_class()->type, journal_.started, journal_.error);
 }

@@ -77,7 +77,8 @@ Result<void> WorkflowWorker::accept_input(Bytes input) {
   }
   const detail::ReadsState any_version;
   const auto stored = definition_->input.with_names(journal_.input.bytes);
-  if (*value == journal_.input.bytes || (stored && *value == *stored)) return {};
+  if (*value == journal_.input.bytes || (stored && request_hash({}, *value) == request_hash({}, *stored)))
+    return {};
   return Error::of(key_reused().reason, "the workflow '" + ctx().id() + "' was started with another input");
 }
 
@@ -137,7 +138,8 @@ Result<void> WorkflowWorker::keep_signal(std::string_view name, Bytes body) {
     return {ErrorCode::overloaded, "the workflow keeps 10,000 signals already"};
   auto value = recorder_->storable(std::move(body));
   if (!value) return {ErrorCode::invalid, "the signal cannot be stored: " + value.error().message};
-  journal_.signals.put({std::string(name), ++journal_.last_signal}, {std::move(*value)});
+  journal_.signals.put({std::string(name), ++journal_.last_signal},
+                       {{std::move(*value)}, recorder_->now() - handler_run().waited});
   if (journal_.status == WorkflowStatus::pending) journal_.ended = recorder_->now();
   return {};
 }
@@ -181,6 +183,8 @@ void WorkflowWorker::take_answer(Delivery& delivery) {
 }
 
 void WorkflowWorker::wake(Delivery& delivery) {
+  if (const auto sent = handler_run().way == Way::sent ? decode<WallTime>(delivery.body) : Error{})
+    inbox_taken_until_ = std::max(inbox_taken_until_, *sent);
   detail::answer(delivery, Result<void>());
   advance();
 }

@@ -61,16 +61,24 @@ void WorkflowWorker::advance() {
 
 void WorkflowWorker::execute() {
   if (!execution_) execution_.emplace(*definition_, journal_, *recorder_, cell());
-  execution_->advance();
+  execution_->advance(inbox_taken_until_);
   if (auto obstacle = execution_->obstacle()) {
     if (attempts_under_way_ == 0) block(std::move(*obstacle));
     return;
   }
   journal_.block.reset();
-  if (!execution_->output()) return start_runs();
+  if (!execution_->output()) return mark_inbox(), start_runs();
   recorder_->end(std::move(*execution_->output()));
   execution_.reset();
   answer_waiters(std::nullopt);
+}
+
+/// A signal that was stored in time may still wait in the inbox. So a timeout queues behind it.
+void WorkflowWorker::mark_inbox() {
+  const auto deadline = execution_->unconfirmed_timeout();
+  if (!deadline || *deadline <= marker_sent_at_) return;
+  marker_sent_at_ = std::max(*deadline, recorder_->now());
+  ctx().send_raw(ctx().id(), kWakeWorkflow, encode(marker_sent_at_), {});
 }
 
 void WorkflowWorker::block(Execution::Obstacle obstacle) {

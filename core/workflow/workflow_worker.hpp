@@ -55,6 +55,7 @@ class WorkflowWorker final : public Worker {
 
   void advance();
   void execute();
+  void mark_inbox();
   void start_runs();
   Task<> await_attempt(std::uint32_t position, WorkerOperation<Attempt> operation);
   void block(Execution::Obstacle obstacle);
@@ -67,6 +68,8 @@ class WorkflowWorker final : public Worker {
   std::optional<Execution> execution_{};
   std::uint32_t attempts_under_way_ = 0;  ///< `execution_` stays until they have returned
   std::vector<Caller> callers_{};
+  WallTime inbox_taken_until_{};  ///< every signal that was stored before this time has been handled
+  WallTime marker_sent_at_{};
 };
 
 }  // namespace processhub::workflow

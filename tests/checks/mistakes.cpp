@@ -4,7 +4,8 @@
 #include <processhub/worker.hpp>
 #include <vector>
 
-#if defined(FLOW_AWAITS_A_TASK) || defined(FLOW_AWAITS_A_FUTURE) || defined(WORKFLOW_RETURNS_A_TASK)
+#if defined(FLOW_AWAITS_A_TASK) || defined(FLOW_AWAITS_A_FUTURE) || defined(WORKFLOW_RETURNS_A_TASK) || \
+    defined(RUNS_BORROW_A_LOOP_VARIABLE)
 #define HAS_WORKFLOW
 #include <processhub/future.hpp>
 #include <processhub/workflow.hpp>
@@ -125,8 +126,12 @@ struct Trip {
 #ifdef WORKFLOW_RETURNS_A_TASK
   processhub::Task<> run(processhub::Steps&, Count);
 #else
-  processhub::Flow<> run(processhub::Steps&, Count) {
-#ifdef FLOW_AWAITS_A_TASK
+  processhub::Flow<> run([[maybe_unused]] processhub::Steps& steps, Count) {
+#ifdef RUNS_BORROW_A_LOOP_VARIABLE
+    std::vector<processhub::Step<processhub::Result<int>>> open;
+    for (int leg = 0; leg < 3; ++leg) open.push_back(steps.run("book", [&] { return leg; }));
+    for (const auto& step : open) co_await step;
+#elif defined(FLOW_AWAITS_A_TASK)
     const int value = co_await helper();
 #else
     const processhub::Future<int> future;

@@ -35,6 +35,7 @@ MISTAKES = {
     "FLOW_AWAITS_A_TASK": "a workflow can await only its steps and other flows",
     "FLOW_AWAITS_A_FUTURE": "a workflow can await only its steps and other flows",
     "WORKFLOW_RETURNS_A_TASK": "a workflow class has one public function ph::Flow<Output> run",
+    "RUNS_BORROW_A_LOOP_VARIABLE": "capture them by value in a named lambda",
     "FACTORY_FORGOTTEN": "register a factory",
     "FACTORY_RETURNS_A_VALUE": "a factory takes nothing or const Args&, returns std::unique_ptr<W>",
 }

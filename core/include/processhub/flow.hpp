@@ -79,6 +79,26 @@ class Step {
 
 namespace detail {
 
+/// A run whose work is an unnamed lambda that captures by reference. The work starts only when the flow
+/// suspends, so this step must not leave the scope of those variables.
+template <class T>
+struct BorrowingStep {
+  template <class Other>
+  operator Step<Other>() && {  // NOLINT: only for the error
+    static_assert(
+        sizeof(Step<Other>) == 0,
+        "this run would start after the variables that it captures by reference have changed or are "
+        "gone: capture them by value in a named lambda, `const auto book = [&api, leg] {...}; "
+        "open.push_back(steps.run(name, book))`");
+    return std::move(step);
+  }
+  explicit BorrowingStep(Step<T> begun) : step(std::move(begun)) {}
+  BorrowingStep(const BorrowingStep&) = delete;
+  BorrowingStep& operator=(const BorrowingStep&) = delete;
+
+  Step<T> step;
+};
+
 struct FlowPromiseBase {
   struct Final {
     bool await_ready() const noexcept { return false; }
@@ -95,6 +115,10 @@ struct FlowPromiseBase {
   template <class T>
   static StepAwait<T> await_transform(const Step<T>& step) {
     return {step.log_, step.position_};
+  }
+  template <class T>
+  static StepAwait<T> await_transform(const BorrowingStep<T>& borrowing) {
+    return await_transform(borrowing.step);
   }
   template <class T>
   static FlowAwait<T> await_transform(const Flow<T>& flow) {

@@ -87,29 +87,40 @@ class Steps {
 
   /// Such as "checkout/17".
   const std::string& id() const { return log_.id(); }
+  /// Such as "17".
+  std::string key() const { return id().substr(id().find('/') + 1); }
   /// Fixed at the start: the lowest WorkflowOptions::version among the members.
   std::uint32_t version() const { return log_.version(); }
 
   /// Runs `work(key)` or `work()` on the pool for blocking work: at least once, always with the same
   /// idempotency key, and after all earlier results are saved. What it returns is the result, also an error.
-  /// If it throws it is retried, and after send_attempts the workflow is blocked. The flow continues only
-  /// when no `run` is open, so `work` may capture its locals by reference.
+  /// If it throws it is retried, and after send_attempts the workflow is blocked. The work starts when the
+  /// flow next suspends, and the flow continues only when no `run` is open. So `work` may capture by
+  /// reference the locals that stay alive and unchanged until then.
   template <class Work>
   [[nodiscard]] auto run(std::string_view name, Work&& work) {
-    static_assert(
-        detail::kMayBeAwaitedUnnamed<Work>,
-        "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
-        "the lambda a name, `auto pay = [card] {...}; co_await steps.run(name, pay)`");
+    static_assert(detail::kMayBeAwaitedUnnamed<Work>,
+                  "g++ 12 destroys the captures of a lambda inside co_await twice: give the lambda a name, "
+                  "`const auto pay = [card] {...}; co_await steps.run(name, pay)`");
     const auto shared = std::make_shared<std::decay_t<Work>>(std::forward<Work>(work));
     using Returned = std::remove_cvref_t<decltype(detail::run_with_key(*shared, {}))>;
+    static_assert(
+        !std::is_same_v<Returned, Error>,
+        "the function of a run returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
     const auto encoded = [shared](std::string_view key) -> Result<Bytes> {
       if constexpr (std::is_void_v<Returned>)
         return detail::run_with_key(*shared, key), Bytes();
       else
         return detail::stored_result(detail::run_with_key(*shared, key));
     };
-    return Step<Result<typename detail::ValueOf<Returned>::Type>>(
-        log_, {.kind = Kind::run, .name = name, .work = encoded});
+    using Yielded = Result<typename detail::ValueOf<Returned>::Type>;
+    Step<Yielded> step(log_, {.kind = Kind::run, .name = name, .work = encoded});
+    // A closure that holds a reference has no standard layout.
+    if constexpr (std::is_class_v<Work> && std::is_trivially_copyable_v<Work> &&
+                  !std::is_standard_layout_v<Work>)
+      return detail::BorrowingStep<Yielded>(std::move(step));
+    else
+      return step;
   }
   /// A durable child, entity or workflow handles the message exactly once. It has no timeout.
   template <class R = detail::DeducedAnswer, class M>
@@ -156,6 +167,15 @@ class Steps {
 
   detail::StepLog& log_;
 };
+
+/// The results of steps that are open at once, in the same order.
+template <class T>
+Flow<std::vector<T>> when_all(std::vector<Step<T>> steps) {
+  std::vector<T> results;
+  results.reserve(steps.size());
+  for (const auto& step : steps) results.push_back(co_await step);
+  co_return std::move(results);
+}
 
 namespace detail {
 

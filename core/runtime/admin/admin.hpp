@@ -104,7 +104,8 @@
 //   resolve-message  tag, retry=false, id?    {"tag","to"}; it is dropped or retried, if its receiver is `id`
 //   retry-messages, drop-messages             {"messages": how many were still there}; in the given order
 //             ids, tags, numbers (one each for a message)
-//   reset-entity  id                          nil; already_started if it is active
+//   reset-entity  id, cannot_stop=false       nil; already_started if it is active, or a workflow that can
+//                                             be stopped instead
 //   store-upgrade  -                          {"format"}
 //   store-purge  older_than_ms=3600000        {"tombstones","more"}: one slice
 //

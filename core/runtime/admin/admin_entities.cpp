@@ -253,8 +253,12 @@ void stored::drop_messages(AdminAsked& r) { resolve_messages(r, false); }
 
 void stored::reset_entity(AdminAsked& r) {
   const auto id = r.args.text("id");
+  const bool cannot_stop = r.args.flag_or("cannot_stop", false);
   r.args.done();
   if (!r.is_entity(id) || !check_stored_name("id", id)) return r.fail(no_such_child(id));
+  if (r.entity_types.is_workflow(id) && !cannot_stop)
+    return r.fail(
+        {ErrorCode::already_started, "stop this workflow instead, so that its callers get an answer"});
   if (lacks_store(r.hub.store(), r.answer)) return;
   std::vector<NodeId> members;
   for (const auto& node : r.hub.nodes(true, false)) members.push_back(node.id);

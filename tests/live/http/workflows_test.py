@@ -4,6 +4,7 @@ import json
 import subprocess
 
 import browser
+import processhub
 from nodes import BUILD, eventually, plugin, python_host
 from orders import OnPostgresql, OrdersTest
 from collector import TRACED, CollectorTest
@@ -42,6 +43,11 @@ class StoredWorkflowsTest(WorkflowTest):
         self.assertEqual(self.http('POST', 'call/checkout/2/order', order).value['reason'], 'not_approved')
         self.assertEqual(self.http('POST', 'call/checkout/1/order', order | {'cents': 1}).value['reason'], 'key_reused')
         self.assertEqual(self.ids('checkout', 'cancelled'), ['checkout/2'])
+        eventually(lambda: self.is_dormant('checkout'))
+        with processhub.Client([self.addresses['a']]) as client, self.assertRaisesRegex(processhub.Error, 'stop this workflow'):
+            client.request('reset-entity', 5, id='checkout/2')  # which would leave its callers waiting
+        self.hubctl('reset', 'checkout/2', '--yes')
+        self.assertEqual(self.ids('checkout', 'cancelled'), [])
         paths = self.http('GET', 'openapi.json').value['paths']
         self.assertIn('/v1/call/checkout/{key}/approve', paths)
         self.assertNotIn('ph.', ' '.join(paths))

@@ -51,6 +51,25 @@ TEST_CASE("blocked workflows: changed code repeats and skips nothing, and a roll
   }
 }
 
+TEST_CASE("blocked workflows: steps of one name differ by their receivers") {
+  const auto reserve = [](const Log& ids) -> Function {
+    return [ids](ph::Steps& steps) -> Text {
+      for (const auto& id : ids) {
+        co_await steps.call("reserve", id, Add{1});
+        co_await steps.receive<Note>("wait");
+      }
+      co_return "done";
+    };
+  };
+  Flows flows(reserve({"counter/1", "counter/2"}));
+  flows.begin();
+  flows.deploy(reserve({"counter/2", "counter/1"}));
+  REQUIRE(flows.send("a", "flow/1", Note{}));
+  flows.run_for(1min);
+  CHECK(flows.shows("call 'reserve' to 'counter/1': the function now has call 'reserve' to 'counter/2'"));
+  CHECK(*flows.call("a", "counter/1", Add{}) == 1);
+}
+
 TEST_CASE("blocked workflows: a run that keeps throwing waits for an operator") {
   Log keys;
   bool works = false;
@@ -110,7 +129,7 @@ TEST_CASE("blocked workflows: each mistake is named") {
       {[](ph::Steps& steps) -> Text { co_return std::to_string((co_await steps.receive<Add>("add"))->by); },
        "the signal 'add' is not listed"},
       {[](ph::Steps& steps) -> Text { co_return co_await steps.call("call", "no id", Begin{}); },
-       "call 'call': send: the receiver's id"},
+       "send: the receiver's id"},
       {[](ph::Steps& steps) -> Text { co_return co_await steps.run("", [] { return std::string(); }); },
        "the name of a step"},
       {[](ph::Steps& steps) -> Text {

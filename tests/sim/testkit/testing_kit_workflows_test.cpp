@@ -115,6 +115,37 @@ TEST_CASE("workflows: a cancel ends the open or next wait once, after an open ca
   CHECK(flows.view().status == Status::cancelled);
 }
 
+TEST_CASE("workflows: a cancel is not used up by a step that the function never awaits") {
+  Flows flows([](ph::Steps& steps) -> Text {
+    {
+      const auto optional = steps.receive<Note>("note");
+      co_await steps.call("child", "counter/1", Add{1});
+    }
+    const auto slept = co_await steps.sleep("nap", 1h);
+    co_return slept ? "slept" : slept.error().reason;
+  });
+  REQUIRE(flows.send("a", "flow/1", ph::CancelWorkflow{}));
+  CHECK(flows.result() == "cancelled");
+}
+
+TEST_CASE("workflows: the time at which a signal was stored decides whether it came before the timeout") {
+  const Function wait = [](ph::Steps& steps) -> Text {
+    const auto note = co_await steps.receive<Note>("note", 10s);
+    co_return note ? note->text : ph::Result<std::string>(note.error());
+  };
+  for (const auto sent_after : {1s, 15s}) {
+    Flows flows(wait);
+    flows.begin();
+    REQUIRE(flows.send("a", "flow/1", Add{}));  // it has no handler, and holds the inbox for 31 s
+    flows.run_for(sent_after);
+    REQUIRE(flows.send("a", "flow/1", Other{}));
+    REQUIRE(flows.send("a", "flow/1", Note{"in time"}));
+    CHECK(flows.result() == (sent_after < 10s ? "in time" : "timeout"));
+    const auto again = flows.call("a", "flow/1", Begin{});
+    CHECK((again || again.error().code == ph::ErrorCode::invalid));  // no code that a client would retry
+  }
+}
+
 TEST_CASE("workflows: an id is used once until `keep` has passed, and a late answer is dropped") {
   int runs = 0;
   Flows flows(
@@ -206,8 +237,9 @@ TEST_CASE("workflows: more runs than the pool takes all end") {
   Flows flows(
       [&](ph::Steps& steps) -> Text {
         std::vector<ph::Step<ph::Result<void>>> all;
-        for (int i = 0; i < 20; ++i) all.push_back(steps.run("one", [&] { ++ran; }));
-        for (const auto& one : all) co_await one;
+        const auto count = [&ran] { ++ran; };
+        for (int i = 0; i < 20; ++i) all.push_back(steps.run("one", count));
+        CHECK((co_await ph::when_all(std::move(all))).size() == 20);
         co_return "done";
       },
       {}, false, "blocking_threads = 1\nblocking_queue = 2\nsend_attempts = 1");

@@ -198,10 +198,18 @@ Result<bool> reset_entity(Client& client, const std::string& id, std::chrono::mi
   if (id.find('/') == std::string::npos) return false;
   const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
   if (child && !child->contains("entity")) return false;
-  auto done = ask(client, {"reset-entity", {{"id", id}}, true}, timeout);
-  if (done) done = ask(client, {"restart", {{"ids", {id}}}}, timeout);  // ends a quarantine
-  if (!done && (done.error().code == ErrorCode::already_started || done.error().code == ErrorCode::moved))
+  const auto erase = [&](const Json& args) {
+    const auto erased = ask(client, {"reset-entity", args, true}, timeout);
+    if (!erased) return erased;
+    const auto restarted = ask(client, {"restart", {{"ids", {id}}}}, timeout);  // ends a quarantine
+    return !restarted && restarted.error().code == ErrorCode::no_such_child ? erased : restarted;
+  };
+  auto done = erase({{"id", id}});
+  if (!done && (done.error().code == ErrorCode::already_started || done.error().code == ErrorCode::moved)) {
     done = ask(client, {"stop", {{"ids", {id}}, {"timeout_ms", timeout.count()}}}, timeout);
+    // A workflow whose journal is damaged.
+    if ((!done || done->contains("code")) && erase({{"id", id}, {"cannot_stop", true}})) return true;
+  }
   return done ? Result<bool>(true) : done.error();
 }
 
