@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/sending.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -138,11 +140,11 @@ NodeId Links::peer_at(LinkId link) const {
   return it == links_.end() ? NodeId{} : it->second;
 }
 
-/// The end of the session fails the calls; a lost cast would go unnoticed.
+/// The end of the session fails the calls; a lost cast would go unnoticed. A poll makes up for a doorbell.
 void Links::count_if_cast(NodeId to, const Part& part) {
   const auto request =
       part.kind == message_kind<CallRequest>() ? decode_body<CallRequest>(part.body) : std::nullopt;
-  if (!request || request->token != 0) return;
+  if (!request || request->token != 0 || request->message == kDoorbell) return;
   ctx_.count_dead_letter(ErrorCode::unknown);
   ctx_.hook(hook::DeadLetter{
       request->id, request->message,

@@ -46,9 +46,10 @@ std::optional<std::string> DeadLetters::line(Time now) {
   if (unlogged_.count == 0 || now - logged_ < kSecond) return std::nullopt;
   logged_ = now;
   const auto last = take(unlogged_);
-  const auto many = last.count == 1 ? std::string("a message") : std::to_string(last.count) + " messages";
-  return many + " without a taker, " + (last.count == 1 ? "" : "the last: ") + "'" + shortened(last.message) +
-         "' for '" + shortened(last.id) + "': " + last.why;
+  const auto many =
+      last.count == 1 ? std::string("a dead letter") : std::to_string(last.count) + " dead letters";
+  return many + ", " + (last.count == 1 ? "" : "the last: ") + "'" + shortened(last.message) + "' for '" +
+         shortened(last.id) + "': " + last.why;
 }
 
 }  // namespace processhub::runtime

@@ -155,9 +155,9 @@ TEST_CASE("doctor: messages that were lost are told with the child they were for
     of.journals = {{"a", {{"events", {event(999, line, "hooks")}}}}};
     return only(examine(of)).text;
   };
-  CHECK(told("7 messages without a taker, the last: 'add' for 'till': there is no child 'till'") ==
+  CHECK(told("7 dead letters, the last: 'add' for 'till': there is no child 'till'") ==
         "7 messages were not delivered to a worker, the last: 'add' for 'till': there is no child 'till'");
-  CHECK(told("a message without a taker, 'add' for 'till': its node is down") ==
+  CHECK(told("a dead letter, 'add' for 'till': its node is down") ==
         "7 messages were not delivered to a worker, the last: 'add' for 'till': its node is down");
   CHECK(told("something else") == "7 messages were not delivered to a worker");
   metric_of(of.now.nodes[0], "processhub_drops_total") = series(7, {{"reason", "mailbox_full"}});

@@ -198,7 +198,9 @@ Json newest_with(std::string_view mark, const Json& journal) {
 /// The counters show only what is lost between two looks.
 void check_earlier_losses(const std::string& node, const Json& journal, const Examination& of,
                           Findings& out) {
-  const auto event = newest_with(kDeadLetterMark, journal);
+  Json event;
+  for (const auto& one : journal.value("events", Json::array()))
+    if (!dead_letter_detail(one.value("text", "")).empty()) event = one;
   if (event.is_null()) return;
   const auto text = event.value("text", "");
   const auto* check = text.find("mailbox is full") == std::string::npos ? "dead_letters" : "mailbox_full";

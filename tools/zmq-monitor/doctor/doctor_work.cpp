@@ -32,11 +32,11 @@ std::string last_letter(const NodeLook& node, const Examination& of, std::string
     const auto events = journal.value("events", Json::array());
     for (const auto& event : events) {
       const auto text = event.value("text", "");
-      const auto at = text.find(kDeadLetterMark);
-      if (at == std::string::npos || event.value("time_us", std::int64_t{0}) < since_us ||
+      const auto detail = dead_letter_detail(text);
+      if (detail.empty() || event.value("time_us", std::int64_t{0}) < since_us ||
           text.find(why) == std::string::npos)
         continue;
-      out = text.substr(at + kDeadLetterMark.size());
+      out = detail;
       if (out.rfind(kOfMany, 0) == 0) out.erase(0, kOfMany.size());
     }
   }

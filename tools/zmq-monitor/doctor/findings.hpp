@@ -14,8 +14,15 @@
 
 namespace processhub::monitor {
 
-/// Part of every log line about dead letters.
-inline constexpr std::string_view kDeadLetterMark = " without a taker, ";
+/// Of a log line about dead letters, the part after their number; empty for any other line.
+inline std::string_view dead_letter_detail(std::string_view line) {
+  const auto rest = line.substr(std::min(line.find(' '), line.size()));
+  // Release 0.2 writes the last two.
+  for (const std::string_view mark :
+       {" dead letter, ", " dead letters, ", " message without a taker, ", " messages without a taker, "})
+    if (rest.starts_with(mark)) return rest.substr(mark.size());
+  return {};
+}
 
 inline constexpr std::int64_t kRecent_us = 60'000'000;  ///< what is over is told for so long
 inline constexpr std::int64_t kGoesOn_us = 10'000'000;  ///< who is not let in tries again within this

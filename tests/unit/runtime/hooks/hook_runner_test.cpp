@@ -67,7 +67,7 @@ TEST_CASE(
   CHECK(told == 50'000);
   const auto line = letters.line(Time(6'000'000));
   REQUIRE(line);
-  CHECK(line->find("messages without a taker, the last: 'add' for 'c': full") != std::string::npos);
+  CHECK(line->find("dead letters, the last: 'add' for 'c': full") != std::string::npos);
   CHECK_FALSE(letters.line(Time(9'000'000)));
   CHECK_FALSE(letters.due(Time(9'000'000)));
 
@@ -83,7 +83,7 @@ TEST_CASE(
   runner.emit(hook::DeadLetter{"c", "two", "no such child"});
   runner.stop();
   CHECK(ran == std::vector<std::string>{"one", "two"});
-  CHECK(reports.lines == std::vector<std::string>{"a message without a taker, 'one' for 'c': full"});
+  CHECK(reports.lines == std::vector<std::string>{"a dead letter, 'one' for 'c': full"});
 }
 
 TEST_CASE("hooks: the line of a dead letter says why, however long its names are") {
