@@ -28,7 +28,8 @@ file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
 add_library(ph_test_support OBJECT ${support_sources})
 target_include_directories(ph_test_support PUBLIC "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(ph_test_support PUBLIC
-  PH_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PH_BINARY_DIR="${PROJECT_BINARY_DIR}" PROCESSHUB_VERSION="${PROJECT_VERSION}")
+  PH_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PH_BINARY_DIR="${PROJECT_BINARY_DIR}" PROCESSHUB_VERSION="${PROJECT_VERSION}"
+  PROCESSHUB_EXECUTOR_PROCESS)
 target_link_libraries(ph_test_support
   PUBLIC ph_assembly ph_zmq ph_strategies ph_core ph_dep_zmq
          doctest::doctest fmt::fmt nlohmann_json::nlohmann_json Threads::Threads

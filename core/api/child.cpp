@@ -4,6 +4,7 @@
 #include <stdexcept>
 #include <utility>
 
+#include "core/api/executor_choice.hpp"
 #include "core/api/metadata.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -44,7 +45,7 @@ Result<void> check_name(std::string_view field, std::string_view text, bool may_
 Result<void> check_limits(const ChildSpec& spec) {
   if (spec.args.bytes().size() > kMaxArgs) return {ErrorCode::invalid, "args are larger than 16 MiB"};
   if (spec.restart > Restart::temporary) return {ErrorCode::invalid, "restart has an unknown value"};
-  if (spec.executor > Executor::dedicated) return {ErrorCode::invalid, "executor has an unknown value"};
+  if (spec.executor > kProcessExecutor) return {ErrorCode::invalid, "executor has an unknown value"};
   if (spec.hosted && spec.executor == Executor::dedicated)
     return {ErrorCode::invalid, "a hosted child cannot have a dedicated thread"};
   if (spec.max_seconds && spec.max_seconds->count() <= 0)
@@ -127,13 +128,7 @@ std::string_view to_string(Restart restart) {
 }
 
 std::string_view to_string(Executor executor) {
-  switch (executor) {
-    case Executor::pooled:
-      return "pooled";
-    case Executor::dedicated:
-      return "dedicated";
-  }
-  return "?";
+  return executor > kProcessExecutor ? "?" : to_string(executor_choice(executor, false));
 }
 
 std::string_view to_string(Role role) {

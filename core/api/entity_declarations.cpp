@@ -1,5 +1,8 @@
 #include "core/api/entity_declarations.hpp"
 
+#include <algorithm>
+
+#include "core/api/executor_choice.hpp"
 #include "core/api/sending.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -44,6 +47,7 @@ Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const Hub
                choice.hosted || (options.hosted && !choice.executor),
                choice.expire_after ? choice.expire_after : options.expire_after};
   }
+  for (auto& [name, options] : all) replace_process_executor(options);
   for (const auto& [name, options] : all)
     if (auto mistake = mistake_in_entity(name, options, types); !mistake.empty())
       return {ErrorCode::invalid, mistake.insert(0, "entity '" + name + "': ")};

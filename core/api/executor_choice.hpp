@@ -1,5 +1,5 @@
-// The executor of a child as files and tools name it. The public enumeration cannot grow, because released
-// programs may switch over it, so a ChildSpec has `hosted` beside it.
+// The executor of a child as files and tools name it. Released programs may switch over the public
+// enumeration, so a hub accepts Executor::process but reports `hosted` instead.
 #pragma once
 
 #include <array>
@@ -14,8 +14,19 @@ enum class ExecutorChoice : std::uint8_t { pooled, dedicated, process };
 inline constexpr std::array kExecutorChoices{ExecutorChoice::pooled, ExecutorChoice::dedicated,
                                              ExecutorChoice::process};
 
+/// Executor::process, which not every compiler declares.
+inline constexpr Executor kProcessExecutor{2};
+
+/// For a ChildSpec or EntityOptions from a program.
+template <class Options>
+void replace_process_executor(Options& options) {
+  if (options.executor != kProcessExecutor) return;
+  options.executor = Executor::pooled;
+  options.hosted = true;
+}
+
 inline ExecutorChoice executor_choice(Executor executor, bool hosted) {
-  if (hosted) return ExecutorChoice::process;
+  if (hosted || executor == kProcessExecutor) return ExecutorChoice::process;
   return executor == Executor::dedicated ? ExecutorChoice::dedicated : ExecutorChoice::pooled;
 }
 

@@ -88,7 +88,13 @@ class Counter : public processhub::Worker {
 #ifdef STATE_IS_PRIVATE
  private:
 #endif
+#ifdef STATE_IS_CONST
+  const long& state() const { return total_; }
+#elif defined(STATE_IS_A_COPY)
+  long state() { return total_; }
+#else
   long& state() { return total_; }
+#endif
 
  private:
 #ifdef MESSAGE_HAS_NO_DEFAULT
@@ -112,6 +118,8 @@ class Counter : public processhub::Worker {
     ctx().call<double>("other", Get{});
 #elif defined(ANSWER_IS_UNKNOWN)
     ctx().call("other", Count{});
+#elif defined(BLOCKING_ONLY_FAILS)
+    const auto failed = ctx().blocking([] { return processhub::Error::of("no", "never"); });
 #endif
     return total_;
   }
@@ -141,6 +149,18 @@ struct Trip {
 #endif
 };
 #endif
+
+/// As a released program may have it. It must not warn.
+const char* name_of(processhub::Executor executor) {
+#pragma GCC diagnostic error "-Wswitch"
+  switch (executor) {
+    case processhub::Executor::pooled:
+      return "pooled";
+    case processhub::Executor::dedicated:
+      return "dedicated";
+  }
+  return "";
+}
 
 void add_to(processhub::WorkerTypes& types) {
 #ifdef HAS_WORKFLOW

@@ -13,6 +13,9 @@ NEEDS_FIELDS = "a type that is sent (T) needs PROCESSHUB_FIELDS"
 NEEDS_DEFAULT = "needs a default constructor"
 MISTAKES = {
     "STATE_IS_PRIVATE": "state() and save_state() of a worker class must be public",
+    "STATE_IS_CONST": "state() must return a reference that is not const",
+    "STATE_IS_A_COPY": "state() must return a reference that is not const",
+    "BLOCKING_ONLY_FAILS": "a blocking function returns only an Error",
     "FIELDS_FORGOTTEN": NEEDS_FIELDS,
     "FIELD_IS_UNKNOWN": NEEDS_FIELDS,
     "FIELD_IS_JSON": "PROCESSHUB_ADAPT or a processhub::Codec",

@@ -23,6 +23,11 @@ enum class Restart : std::uint8_t {
 enum class Executor : std::uint8_t {
   pooled,     ///< shares the pool; handlers must not block
   dedicated,  ///< a thread of its own; handlers may block
+// g++ 12 would warn at each existing switch that lacks this enumerator, so there it needs the macro.
+// find_package(processhub 0.3) defines it.
+#if defined(PROCESSHUB_EXECUTOR_PROCESS) || defined(__clang__) || __GNUC__ >= 13
+  process [[maybe_unused]],  ///< the same as `hosted = true`, which is how a hub reports it
+#endif
 };
 
 /// What an instance does in its redundancy group. A singleton is always active.

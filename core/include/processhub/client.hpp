@@ -3,15 +3,19 @@
 // node that runs a child directly once an answer has told where that is; any node passes on what is not its
 // own.
 //
-// Threads: all members may be called from any thread. One thread of the client carries everything, a second
-// one runs callbacks of futures; neither ever runs in the caller. Movable; the destructor does as close().
-// Errors: every request ends once, no later than its deadline. `delivered(error)` tells what is known of the
-// message. A request that no node could be found for in time ends `refused` and was not sent; one that was
-// under way when its connection ended ends `node_down` or `unknown`. The client retries a call
+// Threads: all members may be called from any thread, but call_all() and subscribe() not in a worker. One
+// thread of the client carries everything, a second one runs callbacks of futures; neither ever runs in the
+// caller. Movable; the destructor does as close().
+//
+// Errors: every request ends once, at most half a second after its deadline. `delivered(error)` tells what is
+// known of the message. A request that no node could be found for in time ends `refused` and was not sent;
+// one that was under way when its connection ended ends `node_down` or `unknown`. The client retries a call
 // only if its receiver deduplicates it, or with CallOptions::retry.
+//
 // Order: what one thread sends to one child arrives in that order, unless a connection breaks. A node that
 // leaves waits until its clients have gone to another one: no call fails, nothing is lost.
-// Forks: in a process that is forked from this one every request ends `stopped` at once; connect anew there.
+//
+// Forks: in a process that is forked from this one every request ends `stopped` at once; connect again there.
 #pragma once
 
 #include <chrono>

@@ -1,7 +1,8 @@
 // Hub: one node of one cluster, in this program. Movable, owns its threads; the destructor stops it at once,
-// stop() gracefully. All members may be called from any thread, also from workers (but see Future::get).
-// A process that is forked from this one has no hub: there every member answers at once, with `stopped` or
-// with nothing, and the process may start a hub or connect a client of its own.
+// stop() gracefully. All members may be called from any thread, also from workers (but those that wait, such
+// as stop() and Future::get, fail there with `would_block`). A process that is forked from this one has no
+// hub: there every member answers at once, with `stopped` or with nothing, and the process may start a hub or
+// connect a client of its own.
 #pragma once
 
 #include <chrono>
@@ -84,8 +85,8 @@ Future<InstanceAnswers<R>> call_each(std::string_view id, const std::vector<Inst
 class PROCESSHUB_API Hub {
  public:
   /// Starts a node with the built-in strategies and, if `config.listen` is set, ZeroMQ. Returns once it is
-  /// bound; it joins in the background (wait_joined). Errors: invalid config, address in use, unreadable
-  /// keys.
+  /// bound; it joins in the background (wait_joined). docs/reference/hub.md has the errors of
+  /// this and every other member.
   static Result<Hub> start(HubConfig config, WorkerTypes types);
   /// The same with strategies of the user's own beside the built-in ones, and with functions for
   /// `config.hooks`.
@@ -125,15 +126,15 @@ class PROCESSHUB_API Hub {
                        std::chrono::milliseconds timeout = std::chrono::seconds(10));
   /// Replaces the metadata of a child on every node.
   Future<void> update_metadata(std::string id, Metadata metadata);
-  /// Clears `failed`, and the child runs again. One that runs on this node stops and starts again in place,
-  /// with its mailbox but without its state; complete when it runs. Error `moved`: it runs elsewhere, and the
-  /// text says where. Error `timeout`, after 10 s: it is durable, and waits for its store.
+  /// Clears `failed`, so that the child runs again. One that runs on this node restarts in place, with its
+  /// mailbox, and with its state only if it is durable; complete when it runs. Error `moved`: it runs
+  /// elsewhere, and the text says where. Error `timeout`, after 10 s: it is durable, and waits for its store.
   Future<void> restart_child(std::string id);
 
   /// A seed at run time: this node and all it knows become one cluster with the nodes behind this address,
   /// and their children. Done when all of them agree; an id that ran in both then runs once, as after a cut.
-  /// Errors change nothing: refused (another hub, other cluster-wide options, a name that both have), timeout
-  /// (nobody answers there).
+  /// Errors: refused (another hub, other cluster-wide options, a name that both have), node_down (nothing
+  /// listens there), timeout (the clusters may still merge).
   Future<void> join(std::string endpoint, std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
   /// Under a quorum that counts the cluster's size: the nodes that are up here are the whole cluster from now
@@ -239,7 +240,7 @@ class PROCESSHUB_API Hub {
   Result<void> publish_raw(std::string_view topic, std::string_view message, Bytes body,
                            PublishOptions options = {});
   /// The handler runs on the hook thread, in order, for what is published from now on. If 100,000 wait there,
-  /// what comes is dropped and shows as `missed`. Errors: invalid (the pattern).
+  /// what comes is dropped and shows as `missed`. Errors: invalid (the pattern), overloaded, stopped.
   using TopicHandler = std::function<void(const TopicMessage&)>;
   Result<SubscriptionId> subscribe(std::string_view pattern, TopicHandler handler);
   /// What is queued for it is not delivered any more; a call under way is not waited for.
@@ -269,7 +270,7 @@ class PROCESSHUB_API Hub {
   /// `stopped`.
   Result<void> promote(std::string name, std::string endpoint);
   /// Leaves the cluster: drains, says LEAVE, stops the workers. Returns when done, hub_shutdown hooks
-  /// included, or after drain_timeout.
+  /// included, or a few seconds after drain_timeout.
   Result<void> stop();
   /// Blocks until SIGTERM or SIGINT, whichever thread gets it, then stop(). Not beside a handler of the
   /// program's own for them: on another thread that one may get the signal instead.

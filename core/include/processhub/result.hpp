@@ -165,6 +165,10 @@ class Result<void> {
 
   bool ok() const { return !error_; }
   explicit operator bool() const { return ok(); }
+  /// Throws std::logic_error for an error, as Result<T>::value() does.
+  void value() const {
+    if (error_) throw std::logic_error("processhub::Result: value() of a failure: " + error_->message);
+  }
   const Error& error() const {
     if (ok()) throw std::logic_error("processhub::Result: error() was called on a successful result");
     return *error_;

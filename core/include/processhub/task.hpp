@@ -139,6 +139,9 @@ struct TaskPromise : TaskPromiseBase {
   }
   T take() {
     rethrow();
+    if (!value)
+      throw std::logic_error(
+          "a Task has ended without co_return; a Task<Result<void>> needs `co_return {};`");
     return std::move(*value);
   }
   std::optional<T> value{};

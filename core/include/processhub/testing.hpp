@@ -93,6 +93,17 @@ class Pending {
   std::shared_ptr<std::optional<Result<T>>> answer_ = std::make_shared<std::optional<Result<T>>>();
 };
 
+/// What a subscription of the test has received, while time was stepped. Copies see the same. It ends with
+/// its node, or with its last copy.
+class Subscription {
+ public:
+  const std::vector<TopicMessage>& messages() const { return *messages_; }
+
+ private:
+  friend class Cluster;
+  std::shared_ptr<std::vector<TopicMessage>> messages_ = std::make_shared<std::vector<TopicMessage>>();
+};
+
 class PROCESSHUB_API Cluster {
  public:
   explicit Cluster(ClusterOptions options = {});
@@ -205,6 +216,16 @@ class PROCESSHUB_API Cluster {
   Result<void> broadcast(std::string_view node, std::string_view tag, const M& message) {
     return broadcast_raw(node, tag, message_name<M>(), encode(message));
   }
+  /// As Hub::publish, on a node and not a client.
+  template <class M>
+  Result<void> publish(std::string_view node, std::string_view topic, const M& message,
+                       PublishOptions options = {}) {
+    return publish_raw(node, topic, detail::published_name<M>(), encode(message), options);
+  }
+  Result<void> publish_raw(std::string_view node, std::string_view topic, std::string_view message,
+                           Bytes body, PublishOptions options = {});
+  /// As Hub::subscribe, on a node and not a client. It steps time until the subscription is in place.
+  Result<Subscription> subscribe(std::string_view node, std::string_view pattern);
   /// As Hub::send: steps time until the store has the message.
   template <class M>
   Result<void> send(std::string_view node, std::string_view id, const M& message, SendOptions options = {}) {

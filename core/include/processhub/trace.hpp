@@ -55,7 +55,7 @@ struct CallOptions {
   std::chrono::milliseconds timeout = std::chrono::seconds(5);
   Trace trace{};  ///< none: that of the handler that calls, if it has one
   /// The message may be handled more than once: the call is sent again, with growing pauses and within the
-  /// timeout, if it ends node_down, unknown, overloaded, partitioned, moved or stopped. An error then speaks
+  /// timeout, if it ends node_down, unknown, overloaded, moved or stopped. An error then speaks
   /// of all attempts.
   bool retry = false;
   To to{};  ///< which instance, where a child has several: the active one

@@ -89,6 +89,10 @@ requires std::is_final_v<W>  // nothing can be derived from it to find out
 struct MembersProbe<W> : KnownMembers {
 };
 
+template <class W>
+concept HasMutableState = std::is_lvalue_reference_v<decltype(std::declval<W&>().state())> &&
+    !std::is_const_v<std::remove_reference_t<decltype(std::declval<W&>().state())>>;
+
 /// The args of a class that takes none.
 struct NoArgs {};
 
@@ -175,6 +179,11 @@ class PROCESSHUB_API WorkerTypes {
     c.entity = options;
     return add(std::move(c));
   }
+  template <class W, class Factory>
+  requires(!std::is_convertible_v<Factory, EntityOptions>) WorkerTypes& entity(std::string type,
+                                                                               Factory factory) {
+    return entity<W>(std::move(type), EntityOptions(), std::move(factory));
+  }
   /// A workflow type: W has `Flow<Output> run(Steps&, Input)`, and may receive these signals. Both functions
   /// need <processhub/workflow.hpp>.
   template <class W, class... Signals>
@@ -239,6 +248,9 @@ class PROCESSHUB_API WorkerTypes {
     static_assert(both || (!hides_state && !hides_saving),
                   "state() and save_state() of a worker class must be public, or its state is lost when it "
                   "moves; a member that is something else needs another name");
+    static_assert(both || !shows || detail::HasMutableState<W>,
+                  "state() must return a reference that is not const, because a state is loaded through it: "
+                  "`State& state() { return state_; }`; a member that is something else needs another name");
     if constexpr (!both && shows && requires { &W::merge_state; }) {
       constexpr bool merges = requires(W & w, const std::decay_t<decltype(w.state())>& other) {
         w.merge_state(other);
@@ -263,7 +275,7 @@ class PROCESSHUB_API WorkerTypes {
       c.load = [](Worker& w, std::string_view s) { static_cast<W&>(w).load_state(s); };
       if constexpr (requires(W & w, std::string_view s) { w.merge_state(s); })
         c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(s); };
-    } else if constexpr (requires(W & w) { w.state(); }) {
+    } else if constexpr (detail::HasMutableState<W>) {
       using State = std::decay_t<decltype(std::declval<W&>().state())>;
       incomplete.inspect<State>();
       c.has_table = detail::contains_table<State>();

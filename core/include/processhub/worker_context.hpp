@@ -2,8 +2,8 @@
 //
 // Life of a worker: constructor(args) -> [load_state] -> on_start(reason) -> messages, timers, continuations
 // -> on_stop(reason). One worker is never on two threads at once; everything it is called with happens in
-// turns. ctx() is valid from on_start on, and only on the worker's own turns. An exception that escapes is a
-// crash: the supervisor decides what follows.
+// turns. ctx() is valid from load_state on, and only on the worker's own turns. An exception that escapes is
+// a crash: the supervisor decides what follows.
 #pragma once
 
 #include <chrono>
@@ -30,9 +30,11 @@
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
 #include "processhub/task.hpp"
+#include "processhub/time.hpp"
 #include "processhub/topic.hpp"
 #include "processhub/trace.hpp"
 #include "processhub/view.hpp"
+#include "processhub/when_all.hpp"
 
 namespace processhub {
 
@@ -115,6 +117,8 @@ class PROCESSHUB_API WorkerContext {
   virtual ~WorkerContext() = default;
 
   virtual const std::string& id() const = 0;
+  /// Of an entity: "17" for "cart/17". For an id without a slash, the whole id.
+  std::string key() const { return id().substr(id().find('/') + 1); }
   virtual NodeId node() const = 0;
   virtual Generation generation() const = 0;
   virtual Role role() const = 0;
@@ -246,7 +250,14 @@ class PROCESSHUB_API WorkerContext {
         detail::kMayBeAwaitedUnnamed<Work>,
         "g++ 12 destroys the captures of a lambda inside co_await twice: capture by reference, or give "
         "the lambda a name, `auto get = [url] {...}; co_await ctx().blocking(get)`");
-    return detail::start_blocking(*link(), std::forward<Work>(work));
+    constexpr bool only_fails = std::is_same_v<detail::WorkValue<Work>, Error>;
+    static_assert(
+        !only_fails,
+        "a blocking function returns only an Error: give it a return type, `[&]() -> ph::Result<T> {...}`");
+    if constexpr (only_fails)
+      return detail::start_blocking(*link(), [] {});
+    else
+      return detail::start_blocking(*link(), std::forward<Work>(work));
   }
   /// Calls `start(WorkerCompletion<T> done)` at once. Awaiting yields what any thread passes to `done`;
   /// `no_reply` if `done` is dropped, `timeout`, or `overloaded` if mailbox_limit operations are open.
@@ -282,8 +293,8 @@ class PROCESSHUB_API WorkerContext {
   /// where the child moves to. Throws std::invalid_argument for what is no pattern.
   virtual void subscribe(std::string_view pattern) = 0;
   virtual void unsubscribe(std::string_view pattern) = 0;
-  /// In a handler: what came with the message that was published; null for any other message, and for one
-  /// that waited when the child moved.
+  /// In a handler: what came with the message that was published; null for any other message, for one that
+  /// waited when the child moved, and after the handler's first suspension.
   virtual const TopicMessage* topic() const = 0;
 
   virtual void cast_raw(std::string_view to, std::string_view message, Bytes body) = 0;
@@ -302,7 +313,7 @@ class PROCESSHUB_API WorkerContext {
   virtual MonitorId monitor_children(std::function<void(const ChildNews&)> then);
 
   // -- what a Hub offers. Nothing here blocks, and all of it works from on_start on. Requests about one child
-  // keep their order: an ensure behind a stop starts it anew.
+  // keep their order, except that a start waits for child_data hooks: an ensure after a stop starts it again.
   /// Starts the child, or waits until it runs if it lives already; one that had failed is tried again.
   template <class Spec = ChildSpec>
   Asked<StartResult> ensure_child(Spec&& spec) {
@@ -366,7 +377,7 @@ class PROCESSHUB_API WorkerContext {
   }
   HubStatus status() { return hub().status(); }
 
-  /// Of this life: the child's own as it began, with what child_starting hooks of this node added.
+  /// That of its spec, with what child_starting hooks of this node added. lookup() shows later updates.
   virtual const Metadata& metadata() const;
   /// The clock of this node; in the test kit the simulated one.
   virtual std::chrono::system_clock::time_point now() const;
@@ -389,6 +400,10 @@ class PROCESSHUB_API WorkerContext {
   template <class M>
   void remind(std::string_view name, std::chrono::system_clock::time_point when, const M& message) {
     remind_raw(name, when, message_name<M>(), detail::encode_labelled(message));
+  }
+  template <class M>
+  void remind(std::string_view name, std::chrono::milliseconds delay, const M& message) {
+    remind(name, now() + in_range(delay), message);
   }
   virtual void remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                           std::string_view message, Bytes body);

@@ -2,6 +2,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/api/executor_choice.hpp"
 #include "core/protocol/wire/spec_record.hpp"
 
 namespace processhub::protocol {
@@ -42,6 +43,7 @@ class RecentKinds {
 
 SharedSpec::SharedSpec(ChildSpec&& spec) : id(std::move(spec.id)) {
   spec.id.clear();
+  replace_process_executor(spec);
   static thread_local RecentKinds kinds;
   kind = kinds.take(std::move(spec));
 }

@@ -7,6 +7,7 @@ target_link_libraries(consumer PRIVATE processhub::processhub)
 
 add_executable(worker_test worker_test.cpp)
 target_compile_options(worker_test PRIVATE -Wall -Wextra -Werror)
+target_compile_definitions(worker_test PRIVATE ASKS_FOR_A_VERSION)
 target_link_libraries(worker_test PRIVATE processhub::testing)
 
 add_executable(calling calling.cpp only_calls.cpp)

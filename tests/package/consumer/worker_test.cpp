@@ -41,3 +41,7 @@ int main() {
   if (cluster.worker<Counter>("c1") == nullptr) return std::fputs("worker", stderr), 1;
   std::puts("a worker is tested outside the tree");
 }
+
+#ifdef ASKS_FOR_A_VERSION
+static_assert(processhub::Executor::process != processhub::Executor::pooled);
+#endif

@@ -23,6 +23,8 @@ from processhub.decorators import view as view  # noqa: F401
 from processhub.decorators import worker as worker  # noqa: F401
 from processhub.errors import CODES as CODES  # noqa: F401
 from processhub.errors import Error as Error
+from processhub.entity_keys import escape_key as escape_key  # noqa: F401
+from processhub.entity_keys import unescape_key as unescape_key  # noqa: F401
 from processhub.queries import ViewPage as ViewPage  # noqa: F401
 from processhub.queries import ViewRow as ViewRow  # noqa: F401
 from processhub.times import to_datetime as to_datetime  # noqa: F401

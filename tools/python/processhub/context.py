@@ -68,6 +68,11 @@ class Context:
         return self._activation.id
 
     @property
+    def key(self) -> str:
+        """Of an entity: '17' for 'cart/17'. For an id without a slash, the whole id."""
+        return self.id.split('/', 1)[-1]
+
+    @property
     def node(self) -> str:
         """The name of the node that runs this worker."""
         return self._activation.environment.node

@@ -49,10 +49,15 @@ class Cluster::Impl : private sim::ClusterObserver {
   sim::SafetyChecks safety;
   sim::QuietChecks quiet;
   std::vector<Violation> violations{};  ///< those of the cluster, as the user sees them
+  /// Of the test. The key of each is its index plus 1.
+  std::vector<std::weak_ptr<std::vector<TopicMessage>>> subscriptions{};
+  std::uint64_t last_placed_subscription = 0;
 
  private:
   void on_completed(const sim::Operation& operation) override;
   void on_life(const sim::SimNode& node) override;
+  void on_event(const sim::SimNode& node, const protocol::Event& event) override;
+  void on_effect(const sim::SimNode& node, const protocol::Effect& effect) override;
 
   std::map<std::size_t, Done> open_{};  ///< by number of the operation
 };

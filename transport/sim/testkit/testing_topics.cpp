@@ -1,0 +1,44 @@
+// testing::Cluster: publications and subscriptions of the test itself.
+#include <utility>
+
+#include "transport/sim/testkit/testing_impl.hpp"
+
+namespace processhub::testing {
+
+Result<void> Cluster::publish_raw(std::string_view node, std::string_view topic, std::string_view message,
+                                  Bytes body, PublishOptions options) {
+  auto& publisher = impl_->node(node);
+  if (auto why = impl_->cannot_ask(node)) return *why;
+  if (auto good = check_publication(topic, message, body); !good) return good;
+  return publisher.driver()->ingress().tell(protocol::event::PublishTopic{
+      std::string(topic), std::string(message), std::move(body), options.reliable});
+}
+
+Result<Subscription> Cluster::subscribe(std::string_view node, std::string_view pattern) {
+  auto& subscriber = impl_->node(node);
+  if (auto why = impl_->cannot_ask(node)) return *why;
+  if (auto good = check_topic_pattern(pattern); !good) return good.error();
+  const Subscription subscription;
+  impl_->subscriptions.emplace_back(subscription.messages_);
+  const std::uint64_t key = impl_->subscriptions.size();
+  subscriber.submit(
+      protocol::event::SubscribeTopic{protocol::SubscriberKind::program, key, std::string(pattern)});
+  const auto is_in_place = [&] { return impl_->last_placed_subscription == key; };
+  wait(is_in_place, std::chrono::seconds(5));
+  return is_in_place() ? Result<Subscription>(subscription) : unanswered("subscribe", node);
+}
+
+void Cluster::Impl::on_event(const sim::SimNode& /*node*/, const protocol::Event& event) {
+  const auto* subscribe = get_if<protocol::event::SubscribeTopic>(&event);
+  if (subscribe != nullptr && subscribe->kind == protocol::SubscriberKind::program)
+    last_placed_subscription = subscribe->key;
+}
+
+void Cluster::Impl::on_effect(const sim::SimNode& /*node*/, const protocol::Effect& effect) {
+  const auto* delivery = get_if<protocol::effect::TopicDelivery>(&effect);
+  if (delivery == nullptr) return;
+  if (const auto messages = subscriptions.at(delivery->subscription - 1).lock())
+    messages->push_back(*delivery->message);
+}
+
+}  // namespace processhub::testing
