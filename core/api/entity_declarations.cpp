@@ -54,4 +54,27 @@ Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const Hub
   return all;
 }
 
+std::vector<std::string> doubts_about(const EntityDeclarations& entities, const WorkerTypes& types,
+                                      const HubConfig& config) {
+  std::vector<std::string> doubts;
+  for (const auto& [name, options] : entities) {
+    const auto type = types.find(name);
+    const auto section = std::ranges::find(config.entities, name, &EntityChoice::type);
+    const bool is_chosen = section != config.entities.end() && section->durable.has_value();
+    const bool is_meant_durable = options.durable || type->entity.value_or(options).durable;
+    const auto begin = "the entity type '" + name + "' ";
+    if (is_meant_durable && (!options.durable || config.store.empty()))
+      doubts.push_back(
+          begin + "is durable, but " +
+          (options.durable ? "this node has no store (option store)" : "its section says durable = false") +
+          ": each activation starts without saved state");
+    else if (!options.durable && !is_chosen && type->save && !type->needs_host && !config.store.empty())
+      doubts.push_back(begin +
+                       "has a state but is not durable, so it loses that state whenever it is idle: set "
+                       "durable = true, or confirm it with durable = false in [entity." +
+                       name + "]");
+  }
+  return doubts;
+}
+
 }  // namespace processhub

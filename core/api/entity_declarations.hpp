@@ -5,6 +5,7 @@
 #include <map>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "processhub/config.hpp"
 #include "processhub/worker.hpp"
@@ -15,6 +16,9 @@ using EntityDeclarations = std::map<std::string, EntityOptions, std::less<>>;
 
 /// An error begins with "entity 'TYPE': ".
 Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config);
+/// What is allowed, and often not meant: one line each.
+std::vector<std::string> doubts_about(const EntityDeclarations& entities, const WorkerTypes& types,
+                                      const HubConfig& config);
 
 /// Empty: the id does not have the form TYPE/KEY.
 inline std::string_view entity_type_in(std::string_view id) {

@@ -74,15 +74,8 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (!hooks) return hooks.error();
   auto impl = std::make_unique<Impl>(config, std::move(parts));
   for (const auto& doubt : impl->types_->doubts()) impl->log_.warn(LogPart::workers, doubt);
-  for (const auto& [type, options] : *entities) {
-    const bool is_meant_durable =
-        options.durable || impl->types_->find(type)->entity.value_or(options).durable;
-    if (is_meant_durable && (!options.durable || config.store.empty()))
-      impl->log_.warn(LogPart::workers, "the entity type '" + type + "' is durable, but " +
-                                            (options.durable ? "this node has no store (option store)"
-                                                             : "its section says durable = false") +
-                                            ": each activation starts without saved state");
-  }
+  for (const auto& doubt : doubts_about(*entities, *impl->types_, config))
+    impl->log_.warn(LogPart::workers, doubt);
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();
   if (auto made = impl->make_http_parts(config); !made) return made.error();

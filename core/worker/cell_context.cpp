@@ -201,7 +201,15 @@ void CellContext::subscribe(std::string_view pattern) {
   if (durable_) durable_->has_subscribed = true;
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
+  const bool warns =
+      setup().entity && engine().concerns().is_first_subscription(id().substr(0, id().find('/')));
   with_node([&](WorkerEvents& node) {
+    if (warns)
+      node.on_report(
+          protocol::LogLevel::warn,
+          "the entity '" + id() + "' subscribes to '" + std::string(pattern) +
+              "', but an entity misses publications while it is dormant or moves, also reliable ones: let "
+              "the publisher send() to it, or subscribe in a child that forwards with send()");
     node.on_event(
         protocol::event::SubscribeTopic{protocol::SubscriberKind::worker, serial_, std::string(pattern)});
   });

@@ -12,6 +12,7 @@
 #include "core/base/text/shown_text.hpp"
 #include "core/base/text/strings.hpp"
 #include "tools/hubctl/ask/large_requests.hpp"
+#include "tools/hubctl/ask/warnings.hpp"
 #include "tools/hubctl/forms/printers.hpp"
 #include "tools/hubctl/forms/tables.hpp"
 #include "tools/hubctl/line/command_line.hpp"
@@ -296,6 +297,8 @@ int run_in_cluster(const Command& command, const Verb& verb) {
   auto client = connect_to(command.endpoints, command.timeout, *security, request->of_node);
   if (!client) return fail(client.error(), kNobody, command.json);
   if (request->verb == "call") return show_call(*client, *request, command, verb);
+  for (const auto& warning : warnings_about(*client, *request, command.timeout))
+    complain("", "warning: " + warning);
   if (request->verb == "send") return show_send(*client, *request, command, verb);
   if (command.has("tree") && !command.json) return show_tree(*client, *request, command, verb, *security);
   if (request->verb == "tag" || request->verb == "list")

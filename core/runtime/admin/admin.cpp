@@ -306,6 +306,7 @@ struct Verb {
 
 constexpr Verb kWrittenVerbs[] = {{"nodes", nodes, Deed::look_around},
                                   {"list", many::list, Deed::look_around},
+                                  {"warnings", warn_about_request, Deed::look_around},
                                   {"tree", many::tree, Deed::look_around},
                                   {"tag", many::tag, Deed::look_around},
                                   {"lookup", lookup, Deed::look},

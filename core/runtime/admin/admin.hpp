@@ -7,7 +7,9 @@
 //   nodes     all=false (also down and left)  [{"name","incarnation","endpoint","state"}]
 //   list      local=false, contains="",       [child] by id, those whose id contains the text, at most
 //             limit=0, specs=false,           so many (0: all); with specs as lookup has them; only those
-//             parent="", after=""             that belong to this child; only those behind this id
+//             parent="", after=""             that belong to this child; only those behind this id;
+//             metadata={}                     only those with all these pairs, of which none may be masked
+//   warnings  send="", stop=[]                [text] about a send to that id, and about a stop of those ids
 //   tree      limit=0, parent="", path=[]     [child], each followed by those that belong to it; only those
 //                                             behind this one, named with all that are above it
 //   tag       tag, limit=0, after=""          [child]

@@ -80,6 +80,8 @@ struct AdminAsked {
   }
 };
 
+void warn_about_request(AdminAsked& r);
+
 }  // namespace processhub::runtime
 
 namespace processhub::runtime::many {
