@@ -238,8 +238,11 @@ void show_progress(double done, const std::string& text) {
   if (::isatty(STDERR_FILENO) == 0) return;
   progress_shown = true;
   const int full = static_cast<int>(done * kWidth);
-  std::cerr << "\r\033[K[" << std::string(static_cast<std::size_t>(full), '#')
-            << std::string(static_cast<std::size_t>(kWidth - full), '.') << "] " << shown_text(text)
+  // Without wrapping, because only the last row of a wrapped line would be erased. One write, so that a
+  // signal cannot leave the terminal in that mode.
+  std::cerr << "\r\033[K\033[?7l[" + std::string(static_cast<std::size_t>(full), '#') +
+                   std::string(static_cast<std::size_t>(kWidth - full), '.') + "] " + shown_text(text) +
+                   "\033[?7h"
             << std::flush;
 }
 
