@@ -103,7 +103,7 @@ TEST_CASE("views: what JSON cannot hold is replaced or tagged, and is read back"
   const Odd odd{std::string("a\0\xffé", 5), {NAN, 1.5}, {{1, Status::paid}}, {'\0', 'b'}, UINT64_MAX};
   const auto json = type.to_json(ph::encode_named(odd));
   CHECK(json ==
-        R"({"by_number":{"ph.map":[[1,1]]},"bytes":{"ph.hex":"c4020062"},"large":18446744073709551615,)"
+        R"({"by_number":{"ph.map":[[1,"paid"]]},"bytes":{"ph.hex":"c4020062"},"large":18446744073709551615,)"
         "\"numbers\":[null,1.5],\"text\":\"a\uFFFD\uFFFDé\"}");
   const auto back = ph::decode<Odd>(ph::bytes_of_tagged(type.from_json(json, {}, true))).value();
   CHECK(std::isnan(back.numbers.at(0)));
