@@ -131,7 +131,7 @@ TEST_CASE("postgresql: a locked row holds up its own child alone, and the doctor
   CHECK(cluster.query("a", {"call", "free", "add", R"({"by": 1})"}).at("total") == 1);
   CHECK(eventually(
       [&] { return doctor(cluster).find("refuses a request for child 'locked'") != std::string::npos; }));
-  server.sql("SELECT pg_terminate_backend(pid)" + sleepers);
+  server.sql("SELECT pg_terminate_backend(pid, 60000)" + sleepers);
   CHECK(cluster.query("a", {"--timeout", "30s", "call", "locked", "get"}).at("total") == 1);
 }
 

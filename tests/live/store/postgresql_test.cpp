@@ -176,7 +176,7 @@ TEST_CASE("postgresql: saves go on by themselves after what somebody did to the 
   };
   SUBCASE("it was read-only") {
     server.sql("ALTER ROLE node SET default_transaction_read_only = on");
-    server.sql("SELECT pg_terminate_backend(pid) FROM pg_stat_activity WHERE usename = 'node'");
+    server.sql("SELECT pg_terminate_backend(pid, 60000) FROM pg_stat_activity WHERE usename = 'node'");
     REQUIRE(eventually([&] { return why_no_save().ends_with("session is read-only"); }));
     server.sql("ALTER ROLE node RESET default_transaction_read_only");
   }
@@ -197,7 +197,7 @@ TEST_CASE("postgresql: saves go on by themselves after what somebody did to the 
     std::string pid;
     REQUIRE(eventually([&] { return !(pid = server.sql("SELECT pid" + sleepers)).empty(); }));
     CHECK(why_no_save().ends_with("locked by pid " + pid.substr(0, pid.size() - 1) + " (psql)"));
-    server.sql("SELECT pg_terminate_backend(pid)" + sleepers);
+    server.sql("SELECT pg_terminate_backend(pid, 60000)" + sleepers);
   }
   CHECK(why_no_save() == "");
 }
