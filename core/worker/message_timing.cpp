@@ -25,7 +25,7 @@ void RoughTiming::end(const CellContext& worker, const MessageFigures& figures, 
   const auto now = engine.executor().rough_now();
   if (now - (queued != Time() ? queued : began) < kMoreThanOneTick) return;
   const auto times = times_between(queued, began, held, now);
-  if (auto& slow = engine.slow_calls(); slow.would_keep(times.total(), now))
+  if (auto& slow = engine.slow_calls(); slow.would_keep(times, now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code_of(error))});
 }
 
@@ -53,7 +53,7 @@ void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time
   figures.note(times);
   if (waited > kLongestTick) times.mailbox = waited;
   const auto code = code_of(error);
-  if (auto& slow = engine->slow_calls(); slow.would_keep(times.total(), now))
+  if (auto& slow = engine->slow_calls(); slow.would_keep(times, now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code),
                is_sampled(trace) ? trace : Trace()});
   if (!is_exported) return;

@@ -148,9 +148,13 @@ int run_view(const Command& command, const LookOptions& options) {
   return show(command, view, [&](std::ostream& out) { Print(out, view); });
 }
 
+auto row_limit(const Command& command) {
+  return hubctl::parse_number(command.get("limit", std::to_string(kDefaultRows)), "--limit", kMostHotRows);
+}
+
 /// The first rows of a view.
 int show_rows(const Command& command, const Result<Json>& rows, void (*print)(std::ostream&, const Json&)) {
-  const auto limit = hubctl::parse_number(command.get("limit", "20"), "--limit", kMostHotRows);
+  const auto limit = row_limit(command);
   if (!limit) return fail(limit.error(), kUsage);
   if (!rows) return fail(rows.error(), kNobody);
   const auto first = first_rows(*rows, *limit);
@@ -174,9 +178,12 @@ int run_hot(const Command& command, const LookOptions& options) {
 }
 
 int run_slow(const Command& command, const LookOptions& options) {
+  const auto limit = row_limit(command);
+  if (!limit) return fail(limit.error(), kUsage);
   const auto look = hubctl::look_at(options, {{"slow"}});
   if (!look) return fail(look.error(), kNobody);
-  return show_rows(command, slow_view(answers_of(*look, 0)), print_slow);
+  const auto rows = slow_view(answers_of(*look, 0), *limit);
+  return show(command, rows, [&](std::ostream& out) { print_slow(out, rows); });
 }
 
 int run_links(const Command& command, const LookOptions& options) {

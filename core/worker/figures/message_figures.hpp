@@ -24,7 +24,8 @@ struct Breakdown {
   Duration handler{};                 ///< of a call: until its answer, so it includes `co_await`
   std::optional<Duration> store{};    ///< none: nothing has waited for a save
 
-  Duration total() const { return mailbox.value_or(Duration()) + handler + store.value_or(Duration()); }
+  Duration own() const { return handler + store.value_or(Duration()); }
+  Duration total() const { return mailbox.value_or(Duration()) + own(); }
 };
 
 struct MessageTotals {

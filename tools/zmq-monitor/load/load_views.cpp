@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 namespace processhub::monitor {
 
@@ -113,10 +114,19 @@ Json hot_view(const std::vector<std::pair<std::string, Json>>& answers, const st
   return rows;
 }
 
-Json slow_view(const std::vector<std::pair<std::string, Json>>& answers) {
+Json slow_view(const std::vector<std::pair<std::string, Json>>& answers, std::size_t most) {
   auto rows = Json::array();
   for (const auto& [node, calls] : answers)
     for (const auto& call : calls) rows.emplace_back(call)["node"] = node;
+  sort_by(rows, "total_ms");
+  std::set<std::string> children;
+  for (auto& row : rows) {
+    const bool is_slowest_of_child = children.insert(row.value("child", "")).second;
+    row["rank"] = row.value("total_ms", 0.0) - (is_slowest_of_child ? 0 : row.value("mailbox_ms", 0.0));
+  }
+  sort_by(rows, "rank");
+  rows = first_rows(std::move(rows), most);
+  for (auto& row : rows) row.erase("rank");
   sort_by(rows, "total_ms");
   return rows;
 }

@@ -140,7 +140,7 @@ void TopWatch::fill(Picture& picture, const ClusterLook& look, double seconds) {
       print_messages(out, messages_view(before_, look, seconds));
       break;
     case Sight::slow:
-      print_slow(out, slow_view(answers_of(look, look_questions().size())));
+      print_slow(out, slow_view(answers_of(look, look_questions().size()), kDefaultRows));
       break;
     case Sight::hosts:
       print_hosts(out, hosts_view(look));

@@ -224,7 +224,7 @@ void ClusterWatch::publish(ClusterLook&& look) {
     hot_ = first_rows(hot_view(answers_of(of.now, kHotAnswer), "children", "cpu"), kMostLoadRows);
   auto view = live_view(of);
   view["hot"] = hot_;
-  view["slow"] = first_rows(slow_view(answers_of(of.now, kSlowAnswer)), kMostLoadRows);
+  view["slow"] = slow_view(answers_of(of.now, kSlowAnswer), kMostLoadRows);
   feed_.publish_look(hubctl::to_line(view));
   std::stable_sort(events.begin(), events.end(), [](const Json& a, const Json& b) {
     return a.value("time_us", std::int64_t{0}) < b.value("time_us", std::int64_t{0});
