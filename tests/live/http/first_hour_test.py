@@ -15,7 +15,8 @@ class FirstHourTest(OrdersTest):
         self.start('a', plugin('counter'), plugin('checkout'), f'--config={config}', *flags)
 
     def warnings(self, *words):
-        return subprocess.run(self.command(*words), capture_output=True, text=True, timeout=30, check=True).stderr
+        return subprocess.run(self.command(*words), capture_output=True, text=True, timeout=30,
+                              check=True).stderr
 
     def test_metadata_is_queried_unless_it_is_masked(self):
         self.start_counters('', '--masked=password')
@@ -40,19 +41,23 @@ class FirstHourTest(OrdersTest):
         self.start_counters('[entity.counter]\n')
         eventually(lambda: "the entity type 'counter' has a state but is not durable" in self.log('a'))
         self.hubctl('start', 'plain', '--type', 'counter')
-        for id, why in {'stok/1': "no node declares the entity type 'stok'", 'counter/1': "'counter' is not durable",
-                        'stock/': 'is empty', 'plain': "the child 'plain' is not durable", 'later': 'there is no child'}.items():
+        for id, why in {'stok/1': "no node declares the entity type 'stok'",
+                        'counter/1': "'counter' is not durable",
+                        'stock/': 'is empty', 'plain': "the child 'plain' is not durable",
+                        'later': 'there is no child'}.items():
             self.assertIn(why, self.warnings('send', id, 'restock'))
         self.assertEqual(self.warnings('send', 'stock/' + processhub.escape_key('green tea'), 'restock'), '')
         self.assertEqual(processhub.escape_key('Ann Lee/é%*'), 'Ann%20Lee%2Fé%25%2A')
-        self.assertEqual([processhub.unescape_key(processhub.escape_key(text)) for text in ('', '%', 'é /')], ['', '%', 'é /'])
+        self.assertEqual([processhub.unescape_key(processhub.escape_key(text)) for text in ('', '%', 'é /')],
+                         ['', '%', 'é /'])
 
     def test_a_stop_says_what_it_erases_and_a_prefix_spares_entities(self):
         self.start_counters()
         self.hubctl('start', 'top', '--type', 'counter')
         self.hubctl('start', 'middle', '--type', 'counter', '--parent', 'top')
         self.hubctl('start', 'books', '--type', 'counter', '--parent', 'middle', '--durable')
-        self.assertIn("erases the stored state of the durable descendant 'books'", self.warnings('stop', 'top'))
+        self.assertIn("erases the stored state of the durable descendant 'books'",
+                      self.warnings('stop', 'top'))
         self.hubctl('call', 'stock/tea', 'restock', '{"count": 2}')
         with processhub.Client([self.addresses['a']]) as client:
             self.assertEqual(client.request('stop', 5, prefix='stock/', limit=1)['children'], [])

@@ -133,5 +133,6 @@ class InsightTest(NodesTest):
 
     def test_types_lists_the_messages_of_cpp_and_python(self):
         text = self.run_tool('hubctl', 'types')
-        self.assertIn('sleeper (entity)\n  doze {ms: integer} -> null\n  keep {note: string, password: string} -> null\n', text)
+        self.assertIn('sleeper (entity)\n  doze {ms: integer} -> null\n'
+                      '  keep {note: string, password: string} -> null\n', text)
         self.assertIn('tally\n  add {by: integer} -> {*: integer}\n', text)

@@ -59,7 +59,8 @@ class UsersTest(BehindNginx):
         tokens.chmod(0o600)
         sign_in = SIGN_IN.replace(':4180', f':{server.server_port}').replace('SECRET', 'x' * 16)
         self.origin = f'https://127.0.0.1:{self.ports["nginx"]}'
-        self.start_site(SITE.rstrip().removesuffix('}') + sign_in + '}', plugin('carts'), '--gateway_json=lossless',
+        self.start_site(SITE.rstrip().removesuffix('}') + sign_in + '}', plugin('carts'),
+                        '--gateway_json=lossless',
                         f'--gateway_tokens={tokens}', f'--gateway_origin={self.origin}')
         self.tabs = {'ada': self.open_tab('1'), 'bob': self.open_tab('2')}
 

@@ -14,7 +14,8 @@ class WorkflowTest(OrdersTest):
     def start_flows(self, *flags, name='a'):
         config = self.folder / 'config'
         config.write_text(f'send_backoff = 10ms\n[plugin.checkout]\npayments = {self.folder}/payments\n')
-        self.start(name, plugin('checkout'), plugin('errands'), plugin('counter'), f'--config={config}', *flags)
+        self.start(name, plugin('checkout'), plugin('errands'), plugin('counter'),
+                   f'--config={config}', *flags)
 
     def ids(self, type, status):
         return [row['id'] for row in self.hubctl('entities', type, '--where', f'status={status}')]
@@ -41,11 +42,13 @@ class StoredWorkflowsTest(WorkflowTest):
         receipt = self.http('POST', 'call/checkout/1/order', order, key='k').value
         self.assertEqual([file.name for file in (self.folder / 'payments').iterdir()], [receipt['payment']])
         self.assertEqual(self.http('POST', 'call/checkout/2/order', order).value['reason'], 'not_approved')
-        self.assertEqual(self.http('POST', 'call/checkout/1/order', order | {'cents': 1}).value['reason'], 'key_reused')
+        self.assertEqual(self.http('POST', 'call/checkout/1/order', order | {'cents': 1}).value['reason'],
+                         'key_reused')
         self.assertEqual(self.ids('checkout', 'cancelled'), ['checkout/2'])
         eventually(lambda: self.is_dormant('checkout'))
-        with processhub.Client([self.addresses['a']]) as client, self.assertRaisesRegex(processhub.Error, 'stop this workflow'):
-            client.request('reset-entity', 5, id='checkout/2')  # which would leave its callers waiting
+        with processhub.Client([self.addresses['a']]) as client:
+            with self.assertRaisesRegex(processhub.Error, 'stop this workflow'):
+                client.request('reset-entity', 5, id='checkout/2')  # which would leave its callers waiting
         self.hubctl('reset', 'checkout/2', '--yes')
         self.assertEqual(self.ids('checkout', 'cancelled'), [])
         paths = self.http('GET', 'openapi.json').value['paths']
@@ -61,7 +64,8 @@ class StoredWorkflowsTest(WorkflowTest):
         self.assertEqual(len(self.ids('errand', 'running')), 2)
         self.hubctl('messages', 'drop', '--message', 'add', '--yes')
         for receiver in 'nobody', 'deaf':
-            problem = self.http('POST', f'call/errand/%C3%A9{receiver}/errand?timeout=15s', {'to': receiver}).value
+            problem = self.http('POST', f'call/errand/%C3%A9{receiver}/errand?timeout=15s',
+                                {'to': receiver}).value
             self.assertEqual(problem['reason'], 'dropped')
 
 
@@ -81,7 +85,8 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         eventually(lambda: "'errand/1' is blocked at the step 'check'" in self.doctor())
         for _ in ('dormant', 'active'):
             text = self.run_tool('hubctl', 'inspect', 'errand/1')
-            self.assertRegex(text, r'(?s)is blocked.*thrown 6 times.*1 +check +run .* 6 +the <b>file</b> is missing')
+            self.assertRegex(text,
+                             r'(?s)is blocked.*thrown 6 times.*1 +check +run .* 6 +the <b>file</b> is missing')
             self.assertNotIn('secret', text + self.run_tool('hubctl', 'entities', 'errand', '--state'))
         if browser.program():
             self.check_page()
@@ -92,19 +97,22 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
 
     def check_page(self):
         web = self.enterContext(subprocess.Popen(
-            [BUILD / 'zmq-monitor', self.addresses['a'], 'web', '--listen', '127.0.0.1:0'], stdout=subprocess.PIPE, text=True))
+            [BUILD / 'zmq-monitor', self.addresses['a'], 'web', '--listen', '127.0.0.1:0'],
+            stdout=subprocess.PIPE, text=True))
         self.addCleanup(web.kill)
         tab = self.enterContext(browser.Browser())
         tab.open(web.stdout.readline().split()[-1])
         tab.wait('!$("workflows-card").hidden')
-        tab.value('$("workflow-type").value = "errand"; $("workflow-status").value = "blocked"; $("workflow-filter").requestSubmit()')
+        tab.value('$("workflow-type").value = "errand"; $("workflow-status").value = "blocked"; '
+                  '$("workflow-filter").requestSubmit()')
         tab.wait('$("workflows").querySelector("button")')
         tab.value('$("workflows").querySelector("button").click()')
         tab.wait('$("steps")?.textContent.includes("the <b>file</b> is missing")')
         self.assertEqual(tab.problems, [])
 
     def test_steps_are_spans_of_one_trace_and_python_and_hosts_answer(self):
-        self.start_flows(python_host('examples/tally/tally.py'), f'--otlp_endpoint={self.start_collector()}', '--trace_sample=0')
+        self.start_flows(python_host('examples/tally/tally.py'), f'--otlp_endpoint={self.start_collector()}',
+                         '--trace_sample=0')
         self.hubctl('start', 'python', '--type', 'tally', '--durable')
         self.hubctl('start', 'hosted', '--type', 'counter', '--durable', '--executor', 'process')
         self.assertEqual(self.post('a', 'call/errand/1/errand', {'to': 'hosted'}), {'total': 2})
@@ -125,4 +133,5 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         self.assertLess(self.processes['a'].wait(30), 0)
         self.start_flows('--on_native_crash=isolate')
         self.assertEqual(self.post('a', 'call/errand/good/errand?timeout=15s'), {'total': 0})
-        self.assertEqual(self.http('POST', 'call/errand/bad/errand', {'aborts': True}).value['code'], 'start_failed')
+        self.assertEqual(self.http('POST', 'call/errand/bad/errand', {'aborts': True}).value['code'],
+                         'start_failed')

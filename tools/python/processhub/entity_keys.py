@@ -5,7 +5,8 @@ import re
 
 def escape_key(text: str) -> str:
     """Different texts give different keys. The whole id, TYPE/KEY, still has at most 255 bytes."""
-    return ''.join(c if not c.isascii() or c.isalnum() or c in '-_.~@+' else f'%{ord(c):02X}' for c in text) or '%'
+    key = ''.join(c if not c.isascii() or c.isalnum() or c in '-_.~@+' else f'%{ord(c):02X}' for c in text)
+    return key or '%'
 
 
 def unescape_key(key: str) -> str:
