@@ -67,6 +67,7 @@ set_tests_properties(
   checks/structure checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
   checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail
   PROPERTIES LABELS checks TIMEOUT 60)
+set_tests_properties(checks/structure PROPERTIES PROCESSORS 2 TIMEOUT 180)
 
 set(include_root "${PROJECT_SOURCE_DIR}/core/include")
 add_test(NAME checks/compile_errors_name_their_cause

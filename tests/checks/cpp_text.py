@@ -4,6 +4,7 @@ This is a heuristic and no parser. It knows enough of the language to place ever
 namespaces, types, functions, constructors with initialiser lists, lambdas, initialisers.
 """
 
+import functools
 import re
 from dataclasses import dataclass
 
@@ -26,17 +27,23 @@ def _blank(match):
     return keep + '\n' * text.count('\n')
 
 
+@functools.cache
 def code_only(text):
     """The text without comments and without the contents of literals; line numbers stay the same."""
     return _LITERAL.sub(_blank, text)
 
 
-def includes(text):
-    """(line, target, quoted) of every include directive that is not inside a comment."""
+@functools.cache
+def _code_and_strings(text):
     def keep_strings(match):
         return match.group(0) if match.group(0).startswith('"') else _blank(match)
 
-    plain = _LITERAL.sub(keep_strings, text)
+    return _LITERAL.sub(keep_strings, text)
+
+
+def includes(text):
+    """(line, target, quoted) of every include directive that is not inside a comment."""
+    plain = _code_and_strings(text)
     for match in _INCLUDE.finditer(plain):
         target = match.group(1)
         yield plain.count('\n', 0, match.start()) + 1, target[1:-1], target.startswith('"')
