@@ -19,8 +19,8 @@ std::string describe_step(StepKind kind, std::string_view name, std::string_view
                      peer.empty() ? "" : fmt::format(" {} '{}'", relation, peer));
 }
 
-std::string_view peer_of(const detail::StepRequest& request) {
-  return request.kind == StepKind::receive ? request.message : request.to;
+std::string peer_of(const detail::StepRequest& request) {
+  return storable_text(request.kind == StepKind::receive ? request.message : request.to);
 }
 
 bool is_same_step(const StepRecord& stored, const detail::StepRequest& request) {
@@ -63,9 +63,10 @@ void Execution::advance(WallTime inbox_taken_until) {
     }
   } catch (...) {
     const auto last = position_ != 0 && !obstacle_ ? journal_.steps.at(position_).name : std::string();
+    const bool earlier_code_got_further = position_ < journal_.steps.size();
     stop({"its function has thrown" + (last.empty() ? "" : " after the step '" + last + "'") + ": " +
               text_of_exception(),
-          last});
+          last, earlier_code_got_further});
   }
   if (!obstacle_ && !output_)
     journal_.step = journal_.steps.at(runs_.empty() ? waiting_.position : runs_.begin()->first).name;
@@ -128,8 +129,7 @@ std::uint32_t Execution::begin(detail::StepRequest request) {
       record(request);
     } catch (...) {
       const auto name = storable_text(request.name);
-      stop({fmt::format("step {}, {}: {}", position_,
-                        describe_step(request.kind, name, storable_text(peer_of(request))),
+      stop({fmt::format("step {}, {}: {}", position_, describe_step(request.kind, name, peer_of(request)),
                         text_of_exception()),
             name});
     }
@@ -157,12 +157,16 @@ void Execution::record(detail::StepRequest& request) {
   const TraceScope scope(recorder_.trace_of(position_));
   if (request.kind == StepKind::send)
     cell_.send_raw(request.to, request.message, std::move(request.body), {});
-  if (request.kind == StepKind::call)
+  // An id is often made from a user's input, and a blocked workflow could not undo its earlier steps.
+  const auto receiver =
+      request.kind == StepKind::call ? check_stored_name("the receiver's id", request.to) : Result<void>();
+  if (request.kind == StepKind::call && receiver)
     cell_.send_for_answer_raw(request.to, request.message, std::move(request.body),
                               journal_.key_of(position_));
-  StepRecord step{std::string(request.name), request.kind, std::string(peer_of(request)), recorder_.now()};
+  StepRecord step{std::string(request.name), request.kind, peer_of(request), recorder_.now()};
   if (request.delay) step.due = step.began + std::max(in_range(*request.delay), std::chrono::milliseconds(0));
   journal_.steps.put(position_, std::move(step));
+  if (!receiver) recorder_.end_step(position_, receiver.error());
   if (request.kind == StepKind::send) recorder_.end_step(position_, Bytes());
   if (request.kind == StepKind::now) recorder_.end_step(position_, encode(cell_.now()));
   if (request.kind == StepKind::random)

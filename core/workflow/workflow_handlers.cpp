@@ -1,8 +1,10 @@
 // The messages of a workflow, and who waits for its end.
 #include <algorithm>
+#include <array>
 #include <cstdlib>
 
 #include "core/api/idempotency.hpp"
+#include "core/api/msgpack_json.hpp"
 #include "core/api/workflows.hpp"
 #include "core/worker/worker_engine.hpp"
 #include "core/workflow/workflow_worker.hpp"
@@ -46,6 +48,30 @@ std::string shown_error(const StoredError& error) {
                        error.message);
 }
 
+/// `loaded` is `stored` with the defaults of the fields that were added since. These fields are not compared.
+bool has_stored_fields(const Json& stored, const Json& loaded, const Json& given) {
+  if (!loaded.is_structured() || stored.type() != loaded.type()) return given == loaded;
+  if (given.type() != loaded.type() || given.size() != loaded.size()) return false;
+  std::size_t index = 0;
+  for (auto at = loaded.begin(); at != loaded.end(); ++at, ++index) {
+    const bool is_same =
+        loaded.is_array()
+            ? index >= stored.size() || has_stored_fields(stored[index], *at, given[index])
+            : given.contains(at.key()) &&
+                  (!stored.contains(at.key()) || has_stored_fields(stored[at.key()], *at, given[at.key()]));
+    if (!is_same) return false;
+  }
+  return true;
+}
+
+/// An older node skips the new fields of an input, and a retry that has them must still join its workflow.
+bool is_same_input(const Bytes& stored, const Bytes& loaded, const Bytes& given) {
+  if (request_hash({}, given) == request_hash({}, loaded)) return true;
+  if (stored == loaded) return false;
+  const std::array values{json_to_show(stored), json_to_show(loaded), json_to_show(given)};
+  return values[0] && values[1] && values[2] && has_stored_fields(*values[0], *values[1], *values[2]);
+}
+
 Error not_started(const std::string& id) {
   return {ErrorCode::no_such_child, "the workflow '" + id + "' has not been started"};
 }
@@ -77,7 +103,7 @@ Result<void> WorkflowWorker::accept_input(Bytes input) {
   }
   const detail::ReadsState any_version;
   const auto stored = definition_->input.with_names(journal_.input.bytes);
-  if (*value == journal_.input.bytes || (stored && request_hash({}, *value) == request_hash({}, *stored)))
+  if (*value == journal_.input.bytes || (stored && is_same_input(journal_.input.bytes, *stored, *value)))
     return {};
   return Error::of(key_reused().reason, "the workflow '" + ctx().id() + "' was started with another input");
 }

@@ -30,7 +30,7 @@ struct Checkout {
   std::chrono::milliseconds approval_time;
 
   ph::Flow<ph::Result<Receipt>> run(ph::Steps& steps, Order order) const {
-    const auto stock = "stock/" + order.item;
+    const auto stock = "stock/" + ph::escape_key(order.item);
     const auto held = co_await steps.call("reserve", stock, Reserve{});
     if (!held) co_return held.error();
 

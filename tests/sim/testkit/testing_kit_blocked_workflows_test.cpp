@@ -113,6 +113,56 @@ TEST_CASE("blocked workflows: an exception undoes no wait, and a destructor make
   CHECK(flows.result() == "fixed");
 }
 
+TEST_CASE("blocked workflows: a release that throws during the replay needs only a rollback") {
+  Log ran;
+  Flows flows(script(ran, "a?b"));
+  flows.begin();
+  flows.deploy([](ph::Steps&) -> Text { throw std::runtime_error("a bug"); });
+  REQUIRE(flows.send("a", "flow/1", Note{}));
+  flows.run_for(1min);
+  REQUIRE(flows.view().status == Status::blocked);
+  flows.deploy(script(ran, "a?b"));
+  flows.run_for(70s);
+  CHECK((flows.view().status == Status::completed && ran == Log{"a", "b"}));
+}
+
+TEST_CASE("workflows: a call to an invalid id ends with an error, also in a replay") {
+  for (const std::string& id : Log{"counter/green tea", "counter/\xff", std::string(2'000, 'x'), ""}) {
+    Flows flows(
+        [&id](ph::Steps& steps) -> Text {
+          const auto added = co_await steps.call("add", id, Add{1});
+          co_await steps.now("undo");
+          co_return std::string(to_string(added.error().code));
+        },
+        {}, true);
+    CHECK(flows.result() == "invalid");
+  }
+}
+
+namespace newer {
+struct Begin {
+  using ph_answer = std::string;
+  int number = 0;
+  std::string coupon{};
+  PROCESSHUB_FIELDS(number, coupon)
+};
+struct Echo {
+  Text run(ph::Steps& /*steps*/, Begin input) const { co_return input.coupon; }
+};
+}  // namespace newer
+
+TEST_CASE("workflow versions: a retry joins, though an older node has skipped a field of its input") {
+  Flows flows([](ph::Steps&) -> Text { co_return "old"; });
+  REQUIRE(flows.send("a", "flow/1", newer::Begin{1, "x"}));
+  flows.run_for(10s);
+  flows.restart("a", ph::WorkerTypes().workflow<newer::Echo>("flow", {}));
+  REQUIRE(flows.settle());
+  CHECK(flows.call("a", "flow/1", newer::Begin{1, "x"}).value() == "old");
+  CHECK(flows.call("a", "flow/1", newer::Begin{2, "x"}).error().reason == "key_reused");
+  CHECK(flows.call("a", "flow/2", newer::Begin{1, "x"}).value() == "x");
+  CHECK(flows.call("a", "flow/2", newer::Begin{1, "y"}).error().reason == "key_reused");
+}
+
 ph::Flow<> tick(ph::Steps& steps) { co_await steps.now("tick"); }
 
 TEST_CASE("blocked workflows: each mistake is named") {
@@ -128,7 +178,10 @@ TEST_CASE("blocked workflows: each mistake is named") {
        "run 'lost': its Step was destroyed before it was awaited"},
       {[](ph::Steps& steps) -> Text { co_return std::to_string((co_await steps.receive<Add>("add"))->by); },
        "the signal 'add' is not listed"},
-      {[](ph::Steps& steps) -> Text { co_return co_await steps.call("call", "no id", Begin{}); },
+      {[](ph::Steps& steps) -> Text {
+         steps.send("send", "no id", Begin{});
+         co_return "";
+       },
        "send: the receiver's id"},
       {[](ph::Steps& steps) -> Text { co_return co_await steps.run("", [] { return std::string(); }); },
        "the name of a step"},
