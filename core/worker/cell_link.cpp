@@ -98,7 +98,9 @@ class CellLink::BlockingJob {
     return engine.executor().run_blocking([job] { job->run(); });
   }
   void run() {
-    if (link_->ended() || cell_->engine().closing()) return;  // nobody waits for it any more
+    auto& engine = cell_->engine();
+    if (link_->ended() || engine.closing()) return;  // nobody waits for it any more
+    const BlockingJobs::Running listed(engine.blocking_jobs(), cell_->id(), engine.executor().now());
     const OutsideOfTurns blocking(*cell_, {"a blocking function", message_});
     const TraceScope scope(trace_);
     work_();

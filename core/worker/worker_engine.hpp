@@ -16,6 +16,7 @@
 #include "core/api/span.hpp"
 #include "core/protocol/tap.hpp"
 #include "core/worker/admission.hpp"
+#include "core/worker/blocking_jobs.hpp"
 #include "core/worker/figures/slow_calls.hpp"
 #include "core/worker/member_handlers.hpp"
 #include "core/worker/priority_proxy.hpp"
@@ -134,11 +135,6 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool enqueue(const CellPtr& cell, InnerWork&& work);
   /// The same with the shard locked; it releases the lock if it schedules a turn.
   void enqueue(WorkerTable::Locked& shard, const CellPtr& cell, InnerWork&& work);
-  /// Of all workers: the blocking functions that run or wait.
-  struct BlockingJobs {
-    std::atomic<std::uint64_t> in_pool{0};
-    std::atomic<std::uint64_t> held{0};  ///< until a save
-  };
   BlockingJobs& blocking_jobs() { return blocking_jobs_; }
   void notify(protocol::Event&& event) {
     port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });

@@ -4,6 +4,7 @@
 
 #include <cstdlib>
 #include <filesystem>
+#include <fstream>
 
 namespace {
 
@@ -21,6 +22,7 @@ struct ErrandFlow {
       if (errand.aborts) std::abort();
       if (!errand.needs_file.empty() && !std::filesystem::exists(errand.needs_file))
         throw std::runtime_error("the <b>file</b> is missing");
+      const std::ifstream file(errand.needs_file);  // a named pipe waits for a writer
     });
     if (errand.to.empty()) co_return Total{};
     co_return co_await steps.call<Total>("add", errand.to, Add{2});

@@ -1,6 +1,7 @@
 """Workflows as operators and HTTP callers see them."""
 
 import json
+import os
 import subprocess
 
 import browser
@@ -94,6 +95,19 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         self.hubctl('restart', 'errand/1', '--yes')
         self.assertEqual(self.post('a', 'call/errand/1/errand', errand), {'total': 0})
         eventually(lambda: 'blocked' not in self.doctor())
+
+    def test_a_run_that_holds_the_last_thread_is_named(self):
+        self.start_flows('--blocking_threads=1')
+        pipe = self.folder / 'pipe'
+        os.mkfifo(pipe)
+        errand = {'needs_file': str(pipe)}
+        for number in '12':
+            self.post('a', f'send/errand/{number}/errand', errand)
+        eventually(lambda: "threads are in use; 'errand/" in self.doctor())
+        self.addCleanup(os.close, os.open(pipe, os.O_RDWR))
+        for number in '12':
+            self.post('a', f'call/errand/{number}/errand', errand)
+        self.assertNotIn('threads are in use', self.doctor())
 
     def check_page(self):
         web = self.enterContext(subprocess.Popen(
