@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/text/strings.hpp"
+#include "processhub/topic.hpp"
 
 namespace processhub {
 namespace {
@@ -113,13 +114,18 @@ bool Rights::may_send(std::string_view message) const {
 
 Result<Rights> Rights::for_user(std::string_view user) const {
   auto out = *this;
-  for (const auto& good : {check_user(user_entries(whole_ids, ids), user, "/"),
+  for (const auto& good : {check_user(user_entries(whole_ids, ids), user, "/ "),
                            check_user(user_entries(topics, {}), user, "*>")})
     if (!good) return good.error();
   for (auto* entries : {&out.ids, &out.whole_ids, &out.topics})
     for (auto& entry : *entries)
       if (const auto at = entry.find(kUserPlaceholder); at != std::string::npos)
         entry.replace(at, kUserPlaceholder.size(), user);
+  // With `carts.{user}`, the name "ada." would cover the topic of ada.
+  for (const auto& pattern : out.topics)
+    if (const auto good = check_topic_pattern(pattern); !good)
+      return {ErrorCode::refused,
+              "the user name '" + shortened(user) + "' cannot stand for {user}: " + good.error().message};
   return out;
 }
 

@@ -120,6 +120,27 @@ TEST_CASE("rights: a name cannot lead from one entry into another") {
   CHECK_FALSE(config::read_rights({"call", {}, {}, "carts.*.{user}", true}));
 }
 
+TEST_CASE("rights: no two accepted names share a topic or an id") {
+  std::vector<std::string> names{""};
+  for (std::size_t i = 0; names[i].size() < 3; ++i)
+    for (const char c : std::string_view("ax./* >")) names.push_back(names[i] + c);
+  names.erase(names.begin());
+  for (const std::string end : {"", ".x"}) {
+    const auto shared = config::read_rights({"call", "cart/{user}", {}, "to.{user}" + end, true});
+    CHECK((shared.value().for_user("a") && !shared->for_user("a.") && !shared->for_user("a a")));
+    auto accepted = names;
+    std::erase_if(accepted, [&](const auto& name) { return !shared->for_user(name); });
+    for (const auto& name : accepted) {
+      const Principal who{"web", {}, *shared->for_user(name)};
+      for (const auto& other : accepted) {
+        const bool subscribes = !topic_refusal(who, Right::subscribe, "it", ("to." + other).append(end));
+        CHECK_MESSAGE(subscribes == (name == other), name, " and ", other);
+        CHECK_MESSAGE(who.rights.reaches("cart/" + other) == (name == other), name, " and ", other);
+      }
+    }
+  }
+}
+
 TEST_CASE("rights: a key that is for a node is for the one of its name") {
   const Principal n1{"n1", {}, rights_of("node")};
   const Principal old{"n1", {}, rights_of("")};
