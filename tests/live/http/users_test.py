@@ -89,6 +89,19 @@ class UsersTest(BehindNginx):
             self.assertEqual([row['id'] for row in rows], [f'cart/{user}'])
         self.assertEqual(self.fetch(user, f'views/cart?buyer={other}')[1]['rows'], [])
 
+    def test_a_stream_outlives_an_outage_of_all_nodes(self):
+        tab = self.tabs['ada']
+        tab.value('listen("ada"); window.errors = 0; stream.onerror = () => ++errors; 0')
+        tab.wait('stream.readyState === EventSource.OPEN')
+        self.fetch('ada', 'call/cart/ada/add', method='POST')
+        tab.wait('events.length === 1')
+        self.stop_all()
+        tab.wait(f'errors > {tab.value("errors") + 1} || stream.readyState === EventSource.CLOSED', 30)
+        self.start('a', *self.flags, port=self.ports['a'])
+        tab.wait('missed.length === 1', 30)
+        self.fetch('ada', 'call/cart/ada/add?timeout=20s', method='POST')
+        tab.wait('events.at(-1) === 2')
+
     def test_nothing_fails_counts_twice_or_reaches_the_other_user(self):
         for user, tab in self.tabs.items():
             tab.value(f'listen("{user}")')
