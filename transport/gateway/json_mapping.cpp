@@ -87,8 +87,11 @@ Result<Json> JsonMapping::of_page(const Bytes& page, const WorkerClass* type) {
 std::string JsonMapping::of_publication(const TopicMessage& publication) {
   Json event{{"topic", publication.topic}, {"message", publication.message}};
   const auto shape = shape_of_publication(publication.message, worker_types_);
-  if (auto body = is_lossless_ ? write_lossless(publication.body, types_.of(shape))
-                               : with_names(publication.body, shape)) {
+  const auto type = [&]() -> const JsonType& {  // a handler of a host has no shape
+    return shape != nullptr ? types_.of(shape) : types_.of_message(*handler_by_name(publication.message, {}));
+  };
+  if (auto body =
+          is_lossless_ ? write_lossless(publication.body, type()) : with_names(publication.body, shape)) {
     event["body"] = std::move(*body);
   } else {
     std::string hex;

@@ -34,4 +34,5 @@ class Porter:
     @processhub.handler
     def weigh(self, parcel: Parcel) -> Parcel:
         assert parcel == Parcel(datetime.fromisoformat('2027-01-15T08:00Z'), 2**62 + 1, b'\xff', {7: 0.5})
+        self.ctx.publish('parcels', 'weigh', {'parcel': parcel})
         return parcel

@@ -1,5 +1,7 @@
 """A Python worker behind the gateway: its callers, and lossless JSON."""
 
+import json
+import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
 from nodes import eventually, python_host
@@ -25,7 +27,12 @@ class PythonGatewayTest(OrdersTest):
 
     def test_values_follow_the_type_hints(self):
         parcel = {'sent': '2027-01-15T08:00:00Z', 'id': str(2**62 + 1), 'seal': '/w==', 'weights': {'7': 0.5}}
+        stream = self.enterContext(urllib.request.urlopen(urllib.request.Request(
+            self.urls['a'] + '/v1/topics/parcels',
+            headers={'Authorization': 'Bearer ' + 'x' * 16, 'X-User': 'ada'}), timeout=20))
         self.assertEqual(self.call('weigh', {'parcel': parcel}), parcel)
+        event = next(line for line in stream if line.startswith(b'data:') and b'body' in line)
+        self.assertEqual(json.loads(event[5:])['body'], {'parcel': parcel})
         self.assertEqual(self.call('count', {'size': 'large'}), {'large': 'small'})
         for sent in '2027-01-15T08:00:00.123456789Z', '2300-12-31T00:00:00Z':
             self.assertEqual(self.call('weigh', {'parcel': parcel | {'sent': sent}})['status'], 400)
