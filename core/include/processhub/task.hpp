@@ -4,6 +4,7 @@
 // destroyed, with the destructors of their locals, before the worker is.
 #pragma once
 
+#include <atomic>
 #include <coroutine>
 #include <cstddef>
 #include <exception>
@@ -107,7 +108,8 @@ struct TaskPromiseBase {
     bool await_ready() const noexcept { return false; }
     template <class P>
     std::coroutine_handle<> await_suspend(std::coroutine_handle<P> ended) const noexcept {
-      return ended.promise().awaiting;
+      auto& promise = ended.promise();
+      return !promise.began_by_call || promise.arrives_second() ? promise.awaiting : std::noop_coroutine();
     }
     void await_resume() const noexcept {}
   };
@@ -126,8 +128,14 @@ struct TaskPromiseBase {
   void rethrow() const {
     if (thrown) std::rethrow_exception(thrown);
   }
+  /// For the end of the task and the suspension of its awaiter. Outside a worker they can be on two threads.
+  bool arrives_second() noexcept { return has_arrived.exchange(true, std::memory_order_acq_rel); }
+
+  static inline constinit thread_local unsigned nested_calls = 0;
   std::coroutine_handle<> awaiting{};
   std::exception_ptr thrown{};
+  bool began_by_call = false;
+  std::atomic<bool> has_arrived{false};
 };
 
 template <class T>
@@ -174,10 +182,22 @@ class [[nodiscard]] Task {
     if (handle_) handle_.destroy();
   }
 
-  bool await_ready() const noexcept { return false; }
+  /// Below -O2, g++ uses stack for each symmetric transfer, and a loop over tasks that never suspend would
+  /// overflow it. So a task begins by a call, which returns. Only a deep recursion transfers.
+  bool await_ready() const noexcept {
+    constexpr unsigned kMostNestedCalls = 64;
+    if (promise_type::nested_calls == kMostNestedCalls) return false;
+    handle_.promise().began_by_call = true;
+    ++promise_type::nested_calls;
+    handle_.resume();
+    --promise_type::nested_calls;
+    return handle_.promise().has_arrived.load(std::memory_order_acquire);
+  }
   std::coroutine_handle<> await_suspend(std::coroutine_handle<> awaiting) const noexcept {
-    handle_.promise().awaiting = awaiting;
-    return handle_;
+    auto& promise = handle_.promise();
+    promise.awaiting = awaiting;
+    if (!promise.began_by_call) return handle_;
+    return promise.arrives_second() ? awaiting : std::noop_coroutine();
   }
   T await_resume() const { return handle_.promise().take(); }
 

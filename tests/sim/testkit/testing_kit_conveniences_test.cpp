@@ -93,6 +93,20 @@ TEST_CASE("when_all: an exception waits for the other tasks") {
   CHECK(stage.run() == "one3");
 }
 
+ph::Task<int> count_down(ph::WorkerContext& ctx, int depth) {  // NOLINT(misc-no-recursion)
+  if (depth == 0) co_return 0;
+  if (depth % 100 == 0) co_await ctx.sleep(1ms);
+  co_return 1 + co_await count_down(ctx, depth - 1);
+}
+
+TEST_CASE("a long loop over tasks that never suspend needs no stack, and tasks may nest deeply") {
+  Stage stage([](ph::WorkerContext& ctx) -> Text {
+    for (int i = 0; i < 500'000; ++i) co_await nothing();
+    co_return std::to_string(co_await count_down(ctx, 299));
+  });
+  CHECK(stage.run() == "299");
+}
+
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wreturn-type"
 ph::Task<ph::Result<void>> forgets_its_return(ph::WorkerContext& ctx) { co_await ctx.sleep(1ms); }
