@@ -93,6 +93,25 @@ TEST_CASE("registry file: families and stopped static children stay as they were
   }
 }
 
+TEST_CASE("registry file: a full stop is no crash of a parent, but the death of its node is") {
+  for (const std::string parent : {"p", "q", "r", "s"}) {
+    Nodes nodes;
+    REQUIRE(nodes.start("a", {{.id = parent, .type = "tally"}}));
+    ChildSpec books{.id = "books", .type = "tally", .parent = parent, .crashes_with_parent = true};
+    books.durable = true;
+    REQUIRE(nodes.start("a", {books}));
+    REQUIRE(nodes.call<int>("a", "books", Add{7}));
+    for (int round = 0; round < 2; ++round) {
+      nodes.kill_and_restart_all();
+      CHECK(nodes.call<int>("a", "books", Add{}).value() == 7);
+    }
+    const auto victim = nodes.runs_on(parent).at(0);
+    nodes.crash(victim);
+    REQUIRE(nodes.settle());
+    CHECK_FALSE(nodes.lookup(victim == "a" ? "b" : "a", "books"));
+  }
+}
+
 TEST_CASE("registry file: a graceful stop writes the last change") {
   Nodes nodes;
   for (const auto* name : {"b", "c"}) REQUIRE(nodes.leave(name));

@@ -90,8 +90,9 @@ class ChildWiring final : public ChildEvents {
   void on_redistribution_end() override { hub_.own.redistribution.end(); }
   void remove_child(Child& child) override;
   void on_taken_over(const Child& child) override {
-    const bool from_store = child.durable() && child.entries().empty();  // all nodes had ended
-    if (!from_store) hub_.families.on_crashed(child.spec->spec.id, true);
+    const bool is_restored = child.durable() || hub_.registry.restored_seen().contains(child.uid);
+    const bool follows_full_stop = is_restored && child.entries().empty();
+    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, true);
   }
   void on_durable_rivals(const Child& winner, const Child& loser) override {
     hub_.durables.judge_rivals(winner, loser);
