@@ -112,6 +112,25 @@ TEST_CASE("registry file: a full stop is no crash of a parent, but the death of 
   }
 }
 
+TEST_CASE("registry file: the only seed starts no child that was stopped while it was down") {
+  int starts = 0;
+  const auto make = [&starts] { return ++starts, std::make_unique<Tally>(); };
+  testing::Cluster nodes({.types = WorkerTypes().add<Tally>("tally", make),
+                          .config = HubConfig::from_text("registry_file = simulated").value()});
+  for (const auto* name : {"a", "b"}) nodes.add_node(name);
+  for (const auto pause : {10'100ms, 10'800ms, 11'500ms}) {
+    REQUIRE(nodes.settle());
+    REQUIRE(nodes.start("a", {{.id = "gone", .type = "tally"}}));
+    REQUIRE(nodes.leave("a"));
+    REQUIRE(nodes.stop("b", {"gone"}));
+    nodes.run_for(pause);
+    starts = 0;
+    nodes.restart("a");
+    nodes.run_for(10s);
+    CHECK((starts == 0 && nodes.list("a").empty()));
+  }
+}
+
 TEST_CASE("registry file: a graceful stop writes the last change") {
   Nodes nodes;
   for (const auto* name : {"b", "c"}) REQUIRE(nodes.leave(name));

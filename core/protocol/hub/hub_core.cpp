@@ -54,6 +54,7 @@ void restore_registry(Parts& hub) {
   if (const auto& file = hub.ctx.identity.registry) {
     const auto content = std::exchange(*file, {});
     hub.registry_sync.restore(content);
+    if (!content.changes.added.empty()) hub.membership.await_former_members();
     hub.ctx.log(LogPart::children, LogLevel::info,
                 "restored " + children_text(content.changes.added.size()) + " from registry_file " +
                     hub.ctx.config.registry_file);

@@ -33,6 +33,8 @@ class Membership final : private SuspicionEvents {
   Membership(Context& context, Links& links, MembershipEvents& events);
 
   void start();
+  /// As SeedSearch::await_former_members(), before start().
+  void await_former_members() { search_.await_former_members(); }
   /// Hashes of the ids of this node's static children, before start().
   void declare(std::vector<std::uint64_t> ids) { self_.declares = std::move(ids); }
   LinkEvents::Admission on_hello(const Hello& hello);

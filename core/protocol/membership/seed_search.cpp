@@ -93,6 +93,9 @@ bool SeedSearch::awaits_anybody() {
   const auto awaits = [&](NodeId node) { return members_.is_up(node) && !events_.synced_with(node); };
   if (awaits(awaited_)) return true;
   if (awaits_seeds()) return true;
+  if (awaits_former_members_ && !met_ &&
+      ctx_.now - started_ < ctx_.config.discover_interval + ctx_.config.join_timeout)
+    return true;
   for (const auto& [id, m] : members_.all())
     if (awaits(awaited_ = id)) return true;
   return false;

@@ -22,6 +22,9 @@ class SeedSearch {
       : ctx_(context), links_(links), seeds_(seeds), members_(members), view_(view), events_(events) {}
 
   void start();
+  /// This node has children from its `registry_file`. Others may know that they were stopped, and a node that
+  /// is itself the seed meets them only when they next try it.
+  void await_former_members() { awaits_former_members_ = !ctx_.identity.router_endpoint.empty(); }
   /// Another node has been up.
   void on_met() { met_ = true; }
   /// False: it is a numeric address, which a join by hand takes for this node's own.
@@ -52,6 +55,7 @@ class SeedSearch {
   const AgreedView& view_;
   MembershipEvents& events_;
   bool met_ = false;
+  bool awaits_former_members_ = false;
   Duration own_again_{};  ///< until a seed that led to this node is retried
   Time due_{};
   Time started_{};
