@@ -1,6 +1,7 @@
 #include "core/store/sqlite/row_file.hpp"
 
 #include <fcntl.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -26,7 +27,9 @@ std::uint64_t row_checksum(std::string_view key, std::string_view value) {
 }
 
 std::runtime_error damaged_file(const std::string& how) {
-  return std::runtime_error("is damaged (" + how + "); restore a copy, or delete it to start without it");
+  return std::runtime_error(
+      "is damaged (" + how +
+      "); restore a copy, or delete it with its -wal and -shm files to start without it");
 }
 
 /// False: the file is new. Throws if it is not this hub's.
@@ -84,12 +87,14 @@ const std::string& create_private_file(const std::string& path) {
   const int fd = ::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
   if (fd < 0 && errno != EEXIST) throw std::system_error(errno, std::generic_category(), "cannot be created");
   if (fd >= 0) ::close(fd);
+  // An empty file may have been prepared for this node. Another user's keeps the mode that was chosen for it.
+  if (std::error_code none; std::filesystem::file_size(path, none) == 0) ::chmod(path.c_str(), 0600);
   return path;
 }
 
 /// A node that has just been killed may still hold the lock.
 FileLock lock_row_file(const std::string& path) {
-  FileLock lock(path + ".lock");
+  FileLock lock(std::filesystem::weakly_canonical(path).string() + ".lock");
   try {
     lock.lock(std::chrono::seconds(2));
   } catch (const std::system_error& error) {
@@ -131,7 +136,9 @@ void RowFile::write(const Changes& changes, bool replaces_all) {
   auto& db = open_->db;
   int has_moved = 0;
   sqlite3_file_control(db.get(), "main", SQLITE_FCNTL_HAS_MOVED, &has_moved);
-  if (has_moved != 0) throw std::runtime_error("was deleted or replaced; restart this node");
+  if (has_moved != 0)
+    throw std::runtime_error(
+        "was deleted or replaced; stop this node, delete the -wal and -shm files, and start it");
   if (sqlite3_get_autocommit(db.get()) == 0) db.run("ROLLBACK");  // of a write that failed
   db.run("BEGIN IMMEDIATE");
   if (replaces_all) db.run("DELETE FROM rows");

@@ -190,7 +190,7 @@ Result<void> check_place(const std::string& path) {
   if (has_only_its_log(path))
     return {ErrorCode::invalid,
             "store: " + path + " is empty or gone, but its log " + path +
-                "-wal is not; restore the file, or remove the log to start with an empty store"};
+                "-wal is not; restore the file, or remove the log to start with an empty file"};
   return {};
 }
 

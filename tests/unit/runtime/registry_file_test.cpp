@@ -40,6 +40,7 @@ std::string content_of_file(const std::string& path) {
 TEST_CASE_FIXTURE(HubWithFile, "registry file: children restart from their args, also after a promotion") {
   for (const bool promotes : {false, true}) {
     std::filesystem::remove(given.registry_file);
+    if (promotes) std::ofstream(given.registry_file).flush();
     auto first = start(given);
     start_counter(first, "kept", 5);
     start_counter(first, "stopped");
@@ -62,6 +63,10 @@ TEST_CASE_FIXTURE(HubWithFile, "registry file: one that is in use, foreign or da
     auto hub = start(given);
     start_counter(hub, "c1");
     CHECK(is_refused_as("is in use"));
+    std::filesystem::create_symlink(given.registry_file, folder / "link");
+    const auto path = std::exchange(given.registry_file, folder / "link");
+    CHECK(is_refused_as("is in use"));
+    given.registry_file = path;
   }
   const auto good = content_of_file(given.registry_file);
   const auto after = [&](const char* sql) {
