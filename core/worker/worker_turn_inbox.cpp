@@ -52,7 +52,7 @@ bool takes_without_handler(Durable& durable, Inbox& inbox, store::Message& messa
     return inbox.take(), true;
   }
   const auto error = inbox.reminder_errors.extract(message.tag);
-  inbox.give_up(error ? error.mapped() : "a reminder has failed for good; the log has its error",
+  inbox.give_up(error ? error.mapped() : "a reminder has failed permanently; the log has its error",
                 ReminderBook::kMostFailures);
   return true;
 }

@@ -23,7 +23,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $labels.node }} has no quorum and runs no workers"
-          action: "bring nodes back, or hubctl reset-cluster-size if they are gone for good"
+          action: "bring nodes back, or hubctl reset-cluster-size if they are permanently gone"
       - alert: ProcessHubViewsDiffer
         # Where children come and go, scrapes of different moments differ: only digests that stay are compared.
         expr: >-

@@ -57,7 +57,7 @@ void Membership::on(NodeId from, const MemberNews& news) {
   if (news.verdict == Verdict::forgotten) {
     if (is_up(m) || std::exchange(m.forgotten, true)) return;
     ctx_.log(LogPart::membership, LogLevel::info,
-             "node " + news.node.str() + " was marked as gone for good (hubctl forget)");
+             "node " + news.node.str() + " was marked as permanently gone (hubctl forget)");
     return events_.on_suspicion();  // only what is shown of it changes
   }
   if (news.verdict == Verdict::left) {

@@ -58,7 +58,7 @@ void EntityExpiry::list(std::vector<Concern>& out) const {
     else if (const auto other = member_that_differs(type, pass))
       out.push_back({"expiry_paused", false,
                      text + "the node " + std::string(other.name()) + " has another expire_after",
-                     "give all nodes the same value; if that node is gone for good, run hubctl forget"});
+                     "give all nodes the same value; if that node is permanently gone, run hubctl forget"});
   }
 }
 

@@ -169,7 +169,7 @@ void StorePoll::list(std::vector<Concern>& out) const {
   if (totals_->dead_letters != 0)
     out.push_back({"messages_dead", false,
                    counted_text(totals_->dead_letters, " sent message has", " sent messages have") +
-                       " failed for good, and the store keeps them as dead letters",
+                       " failed permanently, and the store keeps them as dead letters",
                    "hubctl messages --dead shows the errors; then hubctl messages retry TAG, or drop TAG"});
 }
 

@@ -329,7 +329,7 @@ void add_entities(Builder& b, const MetricSources& from) {
   b.gauge("sent_messages_oldest_seconds", "Age of the oldest of these messages",
           seconds(Duration(stored.oldest_age)));
   b.gauge("sent_messages_dead",
-          "Dead letters in the store: sent messages and reminders that have failed for good",
+          "Dead letters in the store: sent messages and reminders that have failed permanently",
           static_cast<double>(stored.dead_letters));
   b.counter("entities_expired_total", "Entities that this node has erased because of expire_after",
             core.entities_expired);

@@ -132,7 +132,7 @@ void check_rights(Connection& db, std::uint32_t format) {
 void refuse_later(std::uint64_t format) {
   if (format > kLatestFormat)
     throw std::runtime_error("the tables were written by a later version (format " + std::to_string(format) +
-                             "); this one knows format " + std::to_string(kLatestFormat));
+                             "); this version supports format " + std::to_string(kLatestFormat));
 }
 
 /// Throws for the tables of another hub or of a later version.

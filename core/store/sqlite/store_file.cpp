@@ -166,7 +166,7 @@ std::string id_in(Sqlite& db, const std::string& hub_id) {
 void refuse_later_format(std::int64_t format) {
   if (format > kFormat)
     throw std::runtime_error("was written by a later version (format " + std::to_string(format) +
-                             "); this one knows format " + std::to_string(kFormat));
+                             "); this version supports format " + std::to_string(kFormat));
 }
 
 Result<void> check_place(const std::string& path) {

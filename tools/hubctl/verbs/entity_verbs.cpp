@@ -128,7 +128,7 @@ Result<Json> list_messages(Client& client, const Command& command) {
 }
 
 /// It is asked when the messages have been counted.
-constexpr const char* kDropQuestion = "Delete them for good?";
+constexpr const char* kDropQuestion = "Delete them permanently?";
 
 /// The messages that a retry or drop has selected, as the arguments of its requests.
 struct MessageSelection {

@@ -130,7 +130,7 @@ constexpr std::array kHelp{
          "The node is listed as left, so doctor and the alerts stop reporting it. It can still join "
          "again. The quorum does not change; see reset-cluster-size."},
     Help{kMembership, "reset-cluster-size",
-         "For a quorum whose other nodes are gone for good. If those nodes still run somewhere, both "
+         "For a quorum whose other nodes are permanently gone. If those nodes still run somewhere, both "
          "sides run all children."},
     Help{kAccess, "keygen", "Writes NAME.key, which must stay secret, and NAME.pub."},
     Help{kAccess, "contexts"},

@@ -290,7 +290,7 @@ std::vector<Verb> operation_verbs() {
        show<print_nothing>,
        nullptr,
        run_undrain},
-      {{"forget", "NODE", "marks a node that is down as gone for good", 1, 1, {}, {"forget node-b"}},
+      {{"forget", "NODE", "marks a node that is down as permanently gone", 1, 1, {}, {"forget node-b"}},
        ask_forget,
        show<print_nothing>},
       {{"unisolate",

@@ -57,7 +57,7 @@ void check_state(const NodeLook& node, Findings& out) {
   const auto& inside = node.answer(kInspect);
   if (status.value("partitioned", false)) {
     out.critical("no_quorum", node.name, "is in a part of the cluster without quorum: nothing runs there",
-                 "bring the missing nodes back; with majority_quorum, if they are gone for good: "
+                 "bring the missing nodes back; with majority_quorum, if they are permanently gone: "
                  "hubctl reset-cluster-size");
   }
   if (!status.value("joined", false) && status.value("uptime_ms", kJoins_ms) >= kJoins_ms)

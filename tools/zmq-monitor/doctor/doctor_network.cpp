@@ -75,7 +75,7 @@ void check_reach(const Examination& of, Findings& out) {
     else
       out.critical(
           "node_down", node.name, "is down" + (why.empty() ? why : ": " + why),
-          "check its log and start it; if it is gone for good: hubctl forget " + as_argument(node.name));
+          "check its log and start it; if it is permanently gone: hubctl forget " + as_argument(node.name));
   }
 }
 

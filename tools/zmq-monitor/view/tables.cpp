@@ -195,7 +195,7 @@ void print_links(std::ostream& out, const Json& links) {
     table.add({field(link, "from"), field(link, "peer"), state, std::to_string(queued), sequence("sent"),
                sequence("received"), field(link, "resends"),
                connection_text(link.value("socket", Json::object()), "") +
-                   connection_text(link.value("subscription", Json::object()), "; hears: ")});
+                   connection_text(link.value("subscription", Json::object()), "; subscription: ")});
   }
   table.print(out);
 }
