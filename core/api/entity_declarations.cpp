@@ -1,5 +1,7 @@
 #include "core/api/entity_declarations.hpp"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 
 #include "core/api/executor_choice.hpp"
@@ -69,10 +71,10 @@ std::vector<std::string> doubts_about(const EntityDeclarations& entities, const 
           (options.durable ? "this node has no store (option store)" : "its section says durable = false") +
           ": each activation starts without saved state");
     else if (!options.durable && !is_chosen && type->save && !type->needs_host && !config.store.empty())
-      doubts.push_back(begin +
-                       "has a state but is not durable, so it loses that state whenever it is idle: set "
-                       "durable = true, or confirm it with durable = false in [entity." +
-                       name + "]");
+      doubts.push_back(
+          fmt::format("{}has a state but is not durable, so it loses that state whenever it is idle: set "
+                      "durable = true, or confirm it with durable = false in [entity.{}]",
+                      begin, name));
   }
   return doubts;
 }

@@ -29,11 +29,7 @@ class UnawaitedReply final : public ReplySink {
   /// `next` gets the answer too; it may be null.
   UnawaitedReply(CellPtr cell, HandlerRun::Way way, const HandlerEntry& handler, Measured measured,
                  std::shared_ptr<ReplySink> next)
-      : cell_(std::move(cell)),
-        way_(way),
-        handler_(handler),
-        measured_(std::move(measured)),
-        next_(std::move(next)) {}
+      : cell_(std::move(cell)), way_(way), handler_(handler), measured_(measured), next_(std::move(next)) {}
 
   void finish(Result<Bytes> answer) override {
     if (done_.exchange(true)) return;

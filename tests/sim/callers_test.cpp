@@ -120,13 +120,14 @@ TEST_CASE("callers: a client is known by its key while the child moves, whatever
   for (std::uint64_t seed = 1; seed <= 10; ++seed) {
     CAPTURE(seed);
     SimCluster cluster(
-        {.seed = seed, .classes = std::make_shared<UserClasses>(ph::WorkerTypes().add<Desk>("desk"))});
+        {.seed = seed,
+         .classes = std::make_shared<UserClasses>(UserClasses{ph::WorkerTypes().add<Desk>("desk")})});
     for (const auto* name : {"a", "b", "c"}) cluster.add_node(name, {"a", "b", "c"});
     const auto rights = ph::config::read_rights({.rights = "call", .messages = "who"}).value();
     cluster.add_client("app", {"a"}, seed % 2 == 0);
     cluster.add_client("unnamed", {"a"}, seed % 2 == 0);
     cluster.network().set_principal(cluster.network().host("app"),
-                                    std::make_shared<const ph::Principal>("app", "", rights));
+                                    std::make_shared<const ph::Principal>(ph::Principal{"app", "", rights}));
     cluster.run_for(3s);
     cluster.start("a", {{.id = "x", .type = "desk"}}, {});
     cluster.run_for(1s);
@@ -141,7 +142,8 @@ TEST_CASE("callers: a client is known by its key while the child moves, whatever
     const auto& other = cluster.call("app", "x", "notes", ph::encode(Notes{}), 5s);
     cluster.run_for(6s);
     for (const auto& [call, expected] : calls) {
-      CAPTURE(call->number);
+      const auto number = call->number;
+      CAPTURE(number);
       REQUIRE(call->ok());
       REQUIRE(*ph::decode<std::string>(call->answer) == expected);
     }

@@ -139,8 +139,9 @@ struct World {
     reconnects = true;
     run(15s);
     REQUIRE(reader.is_connected());
-    for (const auto& [topic, numbers] : reader.numbers)
-      REQUIRE_MESSAGE(std::ranges::adjacent_find(numbers, std::greater_equal()) == numbers.end(), topic);
+    for (const auto& topic : reader.numbers)
+      REQUIRE_MESSAGE(std::ranges::adjacent_find(topic.second, std::greater_equal()) == topic.second.end(),
+                      topic.first);
   }
   bool has_all(const std::string& topic) { return std::ssize(reader.numbers[topic]) == published[topic]; }
   bool has_all() {
@@ -190,8 +191,9 @@ TEST_CASE("topic readers: after crashes, each gap is reported") {
     world.run(3s);
     world.finish();
     // The last publications of a crashed node may have reached nobody.
-    for (const auto& [topic, numbers] : world.reader.numbers)
-      CHECK_MESSAGE((std::ssize(numbers) == numbers.back() || world.reader.missed > 0), topic);
+    for (const auto& topic : world.reader.numbers)
+      CHECK_MESSAGE((std::ssize(topic.second) == topic.second.back() || world.reader.missed > 0),
+                    topic.first);
     for (const auto* node : world.cluster.running_nodes())
       CHECK((world.has_all("news." + node->name() + std::to_string(node->id().incarnation())) ||
              world.reader.missed > 0));

@@ -273,6 +273,7 @@ WorkflowDefinition define_workflow(WorkflowOptions options, Factory factory) {
 }  // namespace detail
 
 template <class W, class... Signals, class Factory>
+// NOLINTNEXTLINE(performance-unnecessary-value-param): `type` is moved
 WorkerTypes& WorkerTypes::workflow(std::string type, WorkflowOptions options, Factory factory) {
   constexpr bool has_run = requires { typename detail::WorkflowSignature<decltype(&W::run)>::Message; };
   static_assert(has_run, "a workflow class has one public function ph::Flow<Output> run(ph::Steps&, Input)");

@@ -35,7 +35,8 @@ TEST_CASE("blocked workflows: changed code repeats and skips nothing, and a roll
            {"ab!c", "of the signal 'other' there"},
            {"ab", "step 3, receive 'wait' of the signal 'note': the journal has it"},
            {"#b?c", "step 1, run 'a': its stored result does not fit"}}) {
-    CAPTURE(changed);
+    const auto& code = changed;  // clang 14 cannot capture a structured binding
+    CAPTURE(code);
     Log ran;
     Flows flows(script(ran, "ab?c"));
     flows.begin();
@@ -196,7 +197,8 @@ TEST_CASE("blocked workflows: each mistake is named") {
        },
        "the function of a run cannot create steps"}};
   for (const auto& [function, why] : mistakes) {
-    CAPTURE(why);
+    const auto& expected = why;
+    CAPTURE(expected);
     Flows flows(function);
     flows.begin("flow/1", 1min);
     CHECK(flows.view().status == Status::blocked);

@@ -198,8 +198,9 @@ TEST_CASE("lossless JSON: the forms are protobuf's, and what would change a valu
                                                         {"day", R"("2027-02-30T08:00:00Z")"},
                                                         {"day", R"("2027-01-15T08:00:00")"},
                                                         {"at", R"("2400-01-01T00:00:00Z")"}}) {
-    const auto answer = port.ask("POST /v1/call/box/1/scalars", "{\"" + field + "\": " + value + "}");
-    CHECK_MESSAGE((status_of(answer) == 400 && has(answer, field + ": ")), value, "\n", answer);
+    const auto body = ("{\"" + field).append("\": ").append(value).append("}");
+    const auto answer = port.ask("POST /v1/call/box/1/scalars", body);
+    CHECK_MESSAGE((status_of(answer) == 400 && has(answer, field + ": ")), body, "\n", answer);
   }
 }
 
@@ -222,8 +223,8 @@ TEST_CASE("lossless JSON: openapi.json has operation ids, named schemas, formats
     for (const auto& operation : path)
       if (operation.is_object()) CHECK(ids.insert(operation.at("operationId").get<std::string>()).second);
   const auto flat = document.flatten();
-  for (const auto& [pointer, value] : flat.items())
-    if (pointer.ends_with("/$ref"))
+  for (const auto& item : flat.items())
+    if (const auto& value = item.value(); item.key().ends_with("/$ref"))
       CHECK_MESSAGE(document.contains(Json::json_pointer(value.get<std::string>().substr(1))), value);
   const auto& schemas = document.at("components").at("schemas");
   const auto& fields = schemas.at("Scalars").at("properties");

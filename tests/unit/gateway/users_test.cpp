@@ -53,7 +53,8 @@ TEST_CASE("users: each reaches only its own entities, messages, topics and rows"
            {"\xff", "POST /v1/call/cart/%ff/get", 400},
            {std::string(256, 'a'), "GET /v1/views/cart", 400}}) {
     const auto answer = site.as(user, line);
-    INFO(user, ": ", line, "\n", answer);
+    const auto request = (user + ": ").append(line);
+    INFO(request, "\n", answer);
     CHECK(status_of(answer) == status);
   }
   const auto rows = Json::parse(body_of(site.as("ada", "GET /v1/views/cart"))).at("rows");

@@ -22,7 +22,7 @@ Result<std::map<std::string, std::string>> read_pairs(const std::string& where,
   for (const auto& word : words) {
     const auto equals = word.find('=');
     const auto refusal = [&](const char* why) {
-      return Error{ErrorCode::invalid, where + " '" + word + why};
+      return Error{ErrorCode::invalid, (where + " '").append(word).append(why)};
     };
     if (equals == std::string::npos || equals == 0) return refusal("' is not KEY=VALUE");
     const bool is_new = pairs.insert_or_assign(word.substr(0, equals), word.substr(equals + 1)).second;

@@ -199,7 +199,7 @@ Result<bool> reset_entity(Client& client, const std::string& id, std::chrono::mi
   const auto child = ask(client, {"lookup", {{"id", id}}}, timeout);
   if (child && !child->contains("entity")) return false;
   const auto erase = [&](const Json& args) {
-    const auto erased = ask(client, {"reset-entity", args, true}, timeout);
+    auto erased = ask(client, {"reset-entity", args, true}, timeout);
     if (!erased) return erased;
     const auto restarted = ask(client, {"restart", {{"ids", {id}}}}, timeout);  // ends a quarantine
     return !restarted && restarted.error().code == ErrorCode::no_such_child ? erased : restarted;

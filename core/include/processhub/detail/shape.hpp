@@ -87,12 +87,10 @@ void report_default(DefaultValues& to, std::size_t at, const F& value) {
     to.flag(at, value);
   } else if constexpr (std::is_floating_point_v<F>) {
     to.number(at, static_cast<double>(value));
-  } else if constexpr (std::is_integral_v<F> && std::is_signed_v<F>) {
+  } else if constexpr (std::is_enum_v<F> || (std::is_integral_v<F> && std::is_signed_v<F>)) {
     to.integer(at, static_cast<std::int64_t>(value));
   } else if constexpr (std::is_integral_v<F>) {
     to.natural(at, static_cast<std::uint64_t>(value));
-  } else if constexpr (std::is_enum_v<F>) {
-    to.integer(at, static_cast<std::int64_t>(value));
   } else if constexpr (kIsStandard<F>) {
     if constexpr (std::is_convertible_v<const F&, std::string_view>)
       to.text(at, value);
