@@ -18,12 +18,19 @@ namespace {
 
 constexpr std::size_t kReserveSize = 4U << 20;
 
+/// How the process ends, which the node reports as the cause.
+struct HostEnding {
+  int signal = 0;  ///< 0: it exits
+  int status = 0;
+};
+
 struct DyingHost {
   pid_t process = 0;
   NodeConnection* node = nullptr;
   char* shared = nullptr;
   void* reserve = nullptr;  ///< memory for naming the frames when the limit is reached
   std::atomic<bool> is_dying{false};
+  HostEnding ending{};
   CrashNote note{};
 };
 DyingHost dying_host;
@@ -33,11 +40,18 @@ void write_to_node(std::string_view text) {
   [[maybe_unused]] const auto written = ::write(host::kSharedFd, text.data(), text.size());
 }
 
+void end_without_stack(int /*alarm*/) {
+  if (dying_host.ending.signal == 0) ::_exit(dying_host.ending.status);
+  std::signal(dying_host.ending.signal, SIG_DFL);
+  ::kill(dying_host.process, dying_host.ending.signal);
+}
+
 /// False in a forked copy, and on every thread but the first that gets here.
-bool begin_last_words() {
+bool begin_last_words(HostEnding ending) {
   if (::getpid() != dying_host.process || dying_host.is_dying.exchange(true)) return false;
-  std::signal(SIGALRM, SIG_DFL);
-  ::alarm(1);  // naming the frames may wait for a lock that this thread holds
+  dying_host.ending = ending;
+  std::signal(SIGALRM, end_without_stack);
+  ::alarm(1);  // naming the frames may be slow, or wait for a lock that this thread holds
   const bool is_main = ::gettid() == dying_host.process;
   protocol::store_le(dying_host.shared + offsetof(host::Progress, blamed),
                      blamed_object != 0 ? blamed_object : host::Progress::kNobody);
@@ -55,7 +69,7 @@ void write_stack(const void* handler_return) {
 
 /// The action is the default one again, so a fault in here ends the process too.
 void on_fault_in_host(int signal, siginfo_t* info, void* /*context*/) {
-  if (begin_last_words()) {
+  if (begin_last_words({.signal = signal})) {
     dying_host.note.describe_signal(signal, *info);
     write_stack(__builtin_return_address(0));
   }
@@ -64,7 +78,7 @@ void on_fault_in_host(int signal, siginfo_t* info, void* /*context*/) {
 
 /// Static destructors are skipped: other threads may still use what they destroy.
 void on_exit_in_host(int status, void* /*unused*/) {
-  if (!begin_last_words()) return;
+  if (!begin_last_words({.status = status})) return;
   dying_host.note.describe_exit(status);
   write_stack(__builtin_return_address(0));
   std::fflush(stdout);
@@ -73,7 +87,7 @@ void on_exit_in_host(int status, void* /*unused*/) {
 
 /// An exception would leave the leaked memory in the host, and the next allocation of any worker would fail.
 void on_out_of_memory() {
-  if (begin_last_words()) {
+  if (begin_last_words({.status = EXIT_FAILURE})) {
     ::munmap(dying_host.reserve, kReserveSize);
     dying_host.note.cause.add("out of memory");
     write_stack(__builtin_return_address(0));
