@@ -77,9 +77,13 @@ class Customer {
     }
     std::map<std::string, std::int64_t> sold;
     std::map<std::string, std::size_t> outcomes;
-    for (std::size_t number = 0; number < placed_; ++number) {
+    constexpr std::size_t kInFlight = 100;
+    std::deque<ph::Future<Receipt>> open;
+    for (std::size_t number = 0, asked = 0; number < placed_; ++number, open.pop_front()) {
+      for (; asked < placed_ && open.size() < kInFlight; ++asked)
+        open.push_back(client_.call(id_of(asked), order_of(asked), 60s));
       const auto order = order_of(number);
-      const auto receipt = client_.call(id_of(number), order, 60s).get();
+      const auto receipt = open.front().get();
       ++outcomes[receipt ? "paid" : receipt.error().reason];
       sold[order.item] += receipt ? 1 : 0;
       decltype(charged)::mapped_type expected;
