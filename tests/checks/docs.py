@@ -73,7 +73,10 @@ def link_pages(root, pages, build, cxx, work):
 
 def run_test_pages(root, pages, build, cxx, work):
     program = str(work / "page")
-    command = [*compiler(root, cxx, work), "-DDOCTEST_CONFIG_IMPLEMENT_WITH_MAIN", "-o", program]
+    runner = str(work / "runner.o")
+    subprocess.run([cxx, "-std=c++20", "-DDOCTEST_CONFIG_IMPLEMENT_WITH_MAIN", "-c", "-o", runner,
+                    "-xc++", "-"], input=b"#include <doctest/doctest.h>\n", check=True)
+    command = [*compiler(root, cxx, work), runner, "-o", program]
     libraries = [f"-L{build}", f"-Wl,-rpath,{build}", "-lprocesshub_testing", "-lprocesshub"]
     for page, source in whole_pages(pages, work):
         if uses_kit(source):
