@@ -39,7 +39,11 @@ void HostLog::on_step_begun(std::uint64_t step) {
 void HostLog::on_death(std::uint64_t culprit) {
   has_died_ = true;
   ++log_.host_deaths;
-  if (destroyed_) log_.activations[*destroyed_].host = HostFate::unjudged;
+  if (destroyed_) {
+    auto& activation = log_.activations[*destroyed_];
+    activation.host = HostFate::unjudged;
+    if (culprit == 0) ++log_.kills_seen[{activation.node, activation.id}];
+  }
   const auto id_of = [this](const auto& entry) { return log_.activations[entry.second].id; };
   const bool is_shared =
       std::ranges::adjacent_find(activations_, std::not_equal_to(), id_of) != activations_.end();
