@@ -39,8 +39,8 @@ void AgreedView::count(Member& m) {
   PH_CHECK(views_.size() <= up_);
 }
 
-bool AgreedView::refresh(const MemberRecord& self, std::uint64_t options) {
-  const auto digest = sum_ + share_of(self) + options;
+bool AgreedView::refresh(const MemberRecord& self, std::uint64_t rules) {
+  const auto digest = sum_ + share_of(self) + rules;
   if (digest == digest_) return false;
   digest_ = digest;
   return true;

@@ -14,9 +14,9 @@ class AgreedView {
  public:
   /// To be called for a member whose place in the view, status or announcement may have changed.
   void count(Member& member);
-  /// `options`: stands for the cluster-wide ones that count, once they have changed. False: the digest is the
-  /// same as before.
-  bool refresh(const MemberRecord& self, std::uint64_t options);
+  /// `rules`: a digest of what else decides the owners: the cluster-wide options, once they have changed, and
+  /// the withdrawn types. False: the digest is the same as before.
+  bool refresh(const MemberRecord& self, std::uint64_t rules);
   std::uint64_t digest() const { return digest_; }
   /// This node included.
   std::size_t size() const { return up_ + 1; }

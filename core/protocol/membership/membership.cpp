@@ -89,8 +89,8 @@ void Membership::refresh_digest() {
   const bool all_know = options_ != 0 && std::none_of(members().begin(), members().end(), [](const auto& m) {
                           return protocol::is_up(m.second) && m.second.record.options == 0;
                         });
-  const bool other_view = view_.refresh(self_, all_know ? options_ : 0);
   const bool other_offers = offers_.refresh();
+  const bool other_view = view_.refresh(self_, (all_know ? options_ : 0) + offers_.withdrawn_digest());
   if (other_view) events_.publish_heartbeat();
   if (other_view || other_offers) events_.on_view_changed();
 }

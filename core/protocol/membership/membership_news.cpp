@@ -29,16 +29,18 @@ void Membership::on(NodeId from, const Heartbeat& h) {
   ++changes_;
   if (h.refutation > m.record.refutation) m.record.refutation = h.refutation;
   const bool new_status = h.status_version > m.record.status_version;
+  // A node of release 0.2 forwards a record without its unready types.
+  const bool new_unready = h.status_version >= m.record.status_version && h.unready != m.record.unready;
+  if (new_unready) m.record.unready = h.unready;
   if (new_status) {
     m.record.store = h.store;
-    m.record.unready = h.unready;
     m.record.status_version = h.status_version;
     m.record.status = h.status;
     m.record.joined = h.joined;
   }
   view_.count(m);
   if (new_status && is_up(from)) events_.on_status(from, h.status);
-  if (new_status) refresh_digest();
+  if (new_status || new_unready) refresh_digest();
   events_.on_heartbeat(from, h);
   check_joined();
 }

@@ -14,7 +14,8 @@ TypeOffers OfferTable::of(const HubView& view) const {
   return out;
 }
 
-/// If no member has a working host for a type, its children wait where they are.
+/// If no member has a working host for a type, its children wait where they are. They also do beside a
+/// node of release 0.2, which knows no withdrawals and would choose other owners.
 std::vector<WithdrawnType> OfferTable::withdrawn_types() const {
   const auto is_served = [this](std::uint64_t type) {
     const auto serves = [type](const MemberRecord& r) {
@@ -33,7 +34,17 @@ std::vector<WithdrawnType> OfferTable::withdrawn_types() const {
   add(self_);
   for (const auto& [id, m] : members_.all())
     if (is_up(m)) add(m.record);
+  const auto is_older = [](const auto& m) {
+    return is_up(m.second) && !knows_keys_and_views(m.second.record.types);
+  };
+  if (!out.empty() && std::any_of(members_.all().begin(), members_.all().end(), is_older)) out.clear();
   return out;
+}
+
+std::uint64_t OfferTable::withdrawn_digest() const {
+  std::uint64_t sum = 0;
+  for (const auto& [node, type] : withdrawn_) sum += node.hash() * (type | 1U);
+  return sum;
 }
 
 /// A store that nobody reaches is lost to nobody: its children wait where they are.

@@ -19,6 +19,8 @@ class OfferTable {
   std::vector<NodeId> without_store() const;
   /// True if the losses differ from those at the last call, so that owners may differ.
   bool refresh();
+  /// Of the withdrawn types at the last refresh(); 0: there are none.
+  std::uint64_t withdrawn_digest() const;
 
  private:
   std::vector<WithdrawnType> withdrawn_types() const;
