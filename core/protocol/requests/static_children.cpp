@@ -44,9 +44,10 @@ StaticChildren::StaticChildren(Context& context, Registry& registry, Membership&
 
 void StaticChildren::merge(const StaticValue& value) {
   auto& mine = values_[value.id];
-  // Nodes with different files can derive different hashes from the tombstones of one writer.
-  if (std::tie(value.version, value.writer, value.spec_hash) <=
-      std::tie(mine.version, mine.writer, mine.spec_hash))
+  // Nodes with different files can derive different hashes from the tombstones of one writer. A stop that is
+  // derived from a tombstone has the version of the start that it follows.
+  if (std::tie(value.version, value.writer, value.spec_hash, value.stopped) <=
+      std::tie(mine.version, mine.writer, mine.spec_hash, mine.stopped))
     return;
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
