@@ -20,6 +20,10 @@ effect::Teardown teardown_for_host(const CrashMark& mark) {
   return in_last_turn ? effect::Teardown::destructor_only : effect::Teardown::with_state;
 }
 
+effect::Teardown teardown_in_quarantine(const CrashMark& mark) {
+  return mark.place == kInDestructor ? effect::Teardown::none : effect::Teardown::destructor_only;
+}
+
 }  // namespace
 
 void Quarantine::start() {
@@ -49,6 +53,7 @@ void Quarantine::merge(CrashMark mark, NodeId from) {
   by_child_[known.child].insert(known.node);
   changed_.insert(known.child);
   if (!known.released) log(known);
+  if (known.holds_child() && known.uid) stop_if_removed(known);
   if (!known.isolated_type.empty()) apply_isolation(known);
   if (known.released && !was_released && ++released_ > kMostReleased && drop_oldest_released(mark.node) &&
       fresh)
@@ -239,9 +244,14 @@ void Quarantine::apply(Child& child) {
     events_.on_quarantined(child, there != nullptr && there->state == InstanceState::running);
   }
   // A replica, or the other end of a move.
-  const auto teardown =
-      active->place == kInDestructor ? effect::Teardown::none : effect::Teardown::destructor_only;
-  supervisor_.stop(uid, StopReason::crash, teardown);
+  supervisor_.stop(uid, StopReason::crash, teardown_in_quarantine(*active));
+}
+
+/// The worker of a removed child can outlast its spec, as on a node that was paused.
+void Quarantine::stop_if_removed(const CrashMark& mark) {
+  const auto* child = registry_.find(mark.uid);
+  if (child == nullptr || !child->spec)
+    supervisor_.stop(mark.uid, StopReason::crash, teardown_in_quarantine(mark));
 }
 
 std::vector<CrashMark> Quarantine::active() const {

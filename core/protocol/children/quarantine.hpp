@@ -85,6 +85,7 @@ class Quarantine {
   void apply_isolation(const CrashMark& mark);
   void apply_to_changed();
   void apply(Child& child);
+  void stop_if_removed(const CrashMark& mark);
   void log(const CrashMark& mark);
   void log_stack(const CrashMark& mark);
   bool predates_this_node(const CrashMark& mark) const;
