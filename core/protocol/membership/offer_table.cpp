@@ -35,7 +35,8 @@ std::vector<WithdrawnType> OfferTable::withdrawn_types() const {
   for (const auto& [id, m] : members_.all())
     if (is_up(m)) add(m.record);
   const auto is_older = [](const auto& m) {
-    return is_up(m.second) && !knows_keys_and_views(m.second.record.types);
+    const auto& types = m.second.record.types;  // null: it offers everything
+    return is_up(m.second) && types && !knows_keys_and_views(types);
   };
   if (!out.empty() && std::any_of(members_.all().begin(), members_.all().end(), is_older)) out.clear();
   return out;
