@@ -87,7 +87,8 @@ class WorkflowToolsTest(WorkflowTest, CollectorTest):
         for _ in ('dormant', 'active'):
             text = self.run_tool('hubctl', 'inspect', 'errand/1')
             self.assertRegex(text,
-                             r'(?s)is blocked.*thrown 6 times.*1 +check +run .* 6 +the <b>file</b> is missing')
+                             r'(?s)is blocked.*thrown 6 times.*1 +check +run .* 6 +'
+                             'the <b>file</b> is missing')
             self.assertNotIn('secret', text + self.run_tool('hubctl', 'entities', 'errand', '--state'))
         if browser.program():
             self.check_page()

@@ -59,6 +59,7 @@ TEST_CASE("workflows: steps overlap, and the function waits for every open run")
   Flows flows([&](ph::Steps& steps) -> Text {
     const auto began = co_await steps.now("began");
     std::vector<ph::Step<ph::Result<void>>> naps;
+    naps.reserve(3);
     for (int i = 0; i < 3; ++i) naps.push_back(steps.sleep("nap", 10s));
     const std::string local(100, 'x');
     const auto slow = steps.run("slow", [&] {
@@ -183,6 +184,7 @@ TEST_CASE("workflows: a waiting one is dormant, and its callers follow it withou
   }
   flows.run_for(20s);
   CHECK(flows.list("a").empty());
+  calls.reserve(24);
   for (int i = 0; i < 24; ++i)
     calls.push_back(flows.begin_call(i % 2 == 0 ? "a" : "client", "flow/" + std::to_string(i / 2), Begin{},
                                      {.timeout = 5min, .idempotency_key = i % 3 == 0 ? "key" : ""}));
@@ -238,6 +240,7 @@ TEST_CASE("workflows: more runs than the pool takes all end") {
       [&](ph::Steps& steps) -> Text {
         std::vector<ph::Step<ph::Result<void>>> all;
         const auto count = [&ran] { ++ran; };
+        all.reserve(20);
         for (int i = 0; i < 20; ++i) all.push_back(steps.run("one", count));
         CHECK((co_await ph::when_all(std::move(all))).size() == 20);
         co_return "done";

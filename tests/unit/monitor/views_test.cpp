@@ -279,9 +279,8 @@ TEST_CASE("monitor: links show what ZeroMQ says of each connection, and doctor w
   print_links(text, links_view(look));
   print_sockets(text, sockets_view(look));
   for (const std::string part :
-       {"30+2", "28+0",
-        "up, connected 2, retried 3, lost 1; subscription: down, connected 0, failed 5 (protocol error 70 ms "
-        "ago)",
+       {"30+2", "28+0", "up, connected 2, retried 3, lost 1; subscription: down",
+        "subscription: down, connected 0, failed 5 (protocol error 70 ms ago)",
         "! at a, tcp://a:1: 2 failed handshakes, the last one 3000 ms ago: key refused",
         "! subscriber tcp://z:9 of a: 5000 bytes unread"})
     CHECK_MESSAGE(text.str().find(part) != std::string::npos, text.str());
