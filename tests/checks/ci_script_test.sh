@@ -16,12 +16,12 @@ run() {  # run EXPECTED-STATUS PATTERN [ARGS...]: the verbs that match fail, and
   [[ $state == "$1" ]] || fail "with a failure of '$2' it ended with $state, not $1"
 }
 says() { grep -qE "^$1 +$2 .* s of CPU" "$box/out" || fail "the summary does not say '$2' for $1"; }
-long_checks() { grep -oE '^(compat|tsan|asan|mutation)' "$box/out" | xargs; }
+long_checks() { grep -oE '^(compat|tsan|asan-unit|asan-sim|mutation|release)' "$box/out" | xargs; }
 
 run 1 nothing # without a commit there is no rotation
 run 2 nothing --al
 
-for check in tsan asan mutation compat; do
+for check in tsan asan-unit asan-sim mutation release compat; do
   git -C "$box" -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m change
   run 0 nothing
   [[ $(long_checks) == "$check" ]] || fail "this commit has '$(long_checks)', not $check"
@@ -33,7 +33,7 @@ for check in test costs docs clang lint; do
   run 1 "$check" --all
   says "$check" FAILED
   says mutation passed
-  [[ $(long_checks) == 'compat tsan asan mutation' ]] || fail "--all has only '$(long_checks)'"
+  [[ $(long_checks) == 'compat tsan asan-unit asan-sim mutation release' ]] || fail "--all has only '$(long_checks)'"
 done
 
 may_skip() {
