@@ -78,11 +78,17 @@ inline void pack_text(NamedPacker& out, std::string_view text) {
   out.pack_str_body(text.data(), static_cast<std::uint32_t>(text.size()));
 }
 
+/// Removes the first name from "a, b, c", unless it is the last one, and returns it.
+constexpr std::string_view take_field_name(std::string_view& names) {
+  const auto name = field_name(names, 0);
+  names.remove_prefix(names.find(',') + 1);
+  return name;
+}
+
 /// Calls `use` with each name that a field is written under: its own, and those it had.
 template <class T, class F>
-void each_name(std::size_t index, const F&, const auto& use) {
+void each_name([[maybe_unused]] std::string_view name, const F&, const auto& use) {
   if constexpr (!kIsRemoved<F>) {
-    const auto name = field_name(field_names<T>(), index);
     use(name);
     if constexpr (requires { T::ph_renamed; }) {
       for (const Renamed& field : T::ph_renamed)
@@ -94,12 +100,12 @@ void each_name(std::size_t index, const F&, const auto& use) {
 template <Naming kHow, class T, class... F>
 void pack_fields_as_map(NamedPacker& out, const F&... field) {
   std::uint32_t names = 0;
-  [[maybe_unused]] std::size_t i = 0;
-  (each_name<T>(i++, field, [&](std::string_view) { ++names; }), ...);
+  [[maybe_unused]] auto rest = field_names<T>();
+  (each_name<T>(take_field_name(rest), field, [&](std::string_view) { ++names; }), ...);
   out.pack_map(names);
-  i = 0;
+  rest = field_names<T>();
   [[maybe_unused]] const auto put = [&](const auto& f) {
-    each_name<T>(i++, f, [&](std::string_view name) {
+    each_name<T>(take_field_name(rest), f, [&](std::string_view name) {
       pack_text(out, name);
       if constexpr (travels<std::remove_cvref_t<decltype(f)>>()) pack_named<kHow>(out, f);
     });
@@ -115,7 +121,8 @@ void pack_fields_labelled(NamedPacker& out, const F&... field) {
     (pack_named<Naming::labelled>(out, field), ...);
     pack_text(out.pack_map(1), kFieldsLabel);
     out.pack_array(kCount);
-    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, field_name(field_names<T>(), i));
+    auto rest = field_names<T>();
+    for (std::size_t i = 0; i < kCount; ++i) pack_text(out, take_field_name(rest));
   }
 }
 
