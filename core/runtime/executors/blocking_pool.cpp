@@ -6,7 +6,7 @@
 namespace processhub::runtime {
 
 bool BlockingPool::post(std::function<void()> work, const std::shared_ptr<const void>& owner) {
-  const LockGuard lock(mutex_);
+  UniqueLock lock(mutex_);
   if (closed_) return false;
   if (busy_ + waiting_.size() >= threads_.size() && threads_.size() < most_threads_) {
     try {
@@ -16,6 +16,7 @@ bool BlockingPool::post(std::function<void()> work, const std::shared_ptr<const 
     }
   }
   waiting_.push_back(std::exchange(work, nullptr));
+  lock.unlock();  // otherwise the woken thread blocks again, on the mutex
   more_.notify_one();
   return true;
 }
