@@ -6,7 +6,7 @@ from pathlib import Path
 PRIVATE_NAMESPACE = re.compile(r'^namespace ((?:processhub::)?detail|msgpack) \{$.*?^\}  // namespace \1$',
                                re.MULTILINE | re.DOTALL)
 MSGPACK_SPECIALIZATION = re.compile(r'^(.+\n)*?.*\bstruct msgpack::.*\n(.+\n)*?\};$', re.MULTILINE)
-OUTSIDE_CODE_SPANS = re.compile(r'(`[^`]*`)|([<\\@#])')
+OUTSIDE_CODE_SPANS = re.compile(r'(`[^`]*`)|([<\\@#]|(?<!\w)::)')
 
 
 def escaped(comment: re.Match[str]) -> str:
