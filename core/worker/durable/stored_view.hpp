@@ -42,10 +42,7 @@ class StoredView {
   std::shared_ptr<const store::View> change_to(const Bytes& encoded) {
     const auto hash = hash64(encoded);
     if (written_ == hash || (written_ && mutated(Mutation::keeps_first_view))) return nullptr;
-    auto row = encoded.empty() ? erase()
-                               : std::make_shared<const store::View>(
-                                     store::View{saves_.claim.id, std::string(source.worker_type),
-                                                 source.type->shape(), source.type->to_json(encoded)});
+    auto row = encoded.empty() ? erase() : row_of(encoded);
     written_ = hash;
     shape = source.type->shape();
     return row;
@@ -58,6 +55,12 @@ class StoredView {
 
  private:
   bool is_kept() const { return source.type != nullptr && saves_.store().format() >= 3; }
+  // Inside `?:`, the AddressSanitizer of g++ 12 reports a false error when an aggregate's initializer throws.
+  std::shared_ptr<const store::View> row_of(const Bytes& encoded) const {
+    return std::make_shared<const store::View>(store::View{saves_.claim.id, std::string(source.worker_type),
+                                                           source.type->shape(),
+                                                           source.type->to_json(encoded)});
+  }
 
   const Saves& saves_;
   std::optional<std::uint64_t> written_{};  ///< a hash of the last encoded view
