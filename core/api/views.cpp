@@ -77,7 +77,7 @@ Json view_value(const msgpack::object& value, int depth) {
 }
 
 /// Null if it is missing.
-const Json& member_of(const Json& object, const std::string& name) {
+const Json& member_of(const Json& object, std::string_view name) {
   static const Json kNone;
   const auto found = object.find(name);
   return found != object.end() ? *found : kNone;

@@ -16,7 +16,8 @@ using Clock = std::chrono::steady_clock;
 std::vector<Question> questions_of(const Wish& wish) {
   switch (wish.sight) {
     case Sight::children:  // one node knows all of them
-      return wish.subject.empty() ? look_questions() : look_questions_and({{"list", {{"local", true}}}});
+      if (wish.subject.empty()) break;
+      return look_questions_and({{"list", {{"local", true}}}});
     case Sight::child:
       return look_questions_and(explain_questions(wish.subject));
     case Sight::doctor:

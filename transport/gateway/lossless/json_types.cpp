@@ -73,7 +73,7 @@ void add_defaults(const Shape& shape, std::vector<JsonType::Field>& fields) {
 }
 
 /// Null if it is missing.
-const Json& schema_part(const Json& schema, const std::string& name) {
+const Json& schema_part(const Json& schema, std::string_view name) {
   static const Json kNone;
   const auto found = schema.find(name);
   return found != schema.end() ? *found : kNone;

@@ -50,7 +50,8 @@ Json read_integer(const Json& json) {
 }
 
 Json read_real(const Json& json, bool is_float) {
-  auto number = json.is_string() ? number_in<double>(json.get<std::string>()) : read_untyped(json);
+  auto number =
+      json.is_string() ? number_in<double>(json.get<std::string>()) : std::optional(read_untyped(json));
   if (!number) refuse_value(R"(a number, "NaN", "Infinity" or "-Infinity")", json);
   if (is_float && number->is_number_float() && std::isfinite(number->get<double>()) &&
       std::abs(number->get<double>()) >= 0x1.ffffffp127)

@@ -36,7 +36,7 @@ constexpr std::string_view enumerator_name() {
   text.remove_prefix(text.rfind("kValue = ") + 9);
   text = text.substr(0, text.find_first_of(";]"));
   text.remove_prefix(text.find_last_of(":)") + 1);
-  const bool is_name = !text.empty() && (text[0] >= 'A' || text[0] < 0);
+  const bool is_name = !text.empty() && static_cast<unsigned char>(text[0]) >= 'A';
   return is_name ? text : std::string_view();
 }
 
