@@ -1,9 +1,10 @@
 #include "transport/http/daemon.hpp"
 
-#include <array>
 #include <cstdlib>
+#include <cstring>
 #include <exception>
 #include <utility>
+#include <vector>
 
 #include "transport/http/microhttpd.hpp"
 
@@ -106,12 +107,18 @@ struct Daemon::Callbacks {
 Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls tls)
     : service_(service), largest_body_(largest_body), tls_(std::move(tls)) {
   const bool has_tls = !tls_.certificate.empty();
-  std::array<MHD_OptionItem, 4> of_tls{};
+  std::vector<MHD_OptionItem> options;
   if (has_tls) {
-    of_tls[0] = {MHD_OPTION_HTTPS_MEM_CERT, 0, tls_.certificate.data()};
-    of_tls[1] = {MHD_OPTION_HTTPS_MEM_KEY, 0, tls_.key.data()};
-    of_tls[2] = {MHD_OPTION_HTTPS_PRIORITIES, 0, tls_.priorities.data()};
+    options.push_back({MHD_OPTION_HTTPS_MEM_CERT, 0, tls_.certificate.data()});
+    options.push_back({MHD_OPTION_HTTPS_MEM_KEY, 0, tls_.key.data()});
+    options.push_back({MHD_OPTION_HTTPS_PRIORITIES, 0, tls_.priorities.data()});
   }
+#if MHD_VERSION >= 0x01000201
+  // The service refuses a %00 with an explanation. The library would close the connection without one.
+  if (::strverscmp(mhd().MHD_get_version(), "1.0.2") > 0)
+    options.push_back({MHD_OPTION_ALLOW_BIN_ZERO_IN_URI_PATH, 1, nullptr});
+#endif
+  options.push_back({MHD_OPTION_END, 0, nullptr});
   const unsigned limit = threads == Threads::per_connection ? kMostThreads : ~0U;
   handle_ = mhd().MHD_start_daemon(flags_for(threads, has_tls), 0, nullptr, nullptr, Callbacks::on_input,
                                    this, MHD_OPTION_NOTIFY_CONNECTION, Callbacks::on_connection, this,  //
@@ -119,7 +126,7 @@ Daemon::Daemon(Service& service, Threads threads, std::size_t largest_body, Tls 
                                    MHD_OPTION_NOTIFY_COMPLETED, Callbacks::on_completed, this,          //
                                    MHD_OPTION_CONNECTION_TIMEOUT, kSilenceSeconds,                      //
                                    MHD_OPTION_CONNECTION_LIMIT, limit,                                  //
-                                   MHD_OPTION_ARRAY, of_tls.data(), MHD_OPTION_END);
+                                   MHD_OPTION_ARRAY, options.data(), MHD_OPTION_END);
 }
 
 bool Daemon::add(int socket, const zmq_detail::SocketAddress& peer) {
