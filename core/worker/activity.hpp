@@ -208,6 +208,10 @@ struct Activity {
   std::atomic<bool> is_interrupted{false};  ///< there is one; its turns read this
   std::vector<Inspector> inspectors{};
 
+  // The last turn sets these before on_stop and the destructor, in which its thread may be given up.
+  std::vector<protocol::PostedMessage> undone{};  ///< to be handled again, before the rest of the mail
+  protocol::WorkerExit exit_if_given_up = protocol::WorkerExit::stopped;
+
   TurnState turn{};
 
   bool is_exclusive() const { return exclusive.load(std::memory_order_relaxed); }

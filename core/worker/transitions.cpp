@@ -1,5 +1,6 @@
 #include "core/worker/transitions.hpp"
 
+#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -394,14 +395,15 @@ void check_waiting_stop(const CellPtr& cell) {
 bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why) {
   PH_CHECK(cell.state == CellState::running);
   auto& engine = cell.engine();
-  // Copied: once it is given up, the thread may come back and end.
-  const auto runner =
-      cell.activity()->runner != nullptr ? std::optional(*cell.activity()->runner) : std::nullopt;
+  // Copied: once it is given up, the thread may come back and end. Only that thread may touch `spare_reply`.
+  std::optional<Runner> runner;
+  if (const auto* own = cell.activity()->runner)
+    runner = {.slot = own->slot, .lane = own->lane, .thread = own->thread, .others_wait = own->others_wait};
   if (!cell.give_up()) return false;
   shard.unlock();
   if (runner) engine.executor().abandon(*runner);
   engine.counters().stuck();
-  protocol::event::WorkerDown down{cell.serial(), protocol::WorkerExit::stopped, why, remove_cell(cell)};
+  protocol::event::WorkerDown down{cell.serial(), cell.activity()->exit_if_given_up, why, remove_cell(cell)};
   cell.fail_open_calls({ErrorCode::unknown, cell.describe() + " " + why, cell.activity()->is_interrupted});
   const auto* rest = cell.setup().hosted
                          ? "; its host stays busy until it returns, at most for handler_deadline"
@@ -413,6 +415,7 @@ bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& wh
 }
 
 std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
+  std::vector<protocol::PostedMessage> messages;
   MailQueue left;
   CellPtr last_owner;  // released outside the lock
   std::vector<Inspector> inspectors;
@@ -420,6 +423,7 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
     const auto shard = lock_shard_of(cell);
     cell.state = CellState::gone;
     if (auto* activity = cell.activity()) {
+      messages.swap(activity->undone);
       if (activity->urgent_stop) left.push_back(std::move(activity->urgent_stop));
       left.append(take_all_mail(*activity));
       inspectors.swap(activity->inspectors);
@@ -434,14 +438,13 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
   }
   cell.engine().concerns().clear(cell.serial());
   for (const auto& inspector : inspectors) inspector(nullptr);
-  return left.take_messages();
+  std::ranges::move(left.take_messages(), std::back_inserter(messages));
+  return messages;
 }
 
-void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::PostedMessage> again) {
+void announce_down(WorkerCell& cell, Ending ending) {
   PH_CHECK(!cell.constructed());
-  auto left = remove_cell(cell);
-  again.insert(again.end(), std::make_move_iterator(left.begin()), std::make_move_iterator(left.end()));
-  protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), std::move(again),
+  protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), remove_cell(cell),
                                    cell.begun.state_refused};
   down.state = std::move(ending.state);
   if (const auto& loss = cell.setup().host_loss) {

@@ -78,7 +78,7 @@ void check_waiting_stop(const CellPtr& cell);
 bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& why);
 /// Takes the worker out of the table. Returns the messages that it has not handled.
 std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell);
-/// Removes the worker and notifies the core. `again` is to be handled again, before the rest of its mail.
-void announce_down(WorkerCell& cell, Ending ending, std::vector<protocol::PostedMessage> again);
+/// Removes the worker and notifies the core.
+void announce_down(WorkerCell& cell, Ending ending);
 
 }  // namespace processhub::runtime

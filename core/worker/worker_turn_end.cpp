@@ -176,9 +176,13 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   if (is_bystander && ending.exit == protocol::WorkerExit::start_failed)
     ending.exit = protocol::WorkerExit::crashed;
   if (save_for_next_activation(ending) == Step::given_up) return come_back_late();
-  std::vector<protocol::PostedMessage> again;
-  if (durable != nullptr) again = durable->undo();
-  if (unhandled_) again.push_back(std::move(*unhandled_));
+  auto& activity = *cell_->activity();
+  if (durable != nullptr) activity.undone = durable->undo();
+  if (unhandled_) activity.undone.push_back(std::move(*unhandled_));
+  // A durable worker's next activation finds its end in the record.
+  if (durable == nullptr &&
+      (ending.exit == protocol::WorkerExit::finished || ending.exit == protocol::WorkerExit::stop_self))
+    activity.exit_if_given_up = ending.exit;
   if (call_on_stop && cell_->begun.up && cell_->constructed() && (durable == nullptr || !durable->closed())) {
     if (engine_.gate().closed()) {
       ending.why = "on_stop was skipped: this node does not know which children it may still run";
@@ -201,7 +205,7 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
   if (cell_->teardown() == protocol::effect::Teardown::none) cell_->leak_object();
   if (user_code(protocol::kInDestructor, [this] { cell_->destroy(); }) == Step::given_up)
     return come_back_late();
-  announce_down(*cell_, std::move(ending), std::move(again));
+  announce_down(*cell_, std::move(ending));
   return TurnEnd::over;
 }
 

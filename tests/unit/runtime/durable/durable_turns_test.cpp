@@ -31,6 +31,8 @@ struct Kept   { std::int64_t total = 0; std::string pad{};    PROCESSHUB_FIELDS(
 std::atomic<int> objects{0};
 std::atomic<std::int64_t> added{0};
 std::atomic<bool> on_stop_waits{false};
+std::atomic<bool> give_waits{false};
+std::atomic<bool> destructor_waits{false};
 
 class Keeper : public Worker {
  public:
@@ -41,7 +43,10 @@ class Keeper : public Worker {
   Keeper() { ++objects; }
   Keeper(const Keeper&) = delete;
   Keeper& operator=(const Keeper&) = delete;
-  ~Keeper() override { --objects; }
+  ~Keeper() override {
+    destructor_waits.wait(true);
+    --objects;
+  }
   Kept& state() { return spoilt_ ? throw std::runtime_error("spoilt") : kept_; }
   void on_stop(StopReason /*why*/) override {
     on_stop_waits.wait(true);
@@ -61,6 +66,7 @@ class Keeper : public Worker {
   void crash(const Crash&) { throw std::runtime_error("told to"); }
   void give(const Give& m) {
     ++added;
+    give_waits.wait(true);
     ctx().cast(m.to, Add{1});
   }
   void end(const End& m) {
@@ -282,6 +288,26 @@ TEST_CASE("durable on threads: what a handler has sent leaves, though the next o
     held.reset();
     CHECK(stopped.get());
   }
+}
+
+TEST_CASE("durable on threads: a call that a crash undoes is handled again, though the destructor hangs") {
+  auto options = config();
+  options.shutdown_timeout = 50ms;
+  Node node({}, options);
+  REQUIRE(node.call<Total>(Add{0}));
+  give_waits = destructor_waits = true;
+  auto given = node.hub->call<void>("k", Give{"other"}, {.timeout = kPatience});
+  CHECK(eventually([] { return added == 1; }));
+  auto thrown = node.hub->call<void>("k", Crash{}, {.timeout = kPatience});
+  CHECK(node.hub->call<Total>("other", Get{}).get());  // the crash is in the mailbox by now
+  give_waits = false;
+  give_waits.notify_all();
+  CHECK(given.get());
+  CHECK(thrown.get().error().code == ErrorCode::worker_crashed);
+  CHECK(eventually([&] { return node.hub->call<Total>("other", Get{}).get().value().total == 1; }));
+  destructor_waits = false;
+  destructor_waits.notify_all();
+  CHECK(eventually([] { return objects == 2; }));
 }
 
 TEST_CASE("durable on threads: calls and casts keep their order through crashes and restarts") {

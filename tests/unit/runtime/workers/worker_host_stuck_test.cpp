@@ -40,7 +40,11 @@ class Hanger : public Worker {
     hang();
     return Text{"late"};
   }
-  Text say(const Say& m) { return Text{m.text}; }
+  Text say(const Say& m) {
+    if (m.text == "finish") ctx().finish();
+    if (m.text == "stop_self") ctx().stop_self();
+    return Text{m.text};
+  }
   void chatter(const Chatter&) {
     hang();
     ctx().cast("other", Say{"from the grave"});
@@ -135,6 +139,19 @@ TEST_CASE("on_start, on_stop and the destructor have the shutdown time, too") {
     CHECK(t.events.downs_of(1) == 1);
     CHECK(t.events.ups() == (where == "on_start" ? 1 : 2));
   }
+}
+
+TEST_CASE("a worker that ends itself has ended, also if on_stop or the destructor does not return") {
+  for (const std::string where : {"on_stop", "destructor"})
+    for (const auto exit : {WorkerExit::finished, WorkerExit::stop_self}) {
+      CAPTURE(where);
+      Hangers t;
+      t.start_up(1, where, Executor::pooled, kShort);
+      t.cast(1, Say{exit == WorkerExit::finished ? "finish" : "stop_self"});
+      CHECK(t.events.wait_down(1).exit == exit);
+      t.door->open();
+      CHECK(t.log->wait_for("destroyed"));
+    }
 }
 
 TEST_CASE("a worker that came back too late reaches nobody") {
