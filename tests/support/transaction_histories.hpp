@@ -139,6 +139,8 @@ class TransactionHistory {
 
   void keep_lease(Node& node) {
     KeepLease keep{node.id, node.lease};
+    // Only the backend's clock runs, so a lease that expires there would not expire in the referee.
+    for (const auto& other : nodes_) keep.vouched.push_back(other.id);
     if (below(2) == 0) keep.end.push_back(nodes_.at(below(2)).lease);
     const auto answer = carry_out_({keep}).at(0);
     said_ << "lease kept " << (answer.number == node.lease) << ", of";

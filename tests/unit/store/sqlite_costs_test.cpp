@@ -30,7 +30,8 @@ class CountedStore {
  public:
   CountedStore(std::uint32_t format, std::uint64_t size)
       : id_(prepare_file(db_, "hub", format)), size_(size) {
-    db_.run("PRAGMA synchronous = OFF");
+    // Since 3.45, SQLite counts the reads of overflow pages only while they are in the write-ahead log.
+    db_.run("PRAGMA synchronous = OFF; PRAGMA wal_autocheckpoint = 0");
     in_transaction([this] { fill(); });
     use_entities();
     use_messages();
