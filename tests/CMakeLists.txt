@@ -30,6 +30,9 @@ target_include_directories(ph_test_support PUBLIC "${PROJECT_SOURCE_DIR}")
 target_compile_definitions(ph_test_support PUBLIC
   PH_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PH_BINARY_DIR="${PROJECT_BINARY_DIR}" PROCESSHUB_VERSION="${PROJECT_VERSION}"
   PROCESSHUB_EXECUTOR_PROCESS)
+if(CMAKE_CROSSCOMPILING_EMULATOR)
+  target_compile_definitions(ph_test_support PUBLIC PH_EMULATED)
+endif()
 target_link_libraries(ph_test_support
   PUBLIC ph_assembly ph_zmq ph_strategies ph_core ph_dep_zmq
          doctest::doctest fmt::fmt nlohmann_json::nlohmann_json Threads::Threads

@@ -6,6 +6,7 @@
 #include <set>
 
 #include "core/runtime/hosts/host_blame.hpp"
+#include "tests/support/emulated.hpp"
 #include "tests/support/sanitized.hpp"
 #include "tests/unit/runtime/hosts/host_fixture.hpp"
 
@@ -22,6 +23,7 @@ std::map<std::string, std::string> faults() {
   std::map<std::string, std::string> all{
       {"segv", "SIGSEGV"}, {"abort", "SIGABRT"}, {"exit", "status 3"}, {"loop", "handler_deadline"}};
   if (!kSanitized) all.insert({{"overflow", "SIGSEGV"}, {"leak", "host_memory"}, {"blocking", "SIGSEGV"}});
+  if (kEmulated) all.erase("leak");  // qemu-user ignores RLIMIT_DATA, so host_memory has no effect
   return all;
 }
 

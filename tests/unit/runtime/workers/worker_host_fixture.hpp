@@ -23,6 +23,7 @@
 #include "core/runtime/executors/thread_executor.hpp"
 #include "processhub/future.hpp"
 #include "processhub/message.hpp"
+#include "tests/support/emulated.hpp"
 
 namespace worker_host_test {
 
@@ -33,7 +34,7 @@ using protocol::PostedMessage;
 using protocol::WorkerExit;
 using protocol::event::WorkerDown;
 
-constexpr auto kPatience = 20s;
+constexpr auto kPatience = kEmulated ? 200s : 20s;
 
 /// What worker and test tell each other; any thread.
 class Log {
