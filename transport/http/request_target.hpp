@@ -12,6 +12,9 @@ namespace processhub::http {
 inline constexpr const char* kZeroByteRefusal =
     "the path and the parameters must not contain a zero byte (%00)";
 
+/// Since 1.0 the library closes a connection whose request line has a zero byte that is not encoded.
+inline bool passes_raw_zero_bytes() { return mhd().MHD_get_version()[0] == '0'; }
+
 class RequestTarget {
  public:
   /// `raw`: as MHD_OPTION_URI_LOG_CALLBACK gets it, before the library decodes it in place.
@@ -29,11 +32,10 @@ class RequestTarget {
   /// What follows the last slash that was not encoded.
   std::string_view last_segment() const { return path().substr(last_segment_); }
 
-  /// `version`: as the request handler gets it. Before 1.0 the library also accepts a zero byte that is not
-  /// encoded. It then shows as a gap between the target and the version, which are neighbours in the
-  /// library's buffer.
+  /// `version`: as the request handler gets it. A raw zero byte shows as a gap between the target and the
+  /// version, which are neighbours in the library's buffer.
   bool has_zero_byte(const char* version) const {
-    return has_encoded_zero_ || (mhd().MHD_get_version()[0] == '0' && version != raw_end_ + 1);
+    return has_encoded_zero_ || (passes_raw_zero_bytes() && version != raw_end_ + 1);
   }
 
  private:

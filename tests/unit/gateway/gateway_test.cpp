@@ -10,6 +10,7 @@
 #include "processhub/metrics.hpp"
 #include "tests/unit/gateway/gateway_fixture.hpp"
 #include "transport/gateway/tokens.hpp"
+#include "transport/http/request_target.hpp"
 
 namespace processhub::hub_test::gateway_test {
 
@@ -85,7 +86,10 @@ TEST_CASE("gateway: no text in a key, message or parameter changes another part 
           "POST /v1/call/c/add?timeout=1s" + zero + "x", "POST /v1/call/c/add?timeout" + zero + "x=1s",
           "GET /v1/topics/a" + zero + ".b"}) {
       const auto answer = port.ask(line, R"({"by": 1})");
-      CHECK_MESSAGE((status_of(answer) == 400 && has(answer, "zero byte")), line);
+      if (zero == "%00" || http::passes_raw_zero_bytes())
+        CHECK_MESSAGE((status_of(answer) == 400 && has(answer, "zero byte")), line);
+      else
+        CHECK_MESSAGE(answer.empty(), line);
     }
   CHECK(port.json("POST /v1/call/c/get") == Json{{"total", 0}});
   CHECK(status_of(port.ask("POST /v1/call/shop/a/b%2Fitem", R"({"name": "x"})")) == 400);

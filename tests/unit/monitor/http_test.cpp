@@ -8,6 +8,7 @@
 #include <stdexcept>
 
 #include "tests/support/http_client.hpp"
+#include "transport/http/request_target.hpp"
 
 namespace http_test {
 
@@ -43,8 +44,9 @@ TEST_CASE("http: a handler gets what was asked, decoded") {
   const std::string longest(kLargestBody - 2, 'x');
   CHECK(body_of(post("q=" + longest)) == "POST / 127.0.0.1  " + longest + "\n");
   CHECK(status_of(Exchange(server.port(), "POST /", {"Content-Length: 4097"}).all()) == 413);
-  for (const auto& target : std::vector<std::string>{"/a%00b", "/?q=a%00b", "/?q%00b=a", {"/a\0b", 4}})
+  for (const auto& target : std::vector<std::string>{"/a%00b", "/?q=a%00b", "/?q%00b=a"})
     CHECK(status_of(get(server.port(), target)) == 400);
+  CHECK(status_of(get(server.port(), {"/a\0b", 4})) == (passes_raw_zero_bytes() ? 400 : 0));
   CHECK(status_of(post("q%00b=a")) == 400);
   CHECK(status_of(get(server.port(), "/throws")) == 500);
 }
