@@ -216,10 +216,9 @@ std::ptrdiff_t open_descriptors() {
 TEST_CASE("host crash: many in a row under load lose no change, memory or descriptor") {
   const char* wanted = std::getenv("PH_HOST_CRASHES");
   const int count = wanted != nullptr ? std::stoi(wanted) : kSanitized ? 2 : 4;
-  HostedHub node([wanted](HubConfig& c) {
+  HostedHub node([](HubConfig& c) {
     with_limits(c);
     c.max_hosts = 4;
-    if (wanted != nullptr) c.handler_deadline = 250ms;  // each endless loop takes that long
   });
   for (int i = 0; i < Load::kChildren; ++i)
     node.start({.id = "d" + std::to_string(i), .max_restarts = 0, .durable = true});
