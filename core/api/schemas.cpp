@@ -146,6 +146,12 @@ Json schema_of(ShapeOf shape) {
   return schema_within(shape, outer);
 }
 
+const Json& schema_part(const Json& schema, std::string_view name) {
+  static const Json kNone;
+  const auto found = schema.find(name);
+  return found != schema.end() ? *found : kNone;
+}
+
 Json describe_type(const WorkerClass& type) {
   auto messages = Json::array();
   for (const auto& handler : type.handlers)

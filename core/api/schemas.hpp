@@ -11,6 +11,9 @@ namespace processhub {
 /// A type that contains itself is described once; the inner occurrence accepts anything.
 Json schema_of(detail::ShapeOf shape);
 
+/// Null if it is missing.
+const Json& schema_part(const Json& schema, std::string_view name);
+
 /// {"type", "takes_any_message", "messages": [{"name", "reads", "schema", "answer"}]}
 Json describe_type(const WorkerClass& type);
 

@@ -76,13 +76,6 @@ Json view_value(const msgpack::object& value, int depth) {
   return list;
 }
 
-/// Null if it is missing.
-const Json& member_of(const Json& object, std::string_view name) {
-  static const Json kNone;
-  const auto found = object.find(name);
-  return found != object.end() ? *found : kNone;
-}
-
 Json schema_of_view(const ViewEntry& view) {
   if (view.shape != nullptr) return schema_of(view.shape);
   const auto sent = json_to_show(view.schema);
@@ -91,44 +84,44 @@ Json schema_of_view(const ViewEntry& view) {
 
 /// The name of a struct is no part of its shape.
 Json without_titles(Json schema) {
-  if (member_of(schema, "title").is_string()) schema.erase("title");
+  if (schema_part(schema, "title").is_string()) schema.erase("title");
   if (schema.is_structured())
     for (auto& part : schema) part = without_titles(std::move(part));
   return schema;
 }
 
 bool schema_takes(const Json& schema, const Json& scalar) {
-  if (const auto& choices = member_of(schema, "anyOf"); choices.is_array())
+  if (const auto& choices = schema_part(schema, "anyOf"); choices.is_array())
     return std::any_of(choices.begin(), choices.end(),
                        [&](const Json& one) { return schema_takes(one, scalar); });
-  if (const auto& names = member_of(schema, "enum"); names.is_array())
+  if (const auto& names = schema_part(schema, "enum"); names.is_array())
     return std::find(names.begin(), names.end(), scalar) != names.end();
-  const auto& type = member_of(schema, "type");
+  const auto& type = schema_part(schema, "type");
   return type.is_null() || type == scalar.type_name() || (type == "integer" && scalar.is_number_integer());
 }
 
 /// Undoes what JSON and masks have done to the types of a view's fields.
 void fit_to_schema(Json& value, const Json& schema) {
-  if (value.is_null() && member_of(schema, "type") == "number")
+  if (value.is_null() && schema_part(schema, "type") == "number")
     value = std::numeric_limits<double>::quiet_NaN();
   if (!value.is_structured()) return;
-  if (const auto& choices = member_of(schema, "anyOf"); choices.is_array()) {
+  if (const auto& choices = schema_part(schema, "anyOf"); choices.is_array()) {
     const bool is_variant = choices.size() > 1 && choices.back().contains("prefixItems") &&
                             value.is_array() && !value.empty() && value[0].is_number_unsigned() &&
                             value[0] < choices.size();
     if (!choices.empty()) fit_to_schema(value, choices[is_variant ? value[0].get<std::size_t>() : 0]);
     return;
   }
-  const auto& others = member_of(schema, value.is_array() ? "items" : "additionalProperties");
+  const auto& others = schema_part(schema, value.is_array() ? "items" : "additionalProperties");
   if (value.is_array()) {
-    const auto& first = member_of(schema, "prefixItems");
+    const auto& first = schema_part(schema, "prefixItems");
     for (std::size_t i = 0; i < value.size(); ++i)
       fit_to_schema(value[i], i < first.size() ? first[i] : others);
   } else if (value.contains(kMapTag)) {
     for (auto& pair : value.front()) fit_to_schema(pair.at(1), others);
   } else {
     for (auto field = value.begin(); field != value.end();) {
-      const auto& own = member_of(member_of(schema, "properties"), field.key());
+      const auto& own = schema_part(schema_part(schema, "properties"), field.key());
       const auto& of = own.is_null() ? others : own;
       fit_to_schema(*field, of);
       const bool is_lost = *field == runtime::kMasked && !schema_takes(of, *field);
@@ -177,7 +170,7 @@ std::string ViewType::to_json(std::string_view msgpack) const {
 
 Result<Json> ViewType::wanted_value(const FieldEquals& condition, const runtime::Masks& masked) const {
   const auto name = present_field_name(shape_of_, condition.field);
-  const auto& fields = member_of(schema_, "properties");
+  const auto& fields = schema_part(schema_, "properties");
   const auto field = "the field '" + shortened(condition.field) + "'";
   if (!fields.contains(name))
     return {ErrorCode::invalid, "the view lacks " + field + "; it has: " +

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "core/api/schemas.hpp"
+
 namespace processhub::gateway {
 
 namespace {
@@ -70,13 +72,6 @@ void add_defaults(const Shape& shape, std::vector<JsonType::Field>& fields) {
         fields[i].type != nullptr && fields[i].type->kind == JsonKind::time && first.values[i] != encode(0);
     if (first.values[i] == second.values[i] && !is_clock) fields[i].default_value = first.values[i];
   }
-}
-
-/// Null if it is missing.
-const Json& schema_part(const Json& schema, std::string_view name) {
-  static const Json kNone;
-  const auto found = schema.find(name);
-  return found != schema.end() ? *found : kNone;
 }
 
 JsonKind kind_of_scalar(const Json& schema) {
