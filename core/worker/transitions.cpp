@@ -1,6 +1,5 @@
 #include "core/worker/transitions.hpp"
 
-#include <algorithm>
 #include <iterator>
 #include <utility>
 
@@ -415,7 +414,7 @@ bool give_up(WorkerTable::Locked& shard, WorkerCell& cell, const std::string& wh
 }
 
 std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
-  std::vector<protocol::PostedMessage> messages;
+  std::vector<protocol::PostedMessage> undone;
   MailQueue left;
   CellPtr last_owner;  // released outside the lock
   std::vector<Inspector> inspectors;
@@ -423,7 +422,7 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
     const auto shard = lock_shard_of(cell);
     cell.state = CellState::gone;
     if (auto* activity = cell.activity()) {
-      messages.swap(activity->undone);
+      undone.swap(activity->undone);
       if (activity->urgent_stop) left.push_back(std::move(activity->urgent_stop));
       left.append(take_all_mail(*activity));
       inspectors.swap(activity->inspectors);
@@ -438,7 +437,9 @@ std::vector<protocol::PostedMessage> remove_cell(WorkerCell& cell) {
   }
   cell.engine().concerns().clear(cell.serial());
   for (const auto& inspector : inspectors) inspector(nullptr);
-  std::ranges::move(left.take_messages(), std::back_inserter(messages));
+  auto messages = left.take_messages();
+  messages.insert(messages.begin(), std::make_move_iterator(undone.begin()),
+                  std::make_move_iterator(undone.end()));
   return messages;
 }
 
