@@ -88,6 +88,7 @@ Answer Referee::judge(const Erase& erase) {
   const auto [at, unknown] = rows_.try_emplace(erase.uid, Held{erase.id, erase.spec});
   auto& row = at->second;
   if (row.erased) return {};
+  if (erase.only_if_unsaved && row.revision != 0) return {.outcome = Outcome::outdated};
   if (!unknown) living_.erase(row.id);
   if (!unknown) transactions().on_child_cleared(row.id);
   row.record = nullptr;

@@ -55,6 +55,7 @@ struct Erase {
   Uid uid{};
   std::string id{};
   std::shared_ptr<const Bytes> spec{};
+  bool only_if_unsaved = false;  ///< a child that has ever saved stays, and the outcome is `outdated`
 };
 
 /// Which rows were made, claimed or erased after `since`? It also says that this node lives.

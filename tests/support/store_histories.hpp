@@ -23,7 +23,7 @@ inline Claim claim(std::uint64_t n, const std::string& id, const Generation& g) 
   return {uid(n), id, bytes(std::string("spec \0\"\\", 8)), g};
 }
 
-/// Each child once in a batch, as a hub does it; but one may be renewed behind.
+/// Each child once in a batch, as a hub does it; but one may be renewed or withdrawn behind.
 class Histories {
  public:
   explicit Histories(std::uint64_t children) : children_(children) {}
@@ -41,6 +41,8 @@ class Histories {
     }
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(8) == 0)
       batch.emplace_back(Renew{uid(n), uid(n + children_), bytes("renewed")});
+    if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(4) == 0)
+      batch.emplace_back(Erase{uid(n), "c" + std::to_string(n % (children_ / 2)), bytes("spec"), true});
     if (below(2) == 0) batch.emplace_back(Look{below(20), NodeId::of("a", 1)});
     if (below(4) == 0) batch.emplace_back(Read{"c0", 1});
     if (below(3) == 0) batch.emplace_back(ReadNotes{below(2) == 0 ? "n" : "n%/"});
@@ -61,6 +63,20 @@ class Histories {
 };
 
 inline std::string text(const std::shared_ptr<const Bytes>& bytes) { return bytes ? *bytes : "none"; }
+
+template <class Ask>
+void check_conditional_erasure(const Ask& ask) {
+  ask(claim(1, "saved", gen(1)));
+  ask(Save{uid(1), gen(1), 1, bytes("one")});
+  CHECK(ask(Erase{uid(1), "saved", bytes("spec"), true}).outcome == Outcome::outdated);
+  CHECK(text(ask(claim(1, "saved", gen(2))).record) == "one");
+  ask(claim(2, "claimed", gen(1)));
+  for (int copy = 0; copy < 2; ++copy)
+    CHECK(ask(Erase{uid(2), "claimed", bytes("spec"), true}).outcome == Outcome::done);
+  CHECK(ask(Save{uid(2), gen(1), 1, bytes("one")}).outcome == Outcome::erased);
+  CHECK(ask(Erase{uid(3), "unknown", bytes("spec"), true}).outcome == Outcome::done);
+  CHECK(ask(claim(3, "unknown", gen(1))).outcome == Outcome::erased);
+}
 
 inline void check_histories(Backend& backend, int rounds, std::uint64_t children = 6) {
   Referee referee;

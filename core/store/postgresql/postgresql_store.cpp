@@ -77,7 +77,10 @@ template <class... Kinds>
 bool is_task_of(const Task& task) {
   return (std::holds_alternative<Kinds>(*task.request) || ...);
 }
-bool is_judged(const Task& task) { return is_task_of<Claim, Save, Erase, Edit, Reset>(task); }
+bool is_judged(const Task& task) {
+  if (const auto* erase = std::get_if<Erase>(task.request)) return !erase->only_if_unsaved;
+  return is_task_of<Claim, Save, Edit, Reset>(task);
+}
 /// What it sends depends on what the server answers first.
 bool takes_steps(const Task& task) { return is_task_of<ReadNotes, PutNote, Import, Upgrade>(task); }
 
@@ -228,8 +231,9 @@ class PostgresqlBackend final : public Backend {
     Cases rows;
     std::vector<Answer*> judged;
     for (const auto& task : tasks_) {
+      if (!is_judged(task)) continue;
       std::visit([&](const auto& one) { add(rows, one); }, *task.request);
-      if (is_judged(task)) judged.push_back(task.answer);
+      judged.push_back(task.answer);
     }
     // A plan that was kept while the table was small reads all of it for each claim.
     db_.queue("SELECT set_config('plan_cache_mode', 'force_custom_plan', true)");

@@ -6,8 +6,10 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/base/check.hpp"
 #include "core/base/hex.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
+#include "core/store/postgresql/batches.hpp"
 #include "core/store/postgresql/binary_list.hpp"
 #include "core/store/postgresql/leases.hpp"
 #include "core/store/postgresql/schema.hpp"
@@ -62,6 +64,31 @@ WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint + 1)sql";
 }
 
 /// One statement sees the rows as they were before it: the record goes over while its old row loses it.
+/// With the same limits as processhub_judge.
+void lock_change_feed(Connection& db) {
+  db.await_standby();
+  db.limit_lock_waits("1s");
+  db.queue("SELECT FROM processhub_changes FOR UPDATE");
+  db.limit_lock_waits("100ms");
+}
+
+/// The condition is outside processhub_judge, which only its owner can update.
+void single(const Statements& out, const Erase& erase) {
+  constexpr const char* kSql = R"sql(
+SELECT processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9 /*2 , 2 */ /*3 , 3 */)
+WHERE NOT EXISTS (SELECT FROM processhub_children WHERE uid = $10 AND revision <> 0 AND NOT erased))sql";
+  PH_CHECK(erase.only_if_unsaved);
+  lock_change_feed(out.db);
+  out.db.queue("SELECT FROM processhub_children WHERE uid = $1 FOR NO KEY UPDATE", {erase.uid.str()});
+  Cases cases;
+  cases.add(erase);
+  auto values = cases.take();
+  values.push_back(erase.uid.str());
+  out.add(kSql, values, [](const Rows& judged, Answer& answer) {
+    if (judged.count() == 0) answer.outcome = Outcome::outdated;
+  });
+}
+
 void single(const Statements& out, const Renew& renew) {
   constexpr const char* kSql = R"sql(
 WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND
@@ -71,10 +98,7 @@ WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND N
     saved = extract(epoch FROM clock_timestamp()) * 1000000 FROM old, number WHERE c.uid = old.uid RETURNING c.uid)
 INSERT INTO processhub_children
 SELECT $2, old.id, $3::bytea, 0, 0, '', 0, old.revision, old.record, old.saved, number.last, false FROM old, number, gone)sql";
-  out.db.await_standby();
-  out.db.limit_lock_waits("1s");  // as the judge, for processhub_changes
-  out.db.queue("SELECT FROM processhub_changes FOR UPDATE");
-  out.db.limit_lock_waits("100ms");
+  lock_change_feed(out.db);
   out.db.queue(kSql, {renew.uid.str(), renew.heir.str(), *renew.spec});
   out.add("SELECT FROM processhub_children WHERE uid = $1", {renew.heir.str()},
           [](const Rows& heir, Answer& answer) {

@@ -123,6 +123,7 @@ Answer SqliteRules::judge(const Erase& erase) {
               std::uint64_t{1})
         .run();
   } else if (claim_.number(7) == 0) {
+    if (erase.only_if_unsaved && claim_.number(5) != 0) return {.outcome = Outcome::outdated};
     transactions().on_child_cleared(std::string(claim_.text(0)));
     erase_.with(now_, ++last_change_, uid).run();
   }

@@ -72,6 +72,21 @@ TEST_CASE("postgresql: whatever comes in whatever order, it answers as the rules
   CHECK(other.error().message.find("belong to the hub 'probe'") != std::string::npos);
 }
 
+TEST_CASE("postgresql: a conditional erasure spares a child that has saved, in each format" *
+          doctest::skip(!is_here())) {
+  const Server server;
+  for (std::uint32_t format = 1; format <= processhub::store::kLatestFormat; ++format) {
+    const auto name = "format" + std::to_string(format);
+    CAPTURE(name);
+    server.add_database(name);
+    const auto backend = processhub::store::open_postgresql(server.where(name), "probe", format);
+    REQUIRE_MESSAGE(backend.ok(), backend.error().message);
+    processhub::store::check_conditional_erasure([&](const processhub::store::Request& request) {
+      return (*backend)->carry_out({request}).value().at(0);
+    });
+  }
+}
+
 TEST_CASE("postgresql: it keeps entities, entries and messages as the rules do" * doctest::skip(!is_here())) {
   const Server server;
   check_transaction_histories(*processhub::store::open_postgresql(server.where(), "probe").value(), 1'000);

@@ -89,6 +89,10 @@ TEST_CASE("store: one living child has an id, and a removed one never comes back
   });
 }
 
+TEST_CASE("store: a conditional erasure spares a child that has saved") {
+  on_each(check_conditional_erasure<Ask>);
+}
+
 TEST_CASE("store: the news are what was made, claimed and erased since, and who lives") {
   on_each([](const Ask& ask) {
     ask(claim(1, "ada", gen(1)));
