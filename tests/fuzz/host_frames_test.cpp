@@ -104,7 +104,8 @@ TEST_CASE("fuzz: random frames from a host end at most that host") {
     Bytes frames;
     for (auto count = 1 + random() % 6; count > 0; --count) frames += random_frame(random);
     const auto answer = lab.attack("once", frames, seed % 2 == 0);
-    CHECK((answer || answer.error().code != ErrorCode::timeout));
+    // A forged refusal can have any code, but has no message.
+    CHECK((answer || answer.error().code != ErrorCode::timeout || answer.error().message.empty()));
     if (!answer && answer.error().message.find("its host") != std::string::npos) ++hosts_ended;
   }
   CHECK(hosts_ended > 10);
