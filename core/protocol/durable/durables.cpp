@@ -171,20 +171,39 @@ void Durables::look() {
 
 /// A child's spec differs from its section after a start by hand or a change of metadata, so the tombstone
 /// names the section that stays stopped.
-void Durables::erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec) {
-  const auto section = events_.stopped_section(id);
+void Durables::erase(store::Erase request) {
+  const auto uid = request.uid;
+  auto& spec = request.spec;
+  const auto section = events_.stopped_section(request.id);
   if (const auto record = section != 0 && spec ? read_spec(*spec) : nullptr) {
     spec = stored_spec(*record, section);
     ctx_.emit(effect::AskStore{store::Edit{uid, spec}});  // an erasure keeps the spec of an existing row
     editing_.insert(uid);
   }
-  ctx_.emit(effect::AskStore{store::Erase{uid, id, std::move(spec)}});
+  ctx_.emit(effect::AskStore{std::move(request)});
 }
 
 void Durables::on_removing(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
   erasing_.insert(child.uid);
-  erase(child.uid, child.spec->spec.id, current_spec(child));
+  erase({child.uid, child.spec->spec.id, current_spec(child)});
+}
+
+void Durables::withdraw(const Child& child) {
+  if (!on() || !child.durable() || !withdrawing_.insert(child.uid).second) return;
+  erase({.uid = child.uid, .id = child.spec->spec.id, .spec = current_spec(child), .only_if_unsaved = true});
+}
+
+void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
+  withdrawing_.erase(uid);
+  const auto* child = registry_.find(uid);
+  if (outcome == store::Outcome::done) {
+    registry_sync_.remove_spec(uid);
+  } else if (child != nullptr && child->spec && child->value->version == 0) {
+    // The node that failed waits for a decision, and tries again when it sees a new version.
+    registry_sync_.set_value(uid, child->value->next(ctx_.self()));
+  }
+  events_.on_erase_answered(uid);
 }
 
 void Durables::on_going(const Child& child) {
@@ -222,7 +241,8 @@ void Durables::on(event::StoreAnswered& answered) {
     return;
   }
   if (const auto* erased = std::get_if<store::Erase>(&answered.request)) {
-    if (erasing_.erase(erased->uid) != 0) events_.on_erased(erased->uid);
+    if (erased->only_if_unsaved) return on_withdrawn(erased->uid, answered.answer.outcome);
+    if (erasing_.erase(erased->uid) != 0) events_.on_erase_answered(erased->uid);
     return;
   }
   if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
@@ -275,7 +295,7 @@ void Durables::on_looked(const store::Answer& news) {
   take(news);
   for (const auto& record : awaited_.take_overdue(ctx_.now)) {
     vacancies_.add(record->spec.id);
-    erase(record->uid, record->spec.id, stored_spec(*record));
+    erase({record->uid, record->spec.id, stored_spec(*record)});
   }
   since_ = std::max(since_, news.upto);
   if (!news.more && !read_) note_read(news.totals.value_or(store::Totals{}));
@@ -322,7 +342,7 @@ void Durables::take(const store::Answer& news) {
       see_claim(*child, row.generation);
     } else if (registry_.seen().contains(row.uid)) {
       vacancies_.add(row.id);
-      erase(row.uid, row.id, row.spec);
+      erase({row.uid, row.id, row.spec});
     } else if (auto record = read_spec(row)) {
       fresh.push_back(std::move(record));
     } else {

@@ -27,8 +27,8 @@ namespace processhub::protocol {
 class DurableEvents {
  public:
   virtual ~DurableEvents() = default;
-  /// The store will let no instance of this child go on any more.
-  virtual void on_erased(const Uid& uid) = 0;
+  /// The store has erased this child, or has refused to withdraw it.
+  virtual void on_erase_answered(const Uid& uid) = 0;
   /// The store has a change of metadata.
   virtual void on_edit_stored() = 0;
   /// The store is the first to show that this child has been removed.
@@ -80,6 +80,10 @@ class Durables {
 
   /// This node removes it, for good.
   void on_removing(const Child& child);
+  /// Removes a child whose first start has failed, unless it has saved anything. Only the store knows that:
+  /// another node may run it as a replica, or may have taken it over in a network partition.
+  void withdraw(const Child& child);
+  bool is_withdrawing(const Uid& uid) const { return withdrawing_.contains(uid); }
   /// It is removed, by whichever node.
   void on_going(const Child& child);
   /// It goes on from its state as this one, which has another spec.
@@ -118,12 +122,13 @@ class Durables {
   void look();
   void on_looked(const store::Answer& news);
   void on_renewed(const store::Renew& renew, store::Outcome outcome);
+  void on_withdrawn(const Uid& uid, store::Outcome outcome);
   void take(const store::Answer& news);
   void see_strangers();
   void note_read(const store::Totals& totals);
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
-  void erase(const Uid& uid, const std::string& id, std::shared_ptr<const Bytes> spec);
+  void erase(store::Erase request);
 
   Context& ctx_;
   Registry& registry_;
@@ -169,6 +174,7 @@ class Durables {
   std::map<NodeId, Stranger> strangers_{};
   std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
   std::set<Uid> erasing_{};
+  std::set<Uid> withdrawing_{};
   std::multiset<Uid> editing_{};
   AwaitedErasures awaited_{};
   Vacancies vacancies_{};

@@ -93,7 +93,7 @@ void ChildWiring::on_start_failed(const LocalChild& child, const std::string& wh
     hub_.ctx.note(LogPart::children, LogLevel::error, "did not start (" + why + ")", child.spec->spec.id);
   auto origin = child.uid.origin;
   if (origin == hub_.ctx.self()) {
-    hub_.requests.on_start_failed(child.uid, why);
+    if (hub_.requests.on_start_failed(child.uid, why)) return;
   } else {
     hub_.links.send(origin, Lane::control, StartFailed{child.uid, why});
   }
@@ -134,8 +134,8 @@ void ChildWiring::on_finished(const LocalChild& child) {
   hub_.requests.end_family(id);
 }
 
-/// A stop may have waited for that.
-void ChildWiring::on_erased(const Uid& uid) {
+/// A stop or a failed start may have waited for that.
+void ChildWiring::on_erase_answered(const Uid& uid) {
   if (auto* child = hub_.registry.find(uid); child != nullptr && hub_.requests.waits_for(*child))
     hub_.requests.on_child_changed(*child);
 }

@@ -100,7 +100,7 @@ class ChildWiring final : public ChildEvents {
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
   void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
   // -- DurableEvents
-  void on_erased(const Uid& uid) override;
+  void on_erase_answered(const Uid& uid) override;
   void on_edit_stored() override { hub_.requests.on_acknowledged(); }
   void on_erased_elsewhere(const std::string& id) override { hub_.statics.on_erased_elsewhere(id); }
   bool on_stopped_before(const ChildSpec& spec, std::uint64_t section, NodeId by) override {

@@ -131,10 +131,13 @@ void Dispatcher::on(NodeId from, SpecDelta& m) {
 
 /// The node that it failed on leaves the rest to this one. No request waits for a child of a file, nor
 /// for a durable one that was late.
-void Dispatcher::on(NodeId, StartFailed& m) {
-  hub_.requests.on_start_failed(m.uid, m.why);
+void Dispatcher::on(NodeId from, StartFailed& m) {
+  const bool is_awaited = hub_.requests.on_start_failed(m.uid, m.why);
   const auto* child = hub_.registry.find(m.uid);
-  if (child == nullptr || !child->spec || child->value->failed) return;
+  if (child == nullptr || !child->spec) return;
+  if (from == m.uid.origin) return hub_.durables.withdraw(*child);
+  if (is_awaited && !hub_.durables.on()) hub_.links.send(from, Lane::control, m);
+  if (is_awaited || child->value->failed) return;
   const auto goes_on = [](const Entry& e) { return e.listed() && e.state != InstanceState::failed; };
   if (std::ranges::none_of(child->entries(), goes_on))
     children_.mark_failed(m.uid, child->spec->spec.id, m.why);

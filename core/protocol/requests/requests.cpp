@@ -208,20 +208,26 @@ void Requests::begin_starts(std::uint32_t id, Op& op, std::size_t& budget) {
   op.begun = op.pass.next == op.start.specs.size();
 }
 
-void Requests::on_start_failed(const Uid& uid, const std::string& why) {
+bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
   auto* child = registry_.find(uid);
-  if (child == nullptr || child->op == 0) return;
+  if (child == nullptr || child->op == 0) return false;
   auto it = open_.all.find(child->op);
-  if (it == open_.all.end() || it->second.kind != Kind::start) return;
+  if (it == open_.all.end() || it->second.kind != Kind::start) return false;
   const auto item = it->second.index.find(uid);
-  if (item == kNoNumber) return;
+  if (item == kNoNumber) return false;
   auto id = it->first;
   // Its rows came first, and say that it runs by now: a copy was tried again.
-  if (it->second.items[item].done) return;
+  if (it->second.items[item].done) return false;
+  if (child->durable()) {
+    it->second.start.failures.emplace(item, why);
+    durables_.withdraw(*child);
+    return true;
+  }
   detach(id, it->second.items[item]);
   registry_sync_.remove_spec(uid);
   it->second.item_done(item, Error{ErrorCode::start_failed, why});
   open_.touched.push_back(id);
+  return true;
 }
 
 // -- stop

@@ -31,8 +31,8 @@ class Requests {
   void on(event::UpdateMetadata update);
   void on(event::RestartChild restart);
   void on(event::MigrateChild migrate);
-  /// The owner could not start it.
-  void on_start_failed(const Uid& uid, const std::string& why);
+  /// The owner could not start it. False: no start waits for it.
+  bool on_start_failed(const Uid& uid, const std::string& why);
   /// Called for every change of a child that an open request waits for.
   void on_child_changed(Child& child);
   /// Whether a request waits for this child.

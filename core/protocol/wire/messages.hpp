@@ -318,6 +318,7 @@ struct MoveRequest {
   PROCESSHUB_FIELDS(items)
 };
 
+/// To the child's origin. An origin without a store sends it back, to have a durable child withdrawn.
 struct StartFailed {
   static constexpr std::string_view name = "start_failed";
   Uid uid{};

@@ -211,4 +211,19 @@ TEST_CASE("durable: an imported child lives on though its parent was just stoppe
   CHECK(cluster.query("a", {"call", "till", "get"}) == Json{{"total", 5}});
 }
 
+TEST_CASE("durable: a failed start frees the id, also through a node without a store") {
+  ProcessCluster cluster;
+  cluster.start("a", {"--store", "sqlite:" + (cluster.directory().path() / "tills.db").string()});
+  cluster.start("b", {});
+  REQUIRE(eventually([&] { return cluster.all_see({"a", "b"}); }));
+  for (const std::string origin : {"a", "b"}) {
+    CAPTURE(origin);
+    const auto id = "till-" + origin;
+    const auto failed =
+        cluster.ask(origin, {"start", id, "--type", "counter", "--durable", "--args", R"({"start": "x"})"});
+    CHECK_MESSAGE(has(failed.out, "start_failed"), failed.out, failed.err);
+    start_till(cluster, id);
+  }
+}
+
 }  // namespace mishaps_test

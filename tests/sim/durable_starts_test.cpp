@@ -1,0 +1,87 @@
+// A failed start removes a durable child only if the child has saved nothing on any node.
+#include <doctest/doctest.h>
+
+#include <algorithm>
+#include <string>
+#include <vector>
+
+#include "tests/sim/ledger_cluster.hpp"
+
+namespace durable_starts_test {
+
+using namespace processhub;
+using namespace processhub::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+const auto& kNodes = LedgerCluster::kNodes;
+
+class Starts : public LedgerCluster {
+ public:
+  using LedgerCluster::LedgerCluster;
+
+  const Operation& start(const std::string& origin, const std::string& type = "ledger") {
+    return cluster.start(origin, {{.id = "child", .type = type, .durable = true}}, {.timeout = 60s});
+  }
+  /// Runs until the child has a worker that is not up yet, and returns its node.
+  std::string first_owner() {
+    REQUIRE(cluster.run_until([&] { return !cluster.workers().activations.empty(); }, 1s));
+    return std::string(cluster.workers().activations.front().node.name());
+  }
+  /// The number of its entries after the booking, or the error.
+  std::string book(const std::string& node) {
+    const auto& call = begin_booking(node, "child", 20s);
+    REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
+    return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
+  }
+  std::string outcome(const Operation& start) {
+    REQUIRE(cluster.run_until([&] { return start.done(); }, 70s));
+    const auto& error = start.started.children.at(0).error;
+    return error ? std::string(to_string(error->code)) : "started";
+  }
+};
+
+}  // namespace
+
+TEST_CASE("durable starts: a failed start frees the id") {
+  for (const auto& origin : kNodes) {
+    CAPTURE(origin);
+    Starts starts(1);
+    CHECK(starts.outcome(starts.start(origin, "broken")) == "start_failed");
+    CHECK(starts.outcome(starts.start(origin)) == "started");
+    CHECK(starts.book(origin) == "1");
+    starts.comes_to_rest();
+  }
+}
+
+TEST_CASE("durable starts: a failed start spares a child that was taken over in a partition") {
+  Starts probe(1);
+  probe.start("a");
+  const auto owner = probe.first_owner();
+  auto others = kNodes;
+  std::erase(others, owner);
+  for (const auto& origin : {owner, others[0]}) {
+    CAPTURE(origin);
+    Starts starts(1);
+    auto& cluster = starts.cluster;
+    cluster.faults().worker.start_failure = 1;
+    const auto& start = starts.start(origin);
+    cluster.split({owner, others[0]}, {others[1]});
+    REQUIRE(starts.first_owner() == owner);
+    // The other side learns of the child from its row, and the origin's reaction does not reach the store.
+    REQUIRE(cluster.run_until([&] { return !cluster.store()->referee.rows().empty(); }, 1s));
+    cluster.store()->cut_off = {owner, others[0]};
+    REQUIRE(cluster.run_until([&] { return !cluster.workers().activations.front().live(); }, 1s));
+    cluster.faults().worker.start_failure = 0;
+    REQUIRE(cluster.run_until([&] { return cluster.node(others[1]).registry().contains("child"); }, 10s));
+    REQUIRE(starts.book(others[1]) == "1");
+    cluster.store()->cut_off.clear();
+    cluster.heal_all();
+    CHECK(starts.outcome(start) == "started");
+    starts.comes_to_rest();
+    CHECK(starts.book(origin) == "2");
+  }
+}
+
+}  // namespace durable_starts_test
