@@ -178,24 +178,24 @@ void Durables::erase(store::Erase request) {
   if (const auto record = section != 0 && spec ? read_spec(*spec) : nullptr) {
     spec = stored_spec(*record, section);
     ctx_.emit(effect::AskStore{store::Edit{uid, spec}});  // an erasure keeps the spec of an existing row
-    editing_.insert(uid);
+    unanswered_.edits.insert(uid);
   }
   ctx_.emit(effect::AskStore{std::move(request)});
 }
 
 void Durables::on_removing(const Child& child) {
   if (!on() || !child.durable() || child.is_entity()) return;
-  erasing_.insert(child.uid);
+  unanswered_.erasures.insert(child.uid);
   erase({child.uid, child.spec->spec.id, current_spec(child)});
 }
 
 void Durables::withdraw(const Child& child) {
-  if (!on() || !child.durable() || !withdrawing_.insert(child.uid).second) return;
+  if (!on() || !child.durable() || !unanswered_.withdrawals.insert(child.uid).second) return;
   erase({.uid = child.uid, .id = child.spec->spec.id, .spec = current_spec(child), .only_if_unsaved = true});
 }
 
 void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
-  withdrawing_.erase(uid);
+  unanswered_.withdrawals.erase(uid);
   const auto* child = registry_.find(uid);
   if (outcome == store::Outcome::done) {
     registry_sync_.remove_spec(uid);
@@ -214,7 +214,7 @@ void Durables::on_going(const Child& child) {
 
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
-  editing_.insert(child.uid);
+  unanswered_.edits.insert(child.uid);
   ctx_.emit(effect::AskStore{store::Edit{child.uid, current_spec(child)}});
 }
 
@@ -242,11 +242,11 @@ void Durables::on(event::StoreAnswered& answered) {
   }
   if (const auto* erased = std::get_if<store::Erase>(&answered.request)) {
     if (erased->only_if_unsaved) return on_withdrawn(erased->uid, answered.answer.outcome);
-    if (erasing_.erase(erased->uid) != 0) events_.on_erase_answered(erased->uid);
+    if (unanswered_.erasures.erase(erased->uid) != 0) events_.on_erase_answered(erased->uid);
     return;
   }
   if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
-    editing_.extract(edit->uid);
+    unanswered_.edits.extract(edit->uid);
     return events_.on_edit_stored();
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);

@@ -83,7 +83,7 @@ class Durables {
   /// Removes a child whose first start has failed, unless it has saved anything. Only the store knows that:
   /// another node may run it as a replica, or may have taken it over in a network partition.
   void withdraw(const Child& child);
-  bool is_withdrawing(const Uid& uid) const { return withdrawing_.contains(uid); }
+  bool is_withdrawing(const Uid& uid) const { return unanswered_.withdrawals.contains(uid); }
   /// It is removed, by whichever node.
   void on_going(const Child& child);
   /// It goes on from its state as this one, which has another spec.
@@ -91,9 +91,11 @@ class Durables {
   /// Somebody has changed its metadata.
   void on_edited(const Child& child);
   /// And the store does not have that yet.
-  bool is_editing(const Uid& uid) const { return editing_.contains(uid); }
+  bool is_editing(const Uid& uid) const { return unanswered_.edits.contains(uid); }
   /// Removed, but not yet in the store: it might come back.
-  bool is_erasing(const Uid& uid) const { return !erasing_.empty() && erasing_.contains(uid); }
+  bool is_erasing(const Uid& uid) const {
+    return !unanswered_.erasures.empty() && unanswered_.erasures.contains(uid);
+  }
   /// The store let its worker here not go on.
   void on_displaced(const LocalChild& child, const event::WorkerDown& down);
   /// They have one id, and the store keeps one of them. Who starts the other one is told; but perhaps nobody
@@ -173,9 +175,12 @@ class Durables {
   };
   std::map<NodeId, Stranger> strangers_{};
   std::map<Uid, std::string> unreadable_{};  ///< ids of living rows
-  std::set<Uid> erasing_{};
-  std::set<Uid> withdrawing_{};
-  std::multiset<Uid> editing_{};
+  struct UnansweredWrites {
+    std::set<Uid> erasures{};
+    std::set<Uid> withdrawals{};
+    std::multiset<Uid> edits{};
+  };
+  UnansweredWrites unanswered_{};
   AwaitedErasures awaited_{};
   Vacancies vacancies_{};
   std::set<Uid> judged_{};  ///< of judge_rivals()
