@@ -1,6 +1,7 @@
 // A worker whose code can go wrong in every way, and what tests need to see its host.
 #pragma once
 
+#include <fcntl.h>
 #include <sys/wait.h>
 #include <unistd.h>
 
@@ -12,6 +13,7 @@
 #include <stdexcept>
 #include <string>
 
+#include "core/runtime/hosts/host_frames.hpp"
 #include "processhub/processhub.hpp"
 #include "tests/support/counter_messages.hpp"
 
@@ -33,10 +35,20 @@ struct Pid {
   return outer[0] == 1 ? 0 : overflow_stack(frame) + frame[1];
 }
 
+/// The crash handler will write its stack to a full pipe.
+inline void block_crash_handler() {
+  int ends[2]{};
+  if (::pipe(ends) != 0) std::abort();
+  const std::string filling(static_cast<std::size_t>(::fcntl(ends[1], F_GETPIPE_SZ)), 'x');
+  if (::write(ends[1], filling.data(), filling.size()) < 0) std::abort();
+  ::dup2(ends[1], runtime::host::kSharedFd);
+}
+
 [[gnu::noinline]] inline void commit_fault(std::string_view kind) {
   static void* volatile kept = nullptr;
   if (kind == "segv")
     *static_cast<volatile int*>(reinterpret_cast<void*>(std::uintptr_t{16} + kind.empty())) = 1;
+  if (kind == "block_crash_handler") block_crash_handler();
   if (kind == "abort") std::abort();
   if (kind == "exit") std::exit(3);
   if (kind == "overflow") overflow_stack("");

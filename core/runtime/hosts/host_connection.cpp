@@ -76,9 +76,11 @@ void HostConnection::check_wait() {
   if (waited_ < HostProcess::kPollInterval) return;
   if (process_->has_ended()) throw HostGone();  // a process that it has started holds the socket open
   const bool may_load = loads_ && load_deadline_ >= handler_deadline_;
-  if (const auto deadline = may_load ? load_deadline_ : handler_deadline_; waited_ >= deadline)
+  if (const auto deadline = may_load ? load_deadline_ : handler_deadline_; waited_ >= deadline) {
+    if (process_->has_crashed()) throw HostGone();  // an abort would replace its cause and its stack
     throw HostStalled("did not answer within " + std::to_string(deadline.count()) +
                       (may_load ? " ms (host_load_deadline)" : " ms (handler_deadline)"));
+  }
   if (watch_) watch_(waited_);
 }
 

@@ -44,6 +44,8 @@ class HostProcess {
   virtual host::ByteStream& socket() = 0;
   virtual void close_socket() = 0;
   virtual bool has_ended() const = 0;
+  /// Its crash handler has begun, and may still be writing the stack.
+  virtual bool has_crashed() const = 0;
   /// Asks the process to write its stack and to end.
   virtual void abort() = 0;
   /// Waits at most `patience` for the process to end, and then kills it.

@@ -59,6 +59,7 @@ class SimHostProcess final : public runtime::HostProcess, private runtime::HostP
   runtime::host::ByteStream& socket() override { return node_end_; }
   void close_socket() override { to_host_.close(); }
   bool has_ended() const override { return to_node_.is_closed(); }
+  bool has_crashed() const override { return remains_.progress.blamed != 0; }
   void abort() override { crash("SIGABRT", main_object_); }
   Remains end(std::chrono::milliseconds patience) override;
 

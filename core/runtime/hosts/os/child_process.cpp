@@ -202,6 +202,11 @@ bool ChildProcess::has_ended() const {
   return is_wrapped() ? ::poll(&exit, 1, 0) > 0 : child_has_ended();
 }
 
+bool ChildProcess::has_crashed() const {
+  std::uint64_t blamed = 0;
+  return ::pread(shared_.get(), &blamed, sizeof blamed, offsetof(host::Progress, blamed)) > 0 && blamed != 0;
+}
+
 void ChildProcess::abort() {
   if (!has_ended()) ::kill(pid(), SIGABRT);
 }

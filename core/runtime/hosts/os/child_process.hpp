@@ -29,6 +29,7 @@ class ChildProcess final : public HostProcess, private host::ByteStream {
   host::ByteStream& socket() override { return *this; }
   void close_socket() override { socket_ = host::SocketStream(); }
   bool has_ended() const override;
+  bool has_crashed() const override;
   void abort() override;
   Remains end(std::chrono::milliseconds patience) override;
 

@@ -150,6 +150,16 @@ TEST_CASE("hosts: none outlives its hub or stays as a zombie, also if it loops o
   }
 }
 
+TEST_CASE("host crash: a crash handler that outlasts handler_deadline is no stall") {
+  HostedHub node([](HubConfig& c) { c.handler_deadline = 700ms; });  // the handler gives up after a second
+  node.start({.id = "a"});
+  REQUIRE(node.hub->call<void>("a", Fault{"block_crash_handler"}, kPatience).get());
+  const auto why = node.crash("a", "segv").message;
+  CHECK_MESSAGE(why.find("handler_deadline") == std::string::npos, why);
+  // ThreadSanitizer holds back the handler's alarm, so the node kills the host.
+  if (!kThreadSanitized) CHECK_MESSAGE(why.find("SIGSEGV") != std::string::npos, why);
+}
+
 TEST_CASE("hosts: who is blamed") {
   using runtime::blame_for;
   constexpr auto kNobody = runtime::host::Progress::kNobody;
