@@ -63,7 +63,6 @@ WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint + 1)sql";
   });
 }
 
-/// One statement sees the rows as they were before it: the record goes over while its old row loses it.
 /// With the same limits as processhub_judge.
 void lock_change_feed(Connection& db) {
   db.await_standby();
@@ -89,6 +88,7 @@ WHERE NOT EXISTS (SELECT FROM processhub_children WHERE uid = $10 AND revision <
   });
 }
 
+/// One statement sees the rows as they were before it: the record goes over while its old row loses it.
 void single(const Statements& out, const Renew& renew) {
   constexpr const char* kSql = R"sql(
 WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND
