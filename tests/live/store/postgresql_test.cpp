@@ -395,6 +395,9 @@ TEST_CASE("postgresql: batches that meet on the same rows, in any order, do not 
           doctest::skip(!is_here())) {
   namespace store = processhub::store;
   const Server server;
+  // A slow commit also exceeds the lock timeout of 100 ms, and the store's queue then retries the batch. So
+  // that timeout proves nothing, and the server must detect a deadlock before it.
+  server.set("deadlock_timeout", "1ms");
   std::vector<store::Request> claims;
   std::vector<store::Request> saves;
   for (std::uint64_t n = 1; n <= 100; ++n) {
@@ -405,9 +408,11 @@ TEST_CASE("postgresql: batches that meet on the same rows, in any order, do not 
   const auto first_error = [&](std::vector<store::Request> batch, unsigned seed) {
     const auto backend = store::open_postgresql(server.where(), "probe");
     std::mt19937 random(seed);
-    for (int round = 0; round < 50; ++round) {
+    for (int finished = 0; finished < 50;) {
       std::shuffle(batch.begin(), batch.end(), random);
-      if (const auto done = backend.value()->carry_out(batch); !done) return done.error().message;
+      const auto done = backend.value()->carry_out(batch);
+      if (!done && done.error().message != "it waits for a lock") return done.error().message;
+      if (done) ++finished;
     }
     return std::string();
   };
