@@ -32,12 +32,6 @@ class Family : public LedgerCluster {
     comes_to_rest();
     REQUIRE(book(node, "child") == "1");
   }
-  /// How many entries it has then, or the error.
-  std::string book(const std::string& node, const std::string& id) {
-    const auto& call = begin_booking(node, id, 20s);
-    REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
-    return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
-  }
   void only_a_is_back() {
     for (const auto& name : kNodes) cluster.crash(name);
     cluster.add_node("a", {});

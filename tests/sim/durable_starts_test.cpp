@@ -29,12 +29,6 @@ class Starts : public LedgerCluster {
     REQUIRE(cluster.run_until([&] { return !cluster.workers().activations.empty(); }, 1s));
     return std::string(cluster.workers().activations.front().node.name());
   }
-  /// The number of its entries after the booking, or the error.
-  std::string book(const std::string& node) {
-    const auto& call = begin_booking(node, "child", 20s);
-    REQUIRE(cluster.run_until([&] { return call.done(); }, 30s));
-    return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
-  }
   std::string outcome(const Operation& start) {
     REQUIRE(cluster.run_until([&] { return start.done(); }, 70s));
     const auto& error = start.started.children.at(0).error;
@@ -50,7 +44,7 @@ TEST_CASE("durable starts: a failed start frees the id") {
     Starts starts(1);
     CHECK(starts.outcome(starts.start(origin, "broken")) == "start_failed");
     CHECK(starts.outcome(starts.start(origin)) == "started");
-    CHECK(starts.book(origin) == "1");
+    CHECK(starts.book(origin, "child") == "1");
     starts.comes_to_rest();
   }
 }
@@ -75,12 +69,12 @@ TEST_CASE("durable starts: a failed start spares a child that was taken over in 
     REQUIRE(cluster.run_until([&] { return !cluster.workers().activations.front().live(); }, 1s));
     cluster.faults().worker.start_failure = 0;
     REQUIRE(cluster.run_until([&] { return cluster.node(others[1]).registry().contains("child"); }, 10s));
-    REQUIRE(starts.book(others[1]) == "1");
+    REQUIRE(starts.book(others[1], "child") == "1");
     cluster.store()->cut_off.clear();
     cluster.heal_all();
     CHECK(starts.outcome(start) == "started");
     starts.comes_to_rest();
-    CHECK(starts.book(origin) == "2");
+    CHECK(starts.book(origin, "child") == "2");
   }
 }
 

@@ -34,6 +34,12 @@ class LedgerCluster {
   const Operation& begin_booking(const std::string& caller, const std::string& id, Duration timeout) {
     return cluster.call(caller, id, "book", "@" + std::to_string(++bookings_), timeout);
   }
+  /// Waits for a booking. Returns the number of the ledger's entries, or the error code.
+  std::string book(const std::string& caller, const std::string& id) {
+    const auto& call = begin_booking(caller, id, std::chrono::seconds(20));
+    REQUIRE(cluster.run_until([&] { return call.done(); }, std::chrono::seconds(30)));
+    return call.ok() ? std::string(call.answer) : std::string(to_string(call.error->code));
+  }
 
   SimCluster cluster;
 

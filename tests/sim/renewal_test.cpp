@@ -52,7 +52,7 @@ class Shop : public LedgerCluster {
     }
   }
   void book_on_all(const std::string& caller) {
-    for (const auto& id : kDeclared) book(caller, id), book(caller, "of-" + id);
+    for (const auto& id : kDeclared) track_booking(caller, id), track_booking(caller, "of-" + id);
   }
   void book_for(Duration time, const std::vector<std::string>& callers) {
     for (const auto end = cluster.now() + time; cluster.now() < end; cluster.run_for(2ms))
@@ -80,7 +80,7 @@ class Shop : public LedgerCluster {
   }
 
  private:
-  void book(const std::string& caller, const std::string& id) {
+  void track_booking(const std::string& caller, const std::string& id) {
     calls_[id].push_back(&begin_booking(caller, id, 60s));
   }
 
