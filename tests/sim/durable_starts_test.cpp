@@ -1,4 +1,5 @@
-// A failed start removes a durable child only if the child has saved nothing on any node.
+// Starts that fail, are stopped or have a rival. A failed start removes a durable child only if the child has
+// saved nothing on any node.
 #include <doctest/doctest.h>
 
 #include <algorithm>
@@ -45,6 +46,53 @@ TEST_CASE("durable starts: a failed start frees the id") {
     CHECK(starts.outcome(starts.start(origin, "broken")) == "start_failed");
     CHECK(starts.outcome(starts.start(origin)) == "started");
     CHECK(starts.book(origin, "child") == "1");
+    starts.comes_to_rest();
+  }
+}
+
+TEST_CASE("durable starts: overlapping ensures that fail free the id") {
+  for (const auto& second_origin : kNodes) {
+    CAPTURE(second_origin);
+    Starts starts(1);
+    const auto ensure = [&](const std::string& origin) {
+      return &starts.cluster.start(origin, {{.id = "child", .type = "broken", .durable = true}},
+                                   {.ensure = true});
+    };
+    for (const auto* one : {ensure("a"), ensure("a"), ensure(second_origin)})
+      CHECK(starts.outcome(*one) != "started");
+    starts.comes_to_rest();
+    CHECK(starts.outcome(starts.start("a")) == "started");
+  }
+}
+
+TEST_CASE("durable starts: a start that another node stops ends with `stopped`, durable or not") {
+  for (const bool durable : {false, true}) {
+    CAPTURE(durable);
+    Starts starts(1);
+    auto& cluster = starts.cluster;
+    cluster.faults().worker.start_max = 2s;
+    const auto& start = cluster.start("a", {{.id = "child", .type = "ledger", .durable = durable}});
+    REQUIRE(cluster.run_until([&] { return cluster.node("b").registry().contains("child"); }, 1s));
+    cluster.stop("b", protocol::event::Select::ids, {"child"});
+    CHECK(starts.outcome(start) == "stopped");
+    starts.comes_to_rest();
+  }
+}
+
+TEST_CASE("durable starts: a rival that only the store knows counts as started") {
+  for (const bool ensure : {false, true}) {
+    CAPTURE(ensure);
+    Starts starts(1);
+    auto& cluster = starts.cluster;
+    cluster.split({"a"}, {"b", "c"});
+    cluster.run_for(30s);
+    REQUIRE(starts.outcome(starts.start("b")) == "started");
+    REQUIRE(!cluster.node("a").registry().contains("child"));
+    const auto& late = cluster.start("a", {{.id = "child", .type = "ledger", .durable = true}},
+                                     {.timeout = 60s, .ensure = ensure});
+    cluster.run_for(2s);
+    cluster.heal_all();
+    CHECK(starts.outcome(late) == (ensure ? "started" : "already_started"));
     starts.comes_to_rest();
   }
 }

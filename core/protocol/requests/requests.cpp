@@ -156,8 +156,10 @@ void Requests::ensure_again(std::uint32_t id, Op& op) {
   op.publication = 0;
   op.start.published.clear();
   for (const auto at : std::exchange(op.start.again, {})) {
-    if (op.items[at].done) continue;
     const auto before = op.items[at].uid;
+    // One removal can be reported several times, and the item may have its next child by now.
+    if (const auto* child = registry_.find(before); op.items[at].done || (child != nullptr && child->spec))
+      continue;
     op.index.erase(before);
     detach(id, op.items[at]);
     auto kept = op.start.kept.extract(at);
@@ -167,7 +169,9 @@ void Requests::ensure_again(std::uint32_t id, Op& op) {
     } else if (kept) {
       create_item(id, op, at, std::move(kept.mapped()));
     } else {
-      op.item_done(at, Error{ErrorCode::stopped, "'" + op.id_of(at) + "' was stopped before it ran"});
+      op.item_done(at, Error{ErrorCode::stopped, "'" + op.id_of(at) +
+                                                     "' was stopped before it ran, or a concurrent start of "
+                                                     "it won and then failed"});
     }
   }
 }

@@ -48,7 +48,7 @@ class Requests {
   /// That request has found the child of each of its ids.
   bool has_begun(std::uint32_t op) const { return !open_.all.contains(op) || open_.all.at(op).begun; }
   /// The store has reported what it knows of the ids that were looked for.
-  void on_looked_for() { stops_.on_looked_for(); }
+  void on_looked_for();
   void on_acknowledged() { recheck_acks_ = true; }
   void on_view_changed();
   /// The answer to OwnerSelector::ask_for_places() with this number.
@@ -62,8 +62,8 @@ class Requests {
   /// Makes a spec and its dot; the caller has checked it. Null if no node may own it;
   /// then the spec is not taken.
   Child* create(ChildSpec&& spec, std::uint32_t op, bool here = false);
-  /// What keeps every node from running it; of a child that create() has not taken.
   Uid new_uid() { return {ctx_.self(), ++last_counter_}; }
+  /// What keeps every node from running it; of a child that create() has not taken.
   std::string why_nobody(const ChildSpec& spec) const;
   /// It has the form of one, and no child has this id.
   bool is_entity(std::string_view id) const { return stops_.is_entity(id); }
@@ -86,6 +86,7 @@ class Requests {
   void ensure_again(std::uint32_t id, Op& op);
   void look_at(std::uint32_t id, Child& child);
   void on_starting_changed(Op& op, std::size_t item, const Child& child);
+  void on_starting_removed(Op& op, std::size_t item);
   std::uint64_t confirmed() const;
   bool copies_confirmed(const Op& op) const;
   void let_go(Op& op);

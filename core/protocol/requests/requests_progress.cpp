@@ -48,11 +48,7 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
       return op.item_done(item, Error{ErrorCode::start_failed, failure->second});
     if (!durables_.on() && child.value->version == 0) return;  // another node is withdrawing it
   }
-  if (!child.spec) {
-    if (op.start.options.ensure) return op.start.again.push_back(item);
-    return op.item_done(item,
-                        Error{ErrorCode::already_started, "another start of '" + op.id_of(item) + "' won"});
-  }
+  if (!child.spec) return on_starting_removed(op, item);
   if (followed ? child.value->failed : child.value->quarantined())
     return op.item_done(item, Error{ErrorCode::start_failed, child.value->why});
   const auto running =
@@ -63,6 +59,31 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
     return runs(e) && e.role != Role::passive;
   }) != nullptr;
   if (running > 0 && running >= wanted && stored) op.item_done(item, std::nullopt);
+}
+
+/// The child has lost against another one with its id, or another node has stopped it.
+void Requests::on_starting_removed(Op& op, std::size_t item) {
+  const auto& id = op.id_of(item);
+  const bool has_rival = registry_.winner(id) != nullptr;
+  // The store can refuse a durable child for a rival that this node does not know yet.
+  if (!has_rival && !op.items[item].followed && durables_.look_for(id)) {
+    op.start.awaits_store = true;
+  } else if (op.start.options.ensure) {
+    op.start.again.push_back(item);
+  } else if (has_rival) {
+    op.item_done(item, Error{ErrorCode::already_started, "another start of '" + id + "' won"});
+  } else {
+    op.item_done(item, Error{ErrorCode::stopped, "stopped before it ran"});
+  }
+}
+
+void Requests::on_looked_for() {
+  stops_.on_looked_for();
+  for (auto& [id, op] : open_.all) {
+    if (!std::exchange(op.start.awaits_store, false)) continue;
+    op.pass.rechecked = 0;
+    open_.touched.push_back(id);
+  }
 }
 
 void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
