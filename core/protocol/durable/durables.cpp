@@ -218,6 +218,33 @@ void Durables::on_edited(const Child& child) {
   ctx_.emit(effect::AskStore{store::Edit{child.uid, current_spec(child)}});
 }
 
+bool Durables::lacks_store(NodeId member) const {
+  const auto found = membership_.members().find(member);
+  if (found == membership_.members().end()) return false;
+  const auto& types = found->second.record.types;
+  return types && !offers_store(types);
+}
+
+/// Null unless the child lives and this node is its first owner.
+const Child* Durables::find_owned(const Uid& uid) const {
+  const auto* child = registry_.find(uid);
+  if (child == nullptr || !child->spec || child->owners().empty()) return nullptr;
+  return child->owners()[0] == ctx_.self() ? child : nullptr;
+}
+
+void Durables::store_removals_of(NodeId member, const SpecDelta& delta) {
+  if (!on() || delta.removed.empty() || !lacks_store(member)) return;
+  for (const auto& uid : delta.removed)
+    if (const auto* child = find_owned(uid)) on_removing(*child);
+}
+
+void Durables::store_edits_of(NodeId member, const SpecDelta& delta) {
+  if (!on() || delta.values.empty() || !lacks_store(member)) return;
+  for (const auto& [uid, value] : delta.values)
+    if (const auto* child = find_owned(uid); child != nullptr && value.noted.writer == member)
+      on_edited(*child);
+}
+
 void Durables::renew(const Child& child, const SpecRecord& heir) {
   ctx_.emit(effect::AskStore{store::Renew{child.uid, heir.uid, stored_spec(heir)}});
 }

@@ -96,6 +96,10 @@ class Durables {
   bool is_erasing(const Uid& uid) const {
     return !unanswered_.erasures.empty() && unanswered_.erasures.contains(uid);
   }
+  /// A member without a store cannot write its removals and edits, so each child's first owner does. The
+  /// first function is called before the registry applies the publication, the second after it.
+  void store_removals_of(NodeId member, const SpecDelta& delta);
+  void store_edits_of(NodeId member, const SpecDelta& delta);
   /// The store let its worker here not go on.
   void on_displaced(const LocalChild& child, const event::WorkerDown& down);
   /// They have one id, and the store keeps one of them. Who starts the other one is told; but perhaps nobody
@@ -117,6 +121,8 @@ class Durables {
   static constexpr Duration kSlow = std::chrono::seconds(1);
 
   bool is_silent() const { return asked_at_ != kNever && ctx_.now - asked_at_ >= kPatience; }
+  bool lacks_store(NodeId member) const;
+  const Child* find_owned(const Uid& uid) const;
   void judge_reach();
   void fence_reads();
   void note_refused(const std::vector<store::Refused>& refused);

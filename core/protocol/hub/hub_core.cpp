@@ -55,6 +55,7 @@ void restore_registry(Parts& hub) {
     const auto content = std::exchange(*file, {});
     hub.registry_sync.restore(content);
     if (!content.changes.added.empty()) hub.membership.await_former_members();
+    if (content.lacks_store && !hub.durables.on()) hub.families.await_missing_parents();
     hub.ctx.log(LogPart::children, LogLevel::info,
                 "restored " + children_text(content.changes.added.size()) + " from registry_file " +
                     hub.ctx.config.registry_file);

@@ -40,17 +40,25 @@ void Families::note_lost(const std::string& parent, Time due) {
   look_due_ = std::min(look_due_, due);
 }
 
+void Families::await_missing_parents() {
+  for (const auto& [parent, children] : registry_.parents())
+    if (registry_.winner(parent) == nullptr) awaited_.insert(parent);
+}
+
 /// News of the two may come in any order, and be repaired late.
 void Families::on_inserted(const std::vector<std::string>& ids) {
-  for (const auto& id : ids) durables_.stopped().remove(id);
+  for (const auto& id : ids) {
+    durables_.stopped().remove(id);
+    awaited_.erase(id);
+  }
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
   const auto patience = 2 * Duration(ctx_.config.sync_interval) + std::chrono::seconds(1);
   for (const auto& id : ids) {
     const auto* child = registry_.winner(id);
     if (child == nullptr) continue;
     const auto& parent = child->spec->spec.kind->parent;
-    if (!parent.empty() && registry_.winner(parent) == nullptr && !lost_.contains(parent))
-      note_lost(parent, ctx_.now + patience);
+    if (parent.empty() || registry_.winner(parent) != nullptr) continue;
+    if (!lost_.contains(parent) && !awaited_.contains(parent)) note_lost(parent, ctx_.now + patience);
   }
 }
 

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -23,6 +24,9 @@ class Families {
   /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs. If
   /// it was not up, it is a start that fails.
   void on_crashed(const std::string& parent, bool was_up);
+  /// For a node that cannot ask the store: the parents that are missing now may be durable, so their children
+  /// do not end here until the parent has appeared.
+  void await_missing_parents();
   /// These have become live.
   void on_inserted(const std::vector<std::string>& ids);
   /// These have ceased to be.
@@ -42,6 +46,7 @@ class Families {
   RegistrySync& registry_sync_;
   Durables& durables_;
   std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
+  std::set<std::string> awaited_{};
   Time look_due_{kNever};
 };
 

@@ -65,9 +65,10 @@ SimNode& SimCluster::add_node(const std::string& name, const std::vector<std::st
   config.seeds.clear();
   for (const auto& seed : seeds) config.seeds.push_back(router_endpoint(seed));
   if (adjust) adjust(config);
+  const auto store = without_store_.contains(name) ? nullptr : store_;
   const SimNode::Services services{
-      scheduler_, network_,      faults_, log_,   options_.make_core,          options_.classes.get(),
-      *this,      options_.lean, pools_,  store_, next_version_.contains(name)};
+      scheduler_, network_,      faults_, log_,  options_.make_core,          options_.classes.get(),
+      *this,      options_.lean, pools_,  store, next_version_.contains(name)};
   auto& slot = nodes_[name];
   if (slot) retired_.push_back(std::move(slot));
   slot =

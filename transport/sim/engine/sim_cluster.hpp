@@ -88,6 +88,8 @@ class SimCluster : private NodeObserver {
   void jump_clock(std::string_view name, Duration ahead);
   /// A node of this name, added later, speaks the next version of the protocol (see next_version.hpp).
   void speaks_next_version(const std::string& name) { next_version_.insert(name); }
+  /// A node of this name, added later, has no store. Only nodes with `classes` tell their peers that.
+  void omit_store(const std::string& name) { without_store_.insert(name); }
   void cut(std::string_view from, std::string_view to);  ///< one way
   void cut_both(std::string_view a, std::string_view b);
   /// Cuts every pair of the two groups, both ways.
@@ -152,6 +154,7 @@ class SimCluster : private NodeObserver {
   std::shared_ptr<protocol::SharedPools> pools_{};  ///< of a lean cluster
   std::shared_ptr<SharedStore> store_{};
   std::set<std::string> next_version_{};
+  std::set<std::string> without_store_{};
   Faults faults_;
   Rng rng_;
   Scheduler scheduler_{};

@@ -16,6 +16,7 @@ void RegistrySaver::start() {
 }
 
 void RegistrySaver::note_changed(Child& child) {
+  if (child.durable() && ctx_.identity.store.empty()) lacks_store_ = true;
   if (child.unsaved || !child.spec || !is_ordinary(*child.spec)) return;
   child.unsaved = true;
   changed_.push_back(child.uid);
@@ -49,6 +50,7 @@ void RegistrySaver::begin_round() {
   auto seen = registry_.restored_seen();
   seen.merge(registry_.seen().snapshot());
   round.update.seen = seen.snapshot();
+  round.update.lacks_store = lacks_store_;
   saved_seen_digest_ = seen_digest();
   due_ = kNever;
 }

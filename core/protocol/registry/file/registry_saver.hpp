@@ -52,6 +52,7 @@ class RegistrySaver {
   const Context& ctx_;
   Registry& registry_;
   bool is_on_ = false;
+  bool lacks_store_ = false;
   Fifo<Uid> changed_{};  ///< the children that have `unsaved` set, unless they are in the round
   SpecDelta others_{};   ///< removals and static values
   std::uint64_t saved_seen_digest_ = 0;

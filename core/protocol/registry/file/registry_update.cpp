@@ -10,6 +10,7 @@ constexpr std::string_view kSpecRow = "spec/";
 constexpr std::string_view kValueRow = "value/";
 constexpr std::string_view kStaticRow = "static/";
 constexpr std::string_view kSeenRow = "seen";
+constexpr std::string_view kLacksStoreRow = "lacks_store";
 
 std::string row_key(std::string_view kind, const std::string& name) { return std::string(kind) + name; }
 
@@ -38,6 +39,7 @@ void add_rows(const RegistryUpdate& update, RegistryRows& rows) {
   for (const auto& uid : changes.removed)
     for (const auto kind : {kSpecRow, kValueRow}) rows[row_key(kind, uid.str())] = std::nullopt;
   rows[std::string(kSeenRow)] = encode_row(update.seen);
+  if (update.lacks_store) rows[std::string(kLacksStoreRow)] = encode_row(true);
 }
 
 bool read_row(std::string_view key, std::string_view value, RegistryUpdate& content) {
@@ -45,6 +47,7 @@ bool read_row(std::string_view key, std::string_view value, RegistryUpdate& cont
   if (key.starts_with(kSpecRow)) return decode_row(value, changes.added.emplace_back());
   if (key.starts_with(kValueRow)) return decode_row(value, changes.values.emplace_back());
   if (key.starts_with(kStaticRow)) return decode_row(value, changes.statics.emplace_back());
+  if (key == kLacksStoreRow) return decode_row(value, content.lacks_store);
   return key == kSeenRow && decode_row(value, content.seen);
 }
 

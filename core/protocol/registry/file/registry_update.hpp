@@ -16,6 +16,8 @@ struct RegistryUpdate {
   SpecDelta changes{};
   /// An ordinary child with one of these dots is in the file after this update, or it has been removed.
   std::vector<SeenDots> seen{};
+  /// The node has no store, but has known a durable child. Once set, it stays in the file.
+  bool lacks_store = false;
 };
 
 /// By key. No value: the row is deleted.

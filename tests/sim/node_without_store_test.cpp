@@ -1,0 +1,98 @@
+// A member without a store, as in a rolling restart that adds one, among members that run durable children.
+#include <doctest/doctest.h>
+
+#include <chrono>
+#include <memory>
+#include <string>
+
+#include "processhub/worker.hpp"
+#include "transport/sim/engine/sim_cluster.hpp"
+#include "transport/sim/machine/sim_store.hpp"
+
+namespace node_without_store_test {
+
+using namespace processhub;
+using namespace processhub::sim;
+using namespace std::chrono_literals;
+
+namespace {
+
+struct Plain : Worker {
+  int& state() { return value; }
+  int value = 0;
+};
+
+/// Only the node "a" has no store.
+struct Mixed {
+  explicit Mixed(const std::string& registry_file = {}) : cluster(options(registry_file)) {
+    cluster.omit_store("a");
+    for (const auto* name : {"a", "b", "c"}) cluster.add_node(name, {"a", "b", "c"});
+    cluster.run_for(5s);
+  }
+  static ClusterOptions options(const std::string& registry_file) {
+    ClusterOptions out{.classes = std::make_shared<UserClasses>(), .store = true};
+    out.classes->types.add<Plain>("plain");
+    out.config.registry_file = registry_file;
+    return out;
+  }
+  void await(const Operation& operation) {
+    REQUIRE(cluster.run_until([&] { return operation.done(); }, 20s));
+    REQUIRE(operation.ok());
+  }
+  void kill_all() {
+    for (const auto* name : {"a", "b", "c"}) cluster.crash(name);
+  }
+  void restart_for_a_minute(const char* name) {
+    cluster.restart(name);
+    cluster.run_for(1min);
+  }
+  bool lists(const char* node, const char* id) { return cluster.node(node).registry().contains(id); }
+
+  SimCluster cluster;
+};
+
+}  // namespace
+
+TEST_CASE("node without a store: its stops and edits reach the store at once") {
+  Mixed mixed;
+  auto& cluster = mixed.cluster;
+  for (const auto* id : {"stopped", "edited"})
+    mixed.await(cluster.start("a", {{.id = id, .type = "plain", .durable = true}}));
+  mixed.await(cluster.metadata("a", "edited", {{"owner", "ops"}}));
+  mixed.await(cluster.stop("a", protocol::event::Select::ids, {"stopped"}));
+  cluster.run_for(50ms);
+  mixed.kill_all();
+  mixed.restart_for_a_minute("b");
+  CHECK(!mixed.lists("b", "stopped"));
+  REQUIRE(mixed.lists("b", "edited"));
+  CHECK(cluster.node("b").registry().at("edited")->spec->spec.kind->metadata == Metadata{{"owner", "ops"}});
+}
+
+TEST_CASE("node without a store: it keeps the restored children of a durable parent that it cannot know") {
+  Mixed mixed("simulated");
+  auto& cluster = mixed.cluster;
+  mixed.await(cluster.start("b", {{.id = "parent", .type = "plain", .durable = true},
+                                  {.id = "child", .type = "plain", .parent = "parent"}}));
+  cluster.run_for(1s);
+  mixed.kill_all();
+  mixed.restart_for_a_minute("a");
+  cluster.crash("a");
+  mixed.restart_for_a_minute("a");
+  mixed.restart_for_a_minute("b");
+  for (const auto* node : {"a", "b"}) CHECK((mixed.lists(node, "parent") && mixed.lists(node, "child")));
+  mixed.await(cluster.stop("a", protocol::event::Select::ids, {"parent"}));
+  CHECK(!mixed.lists("a", "child"));
+}
+
+TEST_CASE("node without a store: with no durable child anywhere, it ends restored orphans") {
+  Mixed mixed("simulated");
+  mixed.await(mixed.cluster.start("b", {{.id = "parent", .type = "plain", .restart = Restart::temporary},
+                                        {.id = "child", .type = "plain", .parent = "parent"}}));
+  mixed.cluster.run_for(1s);
+  mixed.kill_all();
+  mixed.cluster.restart("a");
+  REQUIRE(mixed.cluster.run_until([&] { return mixed.lists("a", "child"); }, 10s));
+  CHECK(mixed.cluster.run_until([&] { return !mixed.lists("a", "child"); }, 1min));
+}
+
+}  // namespace node_without_store_test
