@@ -20,6 +20,7 @@ namespace {
 
 constexpr std::int64_t kRowFileApplication = 0x50487267;  // "PHrg"
 constexpr std::int64_t kRowFileFormat = 1;                // docs/durable-format.md has all of them
+constexpr const char* kNoRowFile = "is not a registry file, or its header is damaged";
 
 /// The file's checksum is the sum of these, so a transaction updates it without reading other rows.
 std::uint64_t row_checksum(std::string_view key, std::string_view value) {
@@ -68,7 +69,7 @@ std::optional<std::uint64_t> read_all_rows(Sqlite& db, const std::string& hub_id
   return checksum;
 } catch (const SqliteError& error) {
   const int code = error.code() & 0xff;
-  if (code == SQLITE_NOTADB) throw std::runtime_error("is not a registry file, or its header is damaged");
+  if (code == SQLITE_NOTADB) throw std::runtime_error(kNoRowFile);
   if (code == SQLITE_CORRUPT || code == SQLITE_ERROR) throw damaged_file(error.what());
   throw;
 }
@@ -80,6 +81,12 @@ void create_row_tables(Sqlite& db, const std::string& hub_id) {
     PRAGMA application_id = 0x50487267; PRAGMA user_version = 1)");
   Statement(db, "INSERT INTO about VALUES (?, 0)").with(hub_id).run();
   db.run("COMMIT");
+}
+
+/// SQLite takes a file of one byte for an empty database, and overwrites it.
+const std::string& refuse_single_byte(const std::string& path) {
+  if (std::error_code none; std::filesystem::file_size(path, none) == 1) throw std::runtime_error(kNoRowFile);
+  return path;
 }
 
 /// Only for its owner, because args can hold secrets. SQLite gives the log the same permissions.
@@ -107,7 +114,8 @@ FileLock lock_row_file(const std::string& path) {
 }  // namespace
 
 struct RowFile::Open {
-  explicit Open(const std::string& path) : lock(lock_row_file(path)), db(create_private_file(path)) {}
+  explicit Open(const std::string& path)
+      : lock(lock_row_file(path)), db(create_private_file(refuse_single_byte(path))) {}
 
   FileLock lock;  ///< until its descriptor is closed
   Sqlite db;
@@ -116,6 +124,7 @@ struct RowFile::Open {
 
 void RowFile::check(const std::string& path, const std::string& hub_id, const ReadRow& read_row) {
   if (!std::filesystem::exists(path)) return;
+  refuse_single_byte(path);
   // When it closes, a reader leaves behind the log that it made, and a writer copies one that it found.
   Sqlite db(path, std::filesystem::exists(path + "-wal") ? SQLITE_OPEN_READONLY : SQLITE_OPEN_READWRITE);
   read_all_rows(db, hub_id, read_row);

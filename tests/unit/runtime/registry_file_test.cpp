@@ -83,9 +83,11 @@ TEST_CASE_FIXTURE(HubWithFile, "registry file: one that is in use, foreign or da
   CHECK(is_refused_as("is damaged"));
   std::ofstream(given.registry_file, std::ios::binary) << good.substr(0, good.size() / 2);
   CHECK(is_refused_as("is damaged"));
-  std::ofstream(given.registry_file) << "name = a\n";
-  CHECK(is_refused_as("is not a registry file"));
-  CHECK(content_of_file(given.registry_file) == "name = a\n");
+  for (const std::string text : {"name = a\n", "S"}) {
+    std::ofstream(given.registry_file) << text;
+    CHECK(is_refused_as("is not a registry file"));
+    CHECK(content_of_file(given.registry_file) == text);
+  }
   given.store = "sqlite:" + (given.registry_file = folder / "store");
   CHECK(refusal().starts_with("registry_file: " + given.registry_file));
 }
