@@ -202,10 +202,10 @@ void StaticChildren::list(const FileChanges& found, std::vector<Concern>& out) {
   };
   std::string text;
   if (found.changed.count > 0)
-    text = named(found.changed) + " run with a spec that differs from this node's config file";
+    text = "the spec of " + named(found.changed) + " differs from this node's config file";
   if (found.removed.count > 0)
-    text += (text.empty() ? "" : ", ") + named(found.removed) +
-            " still run, but are no longer in any node's config file";
+    text += std::string(text.empty() ? "" : ", and ") + "no node's config file has " + named(found.removed) +
+            " any more";
   out.push_back({"files_changed", false, std::move(text),
                  "run hubctl apply to make the cluster match the config files"});
 }

@@ -152,10 +152,8 @@ TEST_CASE("durable: a file that gives it another type, or makes it plain, is fol
     REQUIRE(eventually([&] { return total_of_till(cluster) == 5; }));
     cluster.kill("a");
     cluster.start("a", {"--config", cluster.directory().write("edited.ini", "[child.till]\n" + section)});
-    REQUIRE(eventually([&] {
-      return cluster.log("a").find("run with a spec that differs from this node's config file") !=
-             std::string::npos;
-    }));
+    REQUIRE(eventually(
+        [&] { return cluster.log("a").find("differs from this node's config file") != std::string::npos; }));
     const auto applied = cluster.ask("a", {"apply", "--yes"});
     REQUIRE_MESSAGE(applied.exit == 0, applied.err);
     CHECK(eventually([&] {
