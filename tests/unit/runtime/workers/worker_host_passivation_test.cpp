@@ -104,12 +104,14 @@ TEST_CASE("an idle worker saves its state and its object goes, and the next mess
   for (const auto executor : {Executor::pooled, Executor::dedicated}) {
     Sleepers t;
     t.start_idler("sleeper", executor);
+    REQUIRE(t.log->wait_for("destroyed"));  // otherwise the first call races with the idle timeout
     CHECK(t.said(t.call(1, Say{"a"})).text == "a");
-    REQUIRE(t.log->wait_for("destroyed"));
-    CHECK(t.log->has("stop:passivation"));
+    REQUIRE(t.log->wait_for("destroyed", 2));
+    CHECK(t.log->has("saves a"));
+    CHECK(t.log->count("stop:passivation") == 2);
     CHECK(t.said(t.call(1, Say{"b"})).text == "ab");
     CHECK(t.log->has("start:activation with 'a'"));
-    REQUIRE(t.log->wait_for("destroyed", 2));
+    REQUIRE(t.log->wait_for("destroyed", 3));
     CHECK(t.said(t.call(1, Now{})).text == "ab");  // also through an inline handler
     CHECK(t.events.ups() == 1);                    // nobody else notices anything
     CHECK(t.events.downs() == 0);
