@@ -1,4 +1,4 @@
-"""Generated hints and values: a state loads equal and with the same types, or its save is refused."""
+"""Generated hints and values: a state loads equal and with the same types, or its save warns or fails."""
 
 import collections
 import dataclasses
@@ -18,6 +18,7 @@ from hypothesis import strategies as st
 from hypothesis.extra import numpy as numpy_st
 
 from state_support import Keeper, typed
+from processhub.state_forms import pack
 
 CACHE = tempfile.TemporaryDirectory()  # Hypothesis would write its tables into the working directory
 configuration.set_hypothesis_home_dir(CACHE.name)
@@ -164,10 +165,19 @@ class PropertyTest(unittest.TestCase):
             return self.assertRegex(str(refusal), r'^cannot save state\[0\]')
         loaded = Keeper(list[kind.hint]).load(stored)
         if warnings:  # a documented conversion, such as of a tuple without a hint
-            self.assertRegex(warnings[0], r'^state\[0\].* will be loaded as')
-            self.assertEqual(without_types(loaded), without_types(values))
+            self.assertRegex(warnings[0], r'^state\[0\].* will be loaded ')
+            if fits(kind.hint, values):
+                self.assertEqual(without_types(loaded), without_types(values))
         else:
             self.assertEqual(typed(loaded), typed(values))
+
+
+def fits(hint, values):
+    try:
+        pack(Keeper().type.codecs.of(list[hint]).write(values))
+    except ValueError:
+        return False
+    return True
 
 
 def without_types(value):

@@ -1,4 +1,4 @@
-"""A state is loaded as it was saved, or its save is refused."""
+"""A state is loaded as it was saved, or its save warns or is refused."""
 
 import enum
 import unittest
@@ -110,18 +110,18 @@ class RoundTripTest(unittest.TestCase):
         unset = Item('a')
         del unset.name
         for hint, value, text in [
-                (Job, Job({'due': NOON}), 'state.facts.due: datetime cannot be loaded without a hint'),
-                (Job, Job({'a b': [0, {1}]}), "state.facts['a b'][1]: set"),
-                (Job, Job(score=Planet.MARS), 'state.score: Planet'),
-                (Job, Job(steps=(1,)), 'state.steps: expected list, not tuple'),
+                (Job, Job({'due': NOON.date()}), 'state.facts.due: date cannot be loaded without a hint'),
+                (None, {'a b': [0, {1}]}, "state['a b'][1]: set"),
+                (Job, Job(steps='1'), 'state.steps: expected list, not str'),
+                (list[Decimal], [1.5], 'state[0]: expected Decimal, not float'),
                 (Job, Job(steps=[2**64]), 'state.steps[0]: the integer has more than 64 bits'),
                 (Job, Job(steps=['\ud800']), "state.steps[0]: 'utf-8' codec can't encode"),
                 (Job, Job(steps=cycle), 'state: it contains itself'),
-                (list[Deposit | Item], [Deposit({1})], 'state[0].cents: set'),
-                (list[Deposit | Item], [Withdrawal(1)], 'state[0]: expected Deposit or Item, not Withdrawal'),
-                (dict[str, Item], {'a': {'name': 'a'}}, "state['a']: expected Item, not dict"),
+                (list[Deposit | Item], [Deposit(1j)], 'state[0].cents: complex'),
+                (list[Deposit | Item], [Seat(1)], 'state[0]: expected Deposit or Item, not Seat'),
+                (dict[str, Item], {'a': {'title': 'a'}}, "state['a']: expected Item, not dict"),
                 (list[Item], [unset], 'state[0].name: is not set'),
-                (list[Planet], [4], 'state[0]: expected Planet, not int'),
+                (list[Planet], [4, 5], 'state[1]: expected Planet, not int'),
                 (list[date], [NOON], 'state[0]: '),
                 (tuple[int, int], (1, 2, 3), 'state: expected a list of 2 elements'),
                 (None, {'weights': numpy.zeros(2)}, 'state.weights: ndarray'),
@@ -146,10 +146,11 @@ class RoundTripTest(unittest.TestCase):
                 depths.append(depth)
         self.assertIn(max(depths), range(280, 520))
 
-    def test_a_subclass_that_a_new_host_would_not_have_is_refused(self):
+    def test_a_subclass_that_a_new_host_would_not_have_is_loaded_as_its_base(self):
         keeper = Keeper(initial=Seat(1))
         keeper.state = make_dataclass('Late', [], bases=(Seat,), frozen=True)(1)
-        self.assertRaisesRegex(ValueError, 'Late must be defined before', keeper.save)
+        self.assertEqual(keeper.load(keeper.save()), Seat(1))
+        self.assertIn('Late, but will be loaded as Seat', keeper.type.warnings[0])
 
     def test_classes_of_one_name_are_told_apart(self):
         one, other = make_dataclass('Event', [('n', int)]), make_dataclass('Event', [('n', int)])
@@ -163,16 +164,19 @@ class RoundTripTest(unittest.TestCase):
         self.assertEqual(Keeper(list[Withdrawal | Item | Deposit]).load(data), [Withdrawal(1)])
 
     def test_the_hint_is_the_class_of_the_initial_state(self):
-        for initial, text in (Deposit(0), 'expected Deposit, not Withdrawal'), ({}, 'Withdrawal cannot be'):
+        for initial, text in (Deposit(0), 'loaded as Deposit'), ({}, 'loaded as dict'):
             keeper = Keeper(initial=initial)
             keeper.state = Withdrawal(1)
-            self.assertRaisesRegex(ValueError, text, keeper.save)
+            keeper.save()
+            self.assertIn(text, keeper.type.warnings[0])
 
     def test_none_needs_an_annotation_if_the_initial_state_is_not_none(self):
         keeper = Keeper(initial={'voucher': 50})
         self.assertEqual(keeper.load(packb(None)), {'voucher': 50})  # saved by a version without a state
         keeper.state = None
-        self.assertRaisesRegex(ValueError, r'annotate `state: dict \| None`', keeper.save)
+        self.assertEqual([keeper.save(), keeper.save()], [packb(None)] * 2)
+        warning, = keeper.type.warnings
+        self.assertIn('annotate `state: dict | None`', warning)
         keeper = Keeper(dict | None, {'voucher': 50})
         keeper.state = None
         self.assertIsNone(Keeper(dict | None, {'voucher': 50}).load(keeper.save()))
@@ -310,7 +314,7 @@ class Planner:
 
     @processhub.handler
     def plan(self, fits: bool):
-        self.state.facts['due'] = 1 if fits else NOON
+        self.state.facts['due'] = 1 if fits else NOON.date()
 
 
 class RefusalTest(unittest.TestCase):
@@ -326,7 +330,7 @@ class RefusalTest(unittest.TestCase):
         node.start('p', 'planner')
         node.call('p', 'plan', [False])
         self.assertRaisesRegex(Crash, 'cannot save state.facts.due', node.move, 'p')
-        self.assertEqual(node.worker('p').state, Job({'due': NOON}))
+        self.assertEqual(node.worker('p').state, Job({'due': NOON.date()}))
 
     def test_a_tag_is_a_field_of_a_labelled_array(self):
         self.assertEqual(unpackb(saved(Deposit | Withdrawal, Withdrawal(3))),

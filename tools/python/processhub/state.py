@@ -1,18 +1,31 @@
 """Saves, loads and restores `self.state` of a worker: docs/reference/python-types.md."""
 
+import contextlib
+import dataclasses
 import sys
 from types import NoneType
-from typing import Any
+from typing import Any, Iterator
 
-from processhub.binding import Misfit, is_record
+from processhub.binding import Misfit
 from processhub.encoding import NIL, decode
 from processhub.restoring import Snapshot, assign
 from processhub.state_codecs import StateCodecs, allows_none
+from processhub.state_conversions import ConvertingCodecs, changes
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
 from processhub.unknown_fields import complete
 
 # msgpack writes 511 levels. Reading a level takes more frames than writing it, and what was saved must load.
 READER_FRAMES = 511 * 8
+
+
+@contextlib.contextmanager
+def _more_frames() -> Iterator[None]:
+    limit = sys.getrecursionlimit()
+    sys.setrecursionlimit(limit + READER_FRAMES)
+    try:
+        yield
+    finally:
+        sys.setrecursionlimit(limit)
 
 
 class StateType:
@@ -21,13 +34,21 @@ class StateType:
 
     def __init__(self, class_name: str, annotation: Any) -> None:
         self.warnings: list[str] = []
-        self.class_name, self.codecs = class_name, StateCodecs(self.warnings.append)
+        self._warned: set[Any] = set()
+        self.class_name, self.codecs = class_name, StateCodecs(self.warn, {})
+        self.converting = ConvertingCodecs(self.warn, self.codecs.unknown)
         self.has_converted = self.has_warned_of_no_state = False
         self.allows_none = annotation is not None and allows_none(annotation)
         try:
-            self.annotated = None if annotation is None else self.codecs.of(annotation)
+            self.annotated = None if annotation is None else (self.codecs.of(annotation),
+                                                              self.converting.of(annotation))
         except TypeError as error:
             raise TypeError(f"field 'state': {error}") from None
+
+    def warn(self, text: str, kind: Any = None) -> None:
+        if (kind or text) not in self._warned:
+            self._warned.add(kind or text)
+            self.warnings.append(text)
 
 
 class State:
@@ -39,18 +60,23 @@ class State:
 
     def __init__(self, shared: StateType, worker: Any) -> None:
         self._shared, self._initial = shared, type(getattr(worker, 'state', None))
-        self._codec = shared.annotated or (shared.codecs.of(self._initial) if is_record(self._initial)
-                                           else PLAIN)
+        self._codec, self._converting = shared.annotated or (shared.codecs.of_initial(self._initial),
+                                                             shared.converting.of_initial(self._initial))
         self._unknown = shared.codecs.unknown
         self._newer: tuple[Any, Any] | None = None  # the last form, with and without unknown fields
 
     def encode(self, worker: Any, is_durable: bool = False) -> bytes:
-        """Raises ValueError for a state that would be loaded differently."""
+        """Raises ValueError for a state that could not be loaded."""
         state = getattr(worker, 'state', None)
         if state is None:
             return self._encode_none(worker, is_durable)
         try:
-            data = self._pack(self._codec.write(state))
+            try:
+                data = self._pack(self._codec.write(state))
+            except Misfit as misfit:
+                if self._codec is PLAIN and not (self._shared.annotated or dataclasses.is_dataclass(state)):
+                    raise
+                data = self._convert(state, misfit)
             if self._newer:
                 known = decode(data)
                 full = complete(*self._newer, known)
@@ -64,11 +90,31 @@ class State:
             if self._unknown:  # a union has read a form, to see whether it needs a tag
                 self._unknown.clear()
 
+    @_more_frames()
+    def _convert(self, state: Any, misfit: Misfit) -> bytes:
+        """For a state that contradicts its hints. Loads it, to check that it can be and to report changes."""
+        try:
+            data = pack(self._converting.write(state), unhinted=True)
+            loaded = self._read_value(data)
+        except PACK_ERRORS as error:
+            try:
+                data = packers.released(state)
+                self._converting.read(decode(data))
+                loaded = self._read_value(data)
+            except PACK_ERRORS:
+                raise (error if isinstance(error, Misfit) else misfit) from None
+        if isinstance(state, dict) and type(state) is self._initial:
+            state = dict(state)  # `load` keeps this class
+        for field, path, change in changes(state, loaded):
+            self._shared.warn(f'state{path} {change}; convert it, or name its type in a hint',
+                              (field, change))
+        return data
+
     def _encode_none(self, worker: Any, is_durable: bool) -> bytes:
         shared = self._shared
         if self._initial is not NoneType and not shared.allows_none:
-            raise ValueError("cannot save state: None would be loaded as the constructor's state; annotate "
-                             f'`state: {self._initial.__name__} | None` in the class')
+            shared.warn("state is None, but will be loaded as the constructor's state; annotate "
+                        f'`state: {self._initial.__name__} | None` in the class')
         if is_durable and not (shared.has_warned_of_no_state or shared.annotated or hasattr(worker, 'state')):
             shared.has_warned_of_no_state = True
             shared.warnings.append(f'the class {shared.class_name} is durable but has no self.state, so none '
@@ -98,22 +144,34 @@ class State:
         """None if the state was None, or was saved by an object without `state`."""
         return self._read(data)[0]
 
+    @_more_frames()
     def _read(self, data: bytes) -> tuple[Any, tuple[Any, Any] | None]:
-        limit = sys.getrecursionlimit()
-        sys.setrecursionlimit(limit + READER_FRAMES)
         try:
-            state = self._codec.read(decode(data))
+            state = self._read_value(data)
             if not self._unknown:
                 return state, None
-            full = pack(self._codec.write(state))
+            full = self._pack_loaded(state)
             self._unknown.clear()
-            known = pack(self._codec.write(state))
+            known = self._pack_loaded(state)
             return state, None if full == known else (decode(full), decode(known))
         except Misfit as misfit:
             raise ValueError(f'cannot load state{misfit.path}: {misfit.why}') from None
         finally:
             self._unknown.clear()
-            sys.setrecursionlimit(limit)
+
+    def _read_value(self, data: bytes) -> Any:
+        try:
+            return self._codec.read(decode(data))
+        except (Misfit, TypeError):  # TypeError: a key is not hashable
+            with contextlib.suppress(Misfit):  # release 0.2 ignored some hints
+                return self._converting.read(decode(data))
+            raise
+
+    def _pack_loaded(self, state: Any) -> bytes:
+        try:
+            return pack(self._codec.write(state))
+        except Misfit:  # such as a default that contradicts its hint
+            return pack(self._converting.write(state), unhinted=True)
 
     def load(self, worker: Any, data: bytes) -> None:
         state, self._newer = self._read(data)

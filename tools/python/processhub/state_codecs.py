@@ -1,7 +1,7 @@
 """Compiles the hints of a state into writers and readers: docs/reference/python-types.md.
 
 A writer refuses a value that its reader would not return. Python does not enforce hints, so None is allowed
-everywhere, and a scalar hint allows every plain value.
+everywhere, and a scalar hint allows every plain value. state_conversions.py handles refused values.
 """
 
 import collections.abc
@@ -15,7 +15,8 @@ from typing import Any, Callable
 
 from processhub.binding import (MAPPINGS, Misfit, Reader, Readers, _by_label, _collection, _converted, _enum,
                                 _expected, _mapping, _optional, _quote, _read_datetime, _tuple, _unchanged,
-                                fields_of, is_record, is_typed_dict, key_and_item, unsupported)
+                                fields_of, is_named_tuple, is_record, is_typed_dict, key_and_item,
+                                unsupported)
 from processhub.custom_types import Codec, codec_of, is_array_hint
 from processhub.encoding import _hashable
 from processhub.state_forms import PLAIN, SCALARS, Converted, Key, StateCodec, Writer
@@ -197,9 +198,8 @@ def _custom(cls: type, codec: Codec, inner: StateCodec) -> StateCodec:
 class StateCodecs:
     """The compiled hints of one worker type. For one thread. Raises TypeError for an unsupported hint."""
 
-    def __init__(self, warn: Callable[[str], None]) -> None:
-        self._warn = warn
-        self.unknown: UnknownFields = {}
+    def __init__(self, warn: Callable[[str], None], unknown: UnknownFields) -> None:
+        self._warn, self.unknown = warn, unknown
         self._records: dict[type, Record] = {}
         self._classes: dict[type, StateCodec] = {}
         self._readers = Readers()
@@ -225,10 +225,25 @@ class StateCodecs:
         if is_record(cls) or is_typed_dict(cls):
             return self._classes.get(cls) or self._of_class(cls)
         if cls in MAPPINGS:
-            return _dict(MAPPINGS[cls], *map(self.of, key_and_item(arguments)))
+            key, item = map(self.of, key_and_item(arguments))
+            return _dict(MAPPINGS[cls], self._as_key(key), item)
         if cls in (list, tuple, set, frozenset, deque, collections.abc.Sequence):
             return self._of_collection(cls, arguments)
         raise unsupported(hint)
+
+    def of_initial(self, cls: Any) -> StateCodec:
+        """For a state without an annotation, by the class of the constructor's state."""
+        try:
+            return self.of(cls) if is_record(cls) else PLAIN
+        except (TypeError, NameError) as error:
+            if not is_named_tuple(cls):  # release 0.2 ignored the hints of a named tuple
+                raise
+            self._warn(f'state has the type {cls.__name__}, but will be loaded as list: {error}')
+            return PLAIN
+
+    def _as_key(self, codec: StateCodec) -> StateCodec:
+        """For a key of a dict or an element of a set. ConvertingCodecs overrides this."""
+        return codec
 
     def _of_collection(self, cls: type, arguments: tuple[Any, ...]) -> StateCodec:
         if cls is tuple and arguments and arguments[-1] is not ...:
@@ -236,7 +251,7 @@ class StateCodecs:
         hint = arguments[0] if arguments else Any
         element = self.of(hint)
         if cls in (set, frozenset):
-            return _set(cls, element, is_unhinted=hint in (Any, object))
+            return _set(cls, self._as_key(element), is_unhinted=hint in (Any, object))
         if cls is deque:
             return _deque(element)
         write = _write_elements(element.write)

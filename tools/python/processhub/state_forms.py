@@ -4,14 +4,17 @@ Writers pass a value on unchecked if its hint is a scalar or `Any`. The packer t
 plain, at the speed of C.
 """
 
+import dataclasses
+import enum
 import threading
+from datetime import datetime
 from typing import Any, Callable, Iterator, NamedTuple
 
 import msgpack
 
 from processhub.binding import LABEL, Misfit, Reader, _by_label, _quote, _unchanged
 from processhub.custom_types import plain_type_of_numpy
-from processhub.encoding import TEXT_ERRORS
+from processhub.encoding import TEXT_ERRORS, _simplify
 
 TAG, VALUE = 'ph.type', 'ph.value'
 SCALARS = frozenset({int, float, str, bytes, bool, type(None)})
@@ -41,7 +44,7 @@ class Key:
 
 
 class Converted:
-    """The form of an instance of `cls` that is loaded as `loaded_as`, with the same content."""
+    """The form of an instance of `cls` that is loaded as `loaded_as`."""
 
     __slots__ = 'form', 'cls', 'loaded_as'
 
@@ -73,13 +76,38 @@ def _convert(value: Any) -> Any:
     return value
 
 
+def _needs_hint(value: Any) -> bool:
+    return isinstance(value, (enum.Enum, set, frozenset, datetime)) or dataclasses.is_dataclass(value)
+
+
+def _without_hint(value: Any) -> Any:
+    if type(value) in (Key, Converted):
+        value = _convert(value)
+    elif not _needs_hint(value):
+        return _convert(value)
+    try:
+        return _simplify(value) if _needs_hint(value) else value
+    except AttributeError as error:  # a field is not set
+        raise TypeError(str(error)) from None
+
+
+def _as_released(value: Any) -> Any:
+    return list(value) if isinstance(value, (set, frozenset)) else _without_hint(value)
+
+
 class _Packers(threading.local):
-    """`exact` refuses every value that would be loaded as another type. `lenient` allows conversions."""
+    """`exact` refuses every value that would be loaded as another type. `lenient` allows conversions.
+    `unhinted` also packs dataclasses, enums, sets and datetimes, as in a message. `released` does the same
+    without sorting sets, like release 0.2."""
 
     def __init__(self) -> None:
         self.exact = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_unwrap_key,
                                     strict_types=True).pack
         self.lenient = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS, default=_convert).pack
+        self.unhinted = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS,
+                                       default=_without_hint).pack
+        self.released = msgpack.Packer(use_bin_type=True, unicode_errors=TEXT_ERRORS,
+                                       default=_as_released).pack
 
 
 packers = _Packers()
@@ -94,15 +122,16 @@ def is_exact(form: Any) -> bool:
     return True
 
 
-def pack(form: Any) -> bytes:
+def pack(form: Any, unhinted: bool = False) -> bytes:
     """Allows conversions. Raises Misfit with the path of a value that cannot be stored."""
+    packer = packers.unhinted if unhinted else packers.lenient
     try:
-        return packers.lenient(form)
+        return packer(form)
     except PACK_ERRORS as error:
         for path, part in _walk(form, '', with_keys=True):
             if not isinstance(part, (dict, list, tuple, Key, Converted)):
                 try:
-                    packers.lenient(part)
+                    packer(part)
                 except PACK_ERRORS as cause:
                     raise Misfit(str(cause)).inside(path) from None
         raise RecursionError from error  # every single value can be packed

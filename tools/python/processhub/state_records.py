@@ -26,9 +26,9 @@ class Record:
         self._is_tuple, self._has_post_init = is_named_tuple(cls), hasattr(cls, '__post_init__')
         self._members = () if self._is_tuple else dataclasses.fields(cls)
         self._parameters = {one.name for one in self._members if one.init}
-        self._can_construct = self._is_tuple or _accepts(cls, self._parameters)
+        self.can_construct = self._is_tuple or _accepts(cls, self._parameters)
         # __post_init__ may set other attributes, and sets them again in a loaded object.
-        self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self._can_construct)
+        self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self.can_construct)
         self._has_reported_constructor = False
         self._hinted: dict[str, StateCodec] = {}
         self._writers: list[tuple[str, Callable[[Any], Any]]] = []
@@ -60,7 +60,7 @@ class Record:
         lost = [one for one in names if not isinstance(getattr(self.cls, one, None), cached_property)]
         if not lost:
             return
-        if not self._can_construct:
+        if not self.can_construct:
             raise Misfit(f'is not a field, and {self.cls.__name__} cannot be constructed from its fields '
                          'alone').inside(f'.{min(lost)}')
         self._checks_attributes = False
@@ -114,7 +114,7 @@ class Record:
         return result
 
     def _initialize(self, result: Any, values: dict[str, Any]) -> None:
-        if self._can_construct:
+        if self.can_construct:
             try:
                 return result.__init__(**{name: values[name] for name in values if name in self._parameters})
             except MemoryError:
@@ -135,6 +135,8 @@ class Record:
     def _encode_field(self, name: str, value: Any) -> bytes | None:
         with contextlib.suppress(Misfit):
             return pack(self._hinted.get(name, PLAIN).write(value))
+        with contextlib.suppress(Misfit):
+            return pack(value, unhinted=True)
         return None
 
 
