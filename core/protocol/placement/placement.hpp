@@ -116,6 +116,7 @@ class Placement final : private ReservationEvents {
   // -- reservations
   bool must_ask_all(const Child& child) const override;
   NodeId must_ask(const Child& child) const override;
+  bool lacks_witness(const Child& child) const override;
   void on_reserved(ReservedBatch& batch) override;
   void on_not_reserved(Child& child) override { wait(child); }
   void announce_takeovers(const ReservedBatch& batch);

@@ -48,6 +48,14 @@ NodeId Placement::must_ask(const Child& child) const {
   return roles_.replicated(child) ? NodeId() : instances(child).last_runner();
 }
 
+/// A node may have taken the child over and died before its row spread. The few nodes that it has asked need
+/// not be the few that this node would ask. For a durable child the store refuses a lower generation.
+bool Placement::lacks_witness(const Child& child) const {
+  if (!child.spec || child.durable()) return false;
+  const auto* last = child.latest([](const Entry& e) { return e.role != Role::passive; });
+  return last == nullptr || !membership_.is_up(last->node);
+}
+
 void Placement::on(NodeId from, const Reserve& r) {
   ReserveReply reply;
   reply.batch = r.batch;

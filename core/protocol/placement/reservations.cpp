@@ -49,6 +49,11 @@ void Reservations::reserve(std::vector<std::pair<Uid, std::uint64_t>> items, boo
 
 /// Those that come next by name; each node asks others.
 std::vector<NodeId> Reservations::few_of(std::vector<NodeId> peers, const ReservedBatch& batch) const {
+  const auto lacks_witness = [&](const auto& item) {
+    const auto* child = registry_.find(item.first);
+    return child != nullptr && events_.lacks_witness(*child);
+  };
+  if (std::ranges::any_of(batch.items, lacks_witness)) return peers;
   const auto after = std::upper_bound(peers.begin(), peers.end(), ctx_.self());
   std::rotate(peers.begin(), after, peers.end());
   if (peers.size() > ctx_.config.spec_copies) peers.resize(ctx_.config.spec_copies);
