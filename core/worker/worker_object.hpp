@@ -88,6 +88,7 @@ class WorkerObject : public CellContext {
   bool has_work_in_memory() const {
     return has_background_work() || has_open_call() || durable_->has_subscribed;
   }
+  bool may_begin(const HandlerRun& run) { return durable_->may_begin(run, has_work_in_memory()); }
   std::size_t coroutines() const { return tasks() != nullptr ? tasks()->size() : 0; }
   /// A doorbell has come.
   void ring(bool was_edited);

@@ -111,8 +111,7 @@ bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
     if (message->number && message->number->key && awaits_key(cell, item)) return true;
     const auto* handler = durable.saves.is_saved() ? nullptr : cell.worker_class()->find(message->message);
-    if (handler == nullptr || !handler->transactional || durable.may_begin({.handler = handler}))
-      return false;
+    if (handler == nullptr || !handler->transactional || cell.may_begin({.handler = handler})) return false;
     put_back_item(cell, std::move(item));
     return true;
   }

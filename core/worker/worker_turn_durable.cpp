@@ -135,6 +135,10 @@ WorkerTurn::Step WorkerTurn::run_deferred() {
 bool WorkerTurn::run_handler(HandlerRun& run) {
   auto& durable = *cell_->durable();
   auto& message = *run.message;
+  // An undo in place discards all unsaved table entries and output, so none may belong to earlier messages.
+  const bool takes_snapshot =
+      run.is_transaction() && durable.needs_snapshot(run, cell_->has_work_in_memory());
+  PH_CHECK(!takes_snapshot || durable.safe());
   note_handled(message);
   auto measured = measure(message, run.handler);
   if (run.waited > Duration(0)) {
@@ -174,8 +178,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {
     if (durable.behind()) cell_->catch_up();
-    if (run.is_transaction() && run.may_fail() &&
-        (durable.handlers.any_suspended() || (run.is_marked() && cell_->has_work_in_memory())))
+    if (takes_snapshot)
       durable.handlers.transaction()->snapshot = std::make_unique<Transaction::Snapshot>(
           Transaction::Snapshot{cell_->record(), durable.reminders.book(), cell_->coroutines()});
   });

@@ -133,7 +133,7 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
                    tag_without_trace(sent->tag)};
     auto origin = SentOrigin::parse(sent->origin);
     if (origin.reply_to) run.reply_to = std::make_shared<const ReplyAddress>(std::move(*origin.reply_to));
-    if (!durable.may_begin(run)) break;
+    if (!cell_->may_begin(run)) break;
     message.body = std::move(sent->body);
     message.named_reply = run.reply_to != nullptr;
     message.caller = std::move(origin.caller);
@@ -169,7 +169,7 @@ WorkerTurn::Step WorkerTurn::run_reminders(Durable& durable) {
     HandlerRun run{HandlerRun::Way::reminder, cell_->worker_class()->find(message.message), &message,
                    durable.reminders.call_id_of(key)};
     run.reminder = key;
-    if (!durable.may_begin(run)) return Step::done;
+    if (!cell_->may_begin(run)) return Step::done;
     if (const auto step = run_stored(run); step != Step::done) return step;
     if (run.misfit) refuse_reminder(*cell_, run);
   }

@@ -296,6 +296,7 @@ class PROCESSHUB_API WorkerTypes {
           auto earlier = read_state<State>(s);
           detail::restore(static_cast<W&>(w).state(), earlier);
         };
+      if (detail::omits_members<State>()) c.restore = nullptr;  // only on_start can rebuild them
       c.check_state = [](std::string_view s, detail::UnknownName unknown) {
         const detail::ReadsState reading(unknown);
         return detail::check_as<State>(s);

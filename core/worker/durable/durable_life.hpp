@@ -126,7 +126,10 @@ class DurableLife {
 
   // -- handlers
   /// False: it has to wait for the store, and the worker runs nothing until all is saved.
-  bool may_begin(const HandlerRun& run);
+  bool may_begin(const HandlerRun& run, bool has_work_in_memory);
+  /// If this run fails, its worker's state is restored from a snapshot, because recreating the worker would
+  /// destroy other work.
+  bool needs_snapshot(const HandlerRun& run, bool has_work_in_memory) const;
   /// HandlerRuns::on_returned() must follow.
   void begin(HandlerRun& run);
   /// What its handler answers to, on any thread and after any time.

@@ -47,14 +47,19 @@ std::shared_ptr<ReplySink> DurableLife::reply_of(const HandlerRun& run) {
   return std::make_shared<RunReply>(*this, run.number);
 }
 
-/// A transaction begins from a saved state if something leaves it that no save covers: its requests, or the
-/// error of a call. It also does if undoing it would lose work that cannot be repeated from a message.
-bool DurableLife::may_begin(const HandlerRun& run) {
+bool DurableLife::needs_snapshot(const HandlerRun& run, bool has_work_in_memory) const {
+  return run.is_transaction() && run.may_fail() &&
+         (handlers.any_suspended() || (run.is_marked() && has_work_in_memory));
+}
+
+/// A transaction begins from a saved state if it sends something that no save covers: its requests, or the
+/// error of a call. It also does if undoing it would lose work that is not repeated from a message.
+bool DurableLife::may_begin(const HandlerRun& run, bool has_work_in_memory) {
   if (!run.is_transaction() || saves.is_saved()) return true;
   const bool is_sent = run.way == HandlerRun::Way::sent;
-  const bool endangers_others = handlers.any_suspended() || last_resumption_ > saves.done();
   const bool error_leaves = !is_sent || (run.reply_to && run.is_marked());
-  waits_for_save_ = run.answers_later() || (run.may_fail() && (error_leaves || endangers_others)) ||
+  waits_for_save_ = run.answers_later() || needs_snapshot(run, has_work_in_memory) ||
+                    (run.may_fail() && (error_leaves || last_resumption_ > saves.done())) ||
                     (is_sent && transactions_->inbox.goes_one_by_one());
   return !waits_for_save_;
 }

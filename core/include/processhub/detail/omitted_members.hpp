@@ -78,11 +78,15 @@ class IncompleteTypes {
     if constexpr (HasFields<T>) {
       if (seen_.insert(full_type_name<T>()).second)
         inspect_struct<T>(FieldTypes<T>(), omitted_on_purpose<T>());
+    } else if constexpr (requires { typename T::ph_is_table; }) {
+      inspect_all(TypeList<typename T::key_type, typename T::mapped_type>());
     } else if constexpr (!HasCodec<T>) {
       inspect_all(ElementsOf<T>());
     }
   }
   std::vector<IncompleteType> take() { return std::move(found_); }
+  /// Also on purpose.
+  bool any_member_is_omitted() const { return omits_on_purpose_ || !found_.empty(); }
 
  private:
   template <class... T>
@@ -93,11 +97,21 @@ class IncompleteTypes {
   void inspect_struct(TypeList<Field...> fields, TypeList<Omitted...>) {
     if constexpr (has_other_members<T, Field..., Omitted...>())
       found_.push_back({full_type_name<T>(), field_names<T>()});
+    if constexpr (sizeof...(Omitted) != 0) omits_on_purpose_ = true;
     inspect_all(fields);
   }
 
   std::set<std::string_view> seen_{};
   std::vector<IncompleteType> found_{};
+  bool omits_on_purpose_ = false;
 };
+
+/// T contains, at any depth, a struct with a member that is not saved.
+template <class T>
+bool omits_members() {
+  IncompleteTypes types;
+  types.inspect<T>();
+  return types.any_member_is_omitted();
+}
 
 }  // namespace processhub::detail
