@@ -148,7 +148,7 @@ bool CellContext::has_callbacks() const {
 
 TimerId CellContext::add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,
                                std::function<void()> action) {
-  const TimerId id = ++own().last_id;
+  const TimerId id = ++last_callback_;
   const auto due = steady_now() + delay;
   own().timers.emplace(id, Timer{std::move(action), period, due});
   if (!follows()) arm(id, due);
@@ -174,7 +174,7 @@ void CellContext::cancel(TimerId timer) {
 }
 
 MonitorId CellContext::add_monitor(std::function<void(const ChildNews&)> then) {
-  const MonitorId monitor = ++own().last_id;
+  const MonitorId monitor = ++last_callback_;
   own().monitors.emplace(monitor, Monitor{std::move(then)});
   return monitor;
 }
@@ -224,7 +224,7 @@ void CellContext::unsubscribe(std::string_view pattern) {
 }
 
 std::uint64_t CellContext::expect_answer(std::function<void(Result<Bytes>)> then) {
-  const std::uint64_t call = ++own().last_id;
+  const std::uint64_t call = ++last_callback_;
   own().calls.emplace(call, Continuation{std::move(then), present_trace()});
   return call;
 }

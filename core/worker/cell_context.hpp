@@ -173,8 +173,8 @@ class CellContext : public WorkerContext {
     std::map<TimerId, Timer> timers{};
     std::map<std::uint64_t, Continuation> calls{};
     std::map<MonitorId, Monitor> monitors{};
-    std::uint64_t last_id = 0;
     std::shared_ptr<const TopicMessage> topic{};
+    std::uint64_t topic_handler = 0;
     std::unique_ptr<HubAccess> hub{};
     std::unique_ptr<Rare> rare{};
   };
@@ -192,6 +192,9 @@ class CellContext : public WorkerContext {
   const std::uint64_t serial_;
   const protocol::SpecPtr spec_;
   std::unique_ptr<Own> own_{};
+  /// Numbers timers, continuations and monitors. It outlives the object, whose answers can reach the next
+  /// one.
+  std::uint64_t last_callback_ = 0;
 
  protected:
   std::unique_ptr<Durable> durable_{};
