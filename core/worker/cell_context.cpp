@@ -289,7 +289,7 @@ bool CellContext::drop_callbacks_of(std::uint64_t handler) {
   std::vector<std::uint64_t> numbers;  // all three kinds share one series
   const auto collect = [&](const auto& callbacks) {
     for (const auto& [number, callback] : callbacks)
-      if (callback.handler == handler) numbers.push_back(number);
+      if (run_of(callback.handler) == handler) numbers.push_back(number);
   };
   collect(own_->timers);
   collect(own_->calls);

@@ -49,7 +49,9 @@ class CellContext : public WorkerContext {
   const std::string& hub_id() const override;
   const Metadata& metadata() const override { return spec().metadata; }
   std::chrono::system_clock::time_point now() const override;
-  const TopicMessage* topic() const override { return own_ ? own_->topic.get() : nullptr; }
+  const TopicMessage* topic() const override {
+    return own_ && own_->topic_handler == running_code.handler ? own_->topic.get() : nullptr;
+  }
   HubAccess& hub() override;
   void cast_raw(std::string_view to, std::string_view message, Bytes body) override;
   void broadcast_raw(std::string_view tag, std::string_view message, Bytes body) override;
@@ -128,7 +130,10 @@ class CellContext : public WorkerContext {
   /// of those calls carries a trace for that.
   bool is_caused_by_own_call(const protocol::PostedMessage& message) const;
   /// Of the message that is being handled.
-  void set_topic(std::shared_ptr<const TopicMessage> topic) { own().topic = std::move(topic); }
+  void set_topic(std::shared_ptr<const TopicMessage> topic) {
+    own().topic = std::move(topic);
+    own_->topic_handler = running_code.handler;
+  }
 
  protected:
   /// Of this activation, as hooks may have altered it; without the id.

@@ -21,7 +21,7 @@ void detail::continue_handler(std::uint64_t handler) {
   if (std::exchange(code.handler, handler) == handler) return;
   if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->announce_handler();
   if (code.turn != nullptr && code.turn->durable() != nullptr)
-    code.handler = code.turn->durable()->resume(handler);
+    code.handler = code.turn->durable()->resume(runtime::run_of(handler)) != 0 ? handler : 0;
 }
 
 namespace runtime {

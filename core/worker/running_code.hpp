@@ -33,6 +33,12 @@ struct RunningCode {
   std::uint64_t handler = 0;
 };
 
+/// A flag in RunningCode::handler. A posted function is a part of the open transaction, which may be waiting
+/// for it. But it may come from any handler, so it gets neither the transaction's caller nor its call id.
+inline constexpr std::uint64_t kAnonymous = std::uint64_t{1} << 63U;
+constexpr bool is_anonymous(std::uint64_t handler) { return (handler & kAnonymous) != 0; }
+constexpr std::uint64_t run_of(std::uint64_t handler) { return handler & ~kAnonymous; }
+
 /// Exported, so that a program has only one: the test kit's library contains a second copy of this folder,
 /// and the order of linking decides whose functions the program calls.
 PROCESSHUB_API inline constinit thread_local RunningCode running_code{};

@@ -25,7 +25,7 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
                       options_.call_memory,
                       {config.send_attempts, in_range(config.send_backoff),
                        std::bind_front(&WorkerEngine::report_failed_send, this)},
-                      [] { return running_code.handler; },
+                      [] { return run_of(running_code.handler); },
                       in_range(config.key_retention)},
       admission_(*this, config) {}
 

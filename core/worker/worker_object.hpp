@@ -69,7 +69,9 @@ class WorkerObject : public CellContext {
   void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
                     std::function<void()> wake, const DurableLife::Limits& limits);
   bool recovered() const override { return durable_ && durable_->recovered(); }
-  std::string call_id() const override { return durable_ ? durable_->call_id() : std::string(); }
+  std::string call_id() const override {
+    return durable_ && !is_anonymous(running_code.handler) ? durable_->call_id() : std::string();
+  }
   bool when_saved(const std::function<void()>& then) override;
   void remind_raw(std::string_view name, std::chrono::system_clock::time_point when, std::string_view message,
                   Bytes body) override;

@@ -117,19 +117,19 @@ bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   }
   const auto* fired = std::get_if<TimerFired>(&item->work);
   const auto owner = fired != nullptr && fired->id == kExclusiveCheck ? std::nullopt : cell.handler_of(*item);
-  if (!owner || !durable.handlers.must_wait(*owner)) return false;
+  if (!owner || !durable.handlers.must_wait(run_of(*owner))) return false;
   cell.exclusive_handlers().deferred.push_back(std::move(item));
   return true;
 }
 
-/// Before an item of a durable worker that is no message. False: the handler that asked for it was undone. A
-/// posted function may be what a transaction waits for, so it counts as a part of it.
+/// Before an item of a durable worker that is no message. False: the handler that asked for it was undone.
 bool resume_owner(WorkerCell& cell, const MailItem& item) {
   auto& durable = *cell.durable();
   const auto* open = durable.handlers.transaction();
-  const auto owner = cell.handler_of(item).value_or(open != nullptr && open->is_marked ? open->run : 0);
-  if (durable.handlers.was_undone(owner)) return false;
-  running_code.handler = durable.resume(owner);
+  const auto owner =
+      cell.handler_of(item).value_or(open != nullptr && open->is_marked ? open->run | kAnonymous : 0);
+  if (durable.handlers.was_undone(run_of(owner))) return false;
+  running_code.handler = durable.resume(run_of(owner)) != 0 ? owner : 0;
   return true;
 }
 
@@ -357,14 +357,15 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     scope.emplace(measured.timing ? measured.timing->trace : Trace());
   Delivery delivery{message.message, message.body, message.named_reply, nullptr};
   if (is_call) return handle_call(message, delivery, handler, measured);
-  if (message.topic) cell_->set_topic(message.topic);
   if (handler != nullptr && handler->answers_later) {
     delivery.reply =
         std::make_shared<UnawaitedReply>(cell_, HandlerRun::Way::cast, *handler, measured, nullptr);
     delivery.outcome_only = true;
   }
   if (mutated(Mutation::handles_mail_twice)) invoke("a handler", message, handler, delivery, false, [] {});
-  const bool fine = invoke("a handler", message, handler, delivery, false, [] {});
+  const bool fine = invoke("a handler", message, handler, delivery, false, [&] {
+    if (message.topic) cell_->set_topic(message.topic);
+  });
   if (delivery.refused) report_failure(*cell_, HandlerRun::Way::cast, message.message, *delivery.refused);
   if (message.topic) cell_->set_topic(nullptr);
   if (!fine && give_back(message, nullptr)) return false;

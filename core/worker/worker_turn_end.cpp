@@ -35,7 +35,7 @@ std::optional<TurnEnd> WorkerTurn::end_durable_turn(Durable& durable, bool stopp
   const auto* ending = cell_->ending();
   // No code runs after the handler that throws or ends the worker. That one is also to blame if on_stop
   // throws.
-  const auto culprit = ending != nullptr ? running_code.handler : 0;
+  const auto culprit = ending != nullptr ? run_of(running_code.handler) : 0;
   running_code.handler = 0;
   const bool is_routine = ending != nullptr && ending->is_routine;
   const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;

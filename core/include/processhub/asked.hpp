@@ -55,13 +55,16 @@ class AskedState {
   /// As a turn of the worker.
   void finish(Answer answer) {
     answer_.emplace(std::move(answer));
-    for (auto& then : std::exchange(then_, {})) then(*answer_);
+    for (auto& [then, handler] : std::exchange(then_, {})) {
+      continue_handler(handler);
+      then(*answer_);
+    }
     if (const auto waiting = std::exchange(waiting_, nullptr)) waiting.resume();
   }
   void then(std::function<void(const Answer&)> f) {
     heard_ = true;
     if (answer_) return f(*answer_);
-    then_.push_back(std::move(f));
+    then_.push_back({std::move(f)});
   }
   void wait(std::coroutine_handle<> waiting) {
     heard_ = true;
@@ -74,11 +77,16 @@ class AskedState {
   }
 
  private:
+  struct Callback {
+    std::function<void(const Answer&)> then{};
+    std::uint64_t handler = current_handler();  ///< need not be the one that has asked
+  };
+
   WorkerContext& context_;
   std::optional<Answer> answer_{};
   std::coroutine_handle<> waiting_{};
-  std::vector<std::function<void(const Answer&)>> then_{};  ///< mostly none: a coroutine waits
-  bool heard_ = false;                                      ///< somebody looked at the answer, or will
+  std::vector<Callback> then_{};  ///< mostly none: a coroutine waits
+  bool heard_ = false;            ///< somebody looked at the answer, or will
 };
 
 /// Refers to the state: what is awaited lives as long as the expression.
@@ -104,7 +112,7 @@ class Asked {
  public:
   /// Result<T>; for a start or stop StartResult or StopResult itself.
   using Answer = typename detail::AskedState<T>::Answer;
-  using ph_resumes_in_turn = void;
+  using ph_resumes_in_turn = detail::KeepsHandler;
 
   explicit Asked(std::shared_ptr<detail::AskedState<T>> state) : state_(std::move(state)) {}
 

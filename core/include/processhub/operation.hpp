@@ -94,7 +94,7 @@ class WorkerCompletion {
 template <class T>
 class [[nodiscard]] WorkerOperation {
  public:
-  using ph_resumes_in_turn = void;
+  using ph_resumes_in_turn = detail::KeepsHandler;
 
   WorkerOperation(Result<detail::WaitPtr> wait, std::shared_ptr<detail::Outcome<T>> outcome)
       : wait_(wait ? std::move(*wait) : nullptr), outcome_(std::move(outcome)) {

@@ -122,6 +122,8 @@ struct TaskPromiseBase {
       return as_operation(awaitable);
     else if constexpr (ForeignAwaitable<A>)
       return ForeignAwait<A>(std::forward<A>(awaitable));
+    else if constexpr (InTurnAwaitable<A>)
+      return InTurnAwait<A>(std::forward<A>(awaitable));
     else
       return std::forward<A>(awaitable);
   }
@@ -170,7 +172,7 @@ template <class T = void>
 class [[nodiscard]] Task {
  public:
   using promise_type = detail::TaskPromise<T>;
-  using ph_resumes_in_turn = void;
+  using ph_resumes_in_turn = detail::KeepsHandler;
 
   Task(std::coroutine_handle<promise_type> handle) : handle_(handle) {}  // NOLINT: made by its promise
   Task(Task&& other) noexcept : handle_(std::exchange(other.handle_, nullptr)) {}

@@ -53,7 +53,7 @@ template <class T>
 class RunningTask {
  public:
   struct End {
-    using ph_resumes_in_turn = void;
+    using ph_resumes_in_turn = detail::KeepsHandler;
     const RunningTask* of;
     std::uint64_t handler = current_handler();
 

@@ -459,7 +459,7 @@ struct TaskAccess {
 
 class [[nodiscard]] SleepAwait {
  public:
-  using ph_resumes_in_turn = void;
+  using ph_resumes_in_turn = detail::KeepsHandler;
 
   SleepAwait(WorkerContext& context, std::chrono::milliseconds delay) : context_(context), delay_(delay) {}
   bool await_ready() const noexcept { return false; }
@@ -479,7 +479,7 @@ class [[nodiscard]] SleepAwait {
 
 class [[nodiscard]] SavedAwait {
  public:
-  using ph_resumes_in_turn = void;
+  using ph_resumes_in_turn = detail::KeepsHandler;
   explicit SavedAwait(WorkerContext& context) : context_(context) {}
   bool await_ready() const noexcept { return false; }
   bool await_suspend(std::coroutine_handle<> waiting) {

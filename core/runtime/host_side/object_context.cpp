@@ -129,13 +129,13 @@ void ObjectContext::cancel(TimerId timer) {
 }
 
 MonitorId ObjectContext::monitor(std::string_view id, std::function<void(const ChildNews&)> then) {
-  monitors_[++last_callback_] = std::move(then);
+  monitors_[++last_callback_] = {std::move(then)};
   request("monitor", last_callback_, id);
   return last_callback_;
 }
 
 MonitorId ObjectContext::monitor_children(std::function<void(const ChildNews&)> then) {
-  monitors_[++last_callback_] = std::move(then);
+  monitors_[++last_callback_] = {std::move(then)};
   request("monitor", last_callback_);
   return last_callback_;
 }
@@ -156,7 +156,8 @@ void ObjectContext::run_continuation(std::uint64_t callback, Result<Bytes> answe
 }
 
 void ObjectContext::run_monitor(std::uint64_t callback, const host::News& news) {
-  const auto then = monitors_.at(callback);  // it may end its own monitor
+  const auto [then, handler] = monitors_.at(callback);  // it may end its own monitor
+  running_code.handler = handler;
   then({news.id, enum_named(news.state, ChildState::gone), news.node, news.generation, news.why});
 }
 

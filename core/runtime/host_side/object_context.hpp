@@ -102,6 +102,10 @@ class ObjectContext : public WorkerContext, public HostedTurn {
     bool repeats = false;
     std::uint64_t handler = running_code.handler;
   };
+  struct Monitor {
+    std::function<void(const ChildNews&)> then{};
+    std::uint64_t handler = running_code.handler;
+  };
 
   bool await_save(const std::function<void()>& then, bool for_blocking);
   void unheard(const Error& error) override;
@@ -112,7 +116,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   std::uint64_t last_callback_ = 0;
   std::map<std::uint64_t, Timer> timers_{};
   std::map<std::uint64_t, std::function<void(Result<Bytes>)>> continuations_{};
-  std::map<std::uint64_t, std::function<void(const ChildNews&)>> monitors_{};
+  std::map<std::uint64_t, Monitor> monitors_{};
   std::unique_ptr<HubAccess> hub_{};
   mutable std::optional<Metadata> metadata_{};
   mutable std::unique_ptr<TopicMessage> topic_{};

@@ -25,14 +25,15 @@ void ObjectLink::run_posted(bool is_resume, std::uint64_t only_handler, bool wit
   if (is_resume) is_woken_ = false;
   std::deque<Action> due;
   for (auto& action : std::exchange(posted_, {})) {
-    const auto owner = action.handler.value_or(only_handler);
+    const auto owner = run_of(action.handler.value_or(only_handler));
     const bool is_due = only_handler == 0 || owner == only_handler || (with_background && owner == 0);
     (is_due ? due : posted_).push_back(std::move(action));
   }
   lock.unlock();
+  const auto of_posted = with_background || only_handler == 0 ? 0 : only_handler | kAnonymous;
   for (; !due.empty(); due.pop_front()) {
-    if (undone_.contains(due.front().handler.value_or(0))) continue;
-    processhub::detail::continue_handler(due.front().handler.value_or(with_background ? 0 : only_handler));
+    if (undone_.contains(run_of(due.front().handler.value_or(0)))) continue;
+    processhub::detail::continue_handler(due.front().handler.value_or(of_posted));
     due.front().run();
   }
 }

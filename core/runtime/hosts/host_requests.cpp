@@ -186,13 +186,14 @@ void HostedWorker::Requests::call(Frame& frame) {
 }
 
 void HostedWorker::Requests::handler(Frame& frame) {
-  const auto number = frame.number();
+  const auto announced = frame.number();
+  const auto number = run_of(announced);
   const auto found = worker_.open_handlers_.find(number);
   const auto* open = number == step_                         ? &own_
                      : found != worker_.open_handlers_.end() ? &found->second
                                                              : nullptr;
   running_code.place.message = open != nullptr ? open->message : nullptr;
-  processhub::detail::continue_handler(open != nullptr ? open->run : 0);
+  processhub::detail::continue_handler(open != nullptr ? open->run | (announced & kAnonymous) : 0);
 }
 
 Bytes HostedWorker::Requests::saved(Frame& frame) {

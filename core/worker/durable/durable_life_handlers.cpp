@@ -75,7 +75,8 @@ void DurableLife::begin(HandlerRun& run) {
 
 std::uint64_t DurableLife::resume(std::uint64_t number) {
   saves.suspect_change();
-  if (handlers.find(number) == nullptr) return 0;
+  const auto* present = handlers.present();  // it may have answered before it returns
+  if (handlers.find(number) == nullptr) return present != nullptr && present->number == number ? number : 0;
   handlers.note_other_work(number);
   last_resumption_ = saves.due();
   return number;

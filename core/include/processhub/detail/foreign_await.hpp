@@ -1,5 +1,7 @@
 // ForeignAwait: makes another library's awaitable resume a Task as a turn of its worker. The awaitable is not
-// given the Task's handle, but that of a relay, which any thread may resume. Belongs to task.hpp.
+// given the Task's handle, but that of a relay, which any thread may resume. InTurnAwait does less for an
+// awaitable that only the worker's own code resumes. With both, the Task continues as its own handler.
+// Belongs to task.hpp.
 #pragma once
 
 #include <atomic>
@@ -8,6 +10,7 @@
 #include <utility>
 
 #include "processhub/detail/worker_link.hpp"
+#include "processhub/trace.hpp"
 
 namespace processhub::detail {
 
@@ -31,9 +34,39 @@ template <class A>
 inline constexpr bool kIsNeverResumed = std::is_same_v<std::remove_cvref_t<A>, std::suspend_always>;
 
 template <class A>
-concept ForeignAwaitable =
-    !ResumesInTurn<A> && !kIsNeverResumed<A> && requires(A && awaitable, std::coroutine_handle<> handle) {
+concept TakesAnyHandle = requires(A&& awaitable, std::coroutine_handle<> handle) {
   awaiter_of(std::forward<A>(awaitable)).await_suspend(handle);
+};
+
+template <class A>
+concept ForeignAwaitable = !ResumesInTurn<A> && !kIsNeverResumed<A> && TakesAnyHandle<A>;
+
+template <class A>
+concept InTurnAwaitable =
+    ResumesInTurn<A> && !std::is_same_v<typename std::remove_cvref_t<A>::ph_resumes_in_turn, KeepsHandler> &&
+    TakesAnyHandle<A>;
+
+/// The handler and trace of a coroutine that the code of another handler may resume.
+class SuspendedHandler {
+ public:
+  bool is_current() const { return handler_ == current_handler(); }
+  /// Afterwards the calling code continues as its own handler. The coroutine may destroy this object.
+  [[gnu::noinline]] void resume(std::coroutine_handle<> waiting) const {
+    const auto outer = current_handler();
+    const TraceScope scope(trace_);
+    continue_handler(handler_);
+    try {
+      waiting.resume();
+    } catch (...) {
+      continue_handler(outer);
+      throw;
+    }
+    continue_handler(outer);
+  }
+
+ private:
+  std::uint64_t handler_ = current_handler();
+  Trace trace_ = present_trace();
 };
 
 /// It begins like a coroutine's frame, with the two functions that a std::coroutine_handle calls. So does the
@@ -74,12 +107,7 @@ class Relay {
 
  private:
   static void resume(Relay* relay) {
-    const auto waiting = relay->arrive();
-    if (!waiting) return;
-    const auto outer = current_handler();
-    continue_handler(relay->handler_);
-    waiting.resume();
-    continue_handler(outer);
+    if (const auto waiting = relay->arrive()) relay->handler_.resume(waiting);
   }
   static void destroy(Relay* relay) { WaitPtr(relay->wait_)->abandon(); }
 
@@ -103,7 +131,7 @@ class Relay {
   [[maybe_unused]] void (*destroy_)(Relay*) = &destroy;
   std::atomic<ResumedIn>* of_type_;
   WaitPtr wait_{};
-  std::uint64_t handler_ = current_handler();
+  SuspendedHandler handler_{};
 };
 
 template <class A>
@@ -124,6 +152,36 @@ class ForeignAwait {
 
  private:
   Relay relay_{resumptions_of<std::remove_cvref_t<A>>};  // first, because the awaiter's destructor may cancel
+  decltype(awaiter_of(std::declval<A>())) awaiter_;
+};
+
+/// Like Relay, it begins like a coroutine's frame. It pins nothing.
+struct InTurnRelay {
+  /// Within one handler this is a tail call, so that a loop of symmetric transfers uses no stack.
+  void (*resume)(InTurnRelay*) = [](InTurnRelay* relay) {
+    if (relay->handler.is_current()) return relay->waiting.resume();
+    relay->handler.resume(relay->waiting);
+  };
+  void (*destroy)(InTurnRelay*) = [](InTurnRelay* relay) { relay->waiting.destroy(); };
+  std::coroutine_handle<> waiting{};
+  SuspendedHandler handler{};
+};
+
+/// Refers to the awaitable, as ForeignAwait does.
+template <class A>
+class InTurnAwait {
+ public:
+  explicit InTurnAwait(A&& awaitable) : awaiter_(awaiter_of(std::forward<A>(awaitable))) {}
+
+  bool await_ready() { return static_cast<bool>(awaiter_.await_ready()); }
+  auto await_suspend(std::coroutine_handle<> waiting) {
+    relay_.waiting = waiting;
+    return awaiter_.await_suspend(std::coroutine_handle<>::from_address(&relay_));
+  }
+  decltype(auto) await_resume() { return awaiter_.await_resume(); }
+
+ private:
+  InTurnRelay relay_{};
   decltype(awaiter_of(std::declval<A>())) awaiter_;
 };
 
