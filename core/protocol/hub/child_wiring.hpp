@@ -45,7 +45,7 @@ class ChildWiring final : public ChildEvents {
   void on_start_failed(const LocalChild& child, const std::string& why) override;
   void on_failed(const LocalChild& child, const std::string& why) override;
   void on_crashed(const LocalChild& child, bool was_up) override {
-    hub_.families.on_crashed(child.spec->spec.id, was_up);
+    if (child.role != Role::passive) hub_.families.on_crashed(child.spec->spec.id, was_up);
   }
   void on_finished(const LocalChild& child) override;
   void on_undelivered(std::vector<PostedMessage> messages, const std::string& id) override;
@@ -89,10 +89,10 @@ class ChildWiring final : public ChildEvents {
   void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
   void on_redistribution_end() override { hub_.own.redistribution.end(); }
   void remove_child(Child& child) override;
-  void on_taken_over(const Child& child) override {
+  void on_taken_over(const Child& child, Loss loss) override {
     const bool is_restored = child.durable() || hub_.registry.restored_seen().contains(child.uid);
     const bool follows_full_stop = is_restored && child.entries().empty();
-    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, true);
+    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, loss == Loss::certain);
   }
   void on_durable_rivals(const Child& winner, const Child& loser) override {
     hub_.durables.judge_rivals(winner, loser);

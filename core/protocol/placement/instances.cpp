@@ -54,9 +54,23 @@ bool Instances::ran_here_last() const {
   return mine != nullptr && (other == nullptr || other->epoch < mine->epoch);
 }
 
-bool Instances::given_up() const {
-  const auto* last = child_.entry_of(last_runner());
-  return last != nullptr && !last->listed() && !ran_here_last() && membership_.has_left(last->node);
+StartReason Instances::start_reason() const {
+  if (ran_here_last()) return StartReason::restart;
+  const auto ended_with_node = [&](const Entry& e) { return e.listed() && is_lost(e.node); };
+  const bool replaces_lost_replica =
+      other_lister() != nullptr && std::ranges::any_of(child_.entries(), ended_with_node);
+  return replaces_lost_replica || loss() != Loss::none ? StartReason::takeover : StartReason::move;
+}
+
+Loss Instances::loss() const {
+  const auto is_active = [](const Entry& e) { return e.listed() && e.role != Role::passive; };
+  if (std::ranges::any_of(child_.entries(),
+                          [&](const Entry& e) { return is_active(e) && membership_.is_up(e.node); }))
+    return Loss::none;
+  const auto* last = child_.latest([](const Entry& e) { return e.role != Role::passive; });
+  if (last == nullptr) return child_.entries().empty() ? Loss::possible : Loss::none;
+  if (!last->listed() || !is_lost(last->node)) return Loss::none;
+  return last->runs() || last->state == InstanceState::restarting ? Loss::certain : Loss::possible;
 }
 
 bool Instances::went_on_without(NodeId asker) const {

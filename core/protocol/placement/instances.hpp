@@ -6,6 +6,13 @@
 
 namespace processhub::protocol {
 
+/// Whether a child's last active instance has ended with its node.
+enum class Loss : std::uint8_t {
+  none,      ///< it runs, or its node has released it
+  possible,  ///< no row shows how it ended, or it was being stopped or moved
+  certain,   ///< it ran on a node that is lost
+};
+
 class Instances {
  public:
   Instances(const Child& child, NodeId self, const Membership& membership)
@@ -26,8 +33,9 @@ class Instances {
   /// Which other node ran it last, as far as is known.
   NodeId last_runner() const;
   bool ran_here_last() const;
-  /// By a node that has left since: a move, though nobody is left to ask for it.
-  bool given_up() const;
+  /// Why it starts on this node, if this node has not asked another one for it.
+  StartReason start_reason() const;
+  Loss loss() const;
   /// It ran here and went on to another node than `asker`, which runs it. (Others may only be late to hear
   /// that it ended there.)
   bool went_on_without(NodeId asker) const;
@@ -40,6 +48,9 @@ class Instances {
   bool gone_for_good() const;
 
  private:
+  /// That node is gone, and has not said that it leaves.
+  bool is_lost(NodeId node) const { return !membership_.is_up(node) && !membership_.said_leave(node); }
+
   const Child& child_;
   NodeId self_;
   const Membership& membership_;

@@ -75,6 +75,7 @@ Step next_step(const MissingFacts& f) {
   if (f.first_unresolved) return {Act::wait};
   if (f.lost && f.gone_for_good) return {f.heard_all ? Act::remove : Act::ask_last_words};
   if (f.lost) return {f.replicated ? Act::wait : Act::ask_last_words};
+  if (f.may_lack_rows && !f.heard_all) return {Act::ask_last_words};
   return {mutated(Mutation::never_takes_over) ? Act::none : Act::reserve};
 }
 

@@ -115,6 +115,7 @@ struct MissingFacts {
   bool gone_for_good = false;  ///< no life that ran it can come back
   bool heard_all = true;       ///< all have told what they know of the nodes that ran it, or were to
   bool replicated = false;
+  bool may_lack_rows = false;  ///< of its last node, which may have released it
   bool settled = true;
 };
 Step next_step(const MissingFacts& f);

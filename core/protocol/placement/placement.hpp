@@ -123,6 +123,7 @@ class Placement final : private ReservationEvents {
   void use(Child& child, std::uint64_t epoch, bool good);
   void promote(const Child& child, std::uint64_t epoch);
   void start_reserved(Child& child, std::uint64_t epoch);
+  bool report_loss(const Child& child);
   void note_arrival(const Child& child, StartReason reason);
 
   Context& ctx_;

@@ -111,7 +111,11 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
   f.first_unresolved = rows.first_unresolved();
   f.lost = other == nullptr && rows.temporary_lost();
   f.gone_for_good = f.lost && rows.gone_for_good();
-  f.heard_all = !f.gone_for_good || heard_last_words(child);
+  // A newcomer lacks the table of a node that has left during its join. For a parent, an outdated row would
+  // erase children.
+  f.may_lack_rows = (child.entries().empty() || registry_.parents().contains(child.spec->spec.id)) &&
+                    rows.loss() != Loss::none && membership_.up_count() > 1;
+  f.heard_all = !(f.gone_for_good || f.may_lack_rows) || heard_last_words(child);
   return f;
 }
 
@@ -174,9 +178,10 @@ bool PlacementFacts::settled() const {
 
 /// Its node may have let it go before it was lost, and notified only some: all are asked, once for each view.
 void PlacementFacts::ask_for_last_words(const Child& child) {
-  for (const auto node : lost_runners(child))
-    if (asked_after_.insert(node).second)
-      for (const auto peer : membership_.up_peers()) registry_sync_.pull(peer, false);
+  bool is_new = false;
+  for (const auto node : lost_runners(child)) is_new = asked_after_.insert(node).second || is_new;
+  if (is_new)
+    for (const auto peer : membership_.up_peers()) registry_sync_.pull(peer, false);
 }
 
 bool PlacementFacts::heard_last_words(const Child& child) const {
@@ -188,6 +193,7 @@ bool PlacementFacts::heard_last_words(const Child& child) const {
 /// A newcomer may have missed the rows of a first node that left just then.
 std::vector<NodeId> PlacementFacts::lost_runners(const Child& child) const {
   std::vector<NodeId> out;
+  if (child.entries().empty()) out.emplace_back();  // stands for a node that is not known here
   for (const auto& e : child.entries())
     if (!membership_.is_up(e.node)) out.push_back(e.node);
   for (const auto node : child.spec->first)

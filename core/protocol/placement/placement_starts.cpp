@@ -138,7 +138,18 @@ void Placement::use(Child& child, std::uint64_t epoch, bool good) {
   wait(child);
 }
 
+/// Before this node runs its active instance. False: its family has taken it along.
+bool Placement::report_loss(const Child& child) {
+  const auto loss = instances(child).loss();
+  if (loss == Loss::none) return true;
+  const auto uid = child.uid;
+  events_.on_taken_over(child, loss);
+  const auto* still = registry_.find(uid);
+  return still != nullptr && still->spec;
+}
+
 void Placement::promote(const Child& child, std::uint64_t epoch) {
+  if (!report_loss(child)) return;
   ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
   auto& local = *supervisor_.find(child.uid);
   if (!local.durable()) return supervisor_.promote(local, epoch);
@@ -156,18 +167,13 @@ void Placement::start_reserved(Child& child, std::uint64_t epoch) {
                                                : roles_.at_start(child, child.owners());
   if (handover_.prepare(child, epoch, role)) return;
   const bool moved = moves_.arrive(child.uid);
-  const bool left = !moved && instances(child).given_up();
-  if (left) ++ctx_.meters.moved_here;
-  const auto reason = moved || left                      ? StartReason::move
-                      : instances(child).ran_here_last() ? StartReason::restart
-                                                         : StartReason::takeover;
+  const auto reason = moved ? StartReason::move : instances(child).start_reason();
+  if (!moved && reason == StartReason::move) ++ctx_.meters.moved_here;
   note_arrival(child, reason);
   if (moved) ask_for_next();
-  const auto uid = child.uid;
-  if (reason == StartReason::takeover) events_.on_taken_over(child);
-  // Its family may have taken it along.
-  if (const auto* still = registry_.find(uid); still == nullptr || !still->spec) return;
-  supervisor_.start(child, epoch, roles_.at_start(child, child.owners()), reason, false);
+  const auto first_role = roles_.at_start(child, child.owners());
+  if (first_role == Role::passive || report_loss(child))
+    supervisor_.start(child, epoch, first_role, reason, false);
 }
 
 /// It starts here, and not for the first time.

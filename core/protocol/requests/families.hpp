@@ -21,8 +21,8 @@ class Families {
   Families(Context& context, Registry& registry, RegistrySync& registry_sync, Durables& durables)
       : ctx_(context), registry_(registry), registry_sync_(registry_sync), durables_(durables) {}
 
-  /// The parent's worker threw, or its node is gone. Its next life starts those anew that it needs. If
-  /// it was not up, it is a start that fails.
+  /// The parent's active worker has thrown, or its node is lost. Durable children are erased only if it is
+  /// certain that the parent was running then.
   void on_crashed(const std::string& parent, bool was_up);
   /// For a node that cannot ask the store: the parents that are missing now may be durable, so their children
   /// do not end here until the parent has appeared.
