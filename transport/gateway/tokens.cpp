@@ -36,7 +36,8 @@ Result<Token> token_of(const config::IniFile& file, const config::IniSection& se
   const auto settings = config::parse_section(
       file, section, {.single = {"token", "rights", "ids", "messages", "topics", "user_header"}});
   if (!settings) return settings.error();
-  const auto line = std::ranges::find(section.entries, "token", &config::IniEntry::key);
+  const auto line =
+      std::ranges::find(section.entries, "token", [](const auto& entry) { return lower(entry.key); });
   if (line == section.entries.end()) return Token{};
   std::map<std::string, config::Setting> written;
   for (const auto& setting : *settings) written[setting.key] = setting;

@@ -152,7 +152,7 @@ TEST_CASE("gateway: a foreign web page cannot call it") {
 TEST_CASE("gateway: tokens have rights and prefixes, and can be revoked") {
   const Port port(
       {},
-      "[all]\ntoken = all-0123456789abcdef\n[reader]\ntoken = reader-0123456789abcdef\nrights = read\n"
+      "[all]\ntoken = all-0123456789abcdef\n[reader]\nToken = reader-0123456789abcdef\nRIGHTS = read\n"
       "[shops]\ntoken = shops-0123456789abcdef\nrights = call\nids = shop/*\n");
   const auto status = [&](const std::string& name, const std::string& line) {
     return status_of(port.ask(line, "", {"Authorization: Bearer " + name + "-0123456789abcdef"}));
