@@ -16,8 +16,8 @@ if(PROJECT_IS_TOP_LEVEL)
   find_program(CCACHE_PROGRAM ccache)
   # A profile names the paths of the sources, which ccache rewrites in one pass only.
   if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER AND NOT PROCESSHUB_PROFILE)
-    # No object names the folder of its clone, so all clones of a machine share them.
-    set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" "${CCACHE_PROGRAM}")
+    # No object names the folder of its clone, so all clones and presets of a machine share them.
+    set(CMAKE_CXX_COMPILER_LAUNCHER env "CCACHE_BASEDIR=${PROJECT_SOURCE_DIR}" CCACHE_NOHASHDIR=1 "${CCACHE_PROGRAM}")
     add_compile_options("-ffile-prefix-map=${PROJECT_SOURCE_DIR}=.")
   endif()
 endif()
@@ -64,26 +64,44 @@ if(PROCESSHUB_WERROR)
   target_compile_options(ph_build_options INTERFACE -Werror)
 endif()
 
+set(ph_sanitizer_flags "")
 if(PROCESSHUB_SANITIZE STREQUAL "address")
   # vptr opens a pipe for each look: a false alarm where a test leaves no descriptors.
-  add_compile_options(-fsanitize=address,undefined -fno-sanitize=vptr -fno-sanitize-recover=all)
+  set(ph_sanitizer_flags -fsanitize=address,undefined -fno-sanitize=vptr -fno-sanitize-recover=all)
   add_link_options(-fsanitize=address,undefined)
 elseif(PROCESSHUB_SANITIZE STREQUAL "thread")
-  add_compile_options(-fsanitize=thread)
+  set(ph_sanitizer_flags -fsanitize=thread)
   add_link_options(-fsanitize=thread)
   set(ph_asio_options $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>)  # Asio's fences only add to what its mutexes order
 elseif(PROCESSHUB_SANITIZE)
   message(FATAL_ERROR "PROCESSHUB_SANITIZE is '${PROCESSHUB_SANITIZE}': use address, thread or nothing")
 endif()
-if(PROCESSHUB_SANITIZE)
+list(APPEND ph_sanitizer_flags -fno-omit-frame-pointer -D_GLIBCXX_ASSERTIONS)
+if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
+  # At -Og, GCC inlines the operator delete of msgpack's zone but not its operator new, and reports a mismatch.
+  string(APPEND CMAKE_CXX_FLAGS_DEV " -Wno-mismatched-new-delete")
   # In instrumented code, GCC's -Wmaybe-uninitialized reports impossible paths in the headers of libstdc++ and Abseil.
   # The release build keeps the warning.
-  add_compile_options(-fno-omit-frame-pointer $<$<CXX_COMPILER_ID:GNU>:-Wno-maybe-uninitialized>)
+  list(APPEND ph_sanitizer_flags -Wno-mismatched-new-delete -Wno-maybe-uninitialized)
 endif()
-if(PROCESSHUB_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Dev")
-  # At -Og, GCC inlines the operator delete of msgpack's zone but not its operator new, and reports a mismatch.
-  add_compile_options($<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>)
-endif()
-if(PROCESSHUB_SANITIZE OR CMAKE_BUILD_TYPE STREQUAL "Debug")
+
+# The presets dev, dev-o2 and dev-asan differ only in the flags of the library, so ccache compiles all else once.
+set(ph_dev_library_flags "${CMAKE_CXX_FLAGS_DEV}")
+if(PROCESSHUB_SANITIZE STREQUAL "address" AND CMAKE_BUILD_TYPE STREQUAL "Dev")
+  # These four checks take a third of the time to compile; the preset asan has them. Without the macro, Abseil poisons
+  # no slots, which uninstrumented code would not unpoison.
+  string(JOIN " " ph_dev_library_flags "${CMAKE_CXX_FLAGS_DEV}" ${ph_sanitizer_flags}
+         -fno-sanitize=null,alignment,pointer-overflow,object-size -U__SANITIZE_ADDRESS__ -DPROCESSHUB_WITHOUT_POOLS)
+elseif(PROCESSHUB_SANITIZE)
+  add_compile_options(${ph_sanitizer_flags})
+elseif(PROCESSHUB_RELEASE_LIBRARY)
+  set(ph_dev_library_flags "${CMAKE_CXX_FLAGS_RELEASE}")
+elseif(CMAKE_BUILD_TYPE STREQUAL "Debug")
   add_compile_definitions(_GLIBCXX_ASSERTIONS)
+endif()
+if(PROJECT_IS_TOP_LEVEL AND CMAKE_BUILD_TYPE STREQUAL "Dev")
+  find_program(LLD_PROGRAM ld.lld)
+  if(LLD_PROGRAM)
+    add_link_options(-fuse-ld=lld)  # four times as fast
+  endif()
 endif()

@@ -53,7 +53,7 @@ endfunction()
 # ph_compile_for_size(<library> <regex>): sources whose path in the current folder matches. For what no message and no
 # start passes through: it is a third smaller then, and sooner compiled.
 function(ph_compile_for_size name regex)
-  if(PROCESSHUB_SANITIZE OR NOT CMAKE_BUILD_TYPE STREQUAL "Release")
+  if(PROCESSHUB_SANITIZE OR NOT (CMAKE_BUILD_TYPE STREQUAL "Release" OR PROCESSHUB_RELEASE_LIBRARY))
     return()
   endif()
   get_target_property(sources ${name} SOURCES)

@@ -1,9 +1,8 @@
 # unit/, sim/, live/ and fuzz/ are one doctest program each; every test case is a CTest test of its own, so that
-# they run in parallel and `ctest -R` finds them. Labels: unit, sim, live, fuzz, checks, package.
+# they run in parallel and `ctest -R` finds them. Labels: unit, sim, live, fuzz, checks, package, quick.
 # Each test file is a namespace of its own, named as the file is: their helpers repeat names, and several files are
 # compiled as one unit.
 find_package(doctest REQUIRED)
-include(doctest)
 find_package(Python3 3.9 REQUIRED COMPONENTS Interpreter)
 
 # For each byte, tests take about three times the memory of other sources to compile.
@@ -25,11 +24,16 @@ elseif(CMAKE_CROSSCOMPILING_EMULATOR)
 endif()
 
 file(GLOB support_sources CONFIGURE_DEPENDS support/*.cpp)
-add_library(ph_test_support OBJECT ${support_sources})
+file(CONFIGURE OUTPUT folders.cpp CONTENT [[
+#include "tests/support/folders.hpp"
+std::string folders::source() { return "@PROJECT_SOURCE_DIR@"; }
+std::string folders::build() { return "@PROJECT_BINARY_DIR@"; }
+]] @ONLY)
+add_library(ph_test_support OBJECT ${support_sources} "${CMAKE_CURRENT_BINARY_DIR}/folders.cpp")
+set_target_properties(ph_test_support PROPERTIES UNITY_BUILD OFF)
+set_source_files_properties(support/seat_model.cpp PROPERTIES COMPILE_OPTIONS -O2)  # it plays millions of steps
 target_include_directories(ph_test_support PUBLIC "${PROJECT_SOURCE_DIR}")
-target_compile_definitions(ph_test_support PUBLIC
-  PH_SOURCE_DIR="${PROJECT_SOURCE_DIR}" PH_BINARY_DIR="${PROJECT_BINARY_DIR}" PROCESSHUB_VERSION="${PROJECT_VERSION}"
-  PROCESSHUB_EXECUTOR_PROCESS)
+target_compile_definitions(ph_test_support PUBLIC PROCESSHUB_VERSION="${PROJECT_VERSION}" PROCESSHUB_EXECUTOR_PROCESS)
 if(CMAKE_CROSSCOMPILING_EMULATOR)
   target_compile_definitions(ph_test_support PUBLIC PH_EMULATED)
 endif()
@@ -42,53 +46,77 @@ target_link_libraries(ph_test_support
 set(ph_test_speed -O0)
 
 # Nor do they need to be looked at for undefined behaviour, which doubles the time: what they test is.
-if(PROCESSHUB_SANITIZE STREQUAL "address")
+if(PROCESSHUB_SANITIZE STREQUAL "address" AND NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
   list(APPEND ph_test_speed -fno-sanitize=undefined)
 endif()
 
 # GCC warns of classes in anonymous namespaces everywhere but in a unit's main file.
 set(ph_test_options ${ph_test_speed} $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
 
-# ph_doctest(<label> <timeout of one test case in seconds> <slots> [<library>...])
-# `tools/dev test` gives CTest two slots for each core. A test that computes takes two, and one that mostly waits takes one.
-function(ph_doctest label timeout slots)
-  file(GLOB_RECURSE sources CONFIGURE_DEPENDS "${label}/*.cpp")
-  if(PROCESSHUB_SANITIZE)
-    list(FILTER sources EXCLUDE REGEX "memory_test")  # counts bytes of malloc, which sanitizers replace
-  endif()
-  if(PROCESSHUB_SANITIZE STREQUAL "thread")
-    list(FILTER sources EXCLUDE REGEX "unit/(config|hubctl|protocol|strategies)/")  # one thread: nothing to see
-  endif()
-  if(NOT sources)
-    return()
-  endif()
-  set_source_files_properties(unit/runtime/memory_test.cpp PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)  # replaces new
-  set(target ${label}_tests)
-  ph_executable(${target} SOURCES ${sources} LIBS ${ARGN} ph_test_support)
-  target_compile_options(${target} PRIVATE ${ph_test_options})
-  ph_needs_reporter(${target})
-  math(EXPR seconds "${timeout} * ${ph_slower}")
-  # A title with a semicolon arrives here in two pieces; a run that finds no case under its name must not pass.
-  # A case that lacks something says "skipped: …" and no more.
-  doctest_discover_tests(${target}
-    TEST_PREFIX "${label}/"
-    WORKING_DIRECTORY "${PROJECT_BINARY_DIR}"
-    PROPERTIES LABELS ${label} TIMEOUT ${seconds} PROCESSORS ${slots} FAIL_REGULAR_EXPRESSION "test cases: +0 [|]"
-               SKIP_REGULAR_EXPRESSION "MESSAGE: skipped: "
-               ${ph_test_environment})
+# ph_test_objects(<name> <source>...)
+function(ph_test_objects name)
+  add_library(${name} OBJECT ${ARGN})
+  ph_cut_into_units(${name})
+  target_link_libraries(${name} PRIVATE ph_build_options ph_test_support hub-sim_parts zmq-monitor_parts)
+  target_compile_options(${name} PRIVATE ${ph_test_options} ${ph_asio_options})
+  set_target_properties(${name} PROPERTIES OPTIMIZE_DEPENDENCIES ON)
 endfunction()
 
-ph_doctest(unit 30 2)
-target_compile_options(unit_tests PRIVATE ${ph_asio_options})
-if(TARGET unit_tests AND TARGET hubctl_parts)
-  target_link_libraries(unit_tests PRIVATE zmq-monitor_parts hubctl_parts)
+# ph_test_program(<name> OBJECTS <objects>... [LIBS <static library>...])
+# Of an inline function the linker keeps the first copy. That must be the library's, which is optimised or instrumented.
+function(ph_test_program name)
+  cmake_parse_arguments(arg "" "" "OBJECTS;LIBS" ${ARGN})
+  list(TRANSFORM arg_OBJECTS REPLACE ".+" "$<TARGET_OBJECTS:\\0>")
+  add_executable(${name} ${arg_OBJECTS})
+  target_link_libraries(${name} PRIVATE ${arg_LIBS} ph_test_support)
+  list(PREPEND arg_LIBS ph_core)
+  list(TRANSFORM arg_LIBS REPLACE ".+" "$<TARGET_FILE:\\0>")
+  list(JOIN arg_LIBS "," first)
+  target_link_options(${name} PRIVATE "LINKER:--whole-archive,${first},--no-whole-archive")
+  ph_needs_reporter(${name})
+endfunction()
+
+foreach(label IN ITEMS unit fuzz sim live)
+  file(GLOB_RECURSE ${label}_sources CONFIGURE_DEPENDS "${label}/*.cpp")
+endforeach()
+# It replaces new, and counts the bytes of malloc, which sanitizers replace.
+list(FILTER unit_sources EXCLUDE REGEX "unit/runtime/memory_test")
+set(not_compiled "^$")
+if(PROCESSHUB_SANITIZE STREQUAL "thread")
+  set(not_compiled "unit/(config/|hubctl/|protocol/|strategies/|runtime/memory_test)")  # the folders have one thread
+elseif(PROCESSHUB_SANITIZE)
+  set(not_compiled "unit/runtime/memory_test")
+else()
+  set(memory_cases memory_cases)
+  ph_test_objects(memory_cases unit/runtime/memory_test.cpp)
 endif()
-ph_doctest(fuzz 120 2)
-ph_doctest(sim 600 2 hub-sim_parts)
-# Of an inline function the linker keeps the first copy. Those of the tests would slow the simulator by a fifth.
-target_link_options(sim_tests PRIVATE
-  "LINKER:--whole-archive,$<TARGET_FILE:ph_core>,$<TARGET_FILE:ph_sim>,$<TARGET_FILE:hub-sim_parts>,--no-whole-archive")
-ph_doctest(live 120 1 hub-sim_parts)  # its cases speak the words of the simulator's scenarios
+list(FILTER unit_sources EXCLUDE REGEX "${not_compiled}")
+
+set(list_cases "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/suite/cases.py")
+execute_process(COMMAND ${list_cases} --quick-live-sources OUTPUT_VARIABLE quick_live_sources COMMAND_ERROR_IS_FATAL ANY)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS suite/cases.py suite/quick.py)
+list(TRANSFORM quick_live_sources PREPEND "${CMAKE_CURRENT_SOURCE_DIR}/")
+list(REMOVE_ITEM live_sources ${quick_live_sources})
+foreach(part IN ITEMS unit fuzz sim live quick_live)
+  ph_test_objects(${part}_cases ${${part}_sources})
+endforeach()
+ph_test_program(unit_tests OBJECTS unit_cases ${memory_cases} LIBS zmq-monitor_parts hubctl_parts)
+ph_test_program(fuzz_tests OBJECTS fuzz_cases)
+ph_test_program(sim_tests OBJECTS sim_cases LIBS ph_sim hub-sim_parts)
+ph_test_program(quick_live_tests OBJECTS quick_live_cases)
+ph_test_program(live_tests OBJECTS quick_live_cases live_cases LIBS ph_sim hub-sim_parts)  # it plays scenarios too
+
+# CTest reads the cases from the sources, so that `tools/dev test -R` knows what to build before anything is built.
+file(CONFIGURE OUTPUT cases.cmake CONTENT [=[
+set(build [[@PROJECT_BINARY_DIR@]])
+set(emulator [[@CMAKE_CROSSCOMPILING_EMULATOR@]])
+set(environment [[@ph_test_environment@]])
+set(list_cases [[@list_cases@]])
+execute_process(COMMAND ${list_cases} "--sanitizer=@PROCESSHUB_SANITIZE@" --slower=@ph_slower@ [[--without=@not_compiled@]]
+                OUTPUT_VARIABLE cases COMMAND_ERROR_IS_FATAL ANY)
+cmake_language(EVAL CODE "${cases}")
+]=] @ONLY)
+set_property(DIRECTORY APPEND PROPERTY TEST_INCLUDE_FILES "${CMAKE_CURRENT_BINARY_DIR}/cases.cmake")
 
 # The demo where nodes have networks of their own.
 if(TARGET demo AND NOT PROCESSHUB_SANITIZE)
@@ -132,6 +160,12 @@ if(TARGET hubd)
       "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python:${CMAKE_CURRENT_SOURCE_DIR}/live/http")
   endforeach()
 endif()
+
+foreach(name IN ITEMS python/tally_example live/http_handlers)
+  if(TEST ${name})
+    set_property(TEST ${name} APPEND PROPERTY LABELS quick)
+  endif()
+endforeach()
 
 # The core once more, with bugs that can be switched on: does the simulator find them? Its own objects come before
 # the library, which then has nothing to add. Only `tools/dev mutation` builds it, and not under sanitizers, where it
@@ -187,22 +221,6 @@ if(CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
             "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/ph_measured.dir" ${measured})
 endif()
 
-# What `tools/dev test --asan` builds.
-add_custom_target(fast_tests)
-foreach(label unit fuzz sim live)
-  if(TARGET ${label}_tests)
-    add_dependencies(fast_tests ${label}_tests)
-  endif()
-endforeach()
-
-# What `tools/dev test --tsan` builds.
-add_custom_target(thread_tests)
-foreach(program unit_tests live_tests example_devices_threads_test)
-  if(TARGET ${program})
-    add_dependencies(thread_tests ${program})
-  endif()
-endforeach()
-
 # Each file of plugins/ is a plugin for live tests, lib<name>.so beside the programs.
 file(GLOB plugin_sources CONFIGURE_DEPENDS plugins/*.cpp)
 set(test_plugins "")
@@ -232,11 +250,12 @@ foreach(first IN ITEMS processhub processhub_testing)
   set_tests_properties(checks/linked_first_${first} PROPERTIES LABELS checks TIMEOUT 60)
 endforeach()
 
-# Live tests start these; built first so that a single-target build of the tests has what it runs.
-foreach(program hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
+# For running live_tests by hand: the program, and all that its cases start.
+add_custom_target(live_programs)
+foreach(program live_tests hubd hubctl zmq-monitor ${test_plugins} plugin_counter plugin_audit plugin_together plugin_wordcount example_wordcount
         example_quickstart plugin_ledger example_ledger plugin_customers plugin_bank example_bank plugin_checkout plugin_tally faulty_node keyed_caller)
-  if(TARGET live_tests AND TARGET ${program})
-    add_dependencies(live_tests ${program})
+  if(TARGET ${program})
+    add_dependencies(live_programs ${program})
   endif()
 endforeach()
 

@@ -23,7 +23,7 @@ class PooledMemory final : public std::pmr::memory_resource {
   static constexpr std::size_t kFirst = 32;  ///< pieces that a pool makes room for
   static constexpr std::size_t kMostAtOnce = 1'024;
 
-#ifdef __SANITIZE_ADDRESS__
+#if defined(__SANITIZE_ADDRESS__) || defined(PROCESSHUB_WITHOUT_POOLS)
   static constexpr bool kPools = false;  // so that it sees a reader who comes too late
 #else
   static constexpr bool kPools = true;

@@ -2,6 +2,12 @@
 find_package(Protobuf QUIET)
 if(NOT Protobuf_FOUND OR NOT TARGET protobuf::protoc)
   message(STATUS "The example devices is left out: it needs protobuf and protoc")
+  foreach(name devices devices_threads)  # `tools/dev test` installs protobuf if it finds these among its tests
+    if(PROCESSHUB_TESTS)
+      add_test(NAME examples/${name} COMMAND "${CMAKE_COMMAND}" -E echo "skipped: no protobuf")
+      set_tests_properties(examples/${name} PROPERTIES LABELS examples SKIP_REGULAR_EXPRESSION skipped)
+    endif()
+  endforeach()
   return()
 endif()
 set(CMAKE_UNITY_BUILD OFF)

@@ -16,6 +16,7 @@ add_test(NAME checks/dev_script
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/dev_script_test.sh" "${PROJECT_SOURCE_DIR}/tools/dev")
 add_test(NAME checks/ci_script
   COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/ci_script_test.sh" "${PROJECT_SOURCE_DIR}/.ci/run")
+add_test(NAME checks/suite COMMAND "${Python3_EXECUTABLE}" -B "${PROJECT_SOURCE_DIR}/tests/suite/suite_test.py")
 add_test(NAME checks/alerts
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/alerts.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/dashboard
@@ -40,7 +41,7 @@ if(CMAKE_BUILD_TYPE STREQUAL "Release" AND NOT PROCESSHUB_SANITIZE)
   set_tests_properties(checks/costs PROPERTIES LABELS checks TIMEOUT 600 RUN_SERIAL ON SKIP_RETURN_CODE 77)
 endif()
 
-if(NOT PROCESSHUB_SANITIZE)
+if(TARGET peer-processhub AND NOT PROCESSHUB_SANITIZE)
   # What is left out could not be built here.
   add_test(NAME checks/peers COMMAND hub-bench --peers --quick --runs 1)
   set_tests_properties(checks/peers PROPERTIES LABELS checks TIMEOUT 300 RUN_SERIAL ON SKIP_REGULAR_EXPRESSION "is left out")
@@ -65,7 +66,7 @@ set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference
 
 set_tests_properties(
   checks/structure checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
-  checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail
+  checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail checks/suite
   PROPERTIES LABELS checks TIMEOUT 60)
 set_tests_properties(checks/structure PROPERTIES PROCESSORS 2 TIMEOUT 180)
 

@@ -5,7 +5,6 @@ promtool reads docs/operations/alerts.yml and plays tests/checks/alerts_test.yml
 Exit code 77, which CTest shows as skipped: there is no promtool. `tools/dev install` gets it.
 """
 
-import os
 import re
 import shutil
 import subprocess
@@ -17,10 +16,6 @@ def names(path, pattern):
         return re.findall(pattern, file.read())
 
 
-def promtool(source):
-    return shutil.which('promtool', path=f"{os.environ['PATH']}:{source}/build/promtool")
-
-
 def main(source):
     rules = os.path.join(source, "docs/operations/alerts.yml")
     plays = os.path.join(source, "tests/checks/alerts_test.yml")
@@ -28,7 +23,7 @@ def main(source):
     if never:
         print(f"{plays}: lets no {', '.join(sorted(never))} fire")
         return 1
-    tool = promtool(source)
+    tool = shutil.which('promtool')
     if tool is None:
         print("skipped: there is no promtool; `tools/dev install` gets it where Debian's packages can be had")
         return 77

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# ci_script_test.sh RUN: the verdicts of .ci/run, with a stand-in for tools/dev, and those of skips.py.
+# ci_script_test.sh RUN: the verdicts of .ci/run, with a stand-in for tools/dev, and those of results.py.
 set -euo pipefail
 box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
@@ -38,7 +38,7 @@ done
 
 may_skip() {
   echo "<testsuite><testcase name='a'><skipped/><system-out>$1</system-out></testcase></testsuite>" >"$box/results.xml"
-  python3 -B "$(dirname "$0")/skips.py" "$box/results.xml" >"$box/out"
+  python3 -B "$(dirname "$0")/../suite/results.py" skips "$box/results.xml" >"$box/out"
 }
 may_skip 'skipped: this machine has no IPv6' || fail "a test may not skip what the machine lacks"
 if may_skip 'skipped: no valgrind'; then fail "a test may skip for a missing tool"; fi

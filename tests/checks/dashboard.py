@@ -8,11 +8,10 @@ target's intervals for $__rate_interval. Exit code 77, which CTest shows as skip
 import json
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
-
-from alerts import promtool
 
 SECONDS = {'s': 1, 'm': 60}
 # What the series of a metric differ by; those of histograms need a second bucket, too.
@@ -39,7 +38,7 @@ def series_of(expression):
 
 
 def main(source):
-    tool = promtool(source)
+    tool = shutil.which('promtool')
     if tool is None:
         print('skipped: there is no promtool')
         return 77

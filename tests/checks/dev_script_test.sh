@@ -1,10 +1,11 @@
 #!/usr/bin/env bash
 # dev_script_test.sh DEV: what tools/dev does about packages and bad usage, with stand-ins for the system's tools.
 set -euo pipefail
-dev=$1
 box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
-mkdir "$box/bin"
+mkdir -p "$box"/{bin,clone/tools}
+dev=$box/clone/tools/dev
+cp "$1" "$dev" && ln -s "$(dirname "$1")/../tests" "$box/clone/tests"
 
 fail() { printf 'FAILED: %s\n' "$*" >&2; cat "$box/out" >&2; exit 1; }
 stand_in() { printf '#!/bin/bash\n%s\n' "$2" >"$box/bin/$1"; chmod +x "$box/bin/$1"; }
@@ -12,10 +13,10 @@ run() {  # run EXPECTED-STATUS ARGS...: only the stand-ins and these plain tools
   local expected=$1 state=0
   shift
   : >"$box/apt"
-  BOX=$box PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
+  BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
   [[ $state == "$expected" ]] || fail "tools/dev $* ended with $state, not $expected"
 }
-for tool in bash cat grep env readlink dirname nproc mkdir; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
+for tool in bash cat grep env readlink dirname nproc mkdir rm; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
 
 run 0 help
 grep -q demo "$box/out" || fail "help does not name the demo"
@@ -24,12 +25,28 @@ run 2 fmt --chekc
 
 # Everything is installed: apt must not be called.
 stand_in dpkg-query 'shift 3; for p in "$@"; do echo "installed $p"; done'
-stand_in promtool ''
-stand_in nats-server ''
+stand_in cmake 'echo "cmake $*"'
+stand_in ctest 'echo "ctest $*"; echo "  Test #1: ${SELECTED:-checks/structure}"'
+stand_in python3 "exec $(python3 -c 'import sys; print(sys.executable)') \"\$@\""
 stand_in id 'echo 0'
 stand_in apt-get 'echo "$@" >>"$BOX/apt"; exit ${APT_STATE:-0}'
 run 0 install
 [[ ! -s $box/apt ]] || fail "apt-get was called though nothing is missing"
+
+# Tests get only what they need. A tool on the PATH is accepted, and a server is not installed.
+run 0 test -j 1
+grep -q 'ctest .* -L quick' "$box/out" && grep -q 'test --all` adds' "$box/out" || fail "the default is not the quick tests"
+stand_in dpkg-query 'shift 3; for p in "$@"; do [[ $p =~ chromium|abigail ]] || echo "installed $p"; done'
+SELECTED=examples/bank run 0 test -R bank
+grep -q -e '--target example_bank_test$' "$box/out" && [[ ! -s $box/apt ]] || fail "a test gets more than it needs"
+SELECTED=package/the_soname run 0 test -R soname
+grep -q 'install --no-install-recommends abigail-tools$' "$box/apt" || fail "a test does not get its tool"
+stand_in abidiff ''
+SELECTED=package/the_soname run 0 test -R soname
+[[ ! -s $box/apt ]] || fail "a tool on the PATH is installed again"
+stand_in dpkg-deb ''
+SELECTED=checks/alerts run 0 test -R alerts
+[[ $(<"$box/apt") == '-q download prometheus' ]] || fail "a server is not just downloaded"
 
 # The linters look at what is new since a commit, which only a run that has passed may move.
 for tool in git sed awk sort; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
@@ -58,21 +75,22 @@ grep -qx "$(git -C "$tree" rev-parse HEAD)" "$base" || fail "a run that passed h
 lint 0
 
 # One package is missing or only half there: root installs that one.
-stand_in dpkg-query 'shift 3; for p in "$@"; do [[ $p == cmake ]] && echo "config-files $p" || echo "installed $p"; done'
+stand_in ctest ''
+stand_in dpkg-query 'shift 3; for p in "$@"; do [[ $p == ccache ]] && echo "config-files $p" || echo "installed $p"; done'
 run 0 install
-grep -q 'install --no-install-recommends cmake$' "$box/apt" || fail "root did not install exactly cmake"
+grep -q 'install --no-install-recommends ccache$' "$box/apt" || fail "root did not install exactly ccache"
 
 # Not root, but with sudo.
 stand_in id 'echo 1000'
 stand_in sudo 'echo "sudo $*" >>"$BOX/apt"; exec "$@"'
 run 0 install
-grep -q '^sudo env .*apt-get .*install --no-install-recommends cmake$' "$box/apt" || fail "sudo was not used"
+grep -q '^sudo env .*apt-get .*install --no-install-recommends ccache$' "$box/apt" || fail "sudo was not used"
 
 # sudo does not work, then there is none: the exact line, and exit 3.
 stand_in sudo 'exit 1'
 run 3 install
 rm "$box/bin/sudo"
 run 3 install
-grep -qx '  apt-get update && apt-get install -y cmake' "$box/out" || fail "the line to type is not there"
+grep -qx '  apt-get update && apt-get install -y ccache' "$box/out" || fail "the line to type is not there"
 [[ ! -s $box/apt ]] || fail "apt-get was called without rights"
 echo "tools/dev behaves"

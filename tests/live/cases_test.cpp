@@ -5,13 +5,14 @@
 #include <sstream>
 
 #include "tests/live/support/live_scenario.hpp"
+#include "tests/support/folders.hpp"
 
 namespace cases_test {
 
 namespace {
 
 void play(const std::string& name) {
-  std::ifstream file(std::string(PH_SOURCE_DIR) + "/tests/cases/" + name + ".txt");
+  std::ifstream file(folders::source() + "/tests/cases/" + name + ".txt");
   REQUIRE(file.good());
   std::ostringstream text;
   text << file.rdbuf();

@@ -14,6 +14,7 @@
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/live/support/scrape.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/http_client.hpp"
 
 namespace hubd_service_test {
@@ -144,7 +145,7 @@ TEST_CASE("systemd: its own checker has nothing against the unit file and the ma
     ls processhub@.service.d && systemd-analyze --man=no verify ./processhub@.service)";
   const live::TempDir directory;
   const auto checked = live::run_program(
-      {"/bin/sh", "-c", kVerify, "sh", directory.path(), live::program_path("hubd"), PH_SOURCE_DIR});
+      {"/bin/sh", "-c", kVerify, "sh", directory.path(), live::program_path("hubd"), folders::source()});
   if (checked.exit == 127) {
     MESSAGE("skipped: there is no systemd-analyze");
     return;

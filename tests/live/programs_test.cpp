@@ -21,6 +21,7 @@
 
 #include "tests/live/support/process.hpp"
 #include "tests/support/counter_messages.hpp"
+#include "tests/support/sanitized.hpp"
 
 namespace programs_test {
 
@@ -196,9 +197,9 @@ TEST_CASE("programs: a program that a worker starts hears signals, however it is
   }
 }
 
-#if !defined(__SANITIZE_THREAD__)  // which allows no threads in a forked process
-
-TEST_CASE("programs: SIGTERM drains whatever threads the program has, a second one ends it at once") {
+// ThreadSanitizer allows no threads in a forked process.
+TEST_CASE("programs: SIGTERM drains whatever threads the program has, a second one ends it at once" *
+          doctest::skip(processhub::kThreadSanitized)) {
   for (const std::string with : {"nothing", "a thread", "a client", "a slow child"}) {
     INFO(with);
     std::array<int, 2> pipe{};
@@ -232,7 +233,8 @@ TEST_CASE("programs: SIGTERM drains whatever threads the program has, a second o
   }
 }
 
-TEST_CASE("programs: a handler of the program's own gets its signal, and no thread of the hub does") {
+TEST_CASE("programs: a handler of the program's own gets its signal, and no thread of the hub does" *
+          doctest::skip(processhub::kThreadSanitized)) {
   static std::atomic<std::thread::id> caught{};
   std::array<int, 2> pipe{};
   REQUIRE(::pipe(pipe.data()) == 0);
@@ -251,7 +253,8 @@ TEST_CASE("programs: a handler of the program's own gets its signal, and no thre
   for (const int fd : pipe) ::close(fd);
 }
 
-TEST_CASE("programs: in a forked process the hub and the client answer at once, and new ones work") {
+TEST_CASE("programs: in a forked process the hub and the client answer at once, and new ones work" *
+          doctest::skip(processhub::kThreadSanitized)) {
   auto hub = start_hub();
   auto client = connect_to(hub);
   Forked program([&] {
@@ -271,8 +274,6 @@ TEST_CASE("programs: in a forked process the hub and the client answer at once, 
   REQUIRE(total.ok());
   CHECK(total->total == 1);
 }
-
-#endif
 
 TEST_CASE("programs: a process may be forked at any moment, and leave through exit()") {
   auto hub = start_hub();

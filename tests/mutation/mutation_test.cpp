@@ -16,6 +16,7 @@
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
 #include "tests/mutation/forked_search.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/registry_restarts.hpp"
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
@@ -141,7 +142,7 @@ std::string read_file(const std::filesystem::path& path) {
 
 /// The plans of bugs that were found before find some of these again, too.
 std::string play_plans() {
-  for (const auto& entry : std::filesystem::directory_iterator(PH_SOURCE_DIR "/tests/sim/plans")) {
+  for (const auto& entry : std::filesystem::directory_iterator(folders::source() + "/tests/sim/plans")) {
     announce_step(entry.path().filename().string());
     auto what = violation_of(run_plan(Plan::parse(read_file(entry.path())).value(), {}));
     if (!what.empty()) return what;
@@ -152,7 +153,7 @@ std::string play_plans() {
 /// The first difference from the scenario's golden output; empty: there is none.
 std::string play_scenario(const std::string& scenario) {
   announce_step(scenario);
-  const auto text = split_scenario(read_file(PH_SOURCE_DIR "/tests/cases/" + scenario + ".txt"));
+  const auto text = split_scenario(read_file(folders::source() + "/tests/cases/" + scenario + ".txt"));
   std::istringstream given(Scenario().run(text.commands));
   std::istringstream wanted(text.expected);
   std::string is;

@@ -12,11 +12,13 @@ if(NOT PROCESSHUB_SANITIZE)
       "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}/package/subproject" "${CMAKE_COMMAND}" "${CMAKE_CXX_COMPILER}")
   set_tests_properties(package/it_is_a_good_part_of_another_project PROPERTIES LABELS package TIMEOUT 120 PROCESSORS 2)
 
-  add_test(NAME package/debian_packages_hold_what_they_should
-    COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/debian.sh"
-      "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CPACK_COMMAND}" "${PROJECT_VERSION}")
-  set_tests_properties(package/debian_packages_hold_what_they_should PROPERTIES LABELS package TIMEOUT 600
-    SKIP_RETURN_CODE 77)
+  if(NOT CMAKE_BUILD_TYPE STREQUAL "Dev")
+    add_test(NAME package/debian_packages_hold_what_they_should
+      COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/debian.sh"
+        "${PROJECT_SOURCE_DIR}" "${PROJECT_BINARY_DIR}" "${CMAKE_CPACK_COMMAND}" "${PROJECT_VERSION}")
+    set_tests_properties(package/debian_packages_hold_what_they_should PROPERTIES LABELS package TIMEOUT 600
+      SKIP_RETURN_CODE 77)
+  endif()
 
   add_test(NAME package/optional_libraries_are_loaded_on_demand
     COMMAND bash "${CMAKE_CURRENT_SOURCE_DIR}/optional_libraries.sh" "${PROJECT_BINARY_DIR}")

@@ -100,7 +100,7 @@ void check_within_interval(const std::string& sync, std::size_t nodes, std::uint
   }
 }
 
-constexpr std::size_t kMany = processhub::kSanitized ? 25 : 100;
+const std::size_t kMany = processhub::kSanitized ? 25 : 100;
 
 }  // namespace
 

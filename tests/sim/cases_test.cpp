@@ -13,6 +13,7 @@
 
 #include "processhub/hooks.hpp"
 #include "tests/sim/hooks_of_a_quorum.hpp"
+#include "tests/support/folders.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 
 namespace cases_test {
@@ -23,7 +24,7 @@ namespace {
 
 std::vector<std::filesystem::path> case_files() {
   std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator(PH_SOURCE_DIR "/tests/cases")) {
+  for (const auto& entry : std::filesystem::directory_iterator(folders::source() + "/tests/cases")) {
     if (entry.path().extension() == ".txt") files.push_back(entry.path());
   }
   std::sort(files.begin(), files.end());

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "processhub/hooks.hpp"
+#include "tests/support/folders.hpp"
 #include "transport/sim/checks/quiet_checks.hpp"
 #include "transport/sim/checks/safety_checks.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
@@ -28,7 +29,7 @@ using Names = std::set<std::string>;
 /// What stands in the column "Runs on", for each hook.
 std::map<std::string, std::string> told_on() {
   std::map<std::string, std::string> out;
-  std::ifstream page(PH_SOURCE_DIR "/docs/reference/hooks.md");
+  std::ifstream page(folders::source() + "/docs/reference/hooks.md");
   bool inside = false;
   for (std::string line; std::getline(page, line);) {
     if (line.starts_with("| Hook | Runs on |")) inside = true;

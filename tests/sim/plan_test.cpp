@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "tests/sim/engine/tiny_core.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/sanitized.hpp"
 #include "tools/hub-sim/swarm/plan.hpp"
 #include "tools/hub-sim/swarm/shrink.hpp"
@@ -25,7 +26,7 @@ namespace {
 
 std::vector<std::filesystem::path> plan_files() {
   std::vector<std::filesystem::path> files;
-  for (const auto& entry : std::filesystem::directory_iterator(PH_SOURCE_DIR "/tests/sim/plans"))
+  for (const auto& entry : std::filesystem::directory_iterator(folders::source() + "/tests/sim/plans"))
     files.push_back(entry.path());
   std::sort(files.begin(), files.end());
   return files;

@@ -35,15 +35,29 @@ void play_part(std::uint64_t part) {
   for (std::uint64_t seed = part; seed <= seed_count(); seed += kParts) play(seed, {});
 }
 
+void play_workload(decltype(&run_bank) run, const std::string& flag, std::uint64_t seed) {
+  if (const auto broken = run(seed, {}, {}).violation)
+    FAIL_CHECK(broken->invariant << ": " << broken->what << "\n  replay: build/release/hub-sim " << flag
+                                 << " --replay " << seed << " --trace");
+}
+
 void play_bank(std::uint64_t part) {
   for (std::uint64_t seed = part; seed <= seed_count() / 5; seed += 2)
-    if (const auto broken = run_bank(seed, {}).violation)
-      FAIL_CHECK(broken->invariant << ": " << broken->what
-                                   << "\n  replay: build/release/hub-sim --bank --replay " << seed
-                                   << " --trace");
+    play_workload(run_bank, "--bank", seed);
 }
 
 }  // namespace
+
+TEST_CASE("a few seeds of random clusters keep the invariants") {
+  for (std::uint64_t seed = 1; seed <= 25; ++seed) play(seed, {});
+}
+
+TEST_CASE("a few seeds of the bank and of workflows keep the invariants") {
+  for (std::uint64_t seed = 1; seed <= 5; ++seed) {
+    play_workload(run_bank, "--bank", seed);
+    play_workload(run_workflows, "--workflows", seed);
+  }
+}
 
 TEST_CASE("random lives of clusters keep the invariants, part 1 of 10") { play_part(1); }
 TEST_CASE("random lives of clusters keep the invariants, part 2 of 10") { play_part(2); }
@@ -61,10 +75,7 @@ TEST_CASE("a bank under faults loses no transfer, part 2 of 2") { play_bank(2); 
 
 TEST_CASE("workflows under faults and an upgrade all end, and are exact") {
   for (std::uint64_t seed = 1; seed <= seed_count() / 10; ++seed)
-    if (const auto broken = run_workflows(seed, {}).violation)
-      FAIL_CHECK(broken->invariant << ": " << broken->what
-                                   << "\n  replay: build/release/hub-sim --workflows --replay " << seed
-                                   << " --trace");
+    play_workload(run_workflows, "--workflows", seed);
 }
 
 TEST_CASE("a bank: an answer for a node that is not yet a peer, and a table in a passive instance") {

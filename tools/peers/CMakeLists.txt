@@ -1,5 +1,8 @@
 # What `hub-bench --peers` compares with: one program for each system whose libraries are here. `tools/dev bench --peers`
 # installs them.
+if(CMAKE_BUILD_TYPE STREQUAL "Dev")  # only optimised programs are compared
+  return()
+endif()
 find_package(PkgConfig QUIET)
 pkg_check_modules(ph_grpc QUIET IMPORTED_TARGET grpc++ protobuf)
 pkg_check_modules(ph_hiredis QUIET IMPORTED_TARGET hiredis)
@@ -7,7 +10,7 @@ find_program(ph_grpc_plugin grpc_cpp_plugin)
 find_library(ph_caf_core caf_core)
 find_library(ph_caf_io caf_io)
 find_library(ph_nats nats)
-find_program(ph_nats_server nats-server HINTS "${PROJECT_SOURCE_DIR}/build/nats-server")
+find_program(ph_nats_server nats-server)
 find_program(ph_redis_server redis-check-rdb)
 mark_as_advanced(ph_grpc_plugin ph_caf_core ph_caf_io ph_nats ph_nats_server ph_redis_server)
 

@@ -9,6 +9,7 @@
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/support/counter_messages.hpp"
+#include "tests/support/folders.hpp"
 
 namespace python_client_test {
 
@@ -31,7 +32,7 @@ int calls_of_python() {
 /// Debian's own: another python3 on the path need not have its packages.
 live::Process run_python(const ProcessCluster& cluster, int calls, bool durable = false) {
   live::Program program;
-  program.argv = {"/usr/bin/python3", "-B", PH_SOURCE_DIR "/tests/live/clients/python_client.py"};
+  program.argv = {"/usr/bin/python3", "-B", folders::source() + "/tests/live/clients/python_client.py"};
   if (durable) program.argv.emplace_back("--durable");
   program.argv.insert(program.argv.end(), {"10", std::to_string(calls)});
   for (const auto& name : cluster.names()) program.argv.push_back(cluster.endpoint(name));
@@ -117,15 +118,15 @@ TEST_CASE("python client: a large answer costs about as much as its bytes in sma
   ProcessCluster cluster;
   cluster.start("a", {"--plugin", live::program_path("libsink.so")});
   REQUIRE(cluster.ask("a", {"start", "s", "--type", "sink"}).exit == 0);
-  const char* script = "import sys, time; sys.path.insert(0, '" PH_SOURCE_DIR
-                       "/tools/python'); import processhub\n"
-                       "client = processhub.Client(sys.argv[1])\n"
-                       "def cpu(size, times):\n"
-                       "  since = time.thread_time()\n"
-                       "  for _ in range(times): assert len(client.call('s', 'echo', {'text': 'x' * size}, "
-                       "100)['text']) == size\n"
-                       "  return time.thread_time() - since\n"
-                       "print(cpu(48 << 20, 1) / cpu(1 << 20, 48))";
+  const auto script = "import sys, time; sys.path.insert(0, '" + folders::source() +
+                      "/tools/python'); import processhub\n"
+                      "client = processhub.Client(sys.argv[1])\n"
+                      "def cpu(size, times):\n"
+                      "  since = time.thread_time()\n"
+                      "  for _ in range(times): assert len(client.call('s', 'echo', {'text': 'x' * size}, "
+                      "100)['text']) == size\n"
+                      "  return time.thread_time() - since\n"
+                      "print(cpu(48 << 20, 1) / cpu(1 << 20, 48))";
   live::Process python(live::Program{{"/usr/bin/python3", "-B", "-c", script, cluster.endpoint("a")}});
   CHECK(std::stod(python.read_rest(live::patience(120s))) < 10);
 }

@@ -13,6 +13,7 @@
 #include <vector>
 
 #include "tests/live/support/own_hub.hpp"
+#include "tests/support/folders.hpp"
 
 namespace topics_test {
 
@@ -165,7 +166,7 @@ TEST_CASE("topics: a Python client publishes, and has each reliable message thou
   auto hub = live::start_hub(cluster, "here");
   REQUIRE(hub.subscribe("py.*", [&](const TopicMessage& m) { from_python += m.as<Tick>() ? 1 : 0; }).ok());
   live::Program program;
-  program.argv = {"/usr/bin/python3", "-B", PH_SOURCE_DIR "/tests/live/clients/python_topics.py",
+  program.argv = {"/usr/bin/python3", "-B", folders::source() + "/tests/live/clients/python_topics.py",
                   cluster.endpoint("a"), "50"};
   live::Process python(program);
   const auto ready = python.read_line(live::patience(20s));

@@ -6,12 +6,13 @@
 #include <fstream>
 
 #include "tests/live/support/process_cluster.hpp"
+#include "tests/support/folders.hpp"
 
 namespace cluster_examples_test {
 
 namespace {
 
-std::string example(const std::string& file) { return std::string(PH_SOURCE_DIR) + "/examples/" + file; }
+std::string example(const std::string& file) { return folders::source() + "/examples/" + file; }
 
 /// The process blocks or catches SIGTERM by now, instead of dying of it.
 bool handles_sigterm(pid_t pid) {
@@ -59,7 +60,7 @@ TEST_CASE("a quickstart program whose name is taken ends with the reason") {
 TEST_CASE(
     "the wordcount demo counts what the shell counts, through a killed node, two new ones and restarts of "
     "all") {
-  auto answer = live::run_program({"/bin/bash", example("wordcount/demo.sh"), PH_BINARY_DIR},
+  auto answer = live::run_program({"/bin/bash", example("wordcount/demo.sh"), folders::build()},
                                   std::chrono::seconds(100));
   CHECK_MESSAGE(answer.exit == 0, answer.out, answer.err);
   CHECK(answer.out.find("EQUAL to sort | uniq -c of what was sent") != std::string::npos);
@@ -68,7 +69,7 @@ TEST_CASE(
 
 TEST_CASE("the wordcount demo fails when a text cannot be read") {
   auto answer =
-      live::run_program({"/bin/bash", example("wordcount/demo.sh"), PH_BINARY_DIR, "/nonexistent/text"});
+      live::run_program({"/bin/bash", example("wordcount/demo.sh"), folders::build(), "/nonexistent/text"});
   CHECK(answer.exit == 2);
 }
 

@@ -4,6 +4,7 @@
 #include <string>
 
 #include "tests/live/support/process_cluster.hpp"
+#include "tests/support/folders.hpp"
 
 namespace teller_test {
 
@@ -79,7 +80,7 @@ try:
 except processhub.Error as error:
     print(error.code, error.reason, error.text, sep='|')
 )";
-  const std::string modules = PH_SOURCE_DIR "/tools/python";
+  const std::string modules = folders::source() + "/tools/python";
   const auto python =
       live::run_program({"/usr/bin/python3", "-B", "-c", script, modules, cluster.endpoint("a")});
   CHECK_MESSAGE(python.out == "invalid|overdrawn|the balance is too low\n", python.err);

@@ -5,6 +5,7 @@
 #include <fstream>
 
 #include "tests/live/crashes/crash_lab.hpp"
+#include "tests/support/folders.hpp"
 
 namespace hosts_test {
 
@@ -127,9 +128,9 @@ TEST_CASE("hosts: a Python worker that C++ workers call keeps its state through 
   CrashLab lab;
   auto flags = lab.with_store();
   flags.insert(flags.end(), {"--plugin", live::program_path("libtally.so"), "--host_command",
-                             "env PYTHONPATH='" PH_SOURCE_DIR
-                             "/tools/python' /usr/bin/python3 -B -m processhub.host '" PH_SOURCE_DIR
-                             "/examples/tally/tally.py'"});
+                             "env PYTHONPATH='" + folders::source() +
+                                 "/tools/python' /usr/bin/python3 -B -m processhub.host '" +
+                                 folders::source() + "/examples/tally/tally.py'"});
   lab.start(flags);
   REQUIRE(lab.ask({"start", "sales", "--type", "tally", "--durable"}).exit == live::done);
   REQUIRE(lab.ask({"start", "till", "--type", "cashier", "--args", R"({"tally":"sales"})"}).exit ==

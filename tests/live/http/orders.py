@@ -95,14 +95,15 @@ class OnPostgresql:
 
     @classmethod
     def setUpClass(cls):
-        initdb = max(Path('/usr/lib/postgresql').glob('*/bin/initdb'), default=None)
+        initdb = shutil.which('initdb') or max(Path('/usr/lib/postgresql').glob('*/bin/initdb'), default=None)
         if not initdb:
             raise unittest.SkipTest('PostgreSQL is not installed')
-        cls.programs, cls.server = initdb.parent, cls.enterClassContext(tempfile.TemporaryDirectory())
+        cls.programs = Path(initdb).resolve().parent
+        cls.server = cls.enterClassContext(tempfile.TemporaryDirectory())
         options = {'cwd': '/', 'stdout': subprocess.DEVNULL, 'stderr': subprocess.DEVNULL}
         if os.geteuid() == 0:  # the server refuses to run as root
-            shutil.chown(cls.server, 'postgres')
-            options['user'] = 'postgres'
+            shutil.chown(cls.server, 'nobody')
+            options['user'] = 'nobody'
         subprocess.run([initdb, '-D', cls.server, '-U', 'hub', '--auth=trust', '--no-sync', '-E', 'UTF8'],
                        check=True, **options)
         server = subprocess.Popen([cls.programs / 'postgres', '-D', cls.server, '-k', cls.server, '-h', ''],

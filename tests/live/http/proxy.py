@@ -13,7 +13,7 @@ from certificates import write_certificate
 from nodes import SOURCE, eventually
 from orders import OrdersTest
 
-NGINX = shutil.which('nginx', path=f"{os.environ['PATH']}:{SOURCE}/build/nginx")
+NGINX = shutil.which('nginx', path=f"{os.environ['PATH']}:/usr/sbin")
 MANUAL = (SOURCE / 'docs/operations/reverse-proxy.md').read_text()
 SITE, SIGN_IN = re.findall(r'```nginx\n(.*?)```', MANUAL, re.S)
 

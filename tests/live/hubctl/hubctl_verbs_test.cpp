@@ -7,6 +7,7 @@
 
 #include "tests/live/support/process_cluster.hpp"
 #include "tests/live/support/terminal.hpp"
+#include "tests/support/folders.hpp"
 
 namespace hubctl_verbs_test {
 
@@ -310,7 +311,7 @@ TEST_CASE("completion: shells offer the verbs, and the ids of the cluster") {
   ProcessCluster cluster;
   cluster.start("a");
   REQUIRE(cluster.ask("a", {"start", "till:1", "--type", "counter"}).exit == live::done);
-  const auto folder = std::string(PH_SOURCE_DIR) + "/tools/hubctl/completion/";
+  const auto folder = folders::source() + "/tools/hubctl/completion/";
   const auto offers = [&](const std::string& shell, const std::string& words) {
     const auto line = live::program_path("hubctl") + " --connect " + cluster.endpoint("a") + " " + words;
     std::string script;

@@ -25,8 +25,7 @@ namespace {
 /// What Prometheus' own checker says against an answer to /metrics.
 std::string complaints(const ProcessCluster& cluster, const std::string& answer) {
   const auto file = cluster.directory().write("metrics", answer.substr(answer.find("\r\n\r\n") + 4));
-  const auto checked = live::run_program(
-      {"/bin/sh", "-c", "PATH=$PATH:" PH_SOURCE_DIR "/build/promtool promtool check metrics < " + file});
+  const auto checked = live::run_program({"/bin/sh", "-c", "promtool check metrics < " + file});
   if (checked.exit == 127) {
     MESSAGE("promtool has not looked at it: there is none; `tools/dev install` gets it");
     return {};

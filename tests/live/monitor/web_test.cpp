@@ -7,6 +7,7 @@
 #include <optional>
 
 #include "tests/live/support/fault_checks.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/http_client.hpp"
 
 namespace web_test {
@@ -112,7 +113,7 @@ TEST_CASE("web: the page in Chromium") {
   live::require_quiet(cluster, 12);
   Page page(cluster);
   live::Process script(
-      {{"/usr/bin/python3", "-B", PH_SOURCE_DIR "/tests/live/monitor/web_page.py", page.address}});
+      {{"/usr/bin/python3", "-B", folders::source() + "/tests/live/monitor/web_page.py", page.address}});
   std::optional<std::string> first;
   REQUIRE(live::eventually(
       [&] {  // there is a latency to plot as long as somebody calls

@@ -9,6 +9,7 @@
 #include "core/store/sqlite/sqlite.hpp"
 #include "processhub/processhub.hpp"
 #include "tests/live/support/process_cluster.hpp"
+#include "tests/support/folders.hpp"
 
 namespace mishaps_test {
 
@@ -97,10 +98,10 @@ TEST_CASE("durable: a client's call that two nodes die of goes to no third one")
   SUBCASE("Python") {
     if (live::run_program({"/usr/bin/python3", "-c", "import zmq, msgpack"}).exit != 0) return;
     argv = {"/usr/bin/python3", "-B", "-c",
-            "import sys; sys.path.insert(0, '" PH_SOURCE_DIR
-            "/tools/python'); import processhub\n"
-            "try: processhub.Client(sys.argv[1]).call('till', 'sleep', {'ms': 100000}, 100)\n"
-            "except processhub.Error as error: print(error)",
+            "import sys; sys.path.insert(0, '" + folders::source() +
+                "/tools/python'); import processhub\n"
+                "try: processhub.Client(sys.argv[1]).call('till', 'sleep', {'ms': 100000}, 100)\n"
+                "except processhub.Error as error: print(error)",
             four.cluster.endpoint("a")};
   }
   live::Process caller(live::Program{argv});

@@ -10,6 +10,7 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
+#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -23,24 +24,38 @@ using live::eventually;
 using live::Process;
 using namespace std::chrono_literals;
 
+/// Empty: it is not on the PATH, nor in /usr/sbin.
+inline std::string find_on_path(const std::string& name) {
+  const char* path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe): nothing sets it
+  std::istringstream all(std::string(path != nullptr ? path : "") + ":/usr/sbin");
+  std::error_code none;
+  for (std::string folder; std::getline(all, folder, ':');)
+    if (const auto file = std::filesystem::canonical(std::filesystem::path(folder) / name, none); !none)
+      return file;
+  return {};
+}
+
 /// Debian keeps the programs of each version apart, and out of the path.
 inline std::string program(const std::string& name) {
+  if (std::filesystem::path initdb = find_on_path("initdb"); !initdb.empty())
+    return initdb.replace_filename(name);
   std::error_code none;
   for (const auto& version : std::filesystem::directory_iterator("/usr/lib/postgresql", none))
     if (const auto path = version.path() / "bin" / name; std::filesystem::exists(path)) return path;
   return {};
 }
 
-inline constexpr const char* kPgbouncer = "/usr/sbin/pgbouncer";
+inline const std::string kPgbouncer = find_on_path("pgbouncer");
 inline constexpr const char* kPooled = "&port=6432";  ///< the number in the name of its socket
 
 class Server {
  public:
   Server() {
     // It does not run as root.
-    if (const auto* user = geteuid() == 0 ? getpwnam("postgres") : nullptr) {
+    if (const auto* user = geteuid() == 0 ? getpwnam("nobody") : nullptr) {
       REQUIRE(chown(folder_.path().c_str(), user->pw_uid, user->pw_gid) == 0);
-      as_user_ = {"/usr/bin/setpriv", "--reuid=postgres", "--regid=postgres", "--clear-groups"};
+      as_user_ = {"/usr/bin/setpriv", "--reuid=nobody", "--regid=" + std::to_string(user->pw_gid),
+                  "--clear-groups"};
     }
     make_data();
     start();

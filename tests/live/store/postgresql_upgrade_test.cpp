@@ -7,6 +7,7 @@
 #include <string>
 
 #include "tests/live/store/postgresql_node.hpp"
+#include "tests/support/folders.hpp"
 
 namespace postgresql_upgrade_test {
 
@@ -19,7 +20,8 @@ namespace {
 std::string restore_release(const Server& server, std::uint32_t format) {
   const auto name = "release" + std::to_string(format);
   std::ostringstream dump;
-  dump << std::ifstream(PH_SOURCE_DIR "/tests/compat/postgresql-" + std::to_string(format) + ".sql").rdbuf();
+  dump << std::ifstream(folders::source() + "/tests/compat/postgresql-" + std::to_string(format) + ".sql")
+              .rdbuf();
   server.add_database(name);
   server.sql("CREATE ROLE node LOGIN");
   dump << "GRANT ALL ON ALL TABLES IN SCHEMA public TO node; DELETE FROM public.processhub_nodes; "

@@ -22,7 +22,7 @@
 namespace live {
 namespace {
 
-constexpr int kSlower = processhub::kSanitized ? 5 : 1;
+const int kSlower = processhub::kSanitized ? 5 : 1;
 
 [[noreturn]] void fail(const std::string& what) {
   throw std::runtime_error(what + ": " + std::strerror(errno));

@@ -13,6 +13,8 @@
 #include <stdexcept>
 #include <utility>
 
+#include "tests/support/folders.hpp"
+
 namespace live {
 namespace {
 
@@ -47,7 +49,7 @@ Json Answer::json() const {
   return value.is_discarded() ? Json() : value;
 }
 
-std::string program_path(const std::string& name) { return std::string(PH_BINARY_DIR) + "/" + name; }
+std::string program_path(const std::string& name) { return folders::build() + "/" + name; }
 
 std::size_t from_environment(const char* name, std::size_t otherwise) {
   const char* text = std::getenv(name);

@@ -18,7 +18,7 @@ using namespace processhub::sim;
 namespace {
 
 #if defined(__OPTIMIZE__)
-constexpr double kAtLeast = kSanitized ? 1 : 100;
+const double kAtLeast = kSanitized ? 1 : 100;
 #else
 constexpr double kAtLeast = 1;
 #endif

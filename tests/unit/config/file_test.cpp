@@ -5,6 +5,7 @@
 #include <string>
 
 #include "processhub/config.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/unit/config/temporary_file.hpp"
 
 namespace file_test {
@@ -175,7 +176,7 @@ TEST_CASE("HubConfig::from_file takes a file with one hub and without plugins") 
 
 TEST_CASE("every configuration file of the examples reads") {
   int files = 0;
-  for (const auto& entry : std::filesystem::recursive_directory_iterator(PH_SOURCE_DIR "/examples")) {
+  for (const auto& entry : std::filesystem::recursive_directory_iterator(folders::source() + "/examples")) {
     if (entry.path().extension() != ".ini") continue;
     CAPTURE(entry.path().string());
     const auto node = NodeConfig::from_file(entry.path().string());

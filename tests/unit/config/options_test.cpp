@@ -12,6 +12,7 @@
 #include "core/config/forms/values.hpp"
 #include "core/config/option_table.hpp"
 #include "processhub/config.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/unit/config/temporary_file.hpp"
 
 namespace options_test {
@@ -21,7 +22,7 @@ using config_test::TemporaryFile;
 
 namespace {
 
-constexpr const char* kGolden = PH_SOURCE_DIR "/tests/unit/config/options.golden";
+const std::string kGolden = folders::source() + "/tests/unit/config/options.golden";
 
 std::string read(const std::string& path) {
   std::ifstream file(path);

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/pooled_memory.hpp"
+#include "tests/support/sanitized.hpp"
 
 namespace pooled_test {
 
@@ -57,8 +58,9 @@ TEST_CASE("pooled objects: one thread frees them while another makes more") {
   for (std::size_t n = 0; n < kCount; ++n) REQUIRE(fresh[n]->number == n);
 }
 
-#ifndef __SANITIZE_ADDRESS__  // there they come from its heap, which may be locked after a fork
-TEST_CASE("pooled objects: a forked process makes them, whatever other threads did just then") {
+// With AddressSanitizer they come from its heap, which may be locked after a fork
+TEST_CASE("pooled objects: a forked process makes them, whatever other threads did just then" *
+          doctest::skip(processhub::kAddressSanitized)) {
   const auto first = std::make_unique<Numbered>(0);
   const std::jthread busy([](const std::stop_token& stop) {
     while (!stop.stop_requested()) processhub::free_pooled(processhub::allocate_pooled(8, 8), 8, 8);
@@ -76,6 +78,5 @@ TEST_CASE("pooled objects: a forked process makes them, whatever other threads d
     REQUIRE(status == 0);
   }
 }
-#endif
 
 }  // namespace pooled_test

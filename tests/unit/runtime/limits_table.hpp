@@ -8,11 +8,13 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/folders.hpp"
+
 namespace processhub::hub_test {
 
 /// Of the table with so many columns: the other cells of each row by its first one.
 inline std::map<std::string, std::vector<std::string>> limits_table(std::size_t columns) {
-  std::ifstream file(PH_SOURCE_DIR "/docs/reference/limits.md");
+  std::ifstream file(folders::source() + "/docs/reference/limits.md");
   std::map<std::string, std::vector<std::string>> out;
   for (std::string line; std::getline(file, line);) {
     if (!line.starts_with("| ") || line.starts_with("| What ")) continue;

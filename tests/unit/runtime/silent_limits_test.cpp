@@ -14,6 +14,7 @@
 
 #include "core/runtime/hooks/hook_queue.hpp"
 #include "core/runtime/operate/logging.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/unit/runtime/full_node.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 #include "tests/unit/runtime/limits_table.hpp"
@@ -90,7 +91,7 @@ void too_long_line() {
 /// What needs a process of its own.
 std::function<void()> tried_in(const std::string& file, const std::string& title) {
   return [=] {
-    std::ifstream in(PH_SOURCE_DIR "/tests/live/" + file);
+    std::ifstream in(folders::source() + "/tests/live/" + file);
     CHECK(has({std::istreambuf_iterator<char>(in), {}}, "TEST_CASE(\"" + title));
   };
 }

@@ -10,6 +10,7 @@
 #include "core/store/sqlite/sqlite_rules.hpp"
 #include "core/store/sqlite/sqlite_store.hpp"
 #include "core/store/sqlite/store_file.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -22,7 +23,7 @@ namespace {
 
 struct OldStore {
   explicit OldStore(std::uint32_t format) {
-    std::ifstream dump(PH_SOURCE_DIR "/tests/compat/format-" + std::to_string(format) + ".sql");
+    std::ifstream dump(folders::source() + "/tests/compat/format-" + std::to_string(format) + ".sql");
     Sqlite db(file);
     db.run(std::string(std::istreambuf_iterator<char>(dump), {}).c_str());
     db.run("DELETE FROM nodes");  // their times may lie in this machine's future

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "strategies/builtin.hpp"
+#include "tests/support/folders.hpp"
 
 namespace pages_test {
 
@@ -16,7 +17,7 @@ namespace {
 
 /// Empty: there is none.
 std::string page_of(const std::string& name) {
-  std::ifstream file(std::string(PH_SOURCE_DIR) + "/docs/reference/strategies/" + name + ".md");
+  std::ifstream file(folders::source() + "/docs/reference/strategies/" + name + ".md");
   std::ostringstream text;
   text << file.rdbuf();
   return text.str();

@@ -15,6 +15,7 @@
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/note_text.hpp"
+#include "tests/support/folders.hpp"
 
 namespace wire_doc_test {
 
@@ -146,7 +147,7 @@ std::string generated() {
 
 std::string wire_doc() {
   std::stringstream in;
-  in << std::ifstream(PH_SOURCE_DIR "/docs/reference/wire.md").rdbuf();
+  in << std::ifstream(folders::source() + "/docs/reference/wire.md").rdbuf();
   return in.str();
 }
 
@@ -257,7 +258,7 @@ TEST_CASE("wire.md names the flags of calls") {
 }
 
 TEST_CASE("wire.md says what the definitions of the messages say") {
-  const std::string path = PH_SOURCE_DIR "/docs/reference/wire.md";
+  const std::string path = folders::source() + "/docs/reference/wire.md";
   const auto text = wire_doc();
   const auto begin = text.find(kBegin);
   const auto end = text.find(kEnd);

@@ -9,6 +9,7 @@
 
 #include "core/protocol/meters.hpp"
 #include "core/runtime/operate/hub_metrics.hpp"
+#include "tests/support/folders.hpp"
 #include "tests/support/temporary_directory.hpp"
 #include "tests/unit/runtime/hub_fixture.hpp"
 
@@ -16,7 +17,7 @@ namespace processhub::hub_test::metrics_test {
 namespace {
 
 std::string page(const std::string& name) {
-  std::ifstream file(std::string(PH_SOURCE_DIR) + "/docs/operations/" + name);
+  std::ifstream file(folders::source() + "/docs/operations/" + name);
   std::ostringstream text;
   text << file.rdbuf();
   REQUIRE_FALSE(text.str().empty());
