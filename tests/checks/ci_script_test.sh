@@ -5,7 +5,6 @@ box=$(mktemp -d)
 trap 'rm -rf "$box"' EXIT
 mkdir "$box/.ci" "$box/tools"
 cp "$1" "$box/.ci/run"
-git init -q "$box"
 
 fail() { printf 'FAILED: %s\n' "$*" >&2; cat "$box/out" >&2; exit 1; }
 run() {  # run EXPECTED-STATUS PATTERN [ARGS...]: the verbs that match fail, and all others succeed
@@ -16,24 +15,19 @@ run() {  # run EXPECTED-STATUS PATTERN [ARGS...]: the verbs that match fail, and
   [[ $state == "$1" ]] || fail "with a failure of '$2' it ended with $state, not $1"
 }
 says() { grep -qE "^$1 +$2 .* s of CPU" "$box/out" || fail "the summary does not say '$2' for $1"; }
-long_checks() { grep -oE '^(compat|tsan|asan-unit|asan-sim|mutation|release)' "$box/out" | xargs; }
+steps() { grep -oP '^[a-z-]+(?= +(passed|FAILED) )' "$box/out" | xargs; }
+always='install format quick others costs docs lint asan'
 
-run 1 nothing # without a commit there is no rotation
 run 2 nothing --al
+run 0 nothing
+[[ $(steps) == "$always" ]] || fail "a commit gets '$(steps)'"
+grep -qx '==== quick: tools/dev test' "$box/out" || fail "the README's command is not run"
 
-for check in tsan asan-unit asan-sim mutation release compat; do
-  git -C "$box" -c user.name=test -c user.email=test@localhost commit -q --allow-empty -m change
-  run 0 nothing
-  [[ $(long_checks) == "$check" ]] || fail "this commit has '$(long_checks)', not $check"
-  run 1 "*$check"
-  says "$check" FAILED
-done
-
-for check in test costs docs clang lint; do
-  run 1 "$check" --all
-  says "$check" FAILED
-  says mutation passed
-  [[ $(long_checks) == 'compat tsan asan-unit asan-sim mutation release' ]] || fail "--all has only '$(long_checks)'"
+for check in 'format:fmt*' quick:test 'others:*-LE*' costs docs lint 'asan:*dev-asan' 'tsan:*--tsan' 'full-asan:*--asan' \
+  compat mutation clang 'release:*release*'; do
+  run 1 "${check#*:}" --all
+  says "${check%:*}" FAILED
+  [[ $(steps) == "$always tsan full-asan compat mutation clang release" ]] || fail "--all has only '$(steps)'"
 done
 
 may_skip() {

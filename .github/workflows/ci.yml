@@ -1,0 +1,38 @@
+name: CI
+
+on:
+  push:
+    branches: [main]
+  pull_request:
+  schedule:
+    - cron: '17 3 * * 0'
+
+permissions:
+  contents: read
+
+jobs:
+  ci:
+    runs-on: ubuntu-latest
+    timeout-minutes: ${{ github.event_name == 'schedule' && 360 || 120 }}
+    container:
+      image: debian:12
+      # Live tests create namespaces and mount a tmpfs, and their orphans need an init that reaps them.
+      options: --privileged --init
+    env:
+      CCACHE_DIR: /var/cache/ccache
+      CCACHE_MAXSIZE: 2G
+    steps:
+      - name: Install git
+        run: |
+          apt-get update
+          apt-get install -y --no-install-recommends ca-certificates git zstd
+          git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - uses: actions/checkout@v4
+        with:
+          fetch-depth: 0 # lint and compat need earlier commits
+      - uses: actions/cache@v4
+        with:
+          path: /var/cache/ccache
+          key: ccache-${{ github.sha }}
+          restore-keys: ccache-
+      - run: bash .ci/run ${{ github.event_name == 'schedule' && '--all' || '' }}
