@@ -49,6 +49,13 @@ bool is_due_for_recreation(const WorkerCell& cell) {
          (durable.must_be_recreated || !cell.has_work_in_memory());
 }
 
+void add_wait_in_store(Measured& measured, Duration waited) {
+  measured.rough.queued = measured.rough.began - waited;
+  if (!measured.timing) return;
+  measured.timing->queued = measured.timing->began - waited;
+  measured.timing->is_wait_sampled = true;
+}
+
 }  // namespace
 
 /// Nothing: the turn goes on. Only a new message begins a new entity, so a doorbell or a retry runs none of
@@ -141,11 +148,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   PH_CHECK(!takes_snapshot || durable.safe());
   note_handled(message);
   auto measured = measure(message, run.handler);
-  if (run.waited > Duration(0)) {
-    measured.rough.queued = measured.rough.began - run.waited;
-    if (measured.timing) measured.timing->queued = measured.timing->began - run.waited;
-    if (measured.timing) measured.timing->is_wait_sampled = true;
-  }
+  if (run.waited > Duration(0)) add_wait_in_store(measured, run.waited);
   const TraceScope scope(measured.timing ? measured.timing->trace : Trace());
   std::shared_ptr<CallerReply> caller;
   if (run.way == HandlerRun::Way::call) {

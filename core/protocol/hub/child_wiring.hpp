@@ -89,10 +89,14 @@ class ChildWiring final : public ChildEvents {
   void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
   void on_redistribution_end() override { hub_.own.redistribution.end(); }
   void remove_child(Child& child) override;
-  void on_taken_over(const Child& child, Loss loss) override {
+  bool on_becoming_active(const Child& child, Loss loss) override {
+    if (loss == Loss::none) return true;
+    const auto uid = child.uid;
     const bool is_restored = child.durable() || hub_.registry.restored_seen().contains(child.uid);
     const bool follows_full_stop = is_restored && child.entries().empty();
     if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, loss == Loss::certain);
+    const auto* still = hub_.registry.find(uid);
+    return still != nullptr && still->spec;
   }
   void on_durable_rivals(const Child& winner, const Child& loser) override {
     hub_.durables.judge_rivals(winner, loser);

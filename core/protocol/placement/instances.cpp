@@ -73,6 +73,14 @@ Loss Instances::loss() const {
   return last->runs() || last->state == InstanceState::restarting ? Loss::certain : Loss::possible;
 }
 
+/// A node may have taken the child over and died before its row spread. The few nodes that it has asked need
+/// not be the few that this node would ask. For a durable child the store refuses a lower generation.
+bool Instances::lacks_witness() const {
+  if (!child_.spec || child_.durable()) return false;
+  const auto* last = child_.latest([](const Entry& e) { return e.role != Role::passive; });
+  return last == nullptr || !membership_.is_up(last->node);
+}
+
 bool Instances::went_on_without(NodeId asker) const {
   const auto* mine = own();
   if (mine == nullptr || mine->listed()) return false;

@@ -36,6 +36,8 @@ class Instances {
   /// Why it starts on this node, if this node has not asked another one for it.
   StartReason start_reason() const;
   Loss loss() const;
+  /// Its last node is lost, so no single node is sure to know its highest epoch.
+  bool lacks_witness() const;
   /// It ran here and went on to another node than `asker`, which runs it. (Others may only be late to hear
   /// that it ended there.)
   bool went_on_without(NodeId asker) const;

@@ -116,14 +116,12 @@ class Placement final : private ReservationEvents {
   // -- reservations
   bool must_ask_all(const Child& child) const override;
   NodeId must_ask(const Child& child) const override;
-  bool lacks_witness(const Child& child) const override;
   void on_reserved(ReservedBatch& batch) override;
   void on_not_reserved(Child& child) override { wait(child); }
   void announce_takeovers(const ReservedBatch& batch);
   void use(Child& child, std::uint64_t epoch, bool good);
   void promote(const Child& child, std::uint64_t epoch);
   void start_reserved(Child& child, std::uint64_t epoch);
-  bool report_loss(const Child& child);
   void note_arrival(const Child& child, StartReason reason);
 
   Context& ctx_;

@@ -34,8 +34,8 @@ class PlacementEvents {
   virtual void on_redistribution_begin() = 0;
   virtual void on_redistribution_end() = 0;
   virtual void remove_child(Child& child) = 0;  ///< for good, on all nodes
-  /// Its active instance has ended with its node, and this node runs the next one.
-  virtual void on_taken_over(const Child& child, Loss loss) = 0;
+  /// This node runs its next active instance. False: the loss has ended its family, and the child with it.
+  virtual bool on_becoming_active(const Child& child, Loss loss) = 0;
   /// Of two durable ones of one id the store has one, or will have.
   virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
   /// Of a durable child: it runs on a node that lives, and that this one cannot see.

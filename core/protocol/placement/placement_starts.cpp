@@ -48,14 +48,6 @@ NodeId Placement::must_ask(const Child& child) const {
   return roles_.replicated(child) ? NodeId() : instances(child).last_runner();
 }
 
-/// A node may have taken the child over and died before its row spread. The few nodes that it has asked need
-/// not be the few that this node would ask. For a durable child the store refuses a lower generation.
-bool Placement::lacks_witness(const Child& child) const {
-  if (!child.spec || child.durable()) return false;
-  const auto* last = child.latest([](const Entry& e) { return e.role != Role::passive; });
-  return last == nullptr || !membership_.is_up(last->node);
-}
-
 void Placement::on(NodeId from, const Reserve& r) {
   ReserveReply reply;
   reply.batch = r.batch;
@@ -138,18 +130,8 @@ void Placement::use(Child& child, std::uint64_t epoch, bool good) {
   wait(child);
 }
 
-/// Before this node runs its active instance. False: its family has taken it along.
-bool Placement::report_loss(const Child& child) {
-  const auto loss = instances(child).loss();
-  if (loss == Loss::none) return true;
-  const auto uid = child.uid;
-  events_.on_taken_over(child, loss);
-  const auto* still = registry_.find(uid);
-  return still != nullptr && still->spec;
-}
-
 void Placement::promote(const Child& child, std::uint64_t epoch) {
-  if (!report_loss(child)) return;
+  if (!events_.on_becoming_active(child, instances(child).loss())) return;
   ctx_.note(LogPart::moves, LogLevel::info, "active here from now on", child.spec->spec.id);
   auto& local = *supervisor_.find(child.uid);
   if (!local.durable()) return supervisor_.promote(local, epoch);
@@ -172,7 +154,7 @@ void Placement::start_reserved(Child& child, std::uint64_t epoch) {
   note_arrival(child, reason);
   if (moved) ask_for_next();
   const auto first_role = roles_.at_start(child, child.owners());
-  if (first_role == Role::passive || report_loss(child))
+  if (first_role == Role::passive || events_.on_becoming_active(child, instances(child).loss()))
     supervisor_.start(child, epoch, first_role, reason, false);
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/base/mutation.hpp"
 #include "core/protocol/links/batches.hpp"
+#include "core/protocol/placement/instances.hpp"
 
 namespace processhub::protocol {
 
@@ -51,7 +52,7 @@ void Reservations::reserve(std::vector<std::pair<Uid, std::uint64_t>> items, boo
 std::vector<NodeId> Reservations::few_of(std::vector<NodeId> peers, const ReservedBatch& batch) const {
   const auto lacks_witness = [&](const auto& item) {
     const auto* child = registry_.find(item.first);
-    return child != nullptr && events_.lacks_witness(*child);
+    return child != nullptr && Instances(*child, ctx_.self(), membership_).lacks_witness();
   };
   if (std::ranges::any_of(batch.items, lacks_witness)) return peers;
   const auto after = std::upper_bound(peers.begin(), peers.end(), ctx_.self());

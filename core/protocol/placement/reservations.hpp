@@ -29,8 +29,6 @@ class ReservationEvents {
   virtual bool must_ask_all(const Child& child) const = 0;
   /// Who has to be among the few; may be no node.
   virtual NodeId must_ask(const Child& child) const = 0;
-  /// Its last node is lost, so no single node is sure to know its highest epoch.
-  virtual bool lacks_witness(const Child& child) const = 0;
   virtual void on_reserved(ReservedBatch& batch) = 0;
   /// To be tried again later.
   virtual void on_not_reserved(Child& child) = 0;
