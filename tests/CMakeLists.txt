@@ -13,8 +13,11 @@ set(ph_report_path "log_path='${PROJECT_BINARY_DIR}/sanitizer-report'")  # `tool
 if(PROCESSHUB_SANITIZE STREQUAL "thread")
   set(ph_test_environment ENVIRONMENT "TSAN_OPTIONS=suppressions=${PROJECT_SOURCE_DIR}/cmake/tsan.supp:halt_on_error=1:second_deadlock_stack=1:${ph_report_path}")
 elseif(PROCESSHUB_SANITIZE STREQUAL "address")
+  if(CMAKE_BUILD_TYPE STREQUAL "Dev")
+    set(ph_asan_speed ":malloc_context_size=4:quarantine_size_mb=64")  # the preset asan shows whole stacks of allocations
+  endif()
   set(ph_test_environment ENVIRONMENT "UBSAN_OPTIONS=print_stacktrace=1:print_summary=1:${ph_report_path}"
-                          ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=set:${ph_report_path}")
+                          ENVIRONMENT_MODIFICATION "ASAN_OPTIONS=set:${ph_report_path}${ph_asan_speed}")
 endif()
 set(ph_slower 1)
 if(PROCESSHUB_SANITIZE)

@@ -5,6 +5,7 @@ promtool reads docs/operations/alerts.yml and plays tests/checks/alerts_test.yml
 Exit code 77, which CTest shows as skipped: there is no promtool. `tools/dev install` gets it.
 """
 
+import os
 import re
 import shutil
 import subprocess

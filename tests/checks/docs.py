@@ -18,7 +18,7 @@ import sys
 import tempfile
 
 import tutorial
-from precompiled import with_precompiled
+from precompiled import cached, with_precompiled
 
 PRELUDE = """#include <processhub/plugin.hpp>
 #include <processhub/processhub.hpp>
@@ -45,7 +45,7 @@ def whole_pages(pages, work):
         found = blocks(page, "cpp")
         if not found:
             continue
-        parts = [f'#line {line + 1} "{page}"\n{text}' for line, text in found]
+        parts = [f'#line {line + 1} "{page.name}"\n{text}' for line, text in found]
         whole = "".join(parts)
         source = work / "page.cpp"
         source.write_text(whole if "#include <processhub/processhub.hpp>" in whole else PRELUDE + whole, encoding="utf-8")
@@ -54,9 +54,15 @@ def whole_pages(pages, work):
 
 def compiler(root, cxx, work):
     """Every page includes processhub.hpp, so to precompile it hides no missing include."""
-    command = [cxx, "-std=c++20", "-Wall", "-Wextra", "-Werror", "-DMSGPACK_NO_BOOST", "-fPIC",
-               f"-I{root}/core/include"]
+    command = [*cached(cxx, root, work), "-std=c++20", "-Wall", "-Wextra", "-Werror", "-DMSGPACK_NO_BOOST",
+               "-fPIC", f"-I{root}/core/include"]
     return with_precompiled(command, work, "processhub/processhub.hpp")
+
+
+def build_page(command, source, *link):
+    """In two steps, because ccache does not link."""
+    compiled = run([*command, "-c", source, "-o", source.with_suffix(".o")])
+    return compiled if compiled.returncode else run([link[0], source.with_suffix(".o"), *link[1:]])
 
 
 def uses_kit(source):
@@ -65,10 +71,11 @@ def uses_kit(source):
 
 def link_pages(root, pages, build, cxx, work):
     """As a shared library in which no symbol may be missing, because most pages have no main()."""
-    command = [*compiler(root, cxx, work), "-shared", "-Wl,-z,defs", "-o", str(work / "page.so")]
+    command = compiler(root, cxx, work)
+    link = [cxx, "-shared", "-Wl,-z,defs", "-o", work / "page.so", f"-L{build}", "-lprocesshub"]
     for page, source in whole_pages(pages, work):
         if not uses_kit(source):
-            yield page, run([*command, str(source), f"-L{build}", "-lprocesshub"])
+            yield page, build_page(command, source, *link)
 
 
 def run_test_pages(root, pages, build, cxx, work):
@@ -76,11 +83,11 @@ def run_test_pages(root, pages, build, cxx, work):
     runner = str(work / "runner.o")
     subprocess.run([cxx, "-std=c++20", "-DDOCTEST_CONFIG_IMPLEMENT_WITH_MAIN", "-c", "-o", runner,
                     "-xc++", "-"], input=b"#include <doctest/doctest.h>\n", check=True)
-    command = [*compiler(root, cxx, work), runner, "-o", program]
+    command = compiler(root, cxx, work)
     libraries = [f"-L{build}", f"-Wl,-rpath,{build}", "-lprocesshub_testing", "-lprocesshub"]
     for page, source in whole_pages(pages, work):
         if uses_kit(source):
-            built = run([*command, str(source), *libraries])
+            built = build_page(command, source, cxx, runner, "-o", program, *libraries)
             yield page, built if built.returncode else run([program], timeout=120)
 
 
@@ -149,7 +156,7 @@ def main():
     lessons = root / "docs/tutorial"
     pages = [root / "README.md", *sorted(set(root.glob("docs/**/*.md")) - set(lessons.iterdir()))]
     failed = seen = 0
-    with tempfile.TemporaryDirectory() as folder:
+    with tempfile.TemporaryDirectory(dir=build if what in ("cpp", "kit") else None) as folder:
         work = pathlib.Path(folder)
         checks = {
             "cpp": lambda: link_pages(root, pages, build, cxx, work),

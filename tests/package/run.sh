@@ -41,9 +41,9 @@ for program in "$prefix"/bin/*; do
 done
 
 step "find_package(processhub $version)"
-"$cmake" -G Ninja -S "$consumer" -B "$work/cmake" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_CXX_COMPILER="$cxx" \
+CMAKE_CXX_COMPILER_LAUNCHER=$(command -v ccache || true) "$cmake" -G Ninja -S "$consumer" -B "$work/cmake" -DCMAKE_PREFIX_PATH="$prefix" -DCMAKE_CXX_COMPILER="$cxx" \
   -DWANTED_VERSION="$version" >"$work/configure.txt" || { cat "$work/configure.txt"; fail configure; }
-"$cmake" --build "$work/cmake"
+CCACHE_BASEDIR=$(realpath "$consumer/../../..") "$cmake" --build "$work/cmake"
 check "$work/cmake/consumer" "$runs"
 check "$work/cmake/worker_test" "$tests"
 check "$work/cmake/calling" "a light file calls through a hub and a client"

@@ -10,6 +10,8 @@ from quick import is_quick
 TESTS = Path(__file__).resolve().parent.parent
 # Seconds, and CTest's slots. There are two slots for each core, and a live test mostly waits.
 LIMITS = {'unit': (30, 2), 'fuzz': (120, 2), 'sim': (600, 2), 'live': (120, 1)}
+# Large simulations spend a quarter of their time in malloc.
+FAST_MALLOC = 'env GLIBC_TUNABLES=glibc.malloc.tcache_count=10000:glibc.malloc.hugetlb=1'
 LITERAL = r'"(?:[^"\\]|\\.)*"'
 CASE = re.compile(rf'TEST_CASE(?:\(|_FIXTURE\(\s*[\w:]+,)\s*((?:{LITERAL}\s*)+)([^{{]*)')
 
@@ -84,7 +86,9 @@ def ctest_commands(case, slower):
     labels = f'{case.label};quick' if case.is_quick else case.label
     ran_nothing = 'test cases: +0 [|]'
     skipped = 'MESSAGE: skipped: ' + (f';{ran_nothing}' if 'doctest::skip' in case.decorators else '')
-    return (f'add_test([==[{case.name}]==] ${{emulator}} "${{build}}/{case.program}" [==[-tc={title}]==])\n'
+    launcher = FAST_MALLOC if case.label == 'sim' else ''
+    return (f'add_test([==[{case.name}]==] {launcher} ${{emulator}} "${{build}}/{case.program}" '
+            f'[==[-tc={title}]==])\n'
             f'set_tests_properties([==[{case.name}]==] PROPERTIES WORKING_DIRECTORY "${{build}}" '
             f'LABELS "{labels}" TIMEOUT {seconds * slower} PROCESSORS {slots} ${{environment}} '
             f'FAIL_REGULAR_EXPRESSION "{ran_nothing}" SKIP_REGULAR_EXPRESSION "{skipped}")')
