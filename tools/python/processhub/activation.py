@@ -110,7 +110,7 @@ class Activation:
             return self._refuse(step, gets_reply or handler.is_coroutine, f"message '{name}': {misfit}")
         if self._durable and (handler.transactional or outcome_only):  # a sent message is a transaction too
             self.skips_rest = True
-            if self._handler_tasks:
+            if self._handler_tasks or self._timers:
                 self._snapshot = Snapshot(getattr(self.worker, 'state', None))
         if handler.is_coroutine:
             waiting = len(self._handler_tasks)

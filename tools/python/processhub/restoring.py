@@ -14,6 +14,11 @@ def _fields(value: Any) -> dict[str, Any]:
     return {field.name: getattr(value, field.name, None) for field in dataclasses.fields(value)}
 
 
+def _attributes(value: Any) -> dict[str, Any]:
+    """Of a dataclass: its fields, and the attributes that are not saved."""
+    return {**getattr(value, '__dict__', {}), **_fields(value)}
+
+
 def _have_equal_fields(one: Any, other: Any) -> bool:
     try:
         return _fields(one) == _fields(other)
@@ -46,6 +51,8 @@ def _refill(container: Any, content: Any) -> None:
             container.clear()
             container.update(content)
     else:
+        for name in _attributes(container).keys() - content.keys():
+            object.__delattr__(container, name)
         for name, value in content.items():
             object.__setattr__(container, name, value)  # the dataclass may be frozen
 
@@ -72,7 +79,7 @@ class Snapshot:
             self._copies[id(value)] = value, value.copy()
             return ()
         if isinstance(value, dict) or dataclasses.is_dataclass(value):
-            content = dict(value) if isinstance(value, dict) else _fields(value)
+            content = dict(value) if isinstance(value, dict) else _attributes(value)
             self._copies[id(value)] = value, content
             return content.values()
         return value if isinstance(value, tuple) else ()
@@ -112,6 +119,8 @@ def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
         if live.__dataclass_params__.frozen:  # it may be a shared constant
             return live if _have_equal_fields(live, wanted) else wanted
         fields = _fields(live)
+        if unsaved := sorted(_attributes(live).keys() - fields.keys()):
+            raise ValueError(f'{type(live).__name__}.{unsaved[0]} is not saved, so the worker is recreated')
         content = {name: assign(fields[name], value, reused) for name, value in _fields(wanted).items()}
     else:
         return wanted
