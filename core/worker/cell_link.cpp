@@ -16,6 +16,13 @@ detail::WorkerLink* detail::current_worker_link() {
 
 std::uint64_t detail::current_handler() noexcept { return runtime::running_code.handler; }
 
+bool detail::was_undone(std::uint64_t handler) {
+  if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->was_undone(runtime::run_of(handler));
+  const auto* durable =
+      runtime::running_code.turn != nullptr ? runtime::running_code.turn->durable() : nullptr;
+  return durable != nullptr && durable->handlers.was_undone(runtime::run_of(handler));
+}
+
 void detail::continue_handler(std::uint64_t handler) {
   auto& code = runtime::running_code;
   if (std::exchange(code.handler, handler) == handler) return;
@@ -132,7 +139,7 @@ CellPtr CellLink::live_cell() const {
 // -- posted functions
 
 bool CellLink::post(std::function<void()> action) {
-  InnerWork work = Posted{shared<CellLink>(), std::move(action), true};
+  InnerWork work = Posted{shared<CellLink>(), std::move(action), true, owner_of_post()};
   return at_hub_priority(proxy_.get(), [&] { return try_post(work); });
 }
 

@@ -90,6 +90,11 @@ PinningLink::WaitPtr PinningLink::begin_foreign(const std::atomic<ResumedIn>& of
 
 PinningLink::WaitPtr PinningLink::begin_blocking() { return begin_foreign(kBlockingWork); }
 
+std::optional<std::uint64_t> PinningLink::owner_of_post() const {
+  return in_turn() && running_code.handler != 0 ? std::optional(running_code.handler | kAnonymous)
+                                                : std::nullopt;
+}
+
 Error PinningLink::blocking_pool_is_full(std::uint32_t threads, std::uint32_t queue) {
   return {ErrorCode::overloaded, "the pool for blocking work is full (blocking_threads is " +
                                      std::to_string(threads) + ", blocking_queue " + std::to_string(queue) +

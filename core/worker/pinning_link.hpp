@@ -47,6 +47,8 @@ class PinningLink : public processhub::detail::WorkerLink, public std::enable_sh
   /// The object has ended and its last pin is released. Not called under the lock.
   virtual void release_object() = 0;
 
+  /// A function that a handler posts is undone with it. None: other code posts it.
+  std::optional<std::uint64_t> owner_of_post() const;
   /// Pins the object for a function of the blocking pool. Turns of the worker.
   WaitPtr begin_blocking();
   static Error blocking_pool_is_full(std::uint32_t threads, std::uint32_t queue);

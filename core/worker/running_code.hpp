@@ -50,6 +50,7 @@ class HostedTurn {
   virtual processhub::detail::WorkerLink& worker_link() = 0;
   /// RunningCode::handler has changed.
   virtual void announce_handler() = 0;
+  virtual bool was_undone(std::uint64_t handler) const = 0;
 };
 PROCESSHUB_API inline constinit thread_local HostedTurn* hosted_turn = nullptr;
 

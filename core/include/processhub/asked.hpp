@@ -56,6 +56,7 @@ class AskedState {
   void finish(Answer answer) {
     answer_.emplace(std::move(answer));
     for (auto& [then, handler] : std::exchange(then_, {})) {
+      if (was_undone(handler)) continue;
       continue_handler(handler);
       then(*answer_);
     }

@@ -296,7 +296,10 @@ class PROCESSHUB_API WorkerTypes {
           auto earlier = read_state<State>(s);
           detail::restore(static_cast<W&>(w).state(), earlier);
         };
-      if (detail::omits_members<State>()) c.restore = nullptr;  // only on_start can rebuild them
+      if (detail::omits_members<State>())
+        c.restore = [](Worker&, std::string_view) {
+          throw std::runtime_error("only on_start can rebuild omitted members");
+        };
       c.check_state = [](std::string_view s, detail::UnknownName unknown) {
         const detail::ReadsState reading(unknown);
         return detail::check_as<State>(s);

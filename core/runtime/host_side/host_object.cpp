@@ -84,7 +84,7 @@ void HostObject::run(host::Frame& step) {
   } else if (kind == "view") {
     view_ = view();
   } else if (kind == "load" || kind == "restore") {
-    if (kind == "restore" && link_) link_->drop_work_of(last_message_);
+    if (kind == "restore") own_link()->drop_work_of(last_message_);
     load(step);
   } else if (kind == "merge") {
     type_->merge(*worker_, step.text());

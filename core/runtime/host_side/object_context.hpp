@@ -64,6 +64,7 @@ class ObjectContext : public WorkerContext, public HostedTurn {
   processhub::detail::WorkerLink& worker_link() override { return *own_link(); }
 
   void announce_handler() override { request("handler", running_code.handler); }
+  bool was_undone(std::uint64_t handler) const override { return link_ && link_->was_undone(handler); }
 
   bool is_durable = false;
 

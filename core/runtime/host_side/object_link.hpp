@@ -24,7 +24,9 @@ class ObjectLink final : public PinningLink {
         child_(context.id()),
         await_save_(std::move(await_save)) {}
 
-  bool post(std::function<void()> action) override { return enqueue(std::move(action), true); }
+  bool post(std::function<void()> action) override {
+    return enqueue(std::move(action), true, owner_of_post());
+  }
   Result<WaitPtr> run_blocking(std::function<void()> work) override;
 
   /// `by_handle`: it counts against the limit, and is refused during a move.
@@ -35,6 +37,7 @@ class ObjectLink final : public PinningLink {
   void run_posted(bool is_resume, std::uint64_t only_handler = 0, bool with_background = false);
   /// That handler has been undone, so what it has started must not continue.
   void drop_work_of(std::uint64_t handler);
+  bool was_undone(std::uint64_t handler) const { return undone_.contains(handler); }
   void set_closed_for_move(bool closed);
   /// The object ends. It is destroyed with the last owner of `object`, and other threads that may still use
   /// its memory own it until they have returned.

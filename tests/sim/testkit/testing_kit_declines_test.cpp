@@ -53,17 +53,38 @@ struct Hall : ph::Worker {
   }
   ph::Result<void> book(const Book& m) {
     if (!seats.index.insert(m.seat).second) return ph::Error::of("taken", "the seat is sold");
-    seats.sold.push_back(m.seat);
+    if (!m.is_declined) seats.sold.push_back(m.seat);
     return verdict(m);
   }
   Seats& state() { return seats; }
   Seats seats;
 };
 
+/// Its failed handler leaves callbacks that no request of its own carries.
+struct Agent : ph::Worker {
+  static void handlers(ph::Handlers<Agent>& h) {
+    h.on<&Agent::book>(ph::transactional).on<&Agent::count>().on<&Agent::receipt>();
+  }
+  ph::Result<void> book(const Book& m) {
+    if (!shared) shared = ctx().call("agent/slow", Receipt{});
+    shared->then([this](const auto&) { ++calls[0]; });
+    ctx().handle().post([this] { ++calls[1]; });
+    return verdict(m);
+  }
+  ph::Task<> receipt(Receipt /*m*/) { co_await ctx().sleep(1s); }
+  std::vector<std::size_t> count(Count /*m*/) const { return calls; }
+  std::vector<std::size_t>& state() { return calls; }
+  std::vector<std::size_t> calls{0, 0};
+  std::optional<ph::Asked<void>> shared;
+};
+
 ph::testing::ClusterOptions options(std::uint64_t seed) {
   const ph::EntityOptions entity{.durable = true, .hosted = seed % 2 == 0};
   return {.seed = seed,
-          .types = ph::WorkerTypes{}.entity<Office>("office", entity).entity<Hall>("hall", entity),
+          .types = ph::WorkerTypes{}
+                       .entity<Office>("office", entity)
+                       .entity<Hall>("hall", entity)
+                       .entity<Agent>("agent", entity),
           .config = {.send_attempts = 1},
           .faults = "hosts=true store_delay_max=10ms"};
 }
@@ -95,6 +116,17 @@ TEST_CASE("declines: an omitted member is rebuilt by on_start") {
     CHECK(cluster.call("a", "hall/1", Book{1, true}).error().reason == "declined");
     CHECK(cluster.call("a", "hall/1", Book{1}));
     CHECK(cluster.call("a", "hall/1", Book{1}).error().reason == "taken");
+  }
+}
+
+TEST_CASE("declines: the callbacks and posted functions of the failed handler do not run") {
+  for (const std::uint64_t seed : {1, 2}) {
+    ph::testing::Cluster cluster(options(seed));
+    cluster.add_node("a");
+    REQUIRE(cluster.call("a", "agent/1", Book{}));
+    REQUIRE_FALSE(cluster.call("a", "agent/1", Book{0, true}));
+    cluster.run_for(2s);
+    CHECK(cluster.call("a", "agent/1", Count{}).value() == std::vector<std::size_t>{1, 1});
   }
 }
 

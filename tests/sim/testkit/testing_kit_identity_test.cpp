@@ -27,6 +27,11 @@ struct Gate {
 struct MarkedGate : Gate {
   using ph_resumes_in_turn = void;
 };
+struct TypedGate : MarkedGate {
+  void await_suspend(std::coroutine_handle<ph::Task<std::string>::promise_type> handle) const {
+    waiting->emplace_back(handle);
+  }
+};
 
 struct Sale : ph::Worker {
   static void handlers(ph::Handlers<Sale>& h) {
@@ -43,6 +48,8 @@ struct Sale : ph::Worker {
     const MarkedGate marked{{&waiting}};
     const Gate plain{&waiting};
     if (m.at == "marked") co_await marked;
+    const TypedGate typed{marked};
+    if (m.at == "typed") co_await typed;
     if (m.at == "plain") co_await plain;
     if (m.at == "all") co_await ph::when_all(marked, plain);
     const auto behind_gate = identity(call_id);
@@ -94,7 +101,7 @@ void play(bool durable, bool hosted, const std::string& gate) {
 TEST_CASE("identity: a gate, a shared answer or a posted function gives no handler another's caller") {
   for (const bool durable : {false, true})
     for (const bool hosted : {false, true})
-      for (const auto* gate : {"marked", "plain", "all"}) play(durable, hosted, gate);
+      for (const auto* gate : {"marked", "typed", "plain", "all"}) play(durable, hosted, gate);
 }
 
 }  // namespace testing_kit_identity_test

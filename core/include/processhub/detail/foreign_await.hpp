@@ -44,7 +44,9 @@ concept ForeignAwaitable = !ResumesInTurn<A> && !kIsNeverResumed<A> && TakesAnyH
 template <class A>
 concept InTurnAwaitable =
     ResumesInTurn<A> && !std::is_same_v<typename std::remove_cvref_t<A>::ph_resumes_in_turn, KeepsHandler> &&
-    TakesAnyHandle<A>;
+    requires(A && awaitable) {
+  awaiter_of(std::forward<A>(awaitable)).await_ready();
+};
 
 /// The handler and trace of a coroutine that the code of another handler may resume.
 class SuspendedHandler {
@@ -159,6 +161,7 @@ class ForeignAwait {
 struct InTurnRelay {
   /// Within one handler this is a tail call, so that a loop of symmetric transfers uses no stack.
   void (*resume)(InTurnRelay*) = [](InTurnRelay* relay) {
+    relay->resume = nullptr;  // a handle that is kept is done() from now on
     if (relay->handler.is_current()) return relay->waiting.resume();
     relay->handler.resume(relay->waiting);
   };
@@ -174,9 +177,10 @@ class InTurnAwait {
   explicit InTurnAwait(A&& awaitable) : awaiter_(awaiter_of(std::forward<A>(awaitable))) {}
 
   bool await_ready() { return static_cast<bool>(awaiter_.await_ready()); }
-  auto await_suspend(std::coroutine_handle<> waiting) {
+  template <class Promise>
+  auto await_suspend(std::coroutine_handle<Promise> waiting) {
     relay_.waiting = waiting;
-    return awaiter_.await_suspend(std::coroutine_handle<>::from_address(&relay_));
+    return awaiter_.await_suspend(std::coroutine_handle<Promise>::from_address(&relay_));
   }
   decltype(auto) await_resume() { return awaiter_.await_resume(); }
 

@@ -62,6 +62,8 @@ PROCESSHUB_API std::uint64_t current_handler() noexcept;
 /// For a coroutine that another handler's code may resume: it keeps its own call_id(), caller() and
 /// transaction.
 PROCESSHUB_API void continue_handler(std::uint64_t handler);
+/// That handler was a transaction and has been undone, so its callbacks must not run.
+PROCESSHUB_API bool was_undone(std::uint64_t handler);
 /// The `ph_resumes_in_turn` of the library's awaitables, which continue the right handler by themselves.
 struct KeepsHandler;
 
