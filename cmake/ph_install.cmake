@@ -54,6 +54,8 @@ if(ph_help2man AND ph_programs AND NOT PROCESSHUB_SANITIZE)
   endforeach()
   add_custom_target(manuals ALL DEPENDS ${manuals})
   install(FILES ${manuals} DESTINATION "${CMAKE_INSTALL_MANDIR}/man1" COMPONENT programs)
+elseif(PROCESSHUB_TESTS)
+  add_custom_target(manuals)  # for the tests that install
 endif()
 
 file(GLOB units CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/tools/*/*.service")

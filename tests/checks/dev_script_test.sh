@@ -16,7 +16,7 @@ run() {  # run EXPECTED-STATUS ARGS...: only the stand-ins and these plain tools
   BOX=$box PH_SERVERS=$box/servers PH_NO_SKIPS= PATH=$box/bin "$box/bin/bash" "$dev" "$@" >"$box/out" 2>&1 || state=$?
   [[ $state == "$expected" ]] || fail "tools/dev $* ended with $state, not $expected"
 }
-for tool in bash cat grep env readlink dirname nproc mkdir rm; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
+for tool in bash cat grep env readlink dirname nproc mkdir rm touch; do ln -s "$(command -v $tool)" "$box/bin/$tool"; done
 
 run 0 help
 grep -q demo "$box/out" || fail "help does not name the demo"

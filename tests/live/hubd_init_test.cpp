@@ -36,7 +36,7 @@ std::vector<pid_t> children_of(pid_t parent) {
 
 bool has_pid_namespaces() {
   if (live::run_program({"/bin/sh", "-c", "unshare --pid --fork --mount-proc true"}).exit == 0) return true;
-  MESSAGE("skipped: this user may not create PID namespaces");
+  MESSAGE("skipped: this machine lets this user create no PID namespace");
   return false;
 }
 

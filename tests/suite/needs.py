@@ -9,13 +9,13 @@ from cases import TESTS, all_cases, text_of, with_helpers
 SERVERS = {'initdb', 'pgbouncer', 'nginx', 'promtool', 'nats-server'}
 PYTHON = 'python3-zmq python3-msgpack'
 PEERS = 'libgrpc++-dev protobuf-compiler-grpc libcaf-dev libnats-dev libhiredis-dev redis-tools nats-server'
-INSTALLED = 'hubd hubctl zmq-monitor processhub_testing'
+INSTALLED = 'hubd hubctl zmq-monitor processhub_testing manuals'
 
 # A live test needs these tools if its source, or that of a helper, matches.
 TOOLS = {
     'postgresql_server.hpp|OnPostgresql': 'initdb', 'kPgbouncer': 'pgbouncer', 'NGINX': 'nginx',
     'promtool': 'promtool', 'chromium|web_page': 'chromium fonts-liberation', 'tmux': 'tmux',
-    '"zsh': 'zsh fish', 'systemd-analyze': 'systemd', 'bin/ip|"ip | ip link': 'iproute2', 'curl': 'curl',
+    '"zsh': 'zsh fish', 'systemd-analyze': 'systemd', '"ip"|ip link': 'iproute2', 'curl': 'curl',
     'openssl': 'openssl', 'sqlite3': 'sqlite3',
 }
 
@@ -39,7 +39,7 @@ OTHERS = {
     'package/debian': (INSTALLED, 'help2man dpkg-dev file'),
     'package/the_soname': ('processhub_testing', 'abigail-tools git'),
     'package/python': ('hubd hubctl plugin_counter',
-                       f'{PYTHON} python3-pip python3-setuptools python3-wheel mypy'),
+                       f'{PYTHON} python3-pip python3-setuptools python3-wheel mypy git'),
     'package/there_is_one': (f'{INSTALLED} hub-sim hub-bench', ''),
     'package/': (f'{INSTALLED} plugin_counter', f'{PYTHON} curl git'),
     '': ('all', ''),

@@ -104,8 +104,8 @@ class OnPostgresql:
         if os.geteuid() == 0:  # the server refuses to run as root
             shutil.chown(cls.server, 'nobody')
             options['user'] = 'nobody'
-        subprocess.run([initdb, '-D', cls.server, '-U', 'hub', '--auth=trust', '--no-sync', '-E', 'UTF8'],
-                       check=True, **options)
+        subprocess.run([initdb, '-D', cls.server, '-U', 'hub', '--auth=trust', '--no-sync', '-E', 'UTF8',
+                        '--locale=C.UTF-8'], check=True, **options)
         server = subprocess.Popen([cls.programs / 'postgres', '-D', cls.server, '-k', cls.server, '-h', ''],
                                   **options)
         cls.enterClassContext(server)

@@ -10,7 +10,6 @@
 #include <filesystem>
 #include <fstream>
 #include <optional>
-#include <sstream>
 #include <string>
 #include <utility>
 #include <vector>
@@ -21,19 +20,9 @@
 namespace postgresql_test {
 
 using live::eventually;
+using live::find_on_path;
 using live::Process;
 using namespace std::chrono_literals;
-
-/// Empty: it is not on the PATH, nor in /usr/sbin.
-inline std::string find_on_path(const std::string& name) {
-  const char* path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe): nothing sets it
-  std::istringstream all(std::string(path != nullptr ? path : "") + ":/usr/sbin");
-  std::error_code none;
-  for (std::string folder; std::getline(all, folder, ':');)
-    if (const auto file = std::filesystem::canonical(std::filesystem::path(folder) / name, none); !none)
-      return file;
-  return {};
-}
 
 /// Debian keeps the programs of each version apart, and out of the path.
 inline std::string program(const std::string& name) {
@@ -160,8 +149,8 @@ class Server {
  private:
   std::string data() const { return folder_.path() / "data"; }
   void make_data() const {
-    auto made =
-        run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8"});
+    auto made = run({program("initdb"), "-D", data(), "-U", "hub", "--auth=trust", "--no-sync", "-E", "UTF8",
+                     "--locale=C.UTF-8"});
     REQUIRE_MESSAGE(made.wait_exit(60s) == 0, "initdb");
   }
   bool refuses_hub() const {

@@ -16,11 +16,7 @@ const std::string kPrefix = "phlive-";
 const std::filesystem::path kNamespaces = "/run/netns";
 const std::string kNobody = "02:00:00:00:ff:ff";  // a hardware address without an owner
 
-std::string ip_program() {
-  for (const auto* path : {"/usr/sbin/ip", "/sbin/ip", "/usr/bin/ip", "/bin/ip"})
-    if (::access(path, X_OK) == 0) return path;
-  return {};
-}
+std::string ip_program() { return find_on_path("ip"); }
 
 /// The process that made a namespace of this name; 0 if no laboratory did.
 pid_t maker_of(const std::string& network) {

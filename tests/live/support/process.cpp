@@ -14,6 +14,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <sstream>
 #include <stdexcept>
 #include <utility>
 
@@ -189,6 +190,16 @@ std::string Process::read_rest(Millis limit) {
   while (read_more(deadline)) {
   }
   return std::exchange(buffer_, {});
+}
+
+std::string find_on_path(const std::string& name) {
+  const char* path = std::getenv("PATH");  // NOLINT(concurrency-mt-unsafe): nothing sets it
+  std::istringstream all(std::string(path != nullptr ? path : "") + ":/usr/sbin");
+  std::error_code none;
+  for (std::string folder; std::getline(all, folder, ':');)
+    if (const auto file = std::filesystem::canonical(std::filesystem::path(folder) / name, none); !none)
+      return file;
+  return {};
 }
 
 }  // namespace live

@@ -98,4 +98,7 @@ bool eventually(Condition condition, Millis limit) {
   return true;
 }
 
+/// Empty: it is not on the PATH, nor in /usr/sbin.
+std::string find_on_path(const std::string& name);
+
 }  // namespace live

@@ -9,7 +9,7 @@ namespace live {
 
 namespace {
 
-const std::string kTmux = "/usr/bin/tmux";
+const std::string kTmux = find_on_path("tmux");
 
 std::string quoted(const std::string& word) { return "'" + word + "'"; }
 
