@@ -15,11 +15,11 @@
 
 #include "core/base/check.hpp"
 #include "core/base/mutation.hpp"
-#include "tests/mutation/forked_search.hpp"
 #include "tests/support/folders.hpp"
 #include "tests/support/registry_restarts.hpp"
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
+#include "tools/hub-sim/forked/forked_search.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 #include "tools/hub-sim/workflows/workflows.hpp"
@@ -29,9 +29,6 @@ namespace mutation_test {
 
 using namespace processhub;
 using namespace processhub::sim;
-using test::announce_step;
-using test::Finding;
-using test::search_in_child;
 
 namespace {
 

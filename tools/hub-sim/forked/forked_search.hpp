@@ -6,7 +6,7 @@
 #include <functional>
 #include <string>
 
-namespace processhub::test {
+namespace processhub::sim {
 
 struct Finding {
   enum Kind : std::uint8_t { nothing, violation, assertion, crash };
@@ -24,4 +24,4 @@ Finding search_in_child(const Search& search, unsigned cpu_seconds = 1'800);
 /// In the child: names the seed, plan or scenario that is played next.
 void announce_step(const std::string& step);
 
-}  // namespace processhub::test
+}  // namespace processhub::sim

@@ -1,4 +1,4 @@
-#include "tests/mutation/forked_search.hpp"
+#include "tools/hub-sim/forked/forked_search.hpp"
 
 #include <sys/prctl.h>
 #include <sys/resource.h>
@@ -15,7 +15,7 @@
 #include <string_view>
 #include <system_error>
 
-namespace processhub::test {
+namespace processhub::sim {
 
 namespace {
 
@@ -91,4 +91,4 @@ Finding search_in_child(const Search& search, unsigned cpu_seconds) {
 
 void announce_step(const std::string& step) { write_line(kStep, step); }
 
-}  // namespace processhub::test
+}  // namespace processhub::sim
