@@ -1,0 +1,256 @@
+// Draws a program from a seed. Each seed switches about half of the features off, so that the others meet
+// often, and half of the seeds have no faults.
+#include <algorithm>
+#include <span>
+
+#include "tools/hub-sim/programs/model/program.hpp"
+#include "transport/sim/machine/sim_rng.hpp"
+
+namespace processhub::programs {
+
+namespace {
+
+using Words = std::vector<std::string>;
+using Weights = std::vector<std::pair<std::string, int>>;
+
+// clang-format off
+const Weights kOutsideSteps{{"call", 12}, {"send", 8}, {"cast", 4}, {"publish", 4}, {"broadcast", 1}, {"repeat", 2},
+    {"inspect", 1}, {"ensure", 3}, {"start", 1}, {"stop", 2}, {"restart", 2}, {"migrate", 3}, {"metadata", 1},
+    {"join", 3}, {"leave", 3}, {"drain", 1}, {"undrain", 1}};
+const Weights kFaultSteps{{"crash", 4}, {"vanish", 1}, {"pause", 1}, {"isolate", 3}, {"cut_store", 2}, {"heal", 3}};
+const Weights kScriptSteps{{"put", 8}, {"call", 8}, {"send", 8}, {"cast", 3}, {"ask", 3}, {"remind", 5}, {"publish", 2},
+    {"broadcast", 1}, {"call_all", 1}, {"forget_reminder", 1}, {"subscribe", 1}, {"unsubscribe", 1}, {"ensure", 3},
+    {"start", 1}, {"stop", 2}, {"restart", 1}, {"migrate", 2}, {"metadata", 1}, {"lock", 1}, {"operate", 1}, {"look", 1},
+    {"find", 1}, {"after", 3}, {"every", 1}, {"cancel", 1}, {"post", 2}, {"spawn", 2}, {"monitor", 1}, {"unmonitor", 1},
+    {"open", 4}, {"busy", 1}};
+const Weights kWaitSteps{{"sleep", 8}, {"await", 6}, {"gate", 4}, {"saved", 2}, {"blocking", 2}, {"completion", 2}};
+const Weights kEndSteps{{"", 20}, {"error", 10}, {"throw", 5}, {"drop", 1}, {"finish", 2}, {"stop_self", 1}};
+const Weights kForms{{"", 6}, {"task", 8}, {"reply", 4}, {"sure", 2}, {"read", 2}, {"const_task", 1}, {"raw", 1}};
+const Weights kMarks{{"", 4}, {"transactional", 8}, {"exclusive", 2}, {"reentrant", 2}, {"inline", 1}};
+/// The steps of a seed's theme are always on, and three times as likely.
+const Words kThemes{"", "", "send error put transactional", "ensure start stop restart migrate throw on_start",
+    "ensure stop on_stop worker.parent isolate isolate.with_store heal ensure.ordinary", "publish join task sleep exclusive",
+    "join leave migrate restart worker.parent config.redundancy", "task gate open users await",
+    "call await task on_stop worker.idle sleep",
+    "migrate restart at_home config.redundancy cluster.worker_turn_max cluster.worker_stop_max",
+    "call task sleep successors ensure.ordinary crash"};
+// clang-format on
+
+class Generator {
+ public:
+  explicit Generator(std::uint64_t seed) : rng_(seed), has_faults_(seed % 2 == 0) {}
+
+  Program program() {
+    std::vector<Step> steps{cluster(), config()};
+    if (has_faults_) steps.push_back(faults());
+    for (int number = 0; number < workers_; ++number) steps.push_back(worker(number));
+    for (int number = 0; number < workers_; ++number)
+      if (rng_.chance(is_of_theme("ensure") ? 0.7 : 0.95))
+        steps.push_back({"ensure", {{"to", std::to_string(number)}, {"awaited", ""}}});
+    for (int left = between(5, 30); left > 0; --left) {
+      if (has_faults_ && rng_.chance(0.15)) steps.push_back(outside_step(pick(kFaultSteps)));
+      add_burst(steps);
+      if (rng_.chance(0.7)) steps.push_back({"wait", {{"ms", pause()}}});
+    }
+    return Program::parse(Program{{.body = std::move(steps)}}.str()).value();
+  }
+
+ private:
+  int between(int least, int most) { return static_cast<int>(rng_.between(least, most)); }
+  bool is_of_theme(const std::string& feature) const { return Step{feature}.is(theme_); }
+  bool is_on(const std::string& feature) {
+    return is_of_theme(feature) || features_.emplace(feature, rng_.chance(0.5)).first->second;
+  }
+  /// The first one is never switched off.
+  std::string pick(const Weights& all) {
+    Words urn;
+    for (const auto& [word, weight] : all)
+      if (urn.empty() || is_on(word)) urn.insert(urn.end(), is_of_theme(word) ? 3 * weight : weight, word);
+    return rng_.pick(urn);
+  }
+  /// Sets the option with this probability, if it is a feature of this seed.
+  bool offer(Step& step, const std::string& option, double probability, const Words& values = {""}) {
+    const auto feature = step.verb + '.' + option;
+    if (!is_on(feature) || !rng_.chance(is_of_theme(feature) ? std::max(probability, 0.5) : probability))
+      return false;
+    step.options[option] = rng_.pick(values);
+    return true;
+  }
+  std::string pause() {
+    if (has_faults_ && is_on("long pauses") && rng_.chance(0.15)) return "3500";
+    return rng_.pick(Words{"1", "1", "2", "3", "5", "10", "20", "50", "150", "400"});
+  }
+
+  Step cluster() {
+    Step step{"cluster", {{"nodes", std::to_string(nodes_)}, {"seed", std::to_string(between(1, 9'999))}}};
+    offer(step, "store_delay_max", 1, {"5ms", "10ms", "40ms"});
+    offer(step, "worker_turn_max", 0.7, {"2ms", "10ms"});
+    offer(step, "worker_stop_max", 0.7, {"5ms", "30ms"});
+    offer(step, "worker_start_max", 0.5, {"5ms", "30ms"});
+    offer(step, "delay_max", 0.5, {"2ms", "10ms"});
+    return step;
+  }
+
+  Step config() {
+    Step step{"config"};
+    if (offer(step, "migration", 0.8, {"hot_swap"})) offer(step, "migration.confirm_handover", 0.5, {"true"});
+    if (offer(step, "redundancy", 0.6, {"replication"}) && rng_.chance(0.8))
+      step.options["redundancy.model"] = "active_passive";
+    offer(step, "synchronization", 0.3, {"gossip"});
+    offer(step, "distribution", 0.3, {"load_balancer", "load_balancer", "guided"});
+    offer(step, "partition_tolerance", 0.5,
+          {"majority_quorum", "majority_quorum", "dynamic_quorum", "static_quorum"});
+    offer(step, "turn_batch", 0.3, {"1", "3"});
+    offer(step, "send_attempts", 1, {"1", "3"});
+    return step;
+  }
+
+  Step faults() {
+    Step step{"faults"};
+    for (const auto* name : {"loss", "duplicate", "reorder", "pub_loss", "store_loss", "store_repeat",
+                             "store_lock", "store_refusal", "late_copy"})
+      offer(step, name, 0.4, {"0.01", "0.05"});
+    for (const auto* name : {"reset", "host_pipe_break", "host_crash", "worker_hang"})
+      offer(step, name, 0.3, {"0.003", "0.01"});
+    offer(step, "call_memory", 0.2, {"1", "3"});
+    if (offer(step, "mailbox_limit", 0.2, {"2", "5"})) offer(step, "mailbox_policy", 1, {"drop_oldest"});
+    return step;
+  }
+
+  Step worker(int number) {
+    Step step{"worker"};
+    if (rng_.chance(is_on("mostly durable") ? 0.9 : 0.4)) step.options["durable"];
+    if (offer(step, "entity", 0.5)) {
+      offer(step, "reentrant", 0.5);
+    } else {
+      offer(step, "restart", 0.6, step.has("durable") ? Words{"transient"} : Words{"transient", "temporary"});
+      offer(step, "max_restarts", 0.3, {"0", "1"});
+      offer(step, "tagged", 0.6);
+      if (number > 0 &&
+          offer(step, "parent", 0.8, {std::to_string(number - 1), std::to_string(between(0, number - 1))}) &&
+          rng_.chance(0.6))
+        step.options["crashes_with_parent"];
+    }
+    offer(step, "state", 0.7, {"table", "table", "omitted"});
+    offer(step, "idle", 0.7, {"20", "100"});
+    offer(step, "executor", 0.25, {"process", "process", "dedicated"});
+    for (const auto* flag : {"view", "defers_moves"}) offer(step, flag, 0.4);
+    offer(step, "timer", 0.6);
+    if (is_on("publish") && rng_.chance(0.7)) step.options["subscribes"];
+    for (const auto* hook : {"on_start", "on_stop", "on_role"})
+      if (is_on(hook) && rng_.chance(0.5)) step.body.push_back({hook, {}, script(number, 1, false, true)});
+    return step;
+  }
+
+  /// Messages of one kind to one worker share a save, or form a backlog. Requests race.
+  void add_burst(std::vector<Step>& steps) {
+    const auto first = outside_step(pick(kOutsideSteps));
+    steps.push_back(first);
+    if (!first.has("to") || !rng_.chance(0.4)) return;
+    if (is_on("successors") && rng_.chance(is_of_theme("successors") ? 0.7 : 0.1))
+      return add_successors(steps, first.number("to"));
+    for (int left = between(1, first.is("call send cast publish") ? 5 : 2); left > 0; --left) {
+      if (!first.is("call send cast publish") && rng_.chance(0.5)) steps.push_back({"wait", {{"ms", "1"}}});
+      auto& next = steps.emplace_back(
+          step_of(rng_.chance(0.6) ? first.verb : pick(kOutsideSteps), first.number("to"), 0));
+      next.options["via"] = first.text("via");
+      if (first.has("at_home")) next.options["at_home"];
+    }
+  }
+
+  /// Other children take the id while its messages are on their way.
+  void add_successors(std::vector<Step>& steps, int worker) {
+    for (int left = between(1, 2); left > 0; --left) {
+      for (const auto* verb : {"stop", "ensure"})
+        if (steps.push_back(step_of(verb, worker, 0)); rng_.chance(0.6)) steps.back().options["awaited"];
+      steps.push_back({"wait", {{"ms", pause()}}});
+    }
+  }
+
+  Step outside_step(const std::string& verb) {
+    auto step = step_of(verb, between(0, workers_ - 1), 0);
+    step.options["via"] = std::to_string(rng_.chance(0.3) ? 0 : between(0, 3));
+    if (step.has("to") && is_on("at_home") && rng_.chance(step.is("restart migrate") ? 0.8 : 0.2))
+      step.options["at_home"];
+    if (step.is("call cast send")) offer(step, "client", 0.3);
+    if (step.is("isolate")) offer(step, "with_store", 0.7);
+    if (step.is("join") && rng_.chance(0.5)) step.options["again"];
+    return step;
+  }
+
+  std::vector<Step> script(int worker, int depth, bool may_wait, bool is_hook = false) {
+    std::vector<Step> steps;
+    for (int left = between(0, std::max(4 - depth, 1)); left > 0; --left) {
+      const bool waits = may_wait && rng_.chance(depth < 3 ? 0.4 : 0.7);
+      const Step next{waits ? pick(kWaitSteps) : depth < 3 ? pick(kScriptSteps) : "put"};
+      // Only a higher number is ever awaited, so no cycle forms.
+      const int lowest = next.is("call call_all")           ? worker + 1
+                         : next.is("send ask cast monitor") ? 0
+                                                            : worker;
+      if (lowest >= workers_) continue;
+      const bool is_own = next.is("remind after every post spawn");
+      steps.push_back(step_of(next.verb, is_own ? worker : between(lowest, workers_ - 1), depth + 1));
+      if (may_wait && next.is("call ensure stop migrate") && rng_.chance(0.6)) steps.push_back({"await"});
+    }
+    if (Step end{pick(kEndSteps)}; !end.verb.empty()) {
+      // Most fail once, so that their retry succeeds.
+      if (rng_.chance(0.85))
+        end.options["only"] = std::to_string(between(1, is_hook || rng_.chance(0.3) ? 3 : 1));
+      steps.push_back(end);
+    }
+    return steps;
+  }
+
+  Step step_of(const std::string& verb, int worker, int depth) {
+    Step step{verb};
+    const Words delays{"1", "3", "10", "30", "100", "250"};
+    if (step.is(
+            "call call_all cast send ask publish start ensure stop restart migrate metadata monitor inspect"))
+      step.options["to"] = std::to_string(worker);
+    if (step.is("sleep gate completion after every remind busy lock")) step.options["ms"] = rng_.pick(delays);
+    if (step.is("after remind send")) offer(step, "far", 0.05, {"delay", "date"});
+    if (step.is("after every post spawn monitor")) step.body = script(worker, depth, verb == "spawn");
+    if (step.is("call call_all cast send ask publish broadcast remind")) add_handler(step, worker, depth);
+    if (step.is("send")) offer(step, "ms", 0.2, delays);
+    if (step.is("migrate")) step.options["node"] = std::to_string(between(0, 3));
+    if (step.is("start ensure"))
+      offer(step, "ordinary", 0.1), offer(step, "timeout", 0.3, {"2", "20", "300"});
+    if (step.is("start")) offer(step, "rollback", 0.4);
+    if (step.is("stop") && depth > 0) offer(step, "by", 0.5, {"ids", "prefix", "parent", "tag"});
+    if (step.is("gate")) offer(step, "foreign", 0.5);
+    if (step.is("monitor")) offer(step, "children", 0.5);
+    if (step.is("completion")) offer(step, "unanswered", 0.4);
+    if (step.is("call ensure stop restart migrate") && depth > 0) offer(step, "dropped", 0.3);
+    return step;
+  }
+
+  void add_handler(Step& step, int worker, int depth) {
+    const auto form = pick(kForms);
+    if (!form.empty()) step.options["form"] = form;
+    if (const auto mark = pick(kMarks); !mark.empty()) step.options["mark"] = mark;
+    if (step.is("call send")) offer(step, "key", 0.4);
+    if (step.is("call"))
+      offer(step, "retry", 0.2), offer(step, "any", 0.1), offer(step, "timeout", 0.05, {"2", "20"});
+    if (step.is("cast broadcast")) offer(step, "all", 0.2);
+    if (step.is("publish")) offer(step, "lossy", 0.3);
+    if (step.is("remind")) offer(step, "shared", 0.5);
+    if (step.is("call cast send remind")) offer(step, "misfit", 0.03, {"name", "body"});
+    if (step.is("call cast send") && depth == 0 && is_on("users"))
+      step.options["user"] = rng_.pick(Words{"ada", "bob", "eve"});
+    offer(step, "traced", 0.1);
+    step.body = script(worker, depth, form.ends_with("task") || form == "reply");
+  }
+
+  sim::Rng rng_;
+  const bool has_faults_;
+  const std::string theme_ = rng_.pick(kThemes);
+  const int nodes_ = between(1, 3);
+  const int workers_ = between(1, 5);
+  std::map<std::string, bool> features_{};
+};
+
+}  // namespace
+
+Program generate(std::uint64_t seed) { return Generator(seed).program(); }
+
+}  // namespace processhub::programs

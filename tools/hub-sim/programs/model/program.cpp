@@ -1,0 +1,108 @@
+#include "tools/hub-sim/programs/model/program.hpp"
+
+#include <algorithm>
+#include <charconv>
+#include <sstream>
+
+#include <fmt/format.h>
+
+namespace processhub::programs {
+
+namespace {
+
+constexpr std::string_view kFaultVerbs = "faults crash vanish pause isolate cut_store";
+constexpr std::string_view kOtherVerbs =
+    "cluster config worker on_start on_stop on_role wait join leave drain undrain heal repeat inspect "
+    "call call_all cast send ask publish broadcast remind forget_reminder subscribe unsubscribe "
+    "start ensure stop restart migrate metadata lock operate look find "
+    "after every cancel post spawn monitor unmonitor open busy put "
+    "sleep await saved blocking completion gate error throw drop finish stop_self";
+
+void write_body(const Step& parent, const std::string& indent, std::string& out) {
+  for (const auto& step : parent.body) {
+    out += indent + step.head() + (step.body.empty() ? "\n" : " {\n");
+    write_body(step, indent + "  ", out);
+    if (!step.body.empty()) out += indent + "}\n";
+  }
+}
+
+}  // namespace
+
+bool Step::is(std::string_view verbs) const {
+  for (std::size_t from = 0; from < verbs.size();) {
+    const auto end = std::min(verbs.find(' ', from), verbs.size());
+    if (verbs.substr(from, end - from) == verb) return true;
+    from = end + 1;
+  }
+  return false;
+}
+
+std::string Step::text(std::string_view option, std::string_view otherwise) const {
+  const auto found = options.find(option);
+  return found != options.end() ? found->second : std::string(otherwise);
+}
+
+int Step::number(std::string_view option, int otherwise) const {
+  const auto value = text(option);
+  std::from_chars(value.data(), value.data() + value.size(), otherwise);
+  return otherwise;
+}
+
+const Step& Step::part(std::string_view wanted) const {
+  static const Step kNone;
+  const auto found = std::ranges::find(body, wanted, &Step::verb);
+  return found != body.end() ? *found : kNone;
+}
+
+std::string Step::head() const {
+  auto out = verb;
+  for (const auto& [name, value] : options) out += ' ' + name + (value.empty() ? "" : '=' + value);
+  return out;
+}
+
+Result<Program> Program::parse(std::string_view text) {
+  Program program;
+  std::vector<Step*> open{&program.root};
+  std::istringstream lines{std::string(text)};
+  int number = 0;
+  for (std::string line; std::getline(lines, line);) {
+    std::istringstream words(line.substr(0, line.find('#')));
+    Step step{.line = ++number};
+    if (!(words >> step.verb)) continue;
+    if (step.verb == "}" && open.size() > 1) {
+      open.pop_back();
+      continue;
+    }
+    if (!step.is(kFaultVerbs) && !step.is(kOtherVerbs))
+      return {ErrorCode::invalid, fmt::format("line {}: '{}' is no step", number, step.verb)};
+    std::string word;
+    while (words >> word && word != "{") {
+      const auto equals = word.find('=');
+      step.options[word.substr(0, equals)] = equals == std::string::npos ? "" : word.substr(equals + 1);
+    }
+    auto& added = open.back()->body.emplace_back(std::move(step));
+    if (word == "{") open.push_back(&added);
+    if (words >> word) return {ErrorCode::invalid, fmt::format("line {}: '{{' must end its line", number)};
+  }
+  if (open.size() == 1) return program;
+  return {ErrorCode::invalid, fmt::format("line {}: its '{{' is not closed", open.back()->line)};
+}
+
+std::string Program::str() const {
+  std::string out;
+  write_body(root, "", out);
+  return out;
+}
+
+std::vector<const Step*> Program::workers() const {
+  std::vector<const Step*> all;
+  for (const auto& step : root.body)
+    if (step.verb == "worker") all.push_back(&step);
+  return all;
+}
+
+bool Program::is_calm() const {
+  return std::ranges::none_of(root.body, [](const Step& step) { return step.is(kFaultVerbs); });
+}
+
+}  // namespace processhub::programs
