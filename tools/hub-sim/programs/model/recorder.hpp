@@ -1,0 +1,120 @@
+// Recorder: writes the History of one program, and knows the ids, specs and messages of its workers. Any
+// thread.
+#pragma once
+
+#include <atomic>
+#include <functional>
+#include <mutex>
+
+#include "processhub/processhub.hpp"
+#include "tools/hub-sim/programs/model/history.hpp"
+
+namespace processhub::programs {
+
+/// Makes its receiver run the script of that action.
+struct Order {
+  Number action = 0;
+  PROCESSHUB_FIELDS(action)
+};
+struct Receipt {
+  Number run = 0;
+  PROCESSHUB_FIELDS(run)
+};
+struct WorkerArgs {
+  Number child = 0;
+  PROCESSHUB_FIELDS(child)
+};
+
+inline constexpr std::chrono::seconds kRequestTimeout{10};
+inline constexpr std::chrono::seconds kCallTimeout{20};
+inline constexpr const char* kTag = "tagged";
+inline constexpr const char* kTopic = "news";
+
+/// The form and the mark of the handler that gets the message of this step.
+std::string form_of(const Step& message);
+std::string mark_of(const Step& message);
+std::string handler_name(const std::string& form, const std::string& mark);
+std::chrono::milliseconds timeout_of(const Step& step);
+
+/// The message of an action.
+struct Envelope {
+  std::string id{};
+  std::string name{};
+  Bytes body{};
+  std::string key{};
+  const Step* step = nullptr;
+
+  CallOptions call_options() const;
+  SendOptions send_options() const;
+};
+
+class Recorder {
+ public:
+  explicit Recorder(const Program& played) : program(played), workers(played.workers()) {}
+
+  const Program& program;
+  const std::vector<const Step*> workers;
+  std::function<Moment()> clock{};
+  /// A simulated host that has been killed still runs to the end of its step.
+  std::function<bool()> is_in_dead_host = [] { return false; };
+  /// The program has ended: hooks run no script any more.
+  std::atomic<bool> is_closed{false};
+
+  std::string type_of(int worker) const { return "w" + std::to_string(worker % workers.size()); }
+  std::string id_of(int worker) const { return type_of(worker) + (is_entity(worker) ? "/1" : ""); }
+  bool is_entity(int worker) const { return workers.at(worker)->has("entity"); }
+  /// -1: it has none.
+  int parent_of(int worker) const;
+  int target_of(const Step& step) const { return static_cast<int>(step.number("to") % workers.size()); }
+  bool starts_durable(const Action& start) const;
+  std::vector<ChildSpec> specs_of(const Action& start) const;
+  static StartOptions options_of(const Action& start);
+  Envelope envelope_of(const Action& action) const;
+
+  /// Counts an execution of the step. False: it is left out this time. The limit makes every program end.
+  bool admit(const Step& step);
+  Action& begin(const Step& step, const Segment* origin, int worker, std::string node);
+  void end(Action& action, const Result<Receipt>& answer);
+  void end(Action& action, const Result<void>& answer = {});
+  /// Of a start or a stop.
+  template <class Outcome>
+  void end_children(Action& action, const Outcome& outcome) {
+    const bool is_own = action.step->has("by") || !outcome ||
+                        (outcome.first() != nullptr && outcome.first()->id == id_of(action.worker));
+    expect(is_own, "own_answer", describe(action) + " has the answer for another child");
+    end(action, outcome ? Result<void>() : outcome.error());
+  }
+  void expect(bool holds, const std::string& rule, const std::string& what);
+
+  /// Calls edit(History&, Moment) under the lock. Records stay in place, and what they have at their creation
+  /// can be read without the lock.
+  template <class Edit>
+  decltype(auto) write(Edit edit) {
+    const std::lock_guard lock(mutex_);
+    last_ = std::max(last_ + Moment(1), clock());
+    return edit(history_, last_);
+  }
+  template <class Look>
+  decltype(auto) read(Look look) const {
+    const std::lock_guard lock(mutex_);
+    return look(history_);
+  }
+  const Action& action(Number number) const {
+    return *read([&](const History& history) { return &history.action(number); });
+  }
+
+ private:
+  mutable std::mutex mutex_{};
+  History history_{};
+  Moment last_{};
+  std::map<const Step*, int> executions_{};
+  std::map<const Step*, Number> keyed_{};
+};
+
+template <class Record>
+Record& add_numbered(std::deque<Record>& all, Record record) {
+  record.number = static_cast<Number>(all.size() + 1);
+  return all.emplace_back(std::move(record));
+}
+
+}  // namespace processhub::programs
