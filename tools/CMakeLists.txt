@@ -51,3 +51,6 @@ foreach(tool IN LISTS tools)
   ph_executable(${tool} SOURCES ${sources} ${main_source} LIBS ${libs} ${ph_tool_libs} ${CMAKE_DL_LIBS})
   target_compile_definitions(${tool} PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
 endforeach()
+
+# In a unity build g++ takes each source for a header, and warns about coroutines with variables of local types.
+target_compile_options(hub-sim_parts PRIVATE $<$<CXX_COMPILER_ID:GNU>:-Wno-subobject-linkage>)
