@@ -89,6 +89,8 @@ po::options_description described() {
           "crashes, and no call may fail")                                                                  //
       ("bank", po::bool_switch(), "a bank of entities and durable children that pay each other with send")  //
       ("workflows", po::bool_switch(), "orders as workflows, with an upgrade that inserts a step")          //
+      ("programs", po::bool_switch(),
+       "generated programs, which are held to the manual; a plan is then a program")  //
       ("fault", po::value<std::vector<std::string>>()->composing(),
        "NAME=VALUE, instead of what the seeds draw; can be repeated")                         //
       ("list-faults", "the names and usual values of all fault options")                      //
@@ -148,6 +150,18 @@ void read_runs(const po::variables_map& values, Arguments& out) {
     throw std::invalid_argument("--write-plan goes with --replay, --shrink or --shrink-plan");
 }
 
+void read_programs(const po::variables_map& values, Arguments& out) {
+  out.programs = values["programs"].as<bool>();
+  if (!out.programs) return;
+  for (const auto* name : {"nodes", "seconds", "stores", "planned", "bank", "workflows", "fault", "scale"})
+    if (values.contains(name) && !values[name].defaulted())
+      throw std::invalid_argument(
+          fmt::format("--programs takes no --{}: edit the program's text instead", name));
+  out.runner.play_seed = run_program;
+  out.runner.replay_flags = "--programs";
+  out.runner.replays_failure = false;
+}
+
 }  // namespace
 
 Arguments read_arguments(int argc, const char* const* argv) {
@@ -181,6 +195,7 @@ Arguments read_arguments(int argc, const char* const* argv) {
     out.runner.play_seed = play;
     out.runner.replay_flags += fmt::format(" --{}", name);
   }
+  read_programs(values, out);
   if (values.contains("fault")) {
     read_faults(values["fault"].as<std::vector<std::string>>(), out.swarm);
     for (const auto& [name, value] : out.swarm.faults)

@@ -4,10 +4,10 @@
 //   hub-sim --replay 4711 --trace                      one seed again, with its whole trace
 //   hub-sim --shrink 4711 --write-plan small.plan      the smallest plan that still breaks the same
 //   hub-sim --plan small.plan                          plays it
+//   hub-sim --programs --seeds 3000                    generated programs; the same options replay and shrink
+//   one
 #include <cstdio>
 #include <exception>
-#include <fstream>
-#include <sstream>
 #include <stdexcept>
 #include <string>
 
@@ -18,9 +18,7 @@ using namespace processhub;
 namespace {
 
 sim::Plan read_plan(const std::string& path) {
-  std::ifstream file(path);
-  if (!file) throw std::invalid_argument("cannot read " + path);
-  auto plan = sim::Plan::parse((std::ostringstream() << file.rdbuf()).str());
+  auto plan = sim::Plan::parse(hub_sim::read_file(path));
   if (!plan) throw std::invalid_argument(path + ": " + plan.error().message);
   return std::move(*plan);
 }
@@ -29,6 +27,9 @@ bool carry_out(const hub_sim::Arguments& arguments) {
   const auto& swarm = arguments.swarm;
   const auto& runner = arguments.runner;
   if (arguments.scale) return hub_sim::run_scale(*arguments.scale);
+  const bool is_one =
+      arguments.replay || arguments.shrink || !arguments.plan.empty() || !arguments.shrink_plan.empty();
+  if (arguments.programs && is_one) return hub_sim::run_one_program(arguments);
   if (arguments.replay) return hub_sim::replay(*arguments.replay, swarm, runner);
   if (arguments.shrink) return hub_sim::shrink_seed(*arguments.shrink, swarm, runner);
   if (!arguments.plan.empty()) return hub_sim::play(read_plan(arguments.plan), arguments.plan, swarm, runner);

@@ -10,6 +10,7 @@
 #include <fstream>
 #include <map>
 #include <mutex>
+#include <sstream>
 #include <stdexcept>
 #include <thread>
 #include <vector>
@@ -24,6 +25,7 @@ void Summary::put(const char* name, bool time, double value) {
 }
 
 void Summary::add(const sim::SwarmResult& result) {
+  if (result.virtual_time == Duration()) return;  // generated programs are not measured
   const auto micro = [](Duration d) { return static_cast<double>(d.count()); };
   const auto& m = result.measures;
   put("at rest after the last fault", true, micro(result.settled_after));
@@ -114,9 +116,9 @@ class Runner {
     const auto now = Clock::now();
     if (now - told_ < (terminal_ ? std::chrono::milliseconds(100) : std::chrono::seconds(10))) return;
     told_ = now;
-    std::fprintf(stderr, "%s%llu/%llu seeds, %zu failed, %.0f s, %.0fx real time%s", terminal_ ? "\r" : "",
+    std::fprintf(stderr, "%s%llu/%llu seeds, %zu failed, %.0f s%s%s", terminal_ ? "\r" : "",
                  static_cast<unsigned long long>(played_), static_cast<unsigned long long>(options_.count),
-                 failures_.size(), seconds(), speed(), terminal_ ? " " : "\n");
+                 failures_.size(), seconds(), speed().c_str(), terminal_ ? " " : "\n");
     std::fflush(stderr);
     line_open_ = terminal_;
   }
@@ -127,21 +129,22 @@ class Runner {
   }
 
   double seconds() const { return std::chrono::duration<double>(Clock::now() - begin_).count(); }
-  double speed() const {
-    return static_cast<double>(virtual_time_.count()) / 1e6 / std::max(0.001, seconds());
+  std::string speed() const {
+    const auto ratio = static_cast<double>(virtual_time_.count()) / 1e6 / std::max(0.001, seconds());
+    return ratio > 0 ? fmt::format(" ({:.0f}x real time)", ratio) : "";
   }
 
   void summarize() {
     clear_line();
     if (time_is_up() && played_ < options_.count) std::printf("the time is up\n");
-    std::printf("%llu seeds in %.1f s (%.0fx real time), %zu failed\n",
-                static_cast<unsigned long long>(played_), seconds(), speed(), failures_.size());
+    std::printf("%llu seeds in %.1f s%s, %zu failed\n", static_cast<unsigned long long>(played_), seconds(),
+                speed().c_str(), failures_.size());
     std::fputs(summary_.text().c_str(), stdout);
     std::map<std::string, std::size_t> by_invariant;
     for (const auto& [seed, violation] : failures_) ++by_invariant[violation.invariant];
     for (const auto& [invariant, count] : by_invariant)
       std::printf("  %s broken by %zu seeds\n", invariant.c_str(), count);
-    if (!failures_.empty()) replay(failures_.begin()->first, swarm_, options_);
+    if (!failures_.empty() && options_.replays_failure) replay(failures_.begin()->first, swarm_, options_);
   }
 
   const sim::SwarmOptions& swarm_;
@@ -166,6 +169,12 @@ std::ofstream open_file(const std::string& path) {
   std::ofstream file(path);
   if (!file) throw std::invalid_argument("cannot write " + path);
   return file;
+}
+
+std::string read_file(const std::string& path) {
+  const std::ifstream file(path);
+  if (!file) throw std::invalid_argument("cannot read " + path);
+  return (std::ostringstream() << file.rdbuf()).str();
 }
 
 bool run_seeds(const sim::SwarmOptions& swarm, const RunnerOptions& options) {

@@ -33,17 +33,20 @@ struct RunnerOptions {
   decltype(&sim::run_swarm) play_seed = sim::run_swarm;
   std::uint64_t first = 1;
   std::uint64_t count = 1'000;
-  double minutes = 0;          ///< of real time; 0: no limit
-  unsigned jobs = 0;           ///< threads; 0: one per core
-  bool keep_going = false;     ///< play all seeds even if some fail
-  std::string trace{};         ///< empty: none; "-": to stdout; else a file
-  std::string write_plan{};    ///< a file, empty: none
-  std::string hashes{};        ///< a file for the hash of each seed's trace; empty: none
-  std::string replay_flags{};  ///< what --replay needs beside the seed to play the same
+  double minutes = 0;           ///< of real time; 0: no limit
+  unsigned jobs = 0;            ///< threads; 0: one per core
+  bool keep_going = false;      ///< play all seeds even if some fail
+  std::string trace{};          ///< empty: none; "-": to stdout; else a file
+  std::string write_plan{};     ///< a file, empty: none
+  std::string hashes{};         ///< a file for the hash of each seed's trace; empty: none
+  std::string replay_flags{};   ///< what --replay needs beside the seed to play the same
+  bool replays_failure = true;  ///< the first one, with the end of its trace
 };
 
 /// Throws std::invalid_argument if it cannot be written.
 std::ofstream open_file(const std::string& path);
+/// Throws std::invalid_argument if it cannot be read.
+std::string read_file(const std::string& path);
 
 // All of these are true if everything was clean. Progress goes to stderr, the rest to stdout.
 

@@ -305,6 +305,7 @@ class PROCESSHUB_API Cluster {
   Error unanswered(std::string_view what, std::string_view node) const;
   Worker* instance(std::string_view id, std::string_view node) const;
 
+  friend class ProgramWorld;  // of hub-sim
   class Impl;
   std::unique_ptr<Impl> impl_;
 };

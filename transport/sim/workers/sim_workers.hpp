@@ -67,7 +67,7 @@ class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort 
   SimWorkers(const SimWorkers&) = delete;
   SimWorkers& operator=(const SimWorkers&) = delete;
 
-  runtime::WorkerEngine& engine() { return *engine_; }
+  runtime::WorkerEngine& engine() const { return *engine_; }
   /// Logs or disturbs what the loop is about to do.
   void before_effect(protocol::Effect& effect);
   void after_effect(const protocol::Effect& effect);

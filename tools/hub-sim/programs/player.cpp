@@ -1,0 +1,248 @@
+// Plays the steps of a program that come from outside, waits for their end, and collects what the auditor
+// needs.
+#include <algorithm>
+#include <future>
+
+#include "tools/hub-sim/programs/audit/auditor.hpp"
+#include "tools/hub-sim/programs/interpreter/interpreter.hpp"
+#include "tools/hub-sim/programs/world.hpp"
+
+namespace processhub::programs {
+
+namespace {
+
+using namespace std::chrono_literals;
+
+class Player {
+ public:
+  Player(Recorder& recorder, World& world) : recorder_(recorder), program_(recorder.program), world_(world) {}
+
+  std::optional<Finding> play() try {
+    while (std::ssize(members_) < first_nodes_) members_.push_back(new_name());
+    world_.start_nodes(members_);
+    settle();
+    for (const auto& step : program_.root.body) perform(step);
+    world_.end_faults();
+    const bool needs_all = !program_.config("partition_tolerance").empty() || is_guided();
+    if (needs_all) restart_dead_nodes();
+    if (needs_all && !program_.is_calm()) world_.restore_quorum(members_.front());
+    await_silence();
+    recorder_.is_closed = true;
+    auto remainders = collect();
+    // A retry of a reminder may be up to half a minute away.
+    for (auto pause = 2s; pause <= 32s && judge(remainders); pause *= 2) {
+      wait(pause);
+      remainders = collect();
+    }
+    if (auto finding = judge(remainders)) return finding;
+    const auto segments = recorder_.read([](const History& history) { return history.segments.size(); });
+    world_.stop_all();
+    world_.start_nodes(members_);
+    const auto after = collect();
+    return recorder_.read([&](const History& history) {
+      // The retry of a reminder that no rule was waiting for may have changed them.
+      return history.segments.size() == segments ? audit_full_stop(history, remainders, after) : std::nullopt;
+    });
+  } catch (const Finding& finding) {
+    return finding;
+  }
+
+ private:
+  bool is_guided() const { return program_.config("distribution") == "guided"; }
+  std::string new_name() { return "n" + std::to_string(names_++); }
+  void wait(Duration time) {
+    world_.run_until([] { return false; }, time);
+  }
+  void settle() {
+    if (const auto finding = world_.settle()) throw *finding;
+  }
+  std::optional<Finding> judge(const std::vector<Remainder>& remainders) {
+    return recorder_.read([&](const History& history) { return audit(recorder_, history, remainders); });
+  }
+
+  // -- the steps
+
+  void perform(const Step& step) {
+    if (step.is("wait")) return wait(step.delay());
+    if (step.is("join") || members_.empty()) join(step);
+    if (step.is("cluster config worker join")) return;
+    const auto node = node_of(step);
+    if (step.is("leave drain") && !may_give_up_children(node)) return;
+    if (step.has("key")) last_keyed_ = &step;
+    const auto& meant = step.is("repeat") && last_keyed_ != nullptr ? *last_keyed_ : step;
+    auto& action = recorder_.begin(meant, nullptr, recorder_.target_of(meant), node);
+    if (step.is("migrate")) action.detail = members_[step.number("node") % members_.size()];
+    world_.perform(action);
+    if (step.is("drain")) drained_.insert(node);
+    if (step.is("undrain leave crash vanish")) drained_.erase(node);
+    if (step.is("leave crash vanish")) std::erase(members_, node), gone_[node] = !step.is("leave");
+    if (members_.empty()) join(step);
+    if (step.has("awaited"))
+      world_.run_until([&] { return recorder_.read([&](const History&) { return action.is_done(); }); },
+                       kCallTimeout);
+  }
+
+  std::string node_of(const Step& step) {
+    const auto& via = members_[step.number("via") % members_.size()];
+    if (!step.has("at_home")) return via;
+    const auto child = world_.lookup(via, recorder_.id_of(recorder_.target_of(step))).value_or(ChildInfo());
+    for (const auto& instance : child.instances)
+      if (const auto home = instance.ref.node.name();
+          instance.role == Role::active && std::ranges::count(members_, home) > 0)
+        return std::string(home);
+    return via;
+  }
+
+  /// An operator keeps a node for each child, and the quorum.
+  bool may_give_up_children(const std::string& node) const {
+    if (is_guided() ||
+        (program_.config("partition_tolerance") == "static_quorum" && std::ssize(members_) <= first_nodes_))
+      return false;
+    return std::ranges::any_of(members_, [&](const auto& other) {
+      return other != node && !drained_.contains(other) && !is_newcomer(other);
+    });
+  }
+
+  /// It may know no member yet.
+  bool is_newcomer(const std::string& node) const {
+    return joined_.contains(node) && recorder_.clock() < joined_.at(node) + 150ms;
+  }
+
+  void join(const Step& step) {
+    static const Step kJoin{"join"};
+    if (members_.size() >= 4) return;
+    const auto former =
+        std::ranges::find_if(gone_, [this](const auto& node) { return !world_.runs(node.first); });
+    const auto name = (step.has("again") || members_.empty()) && former != gone_.end()
+                          ? gone_.extract(former).key()
+                          : new_name();
+    joined_[name] = recorder_.begin(kJoin, nullptr, 0, name).issued;
+    world_.start_nodes({name});
+    members_.push_back(name);
+  }
+
+  void restart_dead_nodes() {
+    for (const auto& [name, has_died] : gone_)
+      if (has_died) world_.start_nodes({name}), members_.push_back(name);
+  }
+
+  // -- the end
+
+  std::size_t events() const {
+    return recorder_.read(
+        [](const History& history) { return history.segments.size() + history.actions.size(); });
+  }
+
+  void await_silence() {
+    static const Step kUndrain{"undrain"};
+    for (const auto& node : std::exchange(drained_, {}))
+      world_.perform(recorder_.begin(kUndrain, nullptr, 0, node));
+    for (int round = 0; round < 200; ++round) {
+      const auto before = events();
+      settle();
+      if (events() == before) return;
+    }
+    throw Finding{"comes_to_rest", "the workers keep running"};
+  }
+
+  template <class Answer>
+  Result<Answer> ask(const std::string& id, const std::string& name, const Bytes& body) {
+    const auto promise = std::make_shared<std::promise<Result<Bytes>>>();
+    auto future = promise->get_future();
+    world_.call(members_.front(), id, name, body,
+                [promise](const Result<Bytes>& answer) { promise->set_value(answer); });
+    if (world_.run_until([&] { return future.wait_for(0s) == std::future_status::ready; }, 2 * kCallTimeout))
+      return detail::decode_answer<Answer>(future.get());
+    return {ErrorCode::timeout, "no answer"};
+  }
+
+  /// Restarts the worker if it has failed, because its state counts all the same.
+  Result<Remainder> remainder_of(int worker) {
+    static const Step kRestart{"restart"};
+    const auto id = recorder_.id_of(worker);
+    const auto& node = members_.front();
+    Remainder left{.exists = recorder_.is_entity(worker),
+                   .is_durable = recorder_.is_entity(worker) && recorder_.workers[worker]->has("durable")};
+    for (const auto& dead : world_.stored_messages(node, true))
+      if (dead.receiver == id) left.dead_letters.push_back(dead.tag);
+    left.waiting_messages =
+        std::ranges::count(world_.stored_messages(node, false), id, &testing::StoredMessage::receiver);
+    if (auto child = left.exists ? std::nullopt : world_.lookup(node, id)) {
+      if (!child->failure.empty()) world_.perform(recorder_.begin(kRestart, nullptr, worker, node));
+      left.exists = true;
+      left.child = decode<WorkerArgs>(child->spec.args.bytes()).value().child;
+      left.is_durable = child->spec.durable;
+      left.metadata = child->spec.metadata["by"];
+    }
+    if (left.exists) {
+      const auto contents = ask<Contents>(id, "read_contents", encode(ReadContents()));
+      if (!contents) return {ErrorCode::invalid, id + " does not answer: " + contents.error().message};
+      left.segments = contents->segments;
+      left.table = contents->table;
+    }
+    if (!recorder_.workers[worker]->has("view")) return left;
+    const auto [finder, name, query] = detail::find_call_for<SegmentCount>(recorder_.type_of(worker), {});
+    const auto page = ask<ViewPage<SegmentCount>>(std::string(finder), std::string(name), query);
+    if (!page) return page.error();
+    if (!page->rows.empty()) left.view = page->rows.front().view.segments;
+    return left;
+  }
+
+  /// Until nothing happens meanwhile. An entity may refuse calls for ten seconds after it has made no
+  /// progress.
+  std::vector<Remainder> collect() {
+    std::string problem = "the workers keep running";
+    for (const auto limit = recorder_.clock() + 120s; recorder_.clock() < limit;) {
+      await_silence();
+      const auto before = events();
+      std::vector<Remainder> all;
+      for (int worker = 0; worker < std::ssize(recorder_.workers); ++worker) {
+        const auto left = remainder_of(worker);
+        left ? all.push_back(*left) : void(problem = left.error().message);
+      }
+      if (all.size() == recorder_.workers.size() && events() == before) return all;
+    }
+    throw Finding{"comes_to_rest", problem};
+  }
+
+  Recorder& recorder_;
+  const Program& program_;
+  World& world_;
+  const int first_nodes_ = std::max(program_.root.part("cluster").number("nodes"), 1);
+  int names_ = 0;
+  std::vector<std::string> members_{};  ///< that run, and do not leave
+  std::set<std::string> drained_{};
+  std::map<std::string, bool> gone_{};  ///< true: it has died
+  std::map<std::string, Moment> joined_{};
+  const Step* last_keyed_ = nullptr;
+};
+
+}  // namespace
+
+HubConfig config_of(const Program& program) {
+  std::map<std::string, std::string> sections{
+      {"", "send_backoff = 20ms\ndeadlock_recovery_timeout = 1s\nstore_wait = 3s\n"}};
+  for (const auto& [key, value] : program.root.part("config").options) {
+    const auto dot = key.find('.');
+    const auto section = dot == std::string::npos ? "" : key.substr(0, dot);
+    if (section.empty() || !program.config(section).empty())
+      sections[section] += key.substr(dot + 1) + " = " + value + '\n';
+  }
+  const int nodes = program.root.part("cluster").number("nodes", 1);
+  const auto quorum = program.config("partition_tolerance");
+  if (quorum == "static_quorum")
+    sections["partition_tolerance"] = "quorum_size = " + std::to_string(nodes / 2 + 1) + '\n';
+  std::string text;
+  for (const auto& [section, lines] : sections)
+    text += (section.empty() ? "" : '[' + section + "]\n") + lines;
+  auto config = HubConfig::from_text(text).value();
+  config.mailbox_limit = program.root.part("faults").number("mailbox_limit", 100'000);
+  config.mailbox_policy = program.root.part("faults").text("mailbox_policy", "reject");
+  return config;
+}
+
+std::optional<Finding> play(Recorder& recorder, World& world) {
+  return recorder.workers.empty() ? std::nullopt : Player(recorder, world).play();
+}
+
+}  // namespace processhub::programs

@@ -1,0 +1,207 @@
+#include "tools/hub-sim/programs/simulation.hpp"
+
+#include "core/api/idempotency.hpp"
+#include "core/api/sending.hpp"
+#include "core/worker/transitions.hpp"
+#include "tools/hub-sim/forked/forked_search.hpp"
+#include "tools/hub-sim/programs/interpreter/interpreter.hpp"
+#include "tools/hub-sim/programs/world.hpp"
+#include "transport/sim/hosts/sim_host_process.hpp"
+#include "transport/sim/testkit/testing_impl.hpp"
+
+namespace processhub::testing {
+
+/// The test kit, and the simulator behind it for the requests that the kit only has as blocking functions.
+class ProgramWorld final : public programs::World {
+ public:
+  using Action = programs::Action;
+
+  ProgramWorld(programs::Recorder& recorder, const sim::Trace::Sink& trace)
+      : recorder_(recorder),
+        kit_({.seed = static_cast<std::uint64_t>(recorder.program.root.part("cluster").number("seed")),
+              .types = types_of(recorder),
+              .config = config_of(recorder.program),
+              .faults = "hosts=true",
+              .trace_lines = 0}) {
+    set_faults(recorder.program.root.part("cluster"));
+    if (trace) kit_.impl_->trace.emplace(sim_, trace);
+    recorder.clock = [this] { return kit_.now(); };
+    recorder.is_in_dead_host = [] {
+      const auto* host = sim::SimHostProcess::current();
+      return host != nullptr && host->has_ended();
+    };
+  }
+  ProgramWorld(const ProgramWorld&) = delete;
+  ProgramWorld& operator=(const ProgramWorld&) = delete;
+  ~ProgramWorld() override {
+    recorder_.clock = [] { return programs::Moment(); };
+  }
+
+  bool run_until(const std::function<bool()>& done, Duration limit) override {
+    return kit_.run_until(done, limit);
+  }
+  std::optional<programs::Finding> settle() override {
+    auto verdict = kit_.settle(std::chrono::seconds(60));
+    if (verdict) verdict = kit_.check();
+    if (verdict) return {};
+    const auto& text = verdict.str();
+    const auto invariant = text.find('I');
+    return programs::Finding{text.substr(invariant, text.find(':', invariant) - invariant), text};
+  }
+
+  /// Every node has all names as its seeds, so that the nodes find each other after any fault.
+  void start_nodes(const std::vector<std::string>& names) override {
+    auto seeds = names;
+    for (const auto* node : sim_.nodes()) seeds.push_back(node->name());
+    for (const auto& name : names)
+      sim_.add_node(name, seeds, {}, [&](HubConfig& config) { config.name = name; });
+  }
+  bool runs(const std::string& node) override { return kit_.runs(node); }
+
+  void perform(Action& action) override {
+    if (action.step->is("call cast send publish broadcast")) return send_message(action);
+    if (action.step->is("inspect")) return inspect(recorder_.id_of(action.worker));
+    if (const auto* operation = request(action)) return expect(action, *operation);
+    disturb(*action.step, action.node);
+  }
+  void end_faults() override {
+    disturb({"heal"}, {});
+    sim_.faults().end();
+  }
+  void restore_quorum(const std::string& node) override {
+    kit_.run_for(std::chrono::seconds(12));
+    if (sim_.node(node).cluster().locked) sim_.reset_size(node);
+  }
+  void stop_all() override {
+    for (const auto* node : sim_.running_nodes()) kit_.crash(node->name());
+  }
+
+  void call(const std::string& node, const std::string& id, const std::string& name, Bytes body,
+            Answer answer) override {
+    kit_.begin_call_raw(node, id, name, std::move(body), {programs::kCallTimeout}, std::move(answer));
+  }
+  std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) override {
+    return kit_.lookup(node, id);
+  }
+  std::vector<StoredMessage> stored_messages(const std::string& /*node*/, bool dead) override {
+    return dead ? kit_.dead_letters() : kit_.waiting_messages();
+  }
+
+ private:
+  void set_faults(const programs::Step& step) {
+    for (const auto& [name, value] : step.options)
+      if (name != "seed" && name != "nodes" && !name.starts_with("mailbox")) kit_.faults(name + '=' + value);
+  }
+
+  void send_message(Action& action) {
+    const auto& step = *action.step;
+    const auto m = recorder_.envelope_of(action);
+    if (step.has("client") && step.is("call cast send")) action.node = "client";
+    if (action.node == "client" && !sim_.has_client("client")) kit_.add_client("client");
+    if (step.has("user") && action.node != "client")
+      kit_.set_caller({CallerInfo::Kind::token, "web", step.text("user")});
+    if (step.is("call"))
+      kit_.begin_call_raw(action.node, m.id, m.name, m.body, m.call_options(),
+                          [this, &action](const Result<Bytes>& answer) {
+                            recorder_.end(action, detail::decode_answer<programs::Receipt>(answer));
+                          });
+    if (step.is("send"))
+      kit_.begin_call_raw(action.node, m.id, kSendMessage,
+                          encode(envelope_of(m.name, m.body, m.send_options())),
+                          call_options_of(m.send_options()), [this, &action](const Result<Bytes>& stored) {
+                            recorder_.end(action, stored ? Result<void>() : stored.error());
+                          });
+    if (step.is("cast"))
+      recorder_.end(action,
+                    kit_.cast_raw(action.node, m.id, m.name, m.body, step.has("all") ? To::all : To()));
+    if (step.is("broadcast"))
+      recorder_.end(action, kit_.broadcast_raw(action.node, programs::kTag, m.name, m.body));
+    if (step.is("publish"))
+      recorder_.end(action, kit_.publish_raw(action.node, programs::kTopic, m.name, m.body,
+                                             {.reliable = !step.has("lossy")}));
+    kit_.set_caller({});
+  }
+
+  /// Null: the step is no request.
+  const sim::Operation* request(const Action& action) {
+    using enum protocol::event::OperatorAction;
+    const auto& step = *action.step;
+    const auto& node = action.node;
+    const auto id = recorder_.id_of(action.worker);
+    if (step.is("start ensure"))
+      return &sim_.start(node, recorder_.specs_of(action), programs::Recorder::options_of(action));
+    if (step.is("stop")) return &sim_.stop(node, StopBy::ids, {id});
+    if (step.is("restart")) return &sim_.restart_child(node, id);
+    if (step.is("migrate")) return &sim_.migrate(node, id, action.detail);
+    if (step.is("metadata")) return &sim_.metadata(node, id, {{"by", std::to_string(action.number)}});
+    if (step.is("drain undrain")) return &sim_.operate(node, step.is("drain") ? drain : undrain);
+    return step.is("leave") ? &sim_.leave(node) : nullptr;
+  }
+
+  void expect(Action& action, const sim::Operation& operation) {
+    kit_.impl_->expect(operation, [this, &action](const sim::Operation* done) {
+      if (done == nullptr)
+        return recorder_.end(action, Result<void>(ErrorCode::node_down, "its node has ended"));
+      if (done->error) return recorder_.end(action, Result<void>(*done->error));
+      if (done->kind == sim::OpKind::start) return recorder_.end_children(action, done->started);
+      done->kind == sim::OpKind::stop ? recorder_.end_children(action, done->stopped) : recorder_.end(action);
+    });
+  }
+
+  /// As `hubctl inspect` does it. It must disturb nothing.
+  void inspect(const std::string& id) {
+    for (const auto& one : sim_.workers().activations) {
+      if (one.id != id || !one.live()) continue;
+      if (const auto cell = sim_.node(one.node.name()).workers().engine().find(one.serial))
+        runtime::add_inspector(cell, [](runtime::WorkerCell* worker) {
+          if (worker != nullptr) (void)worker->state_to_show();
+        });
+    }
+  }
+
+  void disturb(const programs::Step& step, const std::string& node) {
+    if (step.is("faults")) set_faults(step);
+    if (step.is("crash")) kit_.crash(node);
+    if (step.is("vanish")) kit_.vanish(node);
+    if (step.is("pause") && sim_.node(node).life() != sim::NodeLife::paused) kit_.pause(node);
+    if (step.is("cut_store") || step.has("with_store"))
+      kit_.cut_store(step.is("isolate") || step.number("via") != 0 ? node : "");
+    if (step.is("heal")) kit_.heal();
+    for (const auto* other : sim_.running_nodes()) {
+      if (step.is("isolate") && other->name() != node) kit_.cut(node, other->name());
+      if (step.is("heal") && other->life() == sim::NodeLife::paused) kit_.resume(other->name());
+    }
+  }
+
+  programs::Recorder& recorder_;
+  Cluster kit_;
+  sim::SimCluster& sim_ = kit_.impl_->cluster;
+};
+
+}  // namespace processhub::testing
+
+namespace processhub::programs {
+
+std::optional<Finding> simulate(const Program& program, const sim::Trace::Sink& trace, std::string* history) {
+  Recorder recorder(program);
+  testing::ProgramWorld world(recorder, trace);
+  auto finding = play(recorder, world);
+  if (history != nullptr) *history = recorder.read([](const History& all) { return all.str(); });
+  return finding;
+}
+
+std::optional<Finding> simulate_in_child(const Program& program) {
+  constexpr unsigned kCpuSeconds = 60;
+  const auto found = sim::search_in_child(
+      [&] {
+        const auto finding = simulate(program);
+        return finding ? finding->rule + ' ' + finding->what : "";
+      },
+      kCpuSeconds);
+  if (found.kind == sim::Finding::nothing) return {};
+  if (found.kind == sim::Finding::crash) return Finding{"crash", found.what};
+  const auto space = found.what.find(' ');
+  return Finding{found.what.substr(0, space), found.what.substr(space + 1)};
+}
+
+}  // namespace processhub::programs

@@ -1,0 +1,44 @@
+// World: the cluster on which a program is played, simulated or real. Nodes are named n0, n1, ... Only the
+// player's thread uses it, but its callbacks may run on any.
+#pragma once
+
+#include "processhub/testing.hpp"
+#include "tools/hub-sim/programs/model/recorder.hpp"
+
+namespace processhub::programs {
+
+class World {
+ public:
+  using Answer = std::function<void(const Result<Bytes>&)>;
+  virtual ~World() = default;
+
+  /// False: `done` has not held within the limit.
+  virtual bool run_until(const std::function<bool()>& done, Duration limit) = 0;
+  /// Waits until all nodes agree, and each child runs on its owners. Returns what is wrong otherwise.
+  virtual std::optional<Finding> settle() = 0;
+
+  /// Starts these nodes together, or their next incarnations.
+  virtual void start_nodes(const std::vector<std::string>& names) = 0;
+  virtual bool runs(const std::string& node) = 0;
+  /// Carries out a step from outside at `action.node`, and records its end.
+  virtual void perform(Action& action) = 0;
+  virtual void end_faults() = 0;
+  /// As an operator does when voters have left in a way that the others have missed.
+  virtual void restore_quorum(const std::string& /*node*/) {}
+  /// Ends all nodes, if possible by a kill.
+  virtual void stop_all() = 0;
+
+  // -- for the audit
+  virtual void call(const std::string& node, const std::string& id, const std::string& name, Bytes body,
+                    Answer answer) = 0;
+  virtual std::optional<ChildInfo> lookup(const std::string& node, const std::string& id) = 0;
+  virtual std::vector<testing::StoredMessage> stored_messages(const std::string& node, bool dead) = 0;
+};
+
+/// Of every node.
+HubConfig config_of(const Program& program);
+
+/// Plays the recorder's program, audits it, stops all nodes, and audits it again.
+std::optional<Finding> play(Recorder& recorder, World& world);
+
+}  // namespace processhub::programs
