@@ -8,6 +8,10 @@ add_test(NAME checks/coverage
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/coverage_can_fail
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/coverage_test.py")
+add_test(NAME checks/program_coverage
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/program_coverage.py" "${PROJECT_SOURCE_DIR}")
+add_test(NAME checks/promises
+  COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/promises.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/api_pages
   COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/api_pages.py" "${PROJECT_SOURCE_DIR}")
 add_test(NAME checks/api_pages_can_fail
@@ -66,7 +70,7 @@ set_tests_properties(docs/links_work docs/the_checks_can_fail docs/the_reference
 
 set_tests_properties(
   checks/structure checks/the_checks_can_fail checks/coverage checks/coverage_can_fail checks/dev_script checks/ci_script
-  checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail checks/suite
+  checks/alerts checks/dashboard checks/api_pages checks/api_pages_can_fail checks/suite checks/program_coverage checks/promises
   PROPERTIES LABELS checks TIMEOUT 60)
 set_tests_properties(checks/structure PROPERTIES PROCESSORS 2 TIMEOUT 180)
 
