@@ -144,6 +144,7 @@ nav:
       - Hosts: internals/hosts.md
       - Observation: internals/observation.md
       - Simulator: internals/simulator.md
+      - Generated programs: internals/programs.md
       - Profiles: internals/profiles.md
       - Conventions: internals/conventions.md
       - Testing: internals/testing.md
