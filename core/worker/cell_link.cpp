@@ -160,8 +160,12 @@ bool CellLink::try_post(InnerWork& work) {
   return true;
 }
 
-void CellLink::run(Posted& posted) {
+void CellLink::uncount(const Posted& posted) {
   if (posted.by_handle) --posted.link->posts_;
+}
+
+void CellLink::run(Posted& posted) {
+  uncount(posted);
   if (!posted.link || !posted.link->ended()) posted.action();
 }
 

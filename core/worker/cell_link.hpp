@@ -22,6 +22,8 @@ class CellLink final : public PinningLink {
   // -- turns of the worker
   /// User code.
   static void run(Posted& posted);
+  /// Instead of run(), for a function that is dropped.
+  static void uncount(const Posted& posted);
   bool has_posts() const { return posts_.load() != 0; }
   /// While the worker is being frozen, post() refuses: no function that it accepts may miss the saved state.
   void set_closed_for_freeze(bool closed) { closed_for_freeze_.store(closed); }

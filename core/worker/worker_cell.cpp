@@ -81,8 +81,9 @@ bool WorkerCell::free_to_freeze() {
                ? durable_->handlers.has_waiting_caller(engine().executor().now())
                : turn().owes_answers();
   };
-  const bool free =
-      !expects_answers() && merges_waiting.load() == 0 && !activity_->is_exclusive() && !owes_answers();
+  // A passive replica's requests are dropped, so no answer comes.
+  const bool free = (follows() || !expects_answers()) && merges_waiting.load() == 0 &&
+                    !activity_->is_exclusive() && !owes_answers();
   auto* link = existing_link();
   if (link == nullptr) return free;
   link->set_closed_for_freeze(free && is_asked_to_freeze());

@@ -287,7 +287,11 @@ bool WorkerTurn::run_item(MailItem& item) {
     cell_->handled.store(cell_->handled.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
     return fine;
   }
-  if (cell_->durable() != nullptr) return !resume_owner(*cell_, item) || run_inner_work(item);
+  if (cell_->durable() != nullptr) {
+    if (resume_owner(*cell_, item)) return run_inner_work(item);
+    if (const auto* posted = std::get_if<Posted>(&item.work)) CellLink::uncount(*posted);
+    return true;
+  }
   running_code.handler = cell_->handler_of(item).value_or(0);
   const bool fine = run_inner_work(item);
   running_code.handler = 0;
