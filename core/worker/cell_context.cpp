@@ -140,6 +140,16 @@ ExclusiveHandlers& CellContext::exclusive_handlers() {
   return *rare().exclusive;
 }
 
+bool CellContext::handler_awaits_timer() const {
+  static constexpr std::chrono::seconds kSoon{5};  // a later timer is likely no part of the answer
+  return own_ && durable_ && durable_->handlers.any_suspended() && !follows() &&
+         std::ranges::any_of(own_->timers, [this](const auto& timer) {
+           const auto* run = durable_->handlers.find(run_of(timer.second.handler));
+           return run != nullptr && !run->reply && timer.second.due < steady_now() + kSoon &&
+                  timer.second.period == SteadyTime::duration::zero();
+         });
+}
+
 /// Each handle, operation and posted function shares the link.
 bool CellContext::has_callbacks() const {
   return own_ && (!own_->timers.empty() || !own_->monitors.empty() ||

@@ -141,6 +141,8 @@ class CellContext : public WorkerContext {
     return setup_->altered && *setup_->altered ? **setup_->altered : *spec_->spec.kind;
   }
   virtual bool is_asked_to_freeze() const = 0;
+  /// A durable handler without a caller has kept its Reply, and a timer of that handler is still to fire.
+  bool handler_awaits_timer() const;
   /// Timers, monitors, handles or operations.
   bool has_callbacks() const;
   /// Timers, continuations and monitors end with the object.

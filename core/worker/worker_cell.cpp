@@ -77,6 +77,7 @@ bool WorkerCell::free_to_freeze() {
   const auto owes_answers = [this] {
     const bool is_workflow = worker_class() != nullptr && worker_class()->workflow_version != 0;
     if (is_workflow && is_asked_to_freeze()) return false;  // its callers follow it
+    if (handler_awaits_timer()) return true;
     return durable_ && (is_workflow || freeze.how == Freeze::without_state)
                ? durable_->handlers.has_waiting_caller(engine().executor().now())
                : turn().owes_answers();

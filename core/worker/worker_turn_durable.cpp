@@ -24,10 +24,9 @@ std::optional<Result<Bytes>> answer_to_retry(const WorkerCell& cell, const std::
   return cell.durable()->messages.known_answer(*call, cell.worker_class()->find(message));
 }
 
-/// False: it ends when its handler returns. Nobody may ever answer the kept Reply of a reminder.
+/// False: it ends when its handler returns.
 bool ends_with_answer(const HandlerRun& run) {
-  if (run.way == HandlerRun::Way::call || run.is_transaction()) return true;
-  return run.answers_later() && (run.way == HandlerRun::Way::cast || run.handler->is_coroutine);
+  return run.way == HandlerRun::Way::call || run.is_transaction() || run.answers_later();
 }
 
 /// Its state has been restored. Only the end of the object destroys a coroutine that the handler has spawned.
@@ -174,7 +173,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
                     answers ? durable.reply_of(run) : nullptr,
                     {},
                     !caller && !run.reply_to};
-  if (!caller && run.handler != nullptr && (answers || run.answers_later()))
+  if (!caller && run.handler != nullptr && answers)
     delivery.reply =
         std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, durable.reply_of(run));
   if (message.topic) cell_->set_topic(message.topic);
