@@ -126,7 +126,8 @@ TurnEnd WorkerTurn::freeze() {
   return TurnEnd::again;
 }
 
-/// What save_state throws is no crash here either: the worker stays active.
+/// What save_state throws is no crash here either: the worker stays active. A durable worker has run on_stop
+/// by then, so it is recreated.
 TurnEnd WorkerTurn::passivate() {
   if (cell_->setup().entity) return cell_->end_routinely(protocol::WorkerExit::finished), finish_turn();
   Bytes state;
@@ -140,6 +141,11 @@ TurnEnd WorkerTurn::passivate() {
     state = cell_->worker_class()->save(cell_->worker());
   });
   if (step == Step::given_up) return come_back_late();
+  if (step == Step::crashed && cell_->durable() != nullptr) {
+    engine_.report(protocol::LogLevel::warn,
+                   cell_->describe() + " is recreated: its passivation threw: " + why_);
+    return cell_->end_routinely(protocol::WorkerExit::crashed), finish_turn();
+  }
   if (step == Step::crashed) {
     engine_.report(protocol::LogLevel::warn,
                    cell_->describe() + " is not passivated: save_state threw: " + why_);

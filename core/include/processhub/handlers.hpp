@@ -257,8 +257,9 @@ Bytes encode_view(Worker& worker) {
 template <class W, auto Method>
 void invoke_raw(Worker& worker, Delivery& d) {
   Result<Bytes> result = (static_cast<W&>(worker).*Method)(d.message, d.body);
+  if (!result) result = as_answer(result.error());
   if (auto sink = std::exchange(d.reply, nullptr)) return sink->finish(std::move(result));
-  if (!result) d.refused = as_answer(result.error());
+  if (!result) d.refused = result.error();
 }
 }  // namespace detail
 
