@@ -347,6 +347,9 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
     if (message.message == kAnswerMessage)
       return engine_.discard(*cell_, message, {ErrorCode::refused, kOnlyAsAnswer}), true;
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
+    // Its sender did not know that the child is durable, or has chosen an instance.
+    if (message.reply && (!message.number || message.number->of_a_life))
+      run.id = std::to_string(message.reply.origin.hash()) + "-c" + std::to_string(message.reply.token);
     run.reads =
         handler != nullptr && handler->reads && !(cell_->follows() && cell_->worker_class()->has_table);
     return (is_call && !run.reads && sheds(*cell_, message)) || run_handler(run);

@@ -81,6 +81,7 @@ class CallRetry {
     return true;
   }
   Time due() const { return due_; }
+  bool may_be_handled() const { return perhaps_handled_; }
   /// The next end is the last one.
   void give_up() { over_ = true; }
   /// The last error, for all attempts.

@@ -45,11 +45,13 @@ inline std::string call_id_of(const CallNumber& number) {
   return std::to_string(number.caller) + "-" + std::to_string(number.number);
 }
 
-/// The number of the same call when it is sent once more.
-inline CallNumberPtr repeated(const CallNumberPtr& number) {
+/// The number of the same call when it is sent once more. `only_durable`: an ordinary child that has taken
+/// the id must refuse it, unless the caller has asked for retries.
+inline CallNumberPtr repeated(const CallNumberPtr& number, bool only_durable = false) {
   if (!number) return nullptr;
   auto again = *number;
   again.again = true;
+  again.strict = again.strict || (only_durable && !again.idempotent);
   return std::make_shared<const CallNumber>(again);
 }
 

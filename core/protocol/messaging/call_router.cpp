@@ -41,14 +41,15 @@ void CallRouter::on(event::CallChild&& call) {
   const auto token = calls_.open(call.id, deadline, std::move(call.answer));
   const bool retry = call.retry;
   auto request = request_of(std::move(call), ctx_.self(), token.value());
-  if (is_handled_once(request)) request.number = calls_.new_number(retry);
+  if (is_handled_once(request, retry)) request.number = calls_.new_number(retry);
   if (retry || request.number) calls_.repeat(request, retry || calls_.is_durable_child(request.id));
   route(std::move(request), deadline);
 }
 
-/// Durable children do that. Of one that is not known yet nobody can say that it is none.
-bool CallRouter::is_handled_once(const CallRequest& request) {
-  if (request.to) return false;
+/// Durable children deduplicate calls, and an unknown child may be durable. A call to a chosen instance is
+/// repeated only with `retry`.
+bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
+  if (request.to && !retry) return false;
   if (request.message == kKeyedMessage) return true;
   const auto* child = registry_.winner(request.id);
   if (child == nullptr) return durables_.on() || calls_.is_durable(request.id);
@@ -373,7 +374,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
 /// A client numbers its calls itself, as it may repeat them at another node; this one does it for those that
 /// do not.
 void CallRouter::number_call(CallRequest& request) {
-  if (!is_handled_once(request)) {
+  if (!is_handled_once(request, request.number && request.number->idempotent)) {
     request.number = nullptr;
   } else {
     if (!request.number) request.number = calls_.new_number();

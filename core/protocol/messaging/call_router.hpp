@@ -127,7 +127,7 @@ class CallRouter {
   void send(CallRequest& request, NodeId to, Time until);
   void deliver(CallRequest& request, const LocalChild& local, Time until);
   bool has_room(const std::string& id);
-  bool is_handled_once(const CallRequest& request);
+  bool is_handled_once(const CallRequest& request, bool retry);
   void number_call(CallRequest& request);
   bool keeps_order(const Child& child, NodeId to);
   void close_direct_way(const Child& child);

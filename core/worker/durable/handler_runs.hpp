@@ -27,7 +27,7 @@ struct HandlerRun {
   Way way = Way::cast;
   const HandlerEntry* handler = nullptr;       ///< null: the raw one
   protocol::PostedMessage* message = nullptr;  ///< until the handler returns or is first suspended
-  std::string id{};                            ///< its call_id(), unless it is a call
+  std::string id{};                            ///< its call_id(), unless it is a numbered call
   std::uint64_t number = 0;                    ///< within the activation, from 1
   bool reads = false;                          ///< the handler is const, and has had no stored effect
   bool has_ended = false;
