@@ -150,7 +150,6 @@ bool Supervisor::restart(const Uid& uid) {
     return true;
   }
   if (child->state != LocalState::running) return false;
-  end_demotion(*child);
   if (successors_.erase(uid) != 0) events_.on_prepare_failed(*child, "it is being restarted manually", false);
   stop_to_renew(*child, StopReason::restart);
   return true;
@@ -179,7 +178,6 @@ void Supervisor::move_to_host(LocalChild& child) {
   const auto isolated = isolated_.find(child.spec->spec.kind->type);
   if (isolated == isolated_.end()) return;
   if (child.is_entity()) return stop(child.uid, StopReason::move, isolated->second);
-  end_demotion(child);
   if (successors_.erase(child.uid) != 0) events_.on_prepare_failed(child, "it moves into a host", false);
   child.reason = RunReason::move;
   stop_to_renew(child, StopReason::move, isolated->second);
@@ -187,6 +185,7 @@ void Supervisor::move_to_host(LocalChild& child) {
 
 void Supervisor::renew(LocalChild& child, event::WorkerDown& down) {
   const auto& id = child.spec->spec.id;
+  end_demotion(child);  // not earlier: the worker that has ended may have been active to the last
   ++child.restarts;
   if (child.stop_reason == StopReason::restart) {
     ctx_.note(LogPart::children, LogLevel::info,
@@ -238,8 +237,9 @@ void Supervisor::forget(LocalChild& child, std::vector<PostedMessage> leftovers)
     return events_.on_stopped(ended, std::move(leftovers));
   }
   // While the spec lives the row stays as `released`: it says which generation ended here.
-  registry_sync_.set_row(
-      {ended.uid, live ? ended.epoch : 0, live ? ended.restarts : 0, Role::none, InstanceState::released, 0});
+  const bool moves = ended.state == LocalState::stopping && ended.stop_reason == StopReason::move;
+  registry_sync_.set_row({ended.uid, live ? ended.epoch : 0, live ? ended.restarts : 0, Role::none,
+                          InstanceState::released, 0, moves ? RunReason::move : RunReason::start});
   events_.on_stopped(ended, std::move(leftovers));
 }
 
@@ -298,7 +298,9 @@ void Supervisor::demote(LocalChild& child) {
 
 void Supervisor::on(const event::RoleTaken& taken) {
   auto* child = running_as(taken.serial);
-  if (child == nullptr || !child->demoting || taken.role != Role::passive) return;
+  if (child == nullptr || child->state != LocalState::running || !child->demoting ||
+      taken.role != Role::passive)
+    return;
   end_demotion(*child);
   write_row(*child, InstanceState::running);
 }
@@ -331,6 +333,7 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
+    child.state = LocalState::failed;  // no worker is left that the removal could wait for
     return events_.on_finished(child);
   }
   child.start_failed = down.exit == WorkerExit::start_failed;

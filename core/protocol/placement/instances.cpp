@@ -55,7 +55,8 @@ bool Instances::ran_here_last() const {
 }
 
 StartReason Instances::start_reason() const {
-  if (ran_here_last()) return StartReason::restart;
+  if (ran_here_last())  // the target of its move may have gone
+    return !own()->listed() && own()->reason == RunReason::move ? StartReason::move : StartReason::restart;
   const auto ended_with_node = [&](const Entry& e) { return e.listed() && is_lost(e.node); };
   const bool replaces_lost_replica =
       other_lister() != nullptr && std::ranges::any_of(child_.entries(), ended_with_node);

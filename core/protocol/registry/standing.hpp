@@ -21,7 +21,7 @@ struct Entry {
   std::uint32_t restarts = 0;
   Role role = Role::none;
   InstanceState state = InstanceState::starting;
-  RunReason reason = RunReason::start;  ///< why it runs there
+  RunReason reason = RunReason::start;  ///< why it runs there, or was released
 
   bool listed() const { return state != InstanceState::released; }
   /// And neither moves nor ends.
