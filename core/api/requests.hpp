@@ -94,6 +94,7 @@ struct Migrate {
   std::string id{};
   std::string node{};
   std::chrono::milliseconds timeout{10'000};
+  bool by_itself = false;  ///< answered at once, because the move waits for the worker's open requests
   static void fields(auto& r, auto&& f) {
     f("id", r.id, Field::required);
     f("node", r.node, Field::required);

@@ -21,6 +21,7 @@ class WorkerHub final : public RequestHub<WorkerHub> {
   void submit(R asked, Then<typename R::Answer> then) {
     using Answered = Result<typename R::Answer>;
     if (context_.follows() || context_.given_up()) return;
+    if constexpr (std::is_same_v<R, request::Migrate>) asked.by_itself = asked.id == context_.id();
     const auto answer = std::make_shared<std::optional<Answered>>();
     const auto number = context_.expect_answer(
         [answer, then = std::move(then)](const Result<Bytes>&) { then(std::move(**answer)); });

@@ -303,6 +303,10 @@ void Requests::on(event::MigrateChild migrate) {
   auto* child = registry_.winner(migrate.id);
   const auto target = move_target(migrate, child);
   if (!target) return ctx_.emit(effect::CompleteVoid{migrate.token, target.error()});
+  auto value = child->value->next(ctx_.self());
+  value.placement = *target;
+  registry_sync_.set_value(child->uid, value);
+  if (migrate.by_itself) return ctx_.emit(effect::CompleteVoid{migrate.token, {}});
   auto id = open_.add(Kind::move, migrate.token, ctx_.now + migrate.timeout);
   auto& op = open_.all[id];
   op.target = *target;
@@ -311,9 +315,6 @@ void Requests::on(event::MigrateChild migrate) {
   op.add_item(std::move(migrate.id)).uid = child->uid;
   op.index.set(child->uid, 0);
   child->op = id;
-  auto value = child->value->next(ctx_.self());
-  value.placement = *target;
-  registry_sync_.set_value(child->uid, value);
   open_.touched.push_back(id);
 }
 

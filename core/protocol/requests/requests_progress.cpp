@@ -9,6 +9,17 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+/// Of a node that is up.
+bool is_leaving(const Membership& membership, NodeId node) {
+  const auto peer = membership.members().find(node);
+  return (peer != membership.members().end() ? peer->second.record.status : membership.status()) ==
+         MemberStatus::leaving;
+}
+
+}  // namespace
+
 void Requests::detach(std::uint32_t id, const Item& item) {
   if (item.followed) return open_.unfollow(id, item.uid);
   auto* child = item.uid ? registry_.find(item.uid) : nullptr;
@@ -95,6 +106,15 @@ void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
                                                        op.id_of(item) + "' had moved there"});
   } else if (entry != nullptr && entry->state == InstanceState::running && entry->role != Role::passive) {
     op.item_done(item, std::nullopt);  // a replica that is there already has yet to be the active one
+  } else if (child.value->failed) {
+    op.item_done(item,
+                 Error{ErrorCode::start_failed, "'" + op.id_of(item) + "' has failed: " + child.value->why});
+  } else if (child.value->placement != op.target) {
+    op.item_done(item, Error{ErrorCode::moved,
+                             "a concurrent change of '" + op.id_of(item) + "' has replaced this move"});
+  } else if (is_leaving(membership_, op.target)) {
+    op.item_done(item, Error{ErrorCode::invalid,
+                             op.target.str() + " accepts no children now: it is drained or leaving"});
   }
 }
 

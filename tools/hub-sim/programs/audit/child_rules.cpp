@@ -187,6 +187,11 @@ void move_happens(const Evidence& e, const Action& move) {
   const auto is_there = [&](const Object& one) {
     return one.worker == move.worker && one.node == move.detail;
   };
+  // Context, migrate: a worker that moves itself is answered first, so other events can prevent the move.
+  const auto is_other = [&](const Action& one) { return &one != &move; };
+  if (move.origin != nullptr && move.origin->run->object->worker == move.worker &&
+      (!e.is_calm || !e.is_steady(move.worker, move.issued) || e.any("migrate leave drain", is_other)))
+    return;
   if (move.has_succeeded())
     require(std::ranges::any_of(e.history.objects, is_there), "move_happens", move, " has moved nothing");
 }

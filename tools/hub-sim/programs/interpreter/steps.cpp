@@ -54,7 +54,7 @@ void Interpreter::expect(Cursor& cursor, Action& action, Asked<T> asked) {
     else
       recorder_.end(action, answer ? Result<void>() : answer.error());
   });
-  if (action.step->is("migrate restart stop") && (action.worker == worker_ || action.step->has("by"))) return;
+  if (action.step->is("restart stop") && (action.worker == worker_ || action.step->has("by"))) return;
   cursor.open.push_back(
       {[asked] { return await_and_drop(asked); },
        [asked](const std::function<void()>& go_on) { asked.then([go_on](const auto&) { go_on(); }); }});
