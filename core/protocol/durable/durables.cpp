@@ -195,7 +195,6 @@ void Durables::withdraw(const Child& child) {
 }
 
 void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
-  unanswered_.withdrawals.erase(uid);
   const auto* child = registry_.find(uid);
   if (outcome == store::Outcome::done) {
     registry_sync_.remove_spec(uid);
@@ -203,6 +202,7 @@ void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
     // The node that failed waits for a decision, and tries again when it sees a new version.
     registry_sync_.set_value(uid, child->value->next(ctx_.self()));
   }
+  unanswered_.withdrawals.erase(uid);  // last, or a change above could complete the start
   events_.on_erase_answered(uid);
 }
 

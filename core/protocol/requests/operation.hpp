@@ -55,6 +55,7 @@ struct Operation {
     std::map<std::size_t, ChildSpec> kept{};        ///< of followed items: started again if that child ends
     std::vector<std::size_t> again{};               ///< of these, to be done at once
     std::map<std::size_t, std::string> failures{};  ///< why the first starts of durable children failed
+    std::vector<Uid> marked_failed{};               ///< before they ran; to be removed in the next slice
     bool awaits_store = false;                      ///< to learn whether a removed child has a rival
     /// If it begins in slices: so many items are complete with this publication.
     std::vector<std::pair<std::size_t, std::uint64_t>> published{};

@@ -45,7 +45,9 @@ void Requests::look_at(std::uint32_t id, Child& child) {
   if (op.kind == Kind::move) on_moving_changed(op, item, child);
   if (op.kind == Kind::stop) stops_.on_child_changed(op, item, child);
   if (op.kind == Kind::start) on_starting_changed(op, item, child);
-  if (op.open == 0 || !op.start.again.empty() || !op.stop.family.ready.empty()) open_.touched.push_back(id);
+  if (op.open == 0 || !op.start.again.empty() || !op.start.marked_failed.empty() ||
+      !op.stop.family.ready.empty())
+    open_.touched.push_back(id);
 }
 
 void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child) {
@@ -62,6 +64,7 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   if (!child.spec) return on_starting_removed(op, item);
   if (followed ? child.value->failed : child.value->quarantined())
     return op.item_done(item, Error{ErrorCode::start_failed, child.value->why});
+  if (child.value->failed) return op.start.marked_failed.push_back(child.uid);
   const auto running =
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
   const auto wanted = followed ? 1 : std::min(child.owners().size(), child.spec->first.size());
@@ -277,6 +280,12 @@ void Requests::let_go(Op& op) {
 
 /// A slice of one request; false if more is to do at once.
 bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
+  for (const auto& uid : std::exchange(op.start.marked_failed, {})) {
+    auto* child = registry_.find(uid);
+    if (child == nullptr || !child->spec || !child->value->failed) continue;
+    const bool is_durable = child->durable();
+    if (on_start_failed(uid, std::string(child->value->why)) && is_durable) look_at(id, *child);
+  }
   if (!op.start.again.empty()) ensure_again(id, op);
   if (!op.stop.family.ready.empty()) stops_.stop_ready(op);
   if (op.late) {
