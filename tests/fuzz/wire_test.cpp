@@ -59,8 +59,9 @@ TEST_CASE("a rich spec delta survives a round trip to the byte") {
 TEST_CASE("fields of a later version are skipped and missing ones keep their defaults") {
   Bytes longer;
   Writer w(longer);
-  w.array(3);
+  w.array(4);
   w.uint(42);
+  w.uint(7);
   w.text("a field of the future");
   w.array(1);
   w.uint(1);

@@ -133,7 +133,9 @@ void Supervisor::stop(const Uid& uid, StopReason reason, effect::Teardown teardo
     if (child->crashes) backoff_.erase({child->crashes->restart_at, child->uid});
     return forget(*child, {});
   }
-  bool listed = !(child->unseen && child->state == LocalState::starting) && !child->only_prepared;
+  bool listed =
+      !(child->unseen && child->state == LocalState::starting && (child->is_entity() || lives(uid))) &&
+      !child->only_prepared;
   child->state = LocalState::stopping;
   child->demoting = false;
   if (listed) write_row(*child, reason == StopReason::move ? InstanceState::moving : InstanceState::stopping);

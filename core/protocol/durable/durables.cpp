@@ -125,6 +125,12 @@ bool Durables::look_for(const std::string& id) {
   return true;
 }
 
+bool Durables::has_polled_since(Time time) {
+  if (!on() || polled_at_ >= time) return true;
+  if (asked_at_ == kNever) next_.look = ctx_.now;
+  return is_silent() && read_ && !membership_.misses_a_member();
+}
+
 void Durables::tick() {
   if (!on()) return;
   if (ctx_.now >= next_.look) look();
@@ -296,7 +302,7 @@ void Durables::on_looked(const store::Answer& news) {
   }
   note_refused(news.refused);
   if (steady_from_ == kNever) steady_from_ = ctx_.now;
-  asked_at_ = kNever;
+  const auto asked_at = std::exchange(asked_at_, kNever);
   for (const auto& finding : news.findings)
     if (std::ranges::count(findings_, finding.code, &store::Finding::code) == 0)
       ctx_.log(LogPart::children, LogLevel::warn, finding.text);
@@ -329,6 +335,7 @@ void Durables::on_looked(const store::Answer& news) {
   // Some after each look, which waits behind their saves: the store sets the pace.
   to_save_again_ = supervisor_.save_again(to_save_again_);
   next_.look = ctx_.now + kLookEvery;  // sooner if somebody still looks for an id
+  if (!news.more) polled_at_ = asked_at;
   if (!news.more) events_.on_looked_for(vacancies_.close());
   if (news.more || to_save_again_ != kNoNumber) look();
 }

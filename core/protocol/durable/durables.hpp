@@ -69,6 +69,9 @@ class Durables {
   bool look_for(const std::string& id);
   /// Of such an id, too. True: its child was removed, and the store may still have it.
   bool may_have(const std::string& id) { return knows_all() && (look_for(id) || awaited_.has(id)); }
+  /// The registry has every durable child that the store had at this time. If not, the store is polled. In a
+  /// store outage, the members' registries count instead, if no member is missing.
+  bool has_polled_since(Time time);
   /// Of the store; 0: not known.
   std::uint32_t format() const { return format_; }
   /// The store has refused a save of this child or entity, because it has lost an earlier one.
@@ -161,8 +164,9 @@ class Durables {
     Time count{};  ///< the next poll that asks for totals
   };
   Due next_{};
-  Time asked_at_ = kNever;     ///< what is not answered yet
-  Time steady_from_ = kNever;  ///< the store has answered ever since
+  Time asked_at_ = kNever;        ///< what is not answered yet
+  Time polled_at_ = Time::min();  ///< when the last poll was sent that has reported all
+  Time steady_from_ = kNever;     ///< the store has answered ever since
   struct Slowest {
     Duration took{};
     Time at{};

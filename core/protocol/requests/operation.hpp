@@ -25,6 +25,10 @@ struct Operation {
     bool done = false;
     bool followed = false;   ///< it lives by another request, which it keeps
     bool announced = false;  ///< pre_children_start has named it
+    // Of a stop.
+    bool in_transit = false;  ///< a node may run the child without a row here
+    bool is_durable = false;
+    bool has_run = false;
   };
   /// Of a stop that takes along what belongs to a child, by item. Each is removed when nothing is below it.
   struct Family {
@@ -66,6 +70,9 @@ struct Operation {
     std::vector<std::string> ids{};     ///< or the prefix, the tag, the parent
     bool spares_durable = false;        ///< of what belongs to them
     std::vector<std::size_t> unsure{};  ///< items without a child, which the store may still have
+    Time began{};
+    std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
+    SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for
     Family family{};
     StopResult result{};
   };

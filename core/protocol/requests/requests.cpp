@@ -19,7 +19,8 @@ Requests::Requests(Context& context, Registry& registry, Membership& membership,
       placement_(placement),
       durables_(durables),
       quarantine_(quarantine),
-      stops_(context, registry, membership, placement, durables, quarantine, open_, std::move(stop_entity)) {}
+      stops_(context, registry, registry_sync, membership, placement, durables, quarantine, open_,
+             std::move(stop_entity)) {}
 
 // -- start
 
@@ -239,6 +240,7 @@ bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
 void Requests::on(event::StopChildren stop) {
   auto id = open_.add(Kind::stop, stop.token, ctx_.now + stop.options.timeout);
   auto& op = open_.all[id];
+  op.stop.began = ctx_.now;
   op.stop.select = stop.select;
   op.stop.ids = std::move(stop.values);
   if (op.stop.select != event::Select::ids) op.stop.ids.resize(1);  // the prefix or the tag

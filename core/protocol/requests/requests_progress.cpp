@@ -323,6 +323,8 @@ bool Requests::work(std::size_t budget) {
     auto it = open_.all.find(id);
     if (it != open_.all.end() && !advance(id, it->second, budget)) open_.touched.push_back(id);
   }
+  for (auto& [id, op] : open_.all)
+    if (op.kind == Kind::stop && stops_.ends_wait(op)) open_.touched.push_back(id);
   return !open_.touched.empty();
 }
 

@@ -8,6 +8,14 @@
 
 namespace processhub::protocol {
 
+namespace {
+
+Error id_is_taken(const std::string& id) {
+  return {ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"};
+}
+
+}  // namespace
+
 bool StopRequests::stopped_everywhere(const Child& child) const {
   return std::none_of(child.entries().begin(), child.entries().end(),
                       [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
@@ -26,6 +34,10 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
   if (!op.stop.spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
   op.add_item(std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
+  op.items[at].is_durable = child.durable();
+  op.items[at].has_run = child.latest([](const Entry& e) {
+    return e.state == InstanceState::running && e.role != Role::passive;
+  }) != nullptr;
   for (const auto& e : child.entries())
     if (e.listed() && membership_.is_up(e.node))
       op.stop.result.children.back().nodes.emplace_back(e.node.name());
@@ -82,7 +94,7 @@ void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child
     const auto at = add_stop(id, op, *child);
     if (met || op.items[at].followed) continue;
     if (registry_.parents().empty()) {
-      remove(op, *child);
+      remove(op, at, *child);
     } else {
       op.stop.family.below[at] = 1;
       op.stop.family.todo.emplace_back(at, 0);
@@ -120,7 +132,15 @@ void StopRequests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) 
 }
 
 /// A parent stays in quarantine until here, while its children stop.
-void StopRequests::remove(const Op& op, Child& child) {
+void StopRequests::remove(Op& op, std::size_t item, Child& child) {
+  const auto add_witness = [&](NodeId node) {
+    const auto* row = child.entry_of(node);
+    if (node == ctx_.self() || !membership_.is_up(node) || (row != nullptr && row->listed())) return;
+    op.items[item].in_transit = true;
+    if (std::ranges::count(op.stop.witnesses, node) == 0) op.stop.witnesses.push_back(node);
+  };
+  std::ranges::for_each(child.owners(), add_witness);
+  if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
   if (op.token != 0) quarantine_.stop(child.spec->spec.id);
   placement_.remove(child);
 }
@@ -129,7 +149,7 @@ void StopRequests::stop_ready(Op& op) {
   op.publication = 0;
   for (const auto at : std::exchange(op.stop.family.ready, {})) {
     auto* child = registry_.find(op.items[at].uid);
-    if (child != nullptr && child->spec) remove(op, *child);
+    if (child != nullptr && child->spec) remove(op, at, *child);
   }
 }
 
@@ -178,21 +198,50 @@ void StopRequests::begin(std::uint32_t id, Op& op, std::size_t& budget) {
 /// "No such child" is taken for "it is gone". A durable one is not, until the store has erased it.
 void StopRequests::stop_missing(Op& op, std::size_t item) {
   const auto& id = op.id_of(item);
-  if (registry_.winner(id) != nullptr)
-    return op.item_done(item,
-                        Error{ErrorCode::moved, "another child now has the id '" + id + "': retry the stop"});
+  if (registry_.winner(id) != nullptr) return op.item_done(item, id_is_taken(id));
   if (op.token != 0 && durables_.may_have(id)) return op.stop.unsure.push_back(item);
   // This node has only its crash mark. Nodes across a network partition may still list the child.
   if (op.token != 0 && quarantine_.stop(id)) return op.item_done(item, std::nullopt);
-  op.item_done(item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
+  end_item(op, item);
 }
 
 void StopRequests::on_child_changed(Op& op, std::size_t item, const Child& child) {
   const bool erasing = durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
   if (child.spec || !stopped_everywhere(child) || erasing) return;
+  if (!op.items[item].in_transit || op.stop.witnesses.empty()) end_item(op, item);
+}
+
+/// The store may have another durable child with the id, which was started out of this node's sight.
+void StopRequests::end_item(Op& op, std::size_t item) {
+  const auto& id = op.id_of(item);
+  const auto& stopped = op.items[item];
+  const bool asks_store = op.token != 0 && op.stop.select == event::Select::ids &&
+                          (stopped.is_durable || !stopped.uid) && !op.stop.family.above.contains(item);
+  if (asks_store && !durables_.has_polled_since(op.stop.began)) return op.stop.unpolled.push_back(item);
+  const auto* other = asks_store ? registry_.winner(id) : nullptr;
+  if (other != nullptr && other->durable() && other->uid.origin != ctx_.self() &&
+      (other->heard_late || !stopped.has_run))
+    return op.item_done(item, id_is_taken(id));
+  if (!stopped.uid)
+    return op.item_done(item, Error{ErrorCode::no_such_child, "no child '" + shortened(id) + "'"});
   op.item_done(item, std::nullopt);
   if (const auto up = op.stop.family.above.find(item); up != op.stop.family.above.end())
     op.release(up->second);
+}
+
+bool StopRequests::ends_wait(Op& op) {
+  const auto has_reported = [&](NodeId node) {
+    return !membership_.is_up(node) || registry_sync_.has_rows_after(node, op.publication);
+  };
+  if (!op.stop.witnesses.empty() && op.publication != 0 &&
+      std::ranges::all_of(op.stop.witnesses, has_reported)) {
+    op.stop.witnesses.clear();
+    op.pass.rechecked = 0;
+    return true;
+  }
+  if (op.stop.unpolled.empty() || !durables_.has_polled_since(op.stop.began)) return false;
+  for (const auto item : std::exchange(op.stop.unpolled, {})) end_item(op, item);
+  return true;
 }
 
 void StopRequests::on_looked_for() {

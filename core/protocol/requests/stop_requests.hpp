@@ -21,10 +21,12 @@ class StopRequests {
   /// Takes the id, the deadline, and a function that gets the outcome.
   using StopEntity = std::function<void(const std::string&, Time, std::function<void(Result<Bytes>)>)>;
 
-  StopRequests(Context& context, Registry& registry, const Membership& membership, Placement& placement,
-               Durables& durables, Quarantine& quarantine, OpenOperations& open, StopEntity stop_entity)
+  StopRequests(Context& context, Registry& registry, RegistrySync& registry_sync,
+               const Membership& membership, Placement& placement, Durables& durables, Quarantine& quarantine,
+               OpenOperations& open, StopEntity stop_entity)
       : ctx_(context),
         registry_(registry),
+        registry_sync_(registry_sync),
         membership_(membership),
         placement_(placement),
         durables_(durables),
@@ -39,6 +41,8 @@ class StopRequests {
   void stop_ready(Op& op);
   void on_child_changed(Op& op, std::size_t item, const Child& child);
   void on_looked_for();
+  /// Checks the witnesses and the poll that this stop waits for. True: it can go on.
+  bool ends_wait(Op& op);
 
  private:
   void begin_stops_of(std::uint32_t id, Op& op, std::size_t& budget);
@@ -46,13 +50,15 @@ class StopRequests {
   void begin_stop_of_entity(std::uint32_t id, Op& op, const std::string& entity);
   std::size_t add_stop(std::uint32_t id, Op& op, Child& child);
   /// Removes a child of this stop, and ends its quarantine if a user has asked for the stop.
-  void remove(const Op& op, Child& child);
+  void remove(Op& op, std::size_t item, Child& child);
+  void end_item(Op& op, std::size_t item);
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
   bool stopped_everywhere(const Child& child) const;
 
   Context& ctx_;
   Registry& registry_;
+  RegistrySync& registry_sync_;
   const Membership& membership_;
   Placement& placement_;
   Durables& durables_;

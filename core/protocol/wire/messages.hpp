@@ -254,7 +254,9 @@ struct ProbeReply {
 struct PubAck {
   static constexpr std::string_view name = "pub_ack";
   std::uint64_t seq = 0;
-  PROCESSHUB_FIELDS(seq)
+  std::uint64_t table_version =
+      0;  ///< the sender's rows up to this show what it ran then; 0 from older nodes
+  PROCESSHUB_FIELDS(seq, table_version)
 };
 
 /// Send me what I lack.

@@ -6,11 +6,11 @@
 
 namespace processhub::protocol {
 
-void Acknowledgements::flush() {
+void Acknowledgements::flush(std::uint64_t table_version) {
   std::erase_if(wanted_, [&](NodeId id) {
     auto& peer = peers_[id];
     auto upto = std::max(pubs_.complete_upto(id), peer.same_upto);
-    if (upto <= peer.sent || !links_.send(id, Lane::control, PubAck{upto})) return false;
+    if (upto <= peer.sent || !links_.send(id, Lane::control, PubAck{upto, table_version})) return false;
     peer.sent = upto;
     return !pubs_.has_gap(id);
   });
@@ -27,6 +27,7 @@ void Acknowledgements::on(NodeId from, const PubAck& ack) {
   auto& peer = peers_[from];
   if (ack.seq <= peer.acked) return;
   peer.acked = ack.seq;
+  peer.table_version = ack.table_version;
   events_.on_acknowledged(from, ack.seq);
 }
 

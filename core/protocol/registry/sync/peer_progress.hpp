@@ -27,10 +27,12 @@ class Acknowledgements {
   void want(NodeId peer) { wanted_.insert(peer); }
   /// The peer holds the same specs as this node; they contain its publications up to `published`.
   void on_same_specs(NodeId from, std::uint64_t published);
-  void flush();
+  void flush(std::uint64_t table_version);
 
   void on(NodeId from, const PubAck& ack);
   std::uint64_t acknowledged(NodeId peer) const;
+  /// The version of its table in its last acknowledgement.
+  std::uint64_t table_version(NodeId peer) { return peers_[peer].table_version; }
 
   void on_session_up(NodeId peer);
   void on_session_end(NodeId peer) { wanted_.erase(peer); }
@@ -40,6 +42,7 @@ class Acknowledgements {
  private:
   struct Peer {
     std::uint64_t acked = 0;  ///< our publications it confirmed
+    std::uint64_t table_version = 0;
     std::uint64_t sent = 0;
     std::uint64_t same_upto = 0;  ///< its specs up to this publication are here, whoever brought them
   };

@@ -82,7 +82,7 @@ class RegistrySync {
   /// Serves snapshots, and ends those of others, in slices; true if more is to do.
   bool work(std::size_t budget);
   void tick();
-  void flush_acks() { acks_.flush(); }
+  void flush_acks() { acks_.flush(table_version(ctx_.self())); }
   Time next_deadline() const;
 
   /// A pull from it finished in this session.
@@ -93,6 +93,10 @@ class RegistrySync {
   bool tables_current() { return tables_.all_current(); }
   void on_member_up(NodeId peer) { tables_.question(peer); }
   std::uint64_t acknowledged(NodeId peer) const { return acks_.acknowledged(peer); }
+  /// The peer has this publication, and its rows are here as far as it had written them then.
+  bool has_rows_after(NodeId peer, std::uint64_t publication) {
+    return acknowledged(peer) >= publication && table_version(peer) >= acks_.table_version(peer);
+  }
 
  private:
   /// All of an answer has come. It counts when its removals and copies are done.
@@ -103,6 +107,10 @@ class RegistrySync {
     Removals removals;
   };
 
+  std::uint64_t table_version(NodeId node) const {
+    const auto table = registry_.tables().find(node);
+    return table != registry_.tables().end() ? table->second.version : 0;
+  }
   bool was_removed_before_restart(const SpecRecord& spec) const;
   void take_specs(const std::vector<SpecPtr>& specs, bool pulled);
   void take_values(const std::vector<UidValue>& values);

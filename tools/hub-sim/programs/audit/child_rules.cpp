@@ -43,7 +43,11 @@ void stop_holds(const Evidence& e, const Action& stop) {
   if (!stop.has_succeeded() && !is_gone) return;
   for (const auto& object : e.history.objects) {
     if (!e.selects(stop, object.worker)) continue;
-    if (was_known(e, object.child, stop.issued) &&
+    // Network partition: both sides can have a child with the id, and a stop ends that of its side.
+    const auto is_ordinary_rival = [&](const Action& other) {
+      return other.worker == object.worker && !is_gone && !e.is_calm && !e.recorder.starts_durable(other);
+    };
+    if (was_known(e, object.child, stop.issued) && !e.any("start ensure", is_ordinary_rival) &&
         (e.is_calm || (object.is_durable && !stop.step->has("by"))))
       require(!is_left(e, object), "stop_holds", stop, " is confirmed, and the child of ", object,
               " is there");
