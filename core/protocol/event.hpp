@@ -264,6 +264,7 @@ struct WorkerDown {
   bool is_bystander = false;  ///< the same, and nothing points to this child
   std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state; null: none
   bool made_no_progress = false;         ///< an entity has ended itself or crashed before it handled anything
+  bool has_thrown = false;               ///< crashed: in a handler or callback, not because of its stop
   std::uint64_t revision = 0;  ///< of a durable worker with a state: the last that the store has confirmed
 };
 /// A Post met no worker: it is frozen, or it has ended and its WorkerDown has come or will.

@@ -27,6 +27,7 @@ struct Ending {
   std::string why{};
   std::shared_ptr<const Bytes> state{};  ///< for Teardown::with_state
   bool is_routine = false;  ///< the library ends it between two messages, for no fault of its code
+  bool has_thrown = false;  ///< in a handler or callback
 };
 
 /// The part that is written for each handled message. Its lock is shared by the thread in the turn and by

@@ -448,6 +448,7 @@ void announce_down(WorkerCell& cell, Ending ending) {
   protocol::event::WorkerDown down{cell.serial(), ending.exit, std::move(ending.why), remove_cell(cell),
                                    cell.begun.state_refused};
   down.state = std::move(ending.state);
+  down.has_thrown = ending.has_thrown;
   if (const auto& loss = cell.setup().host_loss) {
     down.is_uncounted = !loss->counts;
     down.is_bystander = !loss->is_suspect;

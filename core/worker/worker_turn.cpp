@@ -122,6 +122,11 @@ bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   return true;
 }
 
+void end_by_exception(WorkerCell& cell, const std::string& why) {
+  cell.end_with(protocol::WorkerExit::crashed, why);
+  cell.turn().ending->has_thrown = true;
+}
+
 /// Before an item of a durable worker that is no message. False: the handler that asked for it was undone.
 bool resume_owner(WorkerCell& cell, const MailItem& item) {
   auto& durable = *cell.durable();
@@ -194,7 +199,7 @@ TurnEnd WorkerTurn::run_steps() {
   if (step == Step::done && !cell_->passivated())
     step = durable != nullptr ? run_sources(*durable) : run_batch();
   if (step == Step::given_up) return come_back_late();
-  if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
+  if (step == Step::crashed) end_by_exception(*cell_, why_);
   return finish_turn();
 }
 
@@ -425,7 +430,7 @@ bool WorkerTurn::run_inline(protocol::PostedMessage& first, const HandlerEntry& 
     const auto began = std::exchange(now, engine_.executor().now());
     judge_inline(now - began, handler);
     // Whatever ends the worker runs on a thread of its executor: this one may be the loop.
-    if (!fine) cell_->end_with(protocol::WorkerExit::crashed, why_);
+    if (!fine) end_by_exception(*cell_, why_);
     message = revoked ? nullptr : left.next_to(cell_->serial());
     if (message == nullptr || message->message != handler.name || !may_go_on_inline(now)) break;
   }

@@ -407,8 +407,12 @@ void Supervisor::on(event::WorkerDown& down) {
 void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
   if (child.only_prepared && child.state == LocalState::prepared)
     events_.on_prepare_failed(child, down.why, down.state_refused);
-  // One that ended by itself just then has ended.
-  const bool ended = down.exit == WorkerExit::finished || down.exit == WorkerExit::stop_self;
+  // An exception counts, and so does the worker's own end, also if a stop was on its way.
+  const bool threw = down.has_thrown && !down.undone && child.state == LocalState::stopping &&
+                     child.stop_reason != StopReason::conflict && lives(child.uid);
+  const bool is_fatal = threw && child.spec->spec.kind->restart == Restart::temporary;
+  if (threw && !is_fatal) events_.on_crashed(child, true);
+  const bool ended = is_fatal || down.exit == WorkerExit::finished || down.exit == WorkerExit::stop_self;
   const bool renewed = std::exchange(child.renewed, false);
   if (down.exit == WorkerExit::displaced) {
     events_.on_displaced(child, down);
@@ -418,7 +422,7 @@ void Supervisor::on_child_down(LocalChild& child, event::WorkerDown& down) {
   if (refuses_state(child, down)) return renew(child, down);
   const bool for_good = ends_child(down.exit, child.spec->spec.kind->restart);
   // Also if it was told to move meanwhile: it must not go on elsewhere.
-  const bool to_remove = for_good && lives(child.uid);
+  const bool to_remove = is_fatal || (for_good && lives(child.uid));
   if ((child.state == LocalState::stopping && !renewed && !to_remove) || child.only_prepared)
     return forget(child, std::move(down.leftovers));
   auto id = child.spec->spec.id;  // the child may be gone after its event

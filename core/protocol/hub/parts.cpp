@@ -47,7 +47,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),
-      families(ctx, registry, registry_sync, durables),
+      families(ctx, registry, requests, durables),
       restarts(ctx),
       own(*this, cluster) {
   ctx.sync = strategies.synchronization->plan();

@@ -8,30 +8,12 @@
 
 namespace processhub::protocol {
 
-/// With all that belongs to it, the deepest first.
-void Families::end(const Child& child, bool durable_too) {
-  std::vector<Uid> all{child.uid};
-  HashSet<Uid> met{child.uid};  // a partition can leave a cycle of parents
-  for (std::size_t i = 0; i < all.size(); ++i) {
-    for (const auto slot : registry_.children_of(registry_.find(all[i])->spec->spec.id))
-      if (const auto* one = registry_.at(slot);
-          (durable_too || !one->durable()) && met.insert(one->uid).second)
-        all.push_back(one->uid);
-  }
-  for (; !all.empty(); all.pop_back()) {
-    const auto* one = registry_.find(all.back());
-    ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", one->spec->spec.id);
-    if (durable_too) durables_.stopped().add(one->spec->spec.id, ctx_.now);
-    registry_sync_.remove_spec(all.back());
-  }
-}
-
 void Families::on_crashed(const std::string& parent, bool was_up) {
   if (mutated(Mutation::parent_crashes_alone)) return;
   for (const auto slot : registry_.children_of(parent)) {
-    const auto* child = registry_.at(slot);
+    auto* child = registry_.at(slot);
     if (child == nullptr || !child->spec || !child->spec->spec.kind->crashes_with_parent) continue;
-    if (was_up || !child->durable()) end(*child);
+    if (was_up || !child->durable()) requests_.end_with_parent(*child, !was_up);
   }
 }
 
@@ -79,7 +61,7 @@ bool Families::end_orphans(const std::string& parent) {
   bool some = false;
   bool spared = false;
   for (const auto slot : registry_.children_of(parent)) {
-    const auto* child = registry_.at(slot);
+    auto* child = registry_.at(slot);
     if (child == nullptr || !child->spec) continue;
     // An import is no start that has crossed the stop, and brings data that exists nowhere else here.
     if (child->durable() && (!was_stopped || child->uid.origin.name() == kImportOrigin)) {
@@ -87,7 +69,7 @@ bool Families::end_orphans(const std::string& parent) {
       continue;
     }
     some = true;
-    if (was_stopped || is_ours(*child)) end(*child, was_stopped);
+    if (was_stopped || is_ours(*child)) requests_.end_with_parent(*child, !was_stopped);
   }
   if (!some && spared)
     ctx_.note(LogPart::children, LogLevel::warn, "is missing, but its durable children keep running", parent);

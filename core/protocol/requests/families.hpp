@@ -12,14 +12,14 @@
 #include "core/protocol/context.hpp"
 #include "core/protocol/durable/durables.hpp"
 #include "core/protocol/registry/registry.hpp"
-#include "core/protocol/registry/sync/registry_sync.hpp"
+#include "core/protocol/requests/requests.hpp"
 
 namespace processhub::protocol {
 
 class Families {
  public:
-  Families(Context& context, Registry& registry, RegistrySync& registry_sync, Durables& durables)
-      : ctx_(context), registry_(registry), registry_sync_(registry_sync), durables_(durables) {}
+  Families(Context& context, Registry& registry, Requests& requests, Durables& durables)
+      : ctx_(context), registry_(registry), requests_(requests), durables_(durables) {}
 
   /// The parent's active worker has thrown, or its node is lost. Durable children are erased only if it is
   /// certain that the parent was running then.
@@ -36,14 +36,13 @@ class Families {
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
 
  private:
-  void end(const Child& child, bool durable_too = false);
   void note_lost(const std::string& parent, Time due);
   bool end_orphans(const std::string& parent);
   bool is_ours(const Child& child) const;
 
   Context& ctx_;
   Registry& registry_;
-  RegistrySync& registry_sync_;
+  Requests& requests_;
   Durables& durables_;
   std::map<std::string, Time> lost_{};  ///< parents that live children name and that do not live; when to act
   std::set<std::string> awaited_{};

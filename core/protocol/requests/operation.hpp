@@ -60,6 +60,7 @@ struct Operation {
     std::vector<std::size_t> again{};               ///< of these, to be done at once
     std::map<std::size_t, std::string> failures{};  ///< why the first starts of durable children failed
     std::vector<Uid> marked_failed{};               ///< before they ran; to be removed in the next slice
+    bool awaits_stop = false;                       ///< of the child that has the next id, or of its parent
     bool awaits_store = false;                      ///< to learn whether a removed child has a rival
     /// If it begins in slices: so many items are complete with this publication.
     std::vector<std::pair<std::size_t, std::uint64_t>> published{};
@@ -70,6 +71,7 @@ struct Operation {
     std::vector<std::string> ids{};     ///< or the prefix, the tag, the parent
     bool spares_durable = false;        ///< of what belongs to them
     std::vector<std::size_t> unsure{};  ///< items without a child, which the store may still have
+    bool with_parent = false;           ///< their parent has crashed or is gone; static ones may start again
     Time began{};
     std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
     SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for

@@ -203,11 +203,26 @@ void Requests::announce_starts(Op& op, std::size_t& budget) {
   if (!pre.ids.empty()) ctx_.hook(std::move(pre));
 }
 
+/// An ensure must not take a child that is about to go. A restarted parent finds the ids of its family free.
+bool Requests::meets_stop(const Op& op) const {
+  if (open_.all.size() == 1) return false;
+  const auto is_in_the_way = [this](const std::string& id, bool in_any_stop) {
+    const auto* child = id.empty() ? nullptr : registry_.winner(id);
+    return child != nullptr && is_stopping(*child) &&
+           (in_any_stop || open_.all.at(child->op).stop.with_parent);
+  };
+  const auto& spec = op.start.specs[op.pass.next];
+  return is_in_the_way(spec.id, op.start.options.ensure) || is_in_the_way(spec.parent, false);
+}
+
 void Requests::begin_starts(std::uint32_t id, Op& op, std::size_t& budget) {
   op.seen = {};  // it refers to ids that are moved from now on
   announce_starts(op, budget);
-  for (; budget > 0 && op.pass.next < op.start.specs.size(); --budget)
+  for (; budget > 0 && op.pass.next < op.start.specs.size(); --budget) {
+    op.start.awaits_stop = meets_stop(op);
+    if (op.start.awaits_stop) break;
     begin_start(id, op, std::move(op.start.specs[op.pass.next++]));
+  }
   PH_CHECK(op.items.size() == op.pass.next);
   op.start.published.emplace_back(op.items.size(), registry_sync_.flush_specs());
   op.begun = op.pass.next == op.start.specs.size();
@@ -251,6 +266,17 @@ void Requests::on(event::StopChildren stop) {
 
 void Requests::end_family(const std::string& id) {
   on(event::submitted(0, request::Stop{event::Select::ids, {id}, {}}));
+}
+
+void Requests::end_with_parent(Child& child, bool spares_durable) {
+  if (is_stopping(child)) return;
+  if (!registry_.parents().contains(child.spec->spec.id))
+    return stops_.remove_with_parent(child, spares_durable);
+  on(event::submitted(0, request::Stop{}));
+  auto& op = open_.all.at(open_.last_id);
+  op.stop.with_parent = true;
+  op.stop.spares_durable = spares_durable;
+  stops_.begin_with(open_.last_id, op, child);
 }
 
 std::uint32_t Requests::end_all(std::vector<std::string> ids) {

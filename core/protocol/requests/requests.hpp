@@ -43,6 +43,8 @@ class Requests {
   bool is_stopping(const Child& child) const;
   /// It has ended for good: what belongs to it is stopped, then it is removed.
   void end_family(const std::string& id);
+  /// Its parent has crashed or is gone: its descendants are stopped, then it is removed.
+  void end_with_parent(Child& child, bool spares_durable);
   /// A stop that nobody waits for, and that takes no durable child along; its number.
   std::uint32_t end_all(std::vector<std::string> ids);
   /// That request has found the child of each of its ids.
@@ -78,6 +80,7 @@ class Requests {
   bool check_specs(std::uint32_t id, Op& op, std::size_t& budget);
   bool awaits_places(std::uint32_t id, Op& op);
   void announce_starts(Op& op, std::size_t& budget);
+  bool meets_stop(const Op& op) const;
   void begin_starts(std::uint32_t id, Op& op, std::size_t& budget);
   void begin_start(std::uint32_t id, Op& op, ChildSpec&& spec);
   void create_item(std::uint32_t id, Op& op, std::size_t item, ChildSpec&& spec);

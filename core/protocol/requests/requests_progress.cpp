@@ -174,7 +174,7 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
              : "'" + op.id_of(item) + "' did not " + verb + " in time" + why(item)};
   };
   for (; budget > 0 && !op.begun && op.pass.next < op.start.specs.size(); --budget)
-    op.add_item(op.start.specs[op.pass.next++].id);
+    op.add_item(op.start.specs[op.pass.next++].id).announced = op.items.size() < op.pass.announced;
   if (op.stop.select == event::Select::ids)
     for (; budget > 0 && !op.begun && op.pass.next < op.stop.ids.size(); --budget)
       op.add_item(op.stop.ids[op.pass.next++]);
@@ -257,7 +257,7 @@ void Requests::finish(std::uint32_t id, Op& op) {
     ctx_.emit(effect::Discard{{}, {}, std::move(op.stop.result.children)});
   // It has ended by itself, whatever became of what belonged to it.
   auto* ended = op.kind == Kind::stop && op.token == 0 ? registry_.find(op.items.front().uid) : nullptr;
-  if (ended != nullptr && ended->spec) placement_.remove(*ended);
+  if (ended != nullptr && ended->spec) stops_.remove(op, 0, *ended);
   if (op.kind == Kind::move) {
     auto& error = op.stop.result.children.front().error;
     ctx_.emit(effect::CompleteVoid{op.token, error ? Result<void>(std::move(*error)) : Result<void>{}});
@@ -299,7 +299,7 @@ bool Requests::advance(std::uint32_t id, Op& op, std::size_t& budget) {
     }
     if (op.kind == Kind::stop) stops_.begin(id, op, budget);
     if (!op.stop.family.ready.empty()) stops_.stop_ready(op);
-    if (!op.begun) return false;
+    if (!op.begun) return op.start.awaits_stop;
   }
   let_go(op);
   recheck(op, budget);
@@ -324,7 +324,8 @@ bool Requests::work(std::size_t budget) {
     if (it != open_.all.end() && !advance(id, it->second, budget)) open_.touched.push_back(id);
   }
   for (auto& [id, op] : open_.all)
-    if (op.kind == Kind::stop && stops_.ends_wait(op)) open_.touched.push_back(id);
+    if (op.kind == Kind::stop ? stops_.ends_wait(op) : op.start.awaits_stop && !op.late && !meets_stop(op))
+      open_.touched.push_back(id);
   return !open_.touched.empty();
 }
 

@@ -142,7 +142,23 @@ void StopRequests::remove(Op& op, std::size_t item, Child& child) {
   std::ranges::for_each(child.owners(), add_witness);
   if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
   if (op.token != 0) quarantine_.stop(child.spec->spec.id);
+  if (op.stop.with_parent) return remove_with_parent(child, op.stop.spares_durable);
   placement_.remove(child);
+}
+
+void StopRequests::remove_with_parent(const Child& child, bool spares_durable) {
+  ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", child.spec->spec.id);
+  if (!spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
+  registry_sync_.remove_spec(Uid(child.uid));
+}
+
+void StopRequests::begin_with(std::uint32_t id, Op& op, Child& child) {
+  const auto at = add_stop(id, op, child);
+  op.stop.family.below[at] = 1;
+  op.stop.family.todo.emplace_back(at, 0);
+  std::size_t unlimited = kNoSlot;
+  gather_family(id, op, unlimited);
+  op.begun = true;
 }
 
 void StopRequests::stop_ready(Op& op) {

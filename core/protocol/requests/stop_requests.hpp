@@ -37,6 +37,11 @@ class StopRequests {
   bool is_entity(std::string_view id) const;
   /// Selects the next slice of children.
   void begin(std::uint32_t id, Op& op, std::size_t& budget);
+  /// Selects this child and all its descendants at once, because its parent may ensure them in this turn.
+  void begin_with(std::uint32_t id, Op& op, Child& child);
+  void remove_with_parent(const Child& child, bool spares_durable);
+  /// Removes a child of this stop, and ends its quarantine if a user has asked for the stop.
+  void remove(Op& op, std::size_t item, Child& child);
   /// Removes the children that have no descendants left.
   void stop_ready(Op& op);
   void on_child_changed(Op& op, std::size_t item, const Child& child);
@@ -49,8 +54,6 @@ class StopRequests {
   void begin_stop(std::uint32_t id, Op& op, const std::string& child_id);
   void begin_stop_of_entity(std::uint32_t id, Op& op, const std::string& entity);
   std::size_t add_stop(std::uint32_t id, Op& op, Child& child);
-  /// Removes a child of this stop, and ends its quarantine if a user has asked for the stop.
-  void remove(Op& op, std::size_t item, Child& child);
   void end_item(Op& op, std::size_t item);
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
