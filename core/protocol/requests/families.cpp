@@ -17,6 +17,14 @@ void Families::on_crashed(const std::string& parent, bool was_up) {
   }
 }
 
+/// A child whose start has crossed the stop of its parent does not belong to the next parent with that id.
+void Families::end_if_parent_stopped(Slot slot) {
+  auto* child = registry_.at(slot);
+  if (child != nullptr && child->spec && durables_.stopped().contains_parent_of(*child->spec) &&
+      child->uid.origin.name() != kImportOrigin)
+    requests_.end_with_parent(*child, false);
+}
+
 void Families::note_lost(const std::string& parent, Time due) {
   lost_[parent] = due;
   look_due_ = std::min(look_due_, due);
@@ -36,6 +44,7 @@ void Families::on_inserted(const std::vector<std::string>& ids) {
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
   const auto patience = 2 * Duration(ctx_.config.sync_interval) + std::chrono::seconds(1);
   for (const auto& id : ids) {
+    for (const auto slot : registry_.all_of(id)) end_if_parent_stopped(slot);
     const auto* child = registry_.winner(id);
     if (child == nullptr) continue;
     const auto& parent = child->spec->spec.kind->parent;
@@ -46,8 +55,10 @@ void Families::on_inserted(const std::vector<std::string>& ids) {
 
 void Families::on_removed(const std::vector<std::string>& ids) {
   if (registry_.parents().empty() || mutated(Mutation::orphans_live_on)) return;
-  for (const auto& id : ids)
+  for (const auto& id : ids) {
+    for (const auto slot : registry_.children_of(id)) end_if_parent_stopped(slot);
     if (registry_.parents().contains(id) && registry_.winner(id) == nullptr) note_lost(id, ctx_.now);
+  }
 }
 
 /// One node says it for all: the first owner; whoever knows, if there is none.

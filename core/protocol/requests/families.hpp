@@ -36,6 +36,7 @@ class Families {
   Time next_deadline() const { return lost_.empty() ? kNever : look_due_; }
 
  private:
+  void end_if_parent_stopped(Slot slot);
   void note_lost(const std::string& parent, Time due);
   bool end_orphans(const std::string& parent);
   bool is_ours(const Child& child) const;

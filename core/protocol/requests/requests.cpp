@@ -71,8 +71,12 @@ Child* Requests::create(ChildSpec&& spec, std::uint32_t op, bool here) {
   const auto owners = here ? std::span(&self, 1) : owners_.find_new(spec);
   if (owners.empty()) return nullptr;
   const auto uid = new_uid();
-  registry_sync_.add_spec(
-      counted(SpecRecord{uid, SharedSpec(std::move(spec)), {owners.begin(), owners.end()}}));
+  const auto* parent = spec.parent.empty() ? nullptr : registry_.winner(spec.parent);
+  registry_sync_.add_spec(counted(SpecRecord{uid,
+                                             SharedSpec(std::move(spec)),
+                                             {owners.begin(), owners.end()},
+                                             0,
+                                             parent != nullptr ? parent->uid.hash() : 0}));
   auto* child = registry_.find(uid);
   if (child != nullptr) child->op = op;
   return child;

@@ -143,12 +143,16 @@ void StopRequests::remove(Op& op, std::size_t item, Child& child) {
   if (child.highest_epoch() <= 1) std::ranges::for_each(child.spec->first, add_witness);
   if (op.token != 0) quarantine_.stop(child.spec->spec.id);
   if (op.stop.with_parent) return remove_with_parent(child, op.stop.spares_durable);
+  if (!op.stop.spares_durable) durables_.stopped().add_child(child.uid, ctx_.now);
   placement_.remove(child);
 }
 
 void StopRequests::remove_with_parent(const Child& child, bool spares_durable) {
   ctx_.note(LogPart::children, LogLevel::info, "ended with its parent", child.spec->spec.id);
-  if (!spares_durable) durables_.stopped().add(child.spec->spec.id, ctx_.now);
+  if (!spares_durable) {
+    durables_.stopped().add(child.spec->spec.id, ctx_.now);
+    durables_.stopped().add_child(child.uid, ctx_.now);
+  }
   registry_sync_.remove_spec(Uid(child.uid));
 }
 

@@ -38,7 +38,8 @@ struct SpecRecord {
   SharedSpec spec{};
   SmallVector<NodeId, 2> first{};  ///< may start it unseen, with epoch 1
   std::uint64_t epoch_floor = 0;   ///< reserved so far, as the sender knows
-  PROCESSHUB_FIELDS(uid, spec, first, epoch_floor)
+  std::uint64_t parent_hash = 0;   ///< Uid::hash() of its parent at its start; 0: none, or not known
+  PROCESSHUB_FIELDS(uid, spec, first, epoch_floor, parent_hash)
 };
 
 using SpecPtr = CountedPtr<SpecRecord>;
@@ -92,6 +93,18 @@ struct Codec<SharedSpec> {
     ChildSpec spec;
     with_spec_fields(spec, SpecLength::all, [&](auto&... f) { get_fields(r, f...); });
     v = SharedSpec(std::move(spec));
+  }
+};
+
+/// The last field is left out if it is not set.
+template <>
+struct Codec<SpecRecord> {
+  static void put(Writer& w, const SpecRecord& v) {
+    if (v.parent_hash == 0) return put_fields(w, v.uid, v.spec, v.first, v.epoch_floor);
+    v.ph_fields()([&](const auto&... f) { put_fields(w, f...); });
+  }
+  static void get(Reader& r, SpecRecord& v) {
+    v.ph_fields()([&](auto&... f) { get_fields(r, f...); });
   }
 };
 
