@@ -101,11 +101,4 @@ bool Instances::temporary_lost() const {
                       [&](const Entry& e) { return !e.listed() && child_.ran_last(e); });
 }
 
-bool Instances::gone_for_good() const {
-  const auto& first = child_.spec->first;
-  return std::all_of(child_.entries().begin(), child_.entries().end(),
-                     [&](const Entry& e) { return membership_.has_left(e.node); }) &&
-         std::all_of(first.begin(), first.end(), [&](NodeId f) { return membership_.has_left(f); });
-}
-
 }  // namespace processhub::protocol

@@ -46,8 +46,6 @@ class Instances {
 
   /// A temporary child is only started again where a node let it go, which may have left since.
   bool temporary_lost() const;
-  /// No life of a node that ran it can come back.
-  bool gone_for_good() const;
 
  private:
   /// That node is gone, and has not said that it leaves.

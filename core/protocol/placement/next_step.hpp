@@ -112,7 +112,7 @@ struct MissingFacts {
   bool role_goes_first = false;  ///< and gives the active instance to another node before
   bool first_unresolved = false;
   bool lost = false;           ///< it is temporary, and ended with its node
-  bool gone_for_good = false;  ///< no life that ran it can come back
+  bool gone_for_good = false;  ///< no node that ran it is expected back
   bool heard_all = true;       ///< all have told what they know of the nodes that ran it, or were to
   bool replicated = false;
   bool may_lack_rows = false;  ///< of its last node, which may have released it

@@ -110,13 +110,39 @@ MissingFacts PlacementFacts::missing(const Child& child) const {
                       child.entry_of(f.holder)->role == Role::active && roles_.predecessor(child) == nullptr;
   f.first_unresolved = rows.first_unresolved();
   f.lost = other == nullptr && rows.temporary_lost();
-  f.gone_for_good = f.lost && rows.gone_for_good();
+  f.gone_for_good = f.lost && is_gone_for_good(child);
   // A newcomer lacks the table of a node that has left during its join. For a parent, an outdated row would
   // erase children.
   f.may_lack_rows = (child.entries().empty() || registry_.parents().contains(child.spec->spec.id)) &&
                     rows.loss() != Loss::none && membership_.up_count() > 1;
   f.heard_all = !(f.gone_for_good || f.may_lack_rows) || heard_last_words(child);
   return f;
+}
+
+/// A silent node may be across a network partition. So it gets some time, and the smaller side never decides.
+bool PlacementFacts::is_given_up(NodeId lost) const {
+  if (membership_.has_left(lost) || links_.refused(lost)) return true;
+  const auto& members = membership_.members();
+  const auto found = members.find(lost);
+  if (found != members.end() && found->second.forgotten) return true;
+  const auto since = found != members.end() ? std::max(found->second.down_since, ctx_.began) : ctx_.began;
+  const Duration patience = ctx_.config.purge_interval;
+  if (ctx_.now < since + patience) return false;
+  std::size_t lost_with_it = 0;
+  for (const auto& [node, member] : members) {
+    // The nodes of a partition that heals return one after the other.
+    if (is_up(member) && ctx_.now < member.up_since + patience) return false;
+    if (member.liveness == Liveness::down && !member.forgotten && !links_.refused(node) &&
+        !membership_.has_left(node) && member.down_since + patience > since)
+      ++lost_with_it;
+  }
+  return lost_with_it <= membership_.up_count();
+}
+
+bool PlacementFacts::is_gone_for_good(const Child& child) const {
+  auto lost = lost_runners(child);
+  std::erase(lost, NodeId());
+  return !lost.empty() && std::ranges::all_of(lost, [this](NodeId node) { return is_given_up(node); });
 }
 
 bool PlacementFacts::is_held(const Child& child, const Entry* other) const {

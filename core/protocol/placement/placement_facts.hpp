@@ -34,7 +34,8 @@ class PlacementEvents {
   virtual void on_redistribution_begin() = 0;
   virtual void on_redistribution_end() = 0;
   virtual void remove_child(Child& child) = 0;  ///< for good, on all nodes
-  /// This node runs its next active instance. False: the loss has ended its family, and the child with it.
+  /// This node runs its next active instance, or removes it instead. False: the loss has ended its family,
+  /// and the child with it.
   virtual bool on_becoming_active(const Child& child, Loss loss) = 0;
   /// Of two durable ones of one id the store has one, or will have.
   virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
@@ -113,6 +114,8 @@ class PlacementFacts {
   Instances instances(const Child& child) const { return {child, ctx_.self(), membership_}; }
   ReplicaFacts replica(const Child& child, const LocalChild& local) const;
   bool is_held(const Child& child, const Entry* other) const;
+  bool is_given_up(NodeId lost) const;
+  bool is_gone_for_good(const Child& child) const;
   bool heard_last_words(const Child& child) const;
   std::vector<NodeId> lost_runners(const Child& child) const;
 

@@ -161,7 +161,8 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::drop_row:
       return show(child, InstanceState::released, 0);
     case Act::remove:
-      return events_.remove_child(child);
+      if (events_.on_becoming_active(child, instances(child).loss())) events_.remove_child(child);
+      return;
     case Act::ask_last_words:
       facts_.ask_for_last_words(child);
       return wait(child);

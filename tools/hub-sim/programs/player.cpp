@@ -24,7 +24,8 @@ class Player {
     for (const auto& step : program_.root.body) perform(step);
     world_.end_faults();
     const bool needs_all = !program_.config("partition_tolerance").empty() || is_guided();
-    if (needs_all) restart_dead_nodes();
+    const auto is_silent = [](const Step& step) { return step.is("vanish"); };
+    if (needs_all || std::ranges::count_if(program_.root.body, is_silent) > 1) restart_dead_nodes();
     if (needs_all && !program_.is_calm()) world_.restore_quorum(members_.front());
     await_silence();
     recorder_.is_closed = true;
