@@ -280,6 +280,10 @@ void Durables::on(event::StoreAnswered& answered) {
   }
   if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
     unanswered_.edits.extract(edit->uid);
+    // This write may have replaced a later change by another node.
+    if (const auto* child = registry_.find(edit->uid);
+        child != nullptr && child->spec && !is_editing(edit->uid) && *current_spec(*child) != *edit->spec)
+      on_edited(*child);
     return events_.on_edit_stored();
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
