@@ -167,10 +167,11 @@ void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::
                               std::string_view message, Bytes body) {
   if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
   if (follows() || !durable_->admit_effect()) return;
-  const auto due = std::chrono::duration_cast<std::chrono::microseconds>(when.time_since_epoch()).count();
-  durable_->reminders.set({std::string(name), static_cast<std::uint64_t>(std::max<std::int64_t>(due, 0)),
-                           std::string(message), std::move(body)},
-                          durable_->handlers.find(run_of(running_code.handler)));
+  const auto due =
+      std::chrono::duration_cast<std::chrono::microseconds>(in_range(when).time_since_epoch()).count();
+  durable_->reminders.set(
+      {std::string(name), static_cast<std::uint64_t>(due), std::string(message), std::move(body)},
+      durable_->handlers.find(run_of(running_code.handler)));
 }
 
 void WorkerObject::forget_reminder(std::string_view name) {

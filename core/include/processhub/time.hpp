@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <cstdint>
+#include <type_traits>
 
 namespace processhub {
 
@@ -17,6 +18,31 @@ inline constexpr Time kNever = Time::max();
 constexpr std::chrono::milliseconds in_range(std::chrono::milliseconds time) {
   constexpr std::chrono::milliseconds kCentury = std::chrono::hours(24 * 36'525);
   return time < kCentury ? time : kCentury;
+}
+
+namespace detail {
+template <class Rep, class Period>
+concept WholeMilliseconds =
+    std::is_convertible_v<std::chrono::duration<Rep, Period>, std::chrono::milliseconds>;
+}  // namespace detail
+
+/// The same for other units, whose conversion to milliseconds could overflow.
+template <class Rep, class Period>
+requires detail::WholeMilliseconds<Rep, Period>
+constexpr std::chrono::milliseconds in_range(std::chrono::duration<Rep, Period> time) {
+  constexpr auto kLongest = in_range(std::chrono::milliseconds::max());
+  const std::chrono::duration<double> rough = time;
+  return rough >= kLongest ? kLongest : rough <= -kLongest ? -kLongest : std::chrono::milliseconds(time);
+}
+
+/// A date from 1970 to 2200. The system clock overflows in 2262.
+template <class Unit>
+constexpr std::chrono::system_clock::time_point in_range(std::chrono::sys_time<Unit> date) {
+  constexpr std::chrono::sys_days kLatest = std::chrono::year(2200) / 1 / 1;
+  const std::chrono::sys_time<std::chrono::duration<double>> rough = date;
+  if (rough >= kLatest) return kLatest;
+  if (rough.time_since_epoch().count() <= 0) return {};
+  return date;
 }
 
 }  // namespace processhub

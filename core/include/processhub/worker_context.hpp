@@ -239,6 +239,8 @@ class PROCESSHUB_API WorkerContext {
 
   /// `co_await ctx().sleep(20ms);`
   detail::SleepAwait sleep(std::chrono::milliseconds delay);
+  template <class Rep, class Period>
+  detail::SleepAwait sleep(std::chrono::duration<Rep, Period> delay);
 
   /// Runs `work()` on the hub's pool for blocking work. Awaiting yields a Result of what it returns, or
   /// `overloaded` if the pool is full, and throws what it throws. The worker object and its coroutines are
@@ -274,6 +276,14 @@ class PROCESSHUB_API WorkerContext {
   /// Runs `action` as a turn of this worker, once after `delay` or every `period`; ends with the worker.
   virtual TimerId after(std::chrono::milliseconds delay, std::function<void()> action) = 0;
   virtual TimerId every(std::chrono::milliseconds period, std::function<void()> action) = 0;
+  template <class Rep, class Period>
+  TimerId after(std::chrono::duration<Rep, Period> delay, std::function<void()> action) {
+    return after(in_range(delay), std::move(action));
+  }
+  template <class Rep, class Period>
+  TimerId every(std::chrono::duration<Rep, Period> period, std::function<void()> action) {
+    return every(in_range(period), std::move(action));
+  }
   virtual void cancel(TimerId timer) = 0;
   /// A normal end after this turn: a permanent child starts again, a transient or temporary one is removed.
   virtual void finish() = 0;
@@ -405,6 +415,14 @@ class PROCESSHUB_API WorkerContext {
   void remind(std::string_view name, std::chrono::milliseconds delay, const M& message) {
     remind(name, now() + in_range(delay), message);
   }
+  template <class M, class Unit>
+  void remind(std::string_view name, std::chrono::sys_time<Unit> when, const M& message) {
+    remind(name, in_range(when), message);
+  }
+  template <class M, class Rep, class Period>
+  void remind(std::string_view name, std::chrono::duration<Rep, Period> delay, const M& message) {
+    remind(name, in_range(delay), message);
+  }
   virtual void remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                           std::string_view message, Bytes body);
   virtual void forget_reminder(std::string_view name);
@@ -493,6 +511,10 @@ class [[nodiscard]] SavedAwait {
 }  // namespace detail
 
 inline detail::SleepAwait WorkerContext::sleep(std::chrono::milliseconds delay) { return {*this, delay}; }
+template <class Rep, class Period>
+detail::SleepAwait WorkerContext::sleep(std::chrono::duration<Rep, Period> delay) {
+  return sleep(in_range(delay));
+}
 inline detail::SavedAwait WorkerContext::saved() { return detail::SavedAwait(*this); }
 
 }  // namespace processhub

@@ -137,12 +137,21 @@ class Steps {
   [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::milliseconds duration) {
     return {log_, {.kind = Kind::sleep, .name = name, .delay = duration}};
   }
+  template <class Rep, class Period>
+  [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::duration<Rep, Period> duration) {
+    return sleep(name, in_range(duration));
+  }
   /// The next signal of this type, also one that came earlier. An error: `timeout`, or the workflow is
   /// cancelled.
   template <class Signal>
   [[nodiscard]] Step<Result<Signal>> receive(
       std::string_view name, std::optional<std::chrono::milliseconds> timeout = std::nullopt) {
     return {log_, {.kind = Kind::receive, .name = name, .message = message_name<Signal>(), .delay = timeout}};
+  }
+  template <class Signal, class Rep, class Period>
+  [[nodiscard]] Step<Result<Signal>> receive(std::string_view name,
+                                             std::chrono::duration<Rep, Period> timeout) {
+    return receive<Signal>(name, std::optional(in_range(timeout)));
   }
   [[nodiscard]] Step<std::chrono::system_clock::time_point> now(std::string_view name) {
     return {log_, {.kind = Kind::now, .name = name}};

@@ -81,7 +81,7 @@ void ObjectContext::send_for_answer_raw(std::string_view to, std::string_view me
 }
 
 void ObjectContext::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
-  ask<void>("send", to, message, host::Binary{body}, options.after, options.idempotency_key);
+  ask<void>("send", to, message, host::Binary{body}, in_range(options.after), options.idempotency_key);
 }
 
 void ObjectContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,
