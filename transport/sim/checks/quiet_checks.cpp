@@ -446,6 +446,13 @@ std::optional<Violation> QuietChecks::check_locks(const Component& component) {
 /// Another operation on the same id that may have changed its fate. A stop removes what its node had seen:
 /// with one start that was over before the stop was asked for, that is all there is.
 bool QuietChecks::touched_otherwise(const Acknowledged& fact) const {
+  const auto selects = [&](const auto& stop) {
+    const auto& [by, value] = stop;
+    return by == StopBy::ids ? value == fact.id : by != StopBy::prefix || fact.id.starts_with(value);
+  };
+  const auto& workers = cluster_.workers();
+  if (workers.started_ids.contains(fact.id) || (fact.start && std::ranges::any_of(workers.stops, selects)))
+    return true;
   const auto& own = cluster_.operations()[fact.operation - 1];
   int starts_before = 0;
   for (const auto& op : cluster_.operations()) {

@@ -215,6 +215,10 @@ Result<void> SimWorkers::submit(request::Any request, runtime::Answer answer) {
     runtime::OpenAnswers::end(callbacks, std::move(answer), valid.error());
     return valid;
   }
+  if (const auto* start = get_if<request::Start>(&request))
+    for (const auto& spec : start->specs) site_.log.started_ids.insert(spec.id);
+  if (const auto* stop = get_if<request::Stop>(&request))
+    for (const auto& value : stop->values) site_.log.stops.emplace(stop->select, value);
   const auto token = ++last_token_;
   site_.node.ask(token, protocol::event_of(token, std::move(request)), std::move(answer));
   return {};

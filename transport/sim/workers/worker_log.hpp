@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -58,6 +59,9 @@ std::uint64_t message_number(std::string_view body);
 struct WorkerLog {
   std::vector<Activation> activations{};
   std::vector<Handled> handled{};
+  // What workers have asked for.
+  std::set<std::string> started_ids{};
+  std::set<std::pair<StopBy, std::string>> stops{};
   std::uint64_t host_deaths = 0;
   std::map<std::pair<NodeId, std::string>, std::uint32_t>
       kills_seen{};  ///< host deaths without a culprit, by child
