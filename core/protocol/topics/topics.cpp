@@ -145,6 +145,7 @@ void Topics::on(NodeId from, TopicReplay&& replay) {
 /// A newcomer gets what is published from now on; one whose session only broke, what it lacks.
 void Topics::on_session_up(NodeId peer) {
   since_.try_emplace(peer, reliable_);
+  backlog_.on_session_up(peer, ctx_.now);
   tell_mark(peer);
 }
 
@@ -160,6 +161,7 @@ bool Topics::has_all_of(NodeId peer) const {
 /// What was published there may still be waited for by a worker that moves.
 void Topics::on_left(NodeId peer) {
   since_.erase(peer);
+  backlog_.on_left(peer);
   const auto found = streams_.find(peer);
   if (found == streams_.end()) return;
   auto& stream = found->second;

@@ -19,6 +19,7 @@
 #include "core/protocol/messaging/call_router.hpp"
 #include "core/protocol/topics/catch_up.hpp"
 #include "core/protocol/topics/replay.hpp"
+#include "core/protocol/topics/topic_backlog.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
 #include "processhub/topic.hpp"
@@ -144,6 +145,8 @@ class Topics {
   void end(Listener& listener, std::vector<PostedMessage>& leftovers);
   void begin(std::uint64_t serial, Listener& listener);
   void look_at_listeners();
+  const TopicLog& log_of(NodeId publisher) const { return publisher == ctx_.self() ? own_ : others_; }
+  void send_backlog(const std::vector<TopicHad>& had, NodeId to);
   void tell_place(const Uid& uid, Had had, Time since, NodeId to);
   Had read_place(const TopicPlace& place, Time since, const std::function<bool(NodeId)>& is_up) const;
 
@@ -157,6 +160,7 @@ class Topics {
   TopicLog own_{};
   TopicLog others_{};
   TopicLog lossy_log_{};
+  TopicBacklog backlog_{};
   std::uint64_t arrivals_ = 0;
   std::map<NodeId, std::uint64_t> since_{};  ///< how many reliable ones there were when a node was met
   std::map<NodeId, Stream> streams_{};

@@ -85,13 +85,20 @@ void Topics::begin(std::uint64_t serial, Listener& listener) {
     ctx_.emit(effect::Post{serial, std::move(message), listener.uid});
   const auto& patterns = tree_.patterns_of({SubscriberKind::worker, serial});
   if (patterns.empty()) return;
+  const auto offer = [&](const TopicLog::Item& item) {
+    const auto wants = [&](const std::string& pattern) { return topic_matches(pattern, item->topic); };
+    if (std::ranges::any_of(patterns, wants)) post(serial, listener.uid, item);
+    return true;
+  };
+  for (auto& [publisher, order] : listener.had) {
+    for (const auto& item : backlog_.before(log_of(publisher), {publisher, order})) {
+      offer(item);
+      order = item->order;
+    }
+  }
   const auto hand_out = [&](const TopicLog& log, NodeId publisher) {
     const auto had = listener.had.find(publisher);
-    log.after(publisher, had == listener.had.end() ? 0 : had->second, [&](const auto& item) {
-      const auto wants = [&](const std::string& pattern) { return topic_matches(pattern, item->topic); };
-      if (std::ranges::any_of(patterns, wants)) post(serial, listener.uid, item);
-      return true;
-    });
+    log.after(publisher, had == listener.had.end() ? 0 : had->second, offer);
   };
   own_.each_publisher([&](NodeId publisher) { hand_out(own_, publisher); });
   others_.each_publisher([&](NodeId publisher) { hand_out(others_, publisher); });
@@ -177,6 +184,7 @@ void Topics::on_undelivered(const event::Undelivered& back) {
 
 /// Places of children whose next life has not come, and nodes whose messages no life waits for.
 void Topics::purge() {
+  backlog_.purge(ctx_.now);
   std::erase_if(parted_, [&](const auto& item) { return ctx_.now >= item.second.until; });
   std::erase_if(streams_, [&](const auto& item) {
     const bool old = item.second.over && ctx_.now >= item.second.last_came + kKept;
@@ -190,10 +198,29 @@ void Topics::purge() {
 
 /// Names each publisher that this node knows, also one that began after the worker had ended.
 void Topics::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
-  for (const auto& [publisher, order] : had_by_now({})) had.try_emplace(publisher, 0);
+  for (const auto& [publisher, order] : had_by_now({}))
+    had.try_emplace(publisher, log_of(publisher).first(publisher, order + 1) - 1);
   TopicPlace place{uid, {}, ctx_.now - since};
   for (const auto& [publisher, order] : had) place.had.push_back({publisher, order});
-  links_.send(to, Lane::control, place);
+  send_backlog(place.had, to);
+  if (!backlog_.has_sent_to(to, ctx_.now) || !links_.send(to, Lane::data, place, Sending::in_flow(0)))
+    links_.send(to, Lane::control, place);
+}
+
+void Topics::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
+  const auto part_bytes = std::min<std::size_t>(256 << 10, ctx_.config.max_message_size / 2);
+  std::vector<TopicNews> all;
+  for (const auto& one : had) backlog_.collect(to, log_of(one.publisher), one, ctx_.now, all);
+  for (auto next = all.begin(); next != all.end();) {
+    TopicPlace part;
+    for (std::size_t bytes = 0; next != all.end(); ++next) {
+      bytes += sizeof(TopicNews) + next->topic.size() + next->message.size() + next->body.size();
+      if (bytes > part_bytes && !part.earlier.empty()) break;
+      part.earlier.push_back(std::move(*next));
+    }
+    if (!links_.send(to, Lane::data, part, Sending::in_flow(0)))
+      ctx_.stats.topics_missed += part.earlier.size();
+  }
 }
 
 /// A publisher that is not named has just begun, or it is gone and the other node never heard it. Then only
@@ -233,6 +260,7 @@ void Topics::on_elsewhere(const Uid& uid, NodeId node) {
 }
 
 void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
+  if (!place.uid) return backlog_.take(place.earlier, ctx_.now);
   const auto since = ctx_.now - std::min(place.age.value_or(kOldestOwed), kOldestOwed);
   auto had = read_place(place, since, is_up);
   const auto at = local == nullptr ? listeners_.end() : listeners_.find(local->serial);

@@ -63,7 +63,9 @@ struct TopicPlace {
   Uid uid{};
   std::vector<TopicHad> had{};
   std::optional<Duration> age{};  ///< for so long it has listened, at least; older versions do not say
-  PROCESSHUB_FIELDS(uid, had, age)
+  /// Publications from before the receiver joined. They come ahead of the place, in messages without a uid.
+  std::vector<TopicNews> earlier{};
+  PROCESSHUB_FIELDS(uid, had, age, earlier)
 };
 
 // What clients say with the admin verbs subscribe, publish and broadcast, as a msgpack array or map.
