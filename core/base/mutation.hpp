@@ -78,6 +78,10 @@ enum class Mutation : std::uint8_t {
   keeps_first_view,             ///< only the first save of an activation writes its view
   registry_file_removes_all,    ///< the dots of a registry file also remove children that it leaves out
   registry_file_forgets_stops,  ///< a node restores the specs of its registry file, but not the dots
+  undoes_unsaved_neighbours,    ///< a transaction is undone in place although earlier messages are not saved
+  planned_start_is_a_crash,     ///< a new replica of a parent ends its dependents
+  reuses_callback_numbers,      ///< the next object of a worker gets the answers of the last one
+  keeps_identity_at_gates,  ///< a handler continues with the caller and call id of the code that resumes it
 };
 
 #ifdef PROCESSHUB_MUTATIONS

@@ -4,6 +4,7 @@
 #include <stdexcept>
 
 #include "core/api/trace_mark.hpp"
+#include "core/base/mutation.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
 #include "core/worker/worker_engine.hpp"
@@ -317,6 +318,7 @@ void CellContext::drop_callbacks() {
   if (!own_->monitors.empty()) port().call([&](WorkerEvents& node) { node.watch().remove(serial_, 0); });
   for (const auto& [id, timer] : own_->timers) disarm(id, timer.due);
   own_.reset();
+  if (mutated(Mutation::reuses_callback_numbers)) last_callback_ = 0;
 }
 
 }  // namespace processhub::runtime

@@ -25,6 +25,7 @@ bool detail::was_undone(std::uint64_t handler) {
 
 void detail::continue_handler(std::uint64_t handler) {
   auto& code = runtime::running_code;
+  if (code.handler != 0 && mutated(Mutation::keeps_identity_at_gates)) return;
   if (std::exchange(code.handler, handler) == handler) return;
   if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->announce_handler();
   if (code.turn != nullptr && code.turn->durable() != nullptr)

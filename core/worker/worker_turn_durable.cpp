@@ -144,7 +144,7 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   // An undo in place discards all unsaved table entries and output, so none may belong to earlier messages.
   const bool takes_snapshot =
       run.is_transaction() && durable.needs_snapshot(run, cell_->has_work_in_memory());
-  PH_CHECK(!takes_snapshot || durable.safe());
+  PH_CHECK(!takes_snapshot || durable.safe() || mutated(Mutation::undoes_unsaved_neighbours));
   note_handled(message);
   auto measured = measure(message, run.handler);
   if (run.waited > Duration(0)) add_wait_in_store(measured, run.waited);

@@ -20,6 +20,7 @@
 #include "tests/support/seat_model.hpp"
 #include "tools/hub-sim/bank/bank.hpp"
 #include "tools/hub-sim/forked/forked_search.hpp"
+#include "tools/hub-sim/programs/simulation.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 #include "tools/hub-sim/workflows/workflows.hpp"
@@ -45,6 +46,10 @@ std::string play_workflows(std::uint64_t seed) { return violation_of(run_workflo
 /// For a bug that repeats messages without end: with a fast store, one seed takes minutes.
 std::string play_slow_bank(std::uint64_t seed) {
   return violation_of(run_bank(seed, {.faults = {{"store_delay_max", "100ms"}}}, {}));
+}
+std::string play_program(std::uint64_t seed) {
+  const auto finding = programs::simulate_in_child(programs::generate(seed));
+  return finding ? finding->rule + ": " + finding->what : "";
 }
 std::string play_restarts(std::uint64_t seed) { return test::RegistryRestarts(seed).run(); }
 std::string play_votes(std::uint64_t seed) { return test::SeatModel(seed, 1 + seed % 6, true).run(300); }
@@ -122,6 +127,10 @@ const std::vector<Mutant> kMutants{
     {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
     {Mutation::mailbox_goes_first, "mailbox_goes_first", 400, nullptr, play_bank},
     {Mutation::effects_before_saves, "effects_before_saves", 400, nullptr, play_bank},
+    {Mutation::undoes_unsaved_neighbours, "undoes_unsaved_neighbours", 3000, nullptr, play_program},
+    {Mutation::planned_start_is_a_crash, "planned_start_is_a_crash", 3000, nullptr, play_program},
+    {Mutation::reuses_callback_numbers, "reuses_callback_numbers", 3000, nullptr, play_program},
+    {Mutation::keeps_identity_at_gates, "keeps_identity_at_gates", 3000, nullptr, play_program},
     {Mutation::forgets_open_runs, "forgets_open_runs", 400, nullptr, play_workflows},
     {Mutation::replays_newer_version, "replays_newer_version", 400, nullptr, play_workflows},
     {Mutation::registry_file_removes_all, "registry_file_removes_all", 40, nullptr, play_restarts},
@@ -235,6 +244,13 @@ TEST_CASE("the swarm finds every bug that is put in, part 2 of 2") { find_all(pl
 TEST_CASE("the bank finds every bug that is put into entities and sent messages") {
   find_all(play_bank);
   find_all(play_slow_bank);
+}
+
+TEST_CASE("the programs of CI find every loss that needs no failure") { find_all(play_program); }
+
+TEST_CASE("the workloads of workflows and registry files find their bugs") {
+  find_all(play_workflows);
+  find_all(play_restarts);
 }
 
 TEST_CASE("the model of votes finds who proposes without asking for earlier ones") { find_all(play_votes); }

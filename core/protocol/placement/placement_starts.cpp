@@ -154,6 +154,8 @@ void Placement::start_reserved(Child& child, std::uint64_t epoch) {
   note_arrival(child, reason);
   if (moved) ask_for_next();
   const auto first_role = roles_.at_start(child, child.owners());
+  if (first_role == Role::passive && !moved && mutated(Mutation::planned_start_is_a_crash))
+    events_.on_becoming_active(child, Loss::certain);
   if (first_role == Role::passive || events_.on_becoming_active(child, instances(child).loss()))
     supervisor_.start(child, epoch, first_role, reason, false);
 }

@@ -58,9 +58,11 @@ bool DurableLife::may_begin(const HandlerRun& run, bool has_work_in_memory) {
   if (!run.is_transaction() || saves.is_saved()) return true;
   const bool is_sent = run.way == HandlerRun::Way::sent;
   const bool error_leaves = !is_sent || (run.reply_to && run.is_marked());
-  waits_for_save_ = run.answers_later() || needs_snapshot(run, has_work_in_memory) ||
-                    (run.may_fail() && (error_leaves || last_resumption_ > saves.done())) ||
-                    (is_sent && transactions_->inbox.goes_one_by_one());
+  waits_for_save_ =
+      run.answers_later() ||
+      needs_snapshot(run, has_work_in_memory && !mutated(Mutation::undoes_unsaved_neighbours)) ||
+      (run.may_fail() && (error_leaves || last_resumption_ > saves.done())) ||
+      (is_sent && transactions_->inbox.goes_one_by_one());
   return !waits_for_save_;
 }
 
