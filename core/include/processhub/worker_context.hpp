@@ -1,9 +1,4 @@
-// Worker, the base of every worker class, and WorkerContext, its window to the hub.
-//
-// Life of a worker: constructor(args) -> [load_state] -> on_start(reason) -> messages, timers, continuations
-// -> on_stop(reason). One worker is never on two threads at once; everything it is called with happens in
-// turns. ctx() is valid from load_state on, and only on the worker's own turns. An exception that escapes is
-// a crash: the supervisor decides what follows.
+// WorkerContext, a worker's window to its hub.
 #pragma once
 
 #include <chrono>
@@ -35,10 +30,9 @@
 #include "processhub/trace.hpp"
 #include "processhub/view.hpp"
 #include "processhub/when_all.hpp"
+#include "processhub/worker_base.hpp"
 
 namespace processhub {
-
-class WorkerContext;
 
 using TimerId = std::uint64_t;
 using MonitorId = std::uint64_t;
@@ -54,62 +48,7 @@ inline constexpr bool kMayBeAwaitedUnnamed =
 #endif
 class SleepAwait;
 class SavedAwait;
-struct TaskAccess;
-struct StateAccess;
 }  // namespace detail
-
-namespace detail {
-[[noreturn]] PROCESSHUB_API void throw_without_context();
-
-/// A state that came from a newer class: all of it, and what this one understood.
-struct NewerState {
-  Bytes all{};
-  Bytes understood{};
-  std::unique_ptr<const Bytes> borrowed{};  ///< what string_views in the state point into
-};
-}  // namespace detail
-
-/// The base of every worker class.
-class PROCESSHUB_API Worker {
- public:
-  Worker() = default;
-  Worker(const Worker&) = delete;
-  Worker& operator=(const Worker&) = delete;
-  virtual ~Worker() = default;
-
-  virtual void on_start(StartReason) {}
-  /// The last turn. Has the child's shutdown_timeout; its id is reported if it takes longer.
-  virtual void on_stop(StopReason) {}
-  /// The role changed after the start.
-  virtual void on_role(Role) {}
-  /// False defers a planned move, for up to max_move_delay. Asked a few times a second while a move waits.
-  virtual bool may_move() const { return true; }
-
- protected:
-  /// There from load_state and on_start on; in the constructor it throws std::logic_error.
-  WorkerContext& ctx() const {
-    if (context_ == nullptr) detail::throw_without_context();
-    return *context_;
-  }
-  /// Runs a coroutine that answers no message: at once, up to its first wait. What it throws is a crash.
-  void spawn(Task<> task) {
-    const auto root = detail::run_task(tasks(), std::move(task));
-    root.place->origin = detail::TaskOrigin::spawned;
-    root.place->handle.resume();
-  }
-
- private:
-  friend class WorkerContext;
-  friend struct detail::TaskAccess;
-  friend struct detail::StateAccess;
-  detail::TaskSet& tasks() {
-    if (!tasks_) tasks_ = std::make_unique<detail::TaskSet>();
-    return *tasks_;
-  }
-  WorkerContext* context_ = nullptr;
-  std::unique_ptr<detail::TaskSet> tasks_{};  // made for the first
-  std::unique_ptr<const detail::NewerState> newer_{};
-};
 
 /// A worker's window to its hub. Implemented by the runtime (and by the simulator). Worker's turns only.
 class PROCESSHUB_API WorkerContext {
