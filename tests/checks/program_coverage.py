@@ -18,8 +18,6 @@ HEADERS = 'core/include/processhub'
 INTERPRETER = 'tools/hub-sim/programs/interpreter'
 
 WITHOUT_STEP = {
-    **{name: f'it wraps {name}_raw, which a step calls to choose the handler by name'
-       for name in ('broadcast', 'cast', 'publish', 'send', 'send_for_answer')},
     'join': 'every node of a program has the others as seeds, so no node is left to join by hand',
     'reset_cluster_size': 'during a partition it can give both sides a quorum, which voids the guarantees',
 }

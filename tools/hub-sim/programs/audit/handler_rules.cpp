@@ -78,7 +78,8 @@ void runs_alone(const Evidence& e, const Run& run) {
     if (other.object != run.object || !is_open(run, segment.at) || e.belongs_to(other, run)) continue;
     require(!other.is_handler || other.began < run.began, "runs_alone", other, " begins during ", run);
     const auto at_gate = [&](const Action& gate) { return e.belongs_to(other, *gate.origin->run); };
-    if (other.cause == 0 || is_posted(e, other) || e.any("gate", at_gate)) continue;
+    if (other.cause == 0 || segment.at > run.object->stopped || is_posted(e, other) || e.any("gate", at_gate))
+      continue;
     const bool must_wait = Evidence::is_marked(run) || (Evidence::is_transaction(run) && other.is_handler &&
                                                         segment.at < run.began + std::chrono::seconds(4));
     require(!must_wait, "runs_alone", other, " continues during ", run);

@@ -185,7 +185,8 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
   const auto joins = [&](const Action& join) {
     return join.node == message.node && join.issued < message.issued && message.issued < join.issued + 1s;
   };
-  if (!step.is("cast") && e.any("join", joins)) return;
+  const auto leaves = [&](const Action& leave) { return leave.node == message.node; };
+  if ((!step.is("cast") || e.any("leave", leaves)) && e.any("join", joins)) return;
   const auto runs = e.runs_of(message, worker);
   const auto has_arrived = [&](const Run* run) {
     const auto throws = [&](const Run& other) {

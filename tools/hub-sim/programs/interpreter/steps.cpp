@@ -67,9 +67,15 @@ void Interpreter::send_message(Cursor& cursor, Action& action) {
   const Order order{action.message};
   const TraceScope scope(step.has("traced") ? Trace{{1, static_cast<std::uint8_t>(action.number)}, {1}, 1}
                                             : Trace(present_trace()));
-  if (step.is("call") && m.name == "order" && !step.has("misfit")) {
-    expect(cursor, action, ctx().call<Receipt>(m.id, order, m.call_options()));
-  } else if (step.is("call")) {
+  if (m.name == "order" && !step.has("misfit") && !step.has("all")) {
+    if (step.is("call")) return expect(cursor, action, ctx().call<Receipt>(m.id, order, m.call_options()));
+    if (step.is("cast")) return ctx().cast(m.id, order);
+    if (step.is("broadcast")) return ctx().broadcast(kTag, order);
+    if (step.is("publish")) return ctx().publish(kTopic, order, {.reliable = !step.has("lossy")});
+    if (step.is("send")) return ctx().send(m.id, order, m.send_options());
+    if (step.is("ask")) return ctx().send_for_answer(m.id, order, std::to_string(action.number));
+  }
+  if (step.is("call")) {
     // As call() does it, which cannot choose the name.
     const auto state = std::make_shared<detail::AskedState<Receipt>>(ctx());
     ctx().call_raw(m.id, m.name, m.body, m.call_options(), [state](const Result<Bytes>& answer) {

@@ -18,6 +18,14 @@ constexpr std::string_view kOtherVerbs =
     "after every cancel post spawn monitor unmonitor open busy put "
     "sleep await saved blocking completion gate error throw drop finish stop_self";
 
+/// Of all steps but those that pass theirs to the simulator or the hub.
+constexpr std::string_view kOptions =
+    "durable entity reentrant restart max_restarts tagged parent crashes_with_parent state idle executor "
+    "view "
+    "defers_moves timer subscribes to via at_home awaited client with_store again only ms far node ordinary "
+    "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
+    "user traced";
+
 void write_body(const Step& parent, const std::string& indent, std::string& out) {
   for (const auto& step : parent.body) {
     out += indent + step.head() + (step.body.empty() ? "\n" : " {\n");
@@ -78,6 +86,8 @@ Result<Program> Program::parse(std::string_view text) {
     std::string word;
     while (words >> word && word != "{") {
       const auto equals = word.find('=');
+      if (!step.is("cluster config faults") && !Step{word.substr(0, equals)}.is(kOptions))
+        return {ErrorCode::invalid, fmt::format("line {}: '{}' is no option", number, word)};
       step.options[word.substr(0, equals)] = equals == std::string::npos ? "" : word.substr(equals + 1);
     }
     auto& added = open.back()->body.emplace_back(std::move(step));
