@@ -64,6 +64,9 @@ class Player {
   // -- the steps
 
   void perform(const Step& step) {
+    // Many rules spare a child that is younger than the slack, which may be longer than the whole program.
+    if (recorder_.slack > 0s && !step.is("cluster config worker ensure") && !std::exchange(is_set_up_, true))
+      wait(std::chrono::ceil<Duration>(recorder_.slack));
     if (step.is("wait")) return wait(step.delay());
     if (step.is("join") || members_.empty()) join(step);
     if (step.is("cluster config worker join")) return;
@@ -106,7 +109,8 @@ class Player {
 
   /// It may know no member yet.
   bool is_newcomer(const std::string& node) const {
-    return joined_.contains(node) && recorder_.clock() < joined_.at(node) + 150ms;
+    return joined_.contains(node) &&
+           (recorder_.clock() < joined_.at(node) + 150ms || !world_.has_joined(node));
   }
 
   void join(const Step& step) {
@@ -211,6 +215,7 @@ class Player {
   World& world_;
   const int first_nodes_ = std::max(program_.root.part("cluster").number("nodes"), 1);
   int names_ = 0;
+  bool is_set_up_ = false;
   std::vector<std::string> members_{};  ///< that run, and do not leave
   std::set<std::string> drained_{};
   std::map<std::string, bool> gone_{};  ///< true: it has died

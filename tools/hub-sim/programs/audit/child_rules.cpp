@@ -9,7 +9,8 @@ using namespace std::chrono_literals;
 
 /// Its start had been confirmed for long enough that every node of a healthy cluster knows the child.
 bool was_known(const Evidence& e, Number child, Moment at) {
-  return child != 0 && e.history.action(child).has_succeeded() && e.history.action(child).ended + 50ms < at;
+  return child != 0 && e.history.action(child).has_succeeded() &&
+         e.history.action(child).ended + e.with_slack(50ms) < at;
 }
 
 bool is_left(const Evidence& e, const Object& object) {
@@ -149,12 +150,14 @@ void children_stop_first(const Evidence& e, const Object& parent) {
       e.any("start ensure", is_undone))
     return;
   const auto is_rival = [&](const Object& other) {
-    return other.worker == parent.worker && other.child != parent.child && other.began < parent.ended + 100ms;
+    return other.worker == parent.worker && other.child != parent.child &&
+           other.began < parent.ended + e.with_slack(100ms);
   };
   if (std::ranges::any_of(e.history.objects, is_rival)) return;
   for (const auto& child : e.history.objects)
     if (e.recorder.parent_of(child.worker) == parent.worker &&
-        was_known(e, child.child, parent.stopped - 200ms) && child.stop_reason == StopReason::user)
+        was_known(e, child.child, parent.stopped - e.with_slack(200ms)) &&
+        child.stop_reason == StopReason::user)
       require(child.stopped < parent.stopped, "children_stop_first", parent, " stops before ", child);
 }
 
@@ -216,7 +219,7 @@ void metadata_holds(const Evidence& e, const Action& update) {
   const auto& left = e.remainders[update.worker];
   const auto competes = [&](const Action& other) {
     return &other != &update && other.worker == update.worker &&
-           (!e.is_calm || other.ended + 50ms > update.issued);
+           (!e.is_calm || other.ended + e.with_slack(50ms) > update.issued);
   };
   const auto is_rival = [&](const Object& one) {
     return one.worker == update.worker && one.child != left.child && one.ended > update.issued;

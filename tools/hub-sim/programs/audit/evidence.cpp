@@ -85,8 +85,8 @@ bool Evidence::selects(const Action& stop, int number) const {
 bool Evidence::acts_after(const Action& action, Moment after) const {
   if (!is_calm) return true;
   if (action.step->is("throw finish stop_self"))
-    return action.origin->run->object->ended + std::chrono::seconds(2) > after;
-  return action.ended + (action.error ? std::chrono::seconds(2) : Moment()) > after;
+    return action.origin->run->object->ended + with_slack(std::chrono::seconds(2)) > after;
+  return action.ended + (action.error ? with_slack(std::chrono::seconds(2)) : Moment()) > after;
 }
 
 bool Evidence::may_have_crashed(int number, Moment after) const {

@@ -22,6 +22,8 @@ class Evidence {
   const bool is_hot;
 
   const Step& worker(int number) const { return *recorder.workers.at(number); }
+  /// For a rule that relies on something taking no longer than this in the simulator.
+  Moment with_slack(Moment time) const { return time + recorder.slack; }
   std::vector<const Action*> actions(std::string_view verbs) const;
   template <class Fits>
   bool any(std::string_view verbs, Fits fits) const {

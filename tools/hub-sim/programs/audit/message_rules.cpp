@@ -21,8 +21,8 @@ void ends_in_time(const Evidence& e, const Action& request) {
   }
   require(request.is_done(), "ends_in_time", request, " never ends");
   if (e.is_calm && request.origin == nullptr)
-    require(request.ended < request.issued + timeout_of(*request.step) + 1s, "ends_in_time", request,
-            " ends after its deadline");
+    require(request.ended < request.issued + timeout_of(*request.step) + e.with_slack(1s), "ends_in_time",
+            request, " ends after its deadline");
 }
 
 /// Planned move: without a fault, messages wait and are delivered. Error codes: each has its cause.
@@ -178,12 +178,13 @@ void nothing_is_lost(const Evidence& e, const Action& message, int worker) {
                                                  : receiver.has("subscribes") && !step.has("lossy") &&
                                                      !e.any("unsubscribe", unsubscribes);
   if (!is_meant || step.has("all") || step.has("misfit") || e.released(message) != Saved::yes ||
-      !e.is_steady(worker, message.issued - 50ms))
+      !e.is_steady(worker, message.issued - e.with_slack(50ms)))
     return;
   if (mark_of(step) == "transactional" && !e.remainders[worker].is_durable) return;
   // Topics: a node that joins has no peers yet. Its registry is empty, too.
   const auto joins = [&](const Action& join) {
-    return join.node == message.node && join.issued < message.issued && message.issued < join.issued + 1s;
+    return join.node == message.node && join.issued < message.issued &&
+           message.issued < join.issued + e.with_slack(1s);
   };
   const auto leaves = [&](const Action& leave) { return leave.node == message.node; };
   if ((!step.is("cast") || e.any("leave", leaves)) && e.any("join", joins)) return;
@@ -233,8 +234,9 @@ void in_order(const Evidence& e, std::string_view verbs, int worker) {
     // Planned move: order can break if the child moves twice before it has handled a message.
     const auto moves = std::ranges::count_if(
         e.history.objects, [&, since = earlier->issued, until = before](const Object& one) {
-          return one.worker == worker && one.stop_reason == StopReason::move && one.ended + 100ms > since &&
-                 one.began < until && one.stopped < until + 100ms;
+          return one.worker == worker && one.stop_reason == StopReason::move &&
+                 one.ended + e.with_slack(100ms) > since && one.began < until &&
+                 one.stopped < until + e.with_slack(100ms);
         });
     require(!is_stored && moves >= 2, "in_order", *message, " overtakes ", *earlier);
   }
