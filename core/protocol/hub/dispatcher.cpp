@@ -58,6 +58,21 @@ void Dispatcher::on(event::LoadMeasured& e) {
   if (hub_.balancer.take_round()) hub_.placement.rebalance();
 }
 
+/// Messages that this turn has posted to the worker would come back only after it may have been resumed.
+void Dispatcher::on(event::WorkerFrozen& e) {
+  if (!e.frozen) return hub_.supervisor.on(e);
+  std::vector<event::Undelivered> unposted;
+  std::erase_if(*hub_.ctx.fx, [&](Effect& one) {
+    auto* post = get_if<effect::Post>(&one);
+    if (post == nullptr || post->serial != e.serial) return false;
+    unposted.push_back({post->serial, post->child, std::move(post->message)});
+    return true;
+  });
+  for (auto& message : unposted) on(message);
+  hub_.topics.on_worker_frozen(e.serial, e.leftovers);
+  hub_.supervisor.on(e);
+}
+
 void Dispatcher::on(event::Undelivered& e) {
   if (!e.message.topic) return hub_.supervisor.on(e);
   hub_.topics.on_undelivered(e);

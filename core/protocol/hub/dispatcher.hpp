@@ -66,10 +66,7 @@ class Dispatcher {
     hub_.topics.on_worker_up(e.serial);
   }
   void on(event::RoleTaken& e) { hub_.supervisor.on(e); }
-  void on(event::WorkerFrozen& e) {
-    if (e.frozen) hub_.topics.on_worker_frozen(e.serial, e.leftovers);
-    hub_.supervisor.on(e);
-  }
+  void on(event::WorkerFrozen& e);
   void on(event::MoveConsent& e) { hub_.placement.on(e); }
   void on(event::EntityResized& e) { hub_.activations.limits().on(e); }
   void on(event::HostReadiness& e) { hub_.membership.set_host_ready(hash64(e.type), e.is_ready); }
