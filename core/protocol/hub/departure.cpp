@@ -115,7 +115,8 @@ bool Departure::said_farewell() {
   }
   std::erase_if(farewells_, [&](NodeId peer) { return !membership_.is_up(peer); });
   const bool answered = calls_.open_calls().size() == 0 || membership_.up_peers().empty();
-  return (farewells_.empty() && links_.data_idle() && answered) || ctx_.now >= farewell_until_;
+  return (farewells_.empty() && links_.data_idle() && answered && !quorum_.owes_admission()) ||
+         ctx_.now >= farewell_until_;
 }
 
 void Departure::on(NodeId from, const Farewell& m) {

@@ -229,22 +229,18 @@ bool Quorum::alike() const {
 }
 
 bool Quorum::change_seats() {
-  if (!seats_.formed()) return form();
-  if (lost_ || !decided_) return false;
   const auto here = present();
+  if (!seats_.formed()) {  // all nodes form the same seats, because they agree on the view
+    if (here.size() < plan_.formed_by) return false;
+    for (const auto name : here) seats_.set(name, true);
+    return true;
+  }
+  if (lost_ || !decided_) return false;
   const auto names = seats_.names();
   const auto first =
       std::find_if(names.begin(), names.end(), [&](const auto& n) { return here.contains(n); });
   if (first == names.end() || *first != ctx_.self().name()) return false;
   return admit() || forget_lost(here);
-}
-
-/// All come to the same seats by themselves: they agree on who is there.
-bool Quorum::form() {
-  const auto here = present();
-  if (here.size() < plan_.formed_by) return false;
-  for (const auto name : here) seats_.set(name, true);
-  return true;
 }
 
 bool Quorum::admit() {

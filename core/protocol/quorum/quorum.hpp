@@ -84,6 +84,8 @@ class Quorum : private SeatVoteEvents {
   SeatVote& vote() { return vote_; }
   /// Somebody here is to be let in, or to go, by a vote that is not over.
   bool votes() const;
+  /// All voters are leaving, and a newcomer has yet to be admitted.
+  bool owes_admission() const;
   /// Who is counted: names, or lives as "name/incarnation".
   std::vector<std::string> counted() const;
   void list(std::vector<Concern>& out) const;
@@ -108,7 +110,6 @@ class Quorum : private SeatVoteEvents {
   void time_the_lost();
   bool alike() const;
   bool change_seats();
-  bool form();
   bool has_seat(NodeId life) const;
   bool is_formed() const { return plan_.by_vote ? roll_.formed() : seats_.formed(); }
   std::uint64_t digest() const { return plan_.by_vote ? roll_.digest() : seats_.digest(); }
@@ -147,6 +148,8 @@ class Quorum : private SeatVoteEvents {
   /// Lost lives that may still run what they ran, until then. kNever: the view without them is not agreed.
   std::map<NodeId, Time> out_of_reach_{};
   std::map<NodeId, std::uint32_t> losses_{};  ///< how often each life was lost
+  /// Nodes that have left before they were voters, with their sequence. A vote that has begun may admit them.
+  std::map<NodeId, std::uint64_t> retired_candidates_{};
   Seats seats_{};
   Roll roll_{};
   SeatVote vote_;

@@ -64,7 +64,10 @@ SeatChange Quorum::next_change() const {
   const auto is_synced = [this](NodeId node) {
     return membership_.members().at(node).record.status == MemberStatus::synced;
   };
-  for (const auto life : roll_.voters) {
+  // A voter that has left and still counts goes first, or the other changes might lack a majority.
+  auto voters = roll_.voters;
+  std::ranges::stable_sort(voters, {}, [this](NodeId life) { return roll_.has_left(life); });
+  for (const auto life : voters) {
     if (!membership_.has_left(life) && !roll_.has_left(life)) continue;
     const auto heir = std::find_if(peers_.begin(), peers_.end(), [&](const auto& peer) {
       return peer.first.name() == life.name() && is_synced(peer.first);
@@ -82,10 +85,25 @@ SeatChange Quorum::next_change() const {
 
 bool Quorum::votes() const { return plan_.by_vote && roll_.formed() && !lost_ && next_change(); }
 
+bool Quorum::owes_admission() const {
+  if (!plan_.by_vote || !plan_.admits || !held() || retired_at_ != kNever || !has_seat(ctx_.self()))
+    return false;
+  bool has_newcomer = false;
+  for (const auto& [node, peer] : peers_) {
+    if (membership_.members().at(node).record.status == MemberStatus::leaving) continue;
+    if (has_seat(node)) return false;
+    has_newcomer = true;
+  }
+  return has_newcomer;
+}
+
 /// True when the cluster has formed just now. Everything else comes about by votes.
 bool Quorum::advance_roll() {
   if (!roll_.formed() || (roll_is_stored_ && roll_.counted().empty())) {
-    if (present().size() < plan_.formed_by) return false;
+    // A node that leaves before it has joined may not have met the cluster yet.
+    const bool has_cut_join_short =
+        membership_.status() == MemberStatus::leaving && membership_.self_record().joined == 0;
+    if (present().size() < plan_.formed_by || has_cut_join_short) return false;
     reset_roll();
     return true;
   }
@@ -159,6 +177,10 @@ void Quorum::adopt(Roll roll) {
   if (roll.root == remembered_.root && roll.epoch < remembered_.epoch) roll = remembered_;
   roll.note_left_of(remembered_);
   roll.note_left_of(roll_);
+  std::erase_if(retired_candidates_,
+                [this](const auto& one) { return !membership_.members().contains(one.first); });
+  for (const auto& [node, root] : retired_candidates_)
+    if (root == roll.root) roll.note_left({node, {}});
   roll_is_stored_ = roll_is_stored_ && roll.root == roll_.root;
   PH_CHECK_COSTLY(!roll.formed() || roll.is_well_formed());
   roll_ = std::move(roll);
@@ -180,6 +202,9 @@ void Quorum::on_decided(const SeatChange& change) {
 void Quorum::leave() {
   if (!asked_for() || !plan_.by_vote || (storage_.on() && !retirement_stored_)) return;
   const auto last = vote_.retire();
+  if (roll_.formed() && !roll_.holder(ctx_.self().name()))
+    for (const auto& [node, peer] : peers_)
+      links_.send(node, Lane::control, RollNews{roll_, held(), roll_is_stored_, true});
   if (!roll_.note_left(last)) return;
   vote_.follow(roll_);
   tell();
@@ -206,6 +231,8 @@ void Quorum::on(NodeId from, const RollNews& m) {
   const auto before = roll_.digest();
   const auto root_before = roll_.root;
   const auto epoch_before = roll_.epoch;
+  if (m.retired) retired_candidates_[from] = m.roll.root;
+  if (m.retired && roll_.has(from)) adopt(roll_);
   if (m.roll.key() != roll_.key() && (!roll_.formed() || counts_more(m))) {
     const bool outdated = m.stored && !roll_.formed() && remembered_.resets > m.roll.resets;
     const bool stored = m.stored && (roll_is_stored_ || m.roll.root != roll_.root);
