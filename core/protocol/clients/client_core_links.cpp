@@ -38,8 +38,10 @@ bool ClientCore::linked(const std::string& endpoint) const {
 void ClientCore::choose_gateway() {
   const auto chosen = over_ ? 0 : any_usable();
   if (chosen == gateway_) return;
-  gateway_ = chosen;
-  members_request_ = 0;  // of the one before
+  const auto former = std::exchange(gateway_, chosen);
+  // A node that leaves may be the only one that knows who has just joined.
+  members_request_ = chosen == 0 && !over_ && !one_node_ && open_session(former) ? ++last_number_ : 0;
+  if (members_request_ != 0) links_.at(former).session.request({members_request_, "nodes", {}});
   members_due_ = {};
   tell_gateway();
   subscribe_at_gateway();
@@ -169,7 +171,8 @@ void ClientCore::retire_links() {
   std::vector<LinkId> done;
   for (const auto& [id, link] : links_) {
     if (!link.retiring) continue;
-    const bool busy = calls_.any_on(id);
+    const bool busy =
+        calls_.any_on(id) || (gateway_ == 0 && members_request_ != 0 && now_ < link.heard_until);
     // Until the next one tells what is published.
     const bool still_heard = gateway_ != 0 ? subscribing_ != 0 : subscribes_ && now_ < link.heard_until;
     if (!busy && !still_heard && link.session.idle()) done.push_back(id);
