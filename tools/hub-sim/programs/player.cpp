@@ -99,12 +99,10 @@ class Player {
 
   /// An operator keeps a node for each child, and the quorum.
   bool may_give_up_children(const std::string& node) const {
-    if (is_guided() ||
-        (program_.config("partition_tolerance") == "static_quorum" && std::ssize(members_) <= first_nodes_))
-      return false;
-    return std::ranges::any_of(members_, [&](const auto& other) {
-      return other != node && !drained_.contains(other) && !is_newcomer(other);
-    });
+    const int needed = program_.config("partition_tolerance") == "static_quorum" ? first_nodes_ : 1;
+    return !is_guided() && needed <= std::ranges::count_if(members_, [&](const auto& other) {
+                             return other != node && !drained_.contains(other) && !is_newcomer(other);
+                           });
   }
 
   /// It may know no member yet.
@@ -238,6 +236,8 @@ HubConfig config_of(const Program& program) {
   const auto quorum = program.config("partition_tolerance");
   if (quorum == "static_quorum")
     sections["partition_tolerance"] = "quorum_size = " + std::to_string(nodes / 2 + 1) + '\n';
+  if (quorum == "majority_quorum")
+    sections["partition_tolerance"] = "initial_cluster_size = " + std::to_string(nodes) + '\n';
   std::string text;
   for (const auto& [section, lines] : sections)
     text += (section.empty() ? "" : '[' + section + "]\n") + lines;

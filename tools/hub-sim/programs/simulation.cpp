@@ -57,6 +57,7 @@ class ProgramWorld final : public programs::World {
       sim_.add_node(name, seeds, {}, [&](HubConfig& config) { config.name = name; });
   }
   bool runs(const std::string& node) override { return kit_.runs(node); }
+  bool has_joined(const std::string& node) override { return sim_.node(node).cluster().joined; }
 
   void perform(Action& action) override {
     if (action.step->is("call cast send publish broadcast")) return send_message(action);

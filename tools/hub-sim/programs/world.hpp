@@ -20,8 +20,7 @@ class World {
   /// Starts these nodes together, or their next incarnations.
   virtual void start_nodes(const std::vector<std::string>& names) = 0;
   virtual bool runs(const std::string& node) = 0;
-  /// All members see the node as up. In the simulator, the time since its start shows that.
-  virtual bool has_joined(const std::string& /*node*/) { return true; }
+  virtual bool has_joined(const std::string& node) = 0;
   /// Carries out a step from outside at `action.node`, and records its end.
   virtual void perform(Action& action) = 0;
   virtual void end_faults() = 0;

@@ -171,10 +171,11 @@ void follows_predecessor(const Evidence& e, const Object& object) {
   const auto is_restart = [&](const Action& one) {
     return one.worker == object.worker && one.issued < object.began;
   };
-  require(
-      object.reason != StartReason::first && (object.reason != StartReason::restart ||
-                                              e.any("throw error drop finish stop_self restart", is_restart)),
-      "start_reason", object, " starts with the reason ", to_string(object.reason));
+  const auto is_refused = [&](const Action& send) { return is_restart(send) && send.step->has("misfit"); };
+  require(object.reason != StartReason::first &&
+              (object.reason != StartReason::restart || e.any("send", is_refused) ||
+               e.any("throw error drop finish stop_self restart", is_restart)),
+          "start_reason", object, " starts with the reason ", to_string(object.reason));
   const bool is_activation = object.reason == StartReason::activation;
   require(is_activation || before->generation < object.generation, "generation_rises", object,
           " has no higher generation than ", *before);
@@ -224,7 +225,11 @@ void metadata_holds(const Evidence& e, const Action& update) {
   const auto is_rival = [&](const Object& one) {
     return one.worker == update.worker && one.child != left.child && one.ended > update.issued;
   };
-  if (std::ranges::any_of(e.history.objects, is_rival)) return;
+  const auto is_pending_rival = [&](const Action& start) {
+    return !e.is_calm && start.worker == update.worker && start.number > left.child &&
+           start.issued < update.ended && (start.error || start.ended > update.issued);
+  };
+  if (std::ranges::any_of(e.history.objects, is_rival) || e.any("start ensure", is_pending_rival)) return;
   if (update.has_succeeded() && was_known(e, left.child, update.issued) && (e.is_calm || left.is_durable) &&
       !e.any("metadata", competes))
     require(left.metadata == std::to_string(update.number), "metadata_holds", update, " is lost");
