@@ -76,7 +76,8 @@ void ExclusiveHandlers::check() {
   const auto now = cell_.engine().executor().steady_now();
   const auto waited = now - began_;
   if (waited < kFirstProbe) return arm_check(began_ + kFirstProbe);
-  arm_check(now + std::min<SteadyTime::duration>(waited, kSlowestProbes));
+  const SteadyTime next = now + std::min<SteadyTime::duration>(waited, kSlowestProbes);
+  arm_check(waited < kLongWait ? std::min<SteadyTime>(next, began_ + kLongWait) : next);
   if (waited >= kLongWait) report_long_wait(waited);
   if (calls_.empty()) return;
   refuse_calls_back();
