@@ -54,6 +54,13 @@ bool HeldMessages::ends_nowhere(const CallRequest& request) {
   return true;
 }
 
+/// Ends a call whose deadline has passed. expire() misses a call behind a message with a later deadline.
+bool HeldMessages::times_out(const Held& held) {
+  if (held.request.token == 0 || held.until > ctx_.now) return false;
+  ends_.fail(held.request, ErrorCode::timeout, "child '" + held.request.id + "' did not run in time");
+  return true;
+}
+
 void HeldMessages::look_again() {
   for (auto& [id, waiting] : held_) {
     const auto* child = registry_.winner(id);

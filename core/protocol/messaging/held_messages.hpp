@@ -110,13 +110,14 @@ class HeldMessages {
         if (budget == 0) return;
         --budget;
         const auto bytes = line->front().bytes();  // the request may be moved from
-        if (!pass(line->front().request, line->front().until)) return;
+        if (!times_out(line->front()) && !pass(line->front().request, line->front().until)) return;
         let_go(bytes);
       }
     }
   }
   bool is_coming(const std::string& id) const;
   bool ends_nowhere(const CallRequest& request);
+  bool times_out(const Held& held);
   void expire(const std::string& id, Waiting& waiting);
   void note_deadlines(const Waiting& waiting);
   void let_go(std::uint64_t bytes);
