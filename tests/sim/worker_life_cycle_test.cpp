@@ -72,7 +72,9 @@ class Transcript final : public WorkerEvents {
   void on_dead_letter(std::string_view, std::string_view message, std::string_view) override {
     add("dead " + std::string(message));
   }
-  void on_report(protocol::LogLevel, std::string) override {}
+  void on_report(protocol::LogLevel, std::string text) override {
+    if (const auto at = text.find("the cast"); at != std::string::npos) add(text.substr(at));
+  }
 
   std::mutex mutex_{};
   std::condition_variable changed_{};
@@ -92,6 +94,8 @@ class Recorder final : public Worker {
   Result<Bytes> handle(std::string_view message, std::string_view /*body*/) {
     if (message == "throw") throw std::runtime_error("asked to throw");
     if (message == "timer") ctx().after(5ms, [this] { note("fired"); });
+    if (message == "second") ctx().after(1s, [this] { note("a second later"); });
+    if (message == "fail") return Error::of("declined", "no credit");
     if (message == "ask")
       ctx().call_raw("other", "question", {}, {.to = To::node("b")},
                      [this](const Result<Bytes>& answer) { note(*answer); });
@@ -277,5 +281,17 @@ void run_suite() {
 TEST_CASE("the worker life cycle on threads") { run_suite<OnThreads>(); }
 TEST_CASE("the worker life cycle in a host") { run_suite<InHost>(); }
 TEST_CASE("the worker life cycle in virtual time") { run_suite<InVirtualTime>(); }
+
+TEST_CASE("the errors of casts are logged, at most ten a second") {
+  const std::string line = "the cast 'fail' has failed: its handler returned an error: declined: no credit";
+  Node<InVirtualTime> node;
+  node.start();
+  for (int second = 0; second < 2; ++second) {
+    for (int cast = 0; cast < 15; ++cast) node.post("fail");
+    node.post("second");
+    node.expect(std::vector(9, line));
+    node.expect({line + " (further such warnings in this second are not logged)", "a second later"});
+  }
+}
 
 }  // namespace worker_life_cycle_test
