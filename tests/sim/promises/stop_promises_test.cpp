@@ -32,6 +32,34 @@ const Operation& lose_answer(ProbeCluster& lab, const std::string& caller, const
 
 }  // namespace
 
+TEST_CASE("promises: on_stop of a stopped durable child follows the erasure") {
+  ProbeCluster lab;
+  lab.start({.id = "x", .durable = true});
+  auto& shared = *lab.cluster.store();
+  lab.on_stop = [&](Probe& /*probe*/) { CHECK(shared.referee.rows().begin()->second.erased); };
+  shared.away = true;  // so that an on_stop that does not wait comes first
+  const auto& stop = lab.cluster.stop("a", StopBy::ids, {"x"});
+  lab.cluster.run_for(1s);
+  shared.away = false;
+  CHECK(lab.outcome(stop) == "ok");
+  CHECK(lab.count("x stop") == 1);
+}
+
+TEST_CASE("promises: messages from on_stop of a stopped durable child are dropped") {
+  for (const std::string node : {"a", "b", "c"}) {
+    CAPTURE(node);
+    ProbeCluster lab;
+    for (const auto* id : {"x", "witness"}) lab.start({.id = id, .durable = true});
+    lab.on_stop = say_goodbye;
+    lab.cluster.store()->cut_off.insert(node);  // so that a save could overtake the erasure
+    const auto& stop = lab.cluster.stop(node, StopBy::ids, {"x"});
+    lab.cluster.run_for(1s);
+    lab.cluster.store()->cut_off.clear();
+    CHECK(lab.outcome(stop) == "ok");
+    check_goodbyes(lab, 0);
+  }
+}
+
 TEST_CASE("promises: messages from on_stop are sent after finish or stop_self") {
   for (const bool finishes : {false, true}) {
     CAPTURE(finishes);
