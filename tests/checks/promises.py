@@ -10,7 +10,6 @@ The lines of promises.txt:
     "PHRASE" NAME...       an entry; the phrase occurs in exactly one passage of the section
       sim/TITLE            a doctest case by its name in CTest, or by a unique beginning of that name
       tests/PATH           a test that is a file, such as a scenario or a program
-      unchecked: TEXT      a part of the promise that nothing checks; it is printed
 
 A NAME is a rule of the auditor, an invariant of the simulator, or `no_promise` for a passage that only
 introduces others or states a limit. Prints what is wrong and exits 1 if anything is.
@@ -26,7 +25,6 @@ import cases  # noqa: E402
 
 TABLE = 'tests/checks/promises.txt'
 PAGES = ['docs/concepts/guarantees.md', 'docs/concepts/handlers.md']
-UNCHECKED = 'unchecked: '
 TOKEN = re.compile(rf"//.*|{cases.LITERAL}|'\\?.'|[(){{}}]")
 
 
@@ -38,7 +36,6 @@ class Entry:
     phrase: str
     names: list
     tests: list = field(default_factory=list)
-    unchecked: list = field(default_factory=list)
 
 
 def read_entries(text):
@@ -48,8 +45,8 @@ def read_entries(text):
             place[found[1]] = found[2]
         elif found := re.fullmatch(r'"(.+)"([\w ]*)', line):
             entries.append(Entry(number, **place, phrase=found[1], names=found[2].split()))
-        elif entries and (found := re.fullmatch(rf' +({UNCHECKED})?(\S.*)', line)):
-            (entries[-1].unchecked if found[1] else entries[-1].tests).append(found[2])
+        elif entries and (found := re.fullmatch(r' +(\S.*)', line)):
+            entries[-1].tests.append(found[1])
         elif line.strip() and not line.startswith('#'):
             sys.exit(f'{TABLE}:{number}: expected a page, a section, a quoted phrase or an indented test')
     return entries
@@ -95,7 +92,7 @@ def mistakes_of_names(root, entries):
     titles = [case.name for case in cases.all_cases()]
     for entry in entries:
         where = f'{TABLE}:{entry.line}'
-        if not (entry.names or entry.tests or entry.unchecked):
+        if not (entry.names or entry.tests):
             yield f'{where}: the entry names no rule, invariant or test'
         yield from (f'{where}: {name} is no rule or invariant' for name in entry.names if name not in known)
         for test in entry.tests:
@@ -122,9 +119,6 @@ def mistakes_of_phrases(root, entries):
 
 def main(root):
     entries = read_entries(cases.text_of(root / TABLE))
-    for entry in entries:
-        for text in entry.unchecked:
-            print(f'{UNCHECKED}{entry.section}: {text}')
     wrong = [*mistakes_of_phrases(root, entries), *mistakes_of_names(root, entries)]
     print('\n'.join(wrong) or f'{len(entries)} entries')
     return 1 if wrong else 0
