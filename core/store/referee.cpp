@@ -111,9 +111,11 @@ Answer Referee::judge(const Read& read) const {
 }
 
 Answer Referee::judge(const Edit& edit) {
-  if (const auto row = rows_.find(edit.uid); row != rows_.end() && !row->second.erased)
-    row->second.spec = edit.spec;
-  return {};
+  const auto row = rows_.find(edit.uid);
+  if (row == rows_.end() || row->second.erased) return {};
+  auto answer = judge_edit(*edit.spec, *row->second.spec);
+  if (answer.outcome == Outcome::done) row->second.spec = edit.spec;
+  return answer;
 }
 
 Answer Referee::judge(const Reset& reset) {

@@ -18,6 +18,7 @@
 
 #include "core/store/format_2.hpp"
 #include "core/store/format_3.hpp"
+#include "core/store/spec_version.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -74,7 +75,7 @@ struct Read {
 /// The first id that can follow `id`, because no id contains a control character. Empty for an empty one.
 inline std::string id_after(const std::string& id) { return id.empty() ? id : id + '\x01'; }
 
-/// What the child is called, and told at its start, has changed.
+/// Replaces the spec. `outdated`, with the stored version as the revision: see spec_version.hpp.
 struct Edit {
   Uid uid{};
   std::shared_ptr<const Bytes> spec{};
@@ -209,6 +210,13 @@ struct Answer {
   std::vector<KeyRow> keys{};
   std::vector<View> views{};
 };
+
+/// `done`: the edit replaces the stored spec, or has replaced it.
+inline Answer judge_edit(std::string_view edited, std::string_view stored) {
+  const auto version = spec_version(edited);
+  if (version == 0 || version > spec_version(stored) || edited == stored) return {};
+  return {.outcome = Outcome::outdated, .revision = spec_version(stored)};
+}
 
 /// A connection that only reads. One thread at a time.
 class Snapshot {

@@ -35,7 +35,9 @@ class Histories {
       const auto what = below(20);
       if (what < 8) batch.emplace_back(claim(n, id, g));
       if (what == 8) batch.emplace_back(Erase{uid(n), id, bytes("spec")});
-      if (what == 9) batch.emplace_back(Edit{uid(n), bytes("edited")});
+      if (what == 9)
+        batch.emplace_back(Edit{uid(n), bytes(with_spec_version("edited" + std::to_string(batch.size() % 2),
+                                                                batch.size() % 3 * 200))});
       if (what >= 10 && what <= 12 && n == 1) batch.emplace_back(Reset{id, uid(n), g.epoch});
       if (what > 12) batch.emplace_back(Save{uid(n), g, 1 + below(5), bytes(std::to_string(random_()))});
     }

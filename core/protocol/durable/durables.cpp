@@ -221,7 +221,20 @@ void Durables::on_going(const Child& child) {
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
   unanswered_.edits.insert(child.uid);
-  ctx_.emit(effect::AskStore{store::Edit{child.uid, current_spec(child)}});
+  auto spec = store::with_spec_version(*current_spec(child), child.value->noted.version);
+  ctx_.emit(effect::AskStore{store::Edit{child.uid, std::make_shared<const Bytes>(std::move(spec))}});
+}
+
+/// The store has a concurrent change, or one from before a full stop. With a higher version, the registry and
+/// the store keep the same metadata.
+void Durables::edit_above(const Uid& uid, std::uint64_t stored) {
+  const auto* child = registry_.find(uid);
+  if (child == nullptr || !child->spec || child->value->noted.version > stored) return;
+  auto value = *child->value;
+  value.noted.version = stored + 1;
+  value.noted.writer = ctx_.self();
+  registry_sync_.set_value(uid, value);
+  on_edited(*child);
 }
 
 bool Durables::lacks_store(NodeId member) const {
@@ -280,10 +293,7 @@ void Durables::on(event::StoreAnswered& answered) {
   }
   if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
     unanswered_.edits.extract(edit->uid);
-    // This write may have replaced a later change by another node.
-    if (const auto* child = registry_.find(edit->uid);
-        child != nullptr && child->spec && !is_editing(edit->uid) && *current_spec(*child) != *edit->spec)
-      on_edited(*child);
+    if (answered.answer.outcome == store::Outcome::outdated) edit_above(edit->uid, answered.answer.revision);
     return events_.on_edit_stored();
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);

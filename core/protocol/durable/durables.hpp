@@ -133,6 +133,7 @@ class Durables {
   void look();
   void on_looked(const store::Answer& news);
   void on_renewed(const store::Renew& renew, store::Outcome outcome);
+  void edit_above(const Uid& uid, std::uint64_t stored);
   void on_withdrawn(const Uid& uid, store::Outcome outcome);
   void take(const store::Answer& news);
   void see_strangers();

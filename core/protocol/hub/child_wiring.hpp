@@ -31,7 +31,6 @@ class ChildWiring final : public ChildEvents {
     hub_.placement.on_spec_added(child);
   }
   void on_removing(const Child& child) override { hub_.durables.on_removing(child); }
-  void on_edit_lost(const Child& child) override { hub_.durables.on_edited(child); }
   void on_acknowledged(NodeId, std::uint64_t) override { hub_.requests.on_acknowledged(); }
   void on_static(const StaticValue& value) override { hub_.statics.merge(value); }
   std::vector<StaticValue> statics_after(const std::string& id, std::size_t most) override {

@@ -79,7 +79,8 @@ bool is_task_of(const Task& task) {
 }
 bool is_judged(const Task& task) {
   if (const auto* erase = std::get_if<Erase>(task.request)) return !erase->only_if_unsaved;
-  return is_task_of<Claim, Save, Edit, Reset>(task);
+  if (const auto* edit = std::get_if<Edit>(task.request)) return spec_version(*edit->spec) == 0;
+  return is_task_of<Claim, Save, Reset>(task);
 }
 /// What it sends depends on what the server answers first.
 bool takes_steps(const Task& task) { return is_task_of<ReadNotes, PutNote, Import, Upgrade>(task); }

@@ -174,8 +174,11 @@ Answer SqliteRules::judge(const Read& read) {
 }
 
 Answer SqliteRules::judge(const Edit& edit) {
-  edit_.with(Blob{*edit.spec}, edit.uid.str()).run();
-  return {};
+  const auto uid = edit.uid.str();
+  Answer answer;
+  for (spec_.with(uid); spec_.step();) answer = judge_edit(*edit.spec, spec_.text(0));
+  if (answer.outcome == Outcome::done) edit_.with(Blob{*edit.spec}, uid).run();
+  return answer;
 }
 
 Answer SqliteRules::judge(const Reset& reset) {

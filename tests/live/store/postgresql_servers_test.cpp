@@ -26,6 +26,7 @@ Batch every_write(StoreUser& node, std::uint32_t format) {
   Batch all{store::claim(1, "ada", store::gen(1)),
             store::Save{store::uid(1), store::gen(1), 1, spec},
             store::Edit{store::uid(1), spec},
+            store::Edit{store::uid(1), store::bytes(store::with_spec_version("spec", 1))},
             store::Renew{store::uid(1), store::uid(2), spec},
             store::Erase{store::uid(2), "ada", spec},
             store::PutNote{"a/note", "text"},

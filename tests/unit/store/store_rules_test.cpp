@@ -125,6 +125,14 @@ TEST_CASE("store: records are read in parts, edited and reset") {
     CHECK(!ask(Read{"c4", 2}).more);
     ask(Edit{uid(1), bytes("another")});
     CHECK(*ask(Read{"", 1}).rows[0].spec == "another");
+    const auto edit = [&](const char* spec, std::uint64_t version) {
+      return ask(Edit{uid(1), bytes(with_spec_version(spec, version))});
+    };
+    CHECK(edit("early", 255).outcome == Outcome::done);
+    for (int copy = 0; copy < 2; ++copy) CHECK(edit("late", 256).outcome == Outcome::done);
+    CHECK(edit("early", 255).revision == 256);
+    CHECK(edit("rival", 256).outcome == Outcome::outdated);
+    CHECK(ask(Read{"", 1}).rows[0].spec->starts_with("late"));
     CHECK(ask(Reset{"c1", uid(1), 1}).outcome == Outcome::done);
     CHECK(ask(Reset{"nobody"}).outcome == Outcome::unknown);
     CHECK(!ask(claim(1, "c1", gen(2))).record);

@@ -48,13 +48,7 @@ void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
 }
 
 void RegistrySync::take_values(const std::vector<UidValue>& values) {
-  for (const auto& v : values) {
-    const auto* child = v.value.noted.version != 0 ? registry_.find(v.uid) : nullptr;
-    const bool is_tie = child != nullptr && child->value->noted.writer == ctx_.self() &&
-                        child->value->noted.version == v.value.noted.version;
-    if (registry_.merge_value(v.uid, v.value) && is_tie && v.value.noted.writer > ctx_.self())
-      events_.on_edit_lost(*child);
-  }
+  for (const auto& v : values) registry_.merge_value(v.uid, v.value);
 }
 
 void RegistrySync::on(NodeId from, const SpecDelta& delta) {

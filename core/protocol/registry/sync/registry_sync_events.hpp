@@ -16,8 +16,6 @@ class RegistrySyncEvents {
   virtual ~RegistrySyncEvents() = default;
   virtual void on_spec_added(Child& child) = 0;
   virtual void on_removing(const Child& child) = 0;  ///< this node does, for all
-  /// A concurrent change of its metadata has won over the change by this node.
-  virtual void on_edit_lost(const Child& child) = 0;
   virtual void on_acknowledged(NodeId peer, std::uint64_t publication) = 0;
   virtual void on_static(const StaticValue& value) = 0;
   /// In order of their ids.
