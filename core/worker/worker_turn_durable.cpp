@@ -62,7 +62,12 @@ void add_wait_in_store(Measured& measured, Duration waited) {
 std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
   durable.saves.now = cell_->wall_clock();
   durable.saves.tasks->run();
-  if (durable.saves.refusal() != nullptr) return end_activation({protocol::WorkerExit::displaced, {}}, false);
+  if (const auto* refusal = durable.saves.refusal()) {
+    const bool is_stopped = refusal->outcome == store::Outcome::erased && !cell_->setup().entity &&
+                            cell_->ending() == nullptr &&
+                            cell_->teardown() < protocol::effect::Teardown::destructor_only;
+    return end_activation({protocol::WorkerExit::displaced, {}}, is_stopped);
+  }
   if (durable.has_ended_child() && !cell_->begun.up)
     return end_activation({protocol::WorkerExit::stop_self, {}}, false);
   const auto* transactions = durable.existing_transactions();

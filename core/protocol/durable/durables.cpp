@@ -195,6 +195,13 @@ void Durables::on_removing(const Child& child) {
   erase({child.uid, child.spec->spec.id, current_spec(child)});
 }
 
+bool Durables::erases_first(LocalChild& child) {
+  if (!on() || !child.saves() || child.is_entity()) return false;
+  if (!std::exchange(child.is_erased, true) && unanswered_.erasures.insert(child.uid).second)
+    erase({child.uid, child.spec->spec.id, stored_spec(*child.spec)});
+  return is_erasing(child.uid) && !is_silent();
+}
+
 void Durables::withdraw(const Child& child) {
   if (!on() || !child.durable() || !unanswered_.withdrawals.insert(child.uid).second) return;
   erase({.uid = child.uid, .id = child.spec->spec.id, .spec = current_spec(child), .only_if_unsaved = true});

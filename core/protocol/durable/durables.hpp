@@ -87,6 +87,9 @@ class Durables {
   /// another node may run it as a replica, or may have taken it over in a network partition.
   void withdraw(const Child& child);
   bool is_withdrawing(const Uid& uid) const { return unanswered_.withdrawals.contains(uid); }
+  /// Of a removed child whose worker runs here. True: its on_stop waits for the erasure, which the removing
+  /// node may be slow to store. It does not wait for a silent store.
+  bool erases_first(LocalChild& child);
   /// It is removed, by whichever node.
   void on_going(const Child& child);
   /// It goes on from its state as this one, which has another spec.

@@ -139,6 +139,7 @@ void ChildWiring::on_finished(const LocalChild& child) {
 
 /// A stop or a failed start may have waited for that.
 void ChildWiring::on_erase_answered(const Uid& uid) {
+  if (auto* child = hub_.registry.find(uid); child != nullptr && !child->spec) hub_.placement.enqueue(*child);
   if (auto* child = hub_.registry.find(uid); child != nullptr && hub_.requests.waits_for(*child))
     hub_.requests.on_child_changed(*child);
 }

@@ -102,6 +102,7 @@ class ChildWiring final : public ChildEvents {
     hub_.durables.judge_rivals(winner, loser);
   }
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
+  bool awaits_erasure(LocalChild& child) override { return hub_.durables.erases_first(child); }
   void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
   // -- DurableEvents
   void on_erase_answered(const Uid& uid) override;

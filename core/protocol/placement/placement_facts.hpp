@@ -41,6 +41,8 @@ class PlacementEvents {
   virtual void on_durable_rivals(const Child& winner, const Child& loser) = 0;
   /// Of a durable child: it runs on a node that lives, and that this one cannot see.
   virtual bool runs_out_of_sight(const Child& child) const = 0;
+  /// It is removed, but its worker stops only when the store has erased it.
+  virtual bool awaits_erasure(LocalChild& child) = 0;
   /// It could not start here, and who asked for it is gone.
   virtual void on_failure_unheard(const LocalChild& child) = 0;
 };
