@@ -5,6 +5,7 @@ LONG = (
     'unit/votes on seats: one decision',
     'unit/votes on seats: restarted nodes',
     'sim/random lives of clusters keep',
+    'sim/programs: 3,000',
     'sim/a bank under faults',
     'sim/workflows under faults',
     'sim/gossip: after any loss the registries of a hundred',
