@@ -204,7 +204,7 @@ file(GLOB measured RELATIVE "${PROJECT_SOURCE_DIR}" CONFIGURE_DEPENDS
      "${PROJECT_SOURCE_DIR}/core/node"
      "${PROJECT_SOURCE_DIR}/core/runtime/hosts"
      "${PROJECT_SOURCE_DIR}/core/runtime/host_side"
-     "${PROJECT_SOURCE_DIR}/core/worker/worker_turn_hosted.cpp")
+     "${PROJECT_SOURCE_DIR}/core/worker")
 if(CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   list(JOIN measured "|" measured_pattern)
   file(GLOB_RECURSE measured_sources CONFIGURE_DEPENDS "${PROJECT_SOURCE_DIR}/core/*.cpp" "${PROJECT_SOURCE_DIR}/transport/sim/*.cpp")
@@ -218,10 +218,11 @@ if(CMAKE_BUILD_TYPE STREQUAL "Dev" AND CMAKE_CXX_COMPILER_ID STREQUAL "GNU")
   ph_executable(hub-sim-coverage SOURCES "${PROJECT_SOURCE_DIR}/tools/hub-sim/main.cpp" $<TARGET_OBJECTS:ph_measured> LIBS hub-sim_parts)
   set_target_properties(hub-sim-coverage PROPERTIES EXCLUDE_FROM_ALL ON)
   target_compile_definitions(hub-sim-coverage PRIVATE PROCESSHUB_VERSION="${PROJECT_VERSION}")
-  target_link_options(hub-sim-coverage PRIVATE --coverage -Wl,--allow-multiple-definition)
+  target_link_options(hub-sim-coverage PRIVATE --coverage -Wl,--undefined=__gcov_dump,--allow-multiple-definition)
+  list(TRANSFORM measured REPLACE "^core/worker$" "core/worker/worker_turn_hosted.cpp" OUTPUT_VARIABLE swarm_paths)
   add_custom_target(swarm_coverage USES_TERMINAL VERBATIM
     COMMAND "${Python3_EXECUTABLE}" -B "${CMAKE_CURRENT_SOURCE_DIR}/checks/swarm_coverage.py" $<TARGET_FILE:hub-sim-coverage>
-            "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/ph_measured.dir" ${measured})
+            "${CMAKE_CURRENT_BINARY_DIR}/CMakeFiles/ph_measured.dir" ${swarm_paths})
 endif()
 
 # Each file of plugins/ is a plugin for live tests, lib<name>.so beside the programs.

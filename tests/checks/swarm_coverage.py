@@ -1,5 +1,6 @@
 #!/usr/bin/env python3
-"""Plays seeds of the swarm, and prints the share of the lines of each PATH that they run.
+"""Plays seeds of the swarm, and prints the share of the lines of each PATH that they run. Then does the
+same for generated programs and core/worker.
 
     swarm_coverage.py PROGRAM OBJECTS PATH...
 
@@ -38,11 +39,12 @@ def report(title, runs):
     return percent
 
 
-def main(program, objects, *paths):
+def play(program, objects, arguments, paths):
+    """Returns whether it has failed, and the lines that have not run."""
     for counts in Path(objects).rglob('*.gcda'):
         counts.unlink()
     jobs = ['--jobs', os.environ['PH_JOBS']] if 'PH_JOBS' in os.environ else []
-    failed = subprocess.call([program, '--seeds', os.environ.get('PH_SIM_SEEDS', '300'), *jobs]) != 0
+    failed = subprocess.call([program, *arguments, *jobs]) != 0
     lines = read_lines(Path(objects))
     missed = []
     for path in paths:
@@ -50,14 +52,23 @@ def main(program, objects, *paths):
         measured = {key: has_run for key, has_run in whole.items() if '/os/' not in key[0]}
         missed += [key for key, has_run in measured.items() if not has_run]
         if report(path, measured.values()) < LEAST_PERCENT:
-            print(f'FAILED: the swarm runs less than {LEAST_PERCENT} % of {path}')
+            print(f'FAILED: the seeds run less than {LEAST_PERCENT} % of {path}')
             failed = True
         if len(whole) > len(measured):
             report('  including os/ (no limit)', whole.values())
+    return failed, missed
+
+
+def main(program, objects, *paths):
+    seeds = int(os.environ.get('PH_SIM_SEEDS', '300'))
+    swarm_failed, missed = play(program, objects, ['--seeds', str(seeds)], paths)
+    programs_failed, by_programs = play(program, objects, ['--programs', '--seeds', str(5 * seeds)],
+                                        ['core/worker'])
+    missed += by_programs
     listing = Path(program).with_name('lines-not-run.txt')
     listing.write_text(''.join(f'{name}:{line}\n' for name, line in sorted(missed)))
     print(f'the other lines are listed in {listing}')
-    return int(failed)
+    return int(swarm_failed or programs_failed)
 
 
 if __name__ == '__main__':

@@ -15,6 +15,9 @@
 #include <string_view>
 #include <system_error>
 
+// Only in a program with gcov, whose counters _exit() would drop.
+extern "C" [[gnu::weak, gnu::visibility("default")]] void write_coverage() asm("__gcov_dump");
+
 namespace processhub::sim {
 
 namespace {
@@ -38,6 +41,7 @@ void write_line(std::string_view prefix, const std::string& text) {
   const rlimit cpu{cpu_seconds, cpu_seconds + 1};
   setrlimit(RLIMIT_CPU, &cpu);
   if (const auto what = search(); !what.empty()) write_line(kViolation, what);
+  if (write_coverage != nullptr) write_coverage();
   _exit(0);
 }
 
