@@ -94,7 +94,7 @@ class ChildWiring final : public ChildEvents {
     const auto uid = child.uid;
     const bool is_restored = child.durable() || hub_.registry.restored_seen().contains(child.uid);
     const bool follows_full_stop = is_restored && child.entries().empty();
-    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, loss == Loss::certain);
+    if (!follows_full_stop) hub_.families.on_crashed(child.spec->spec.id, loss == Loss::certain, true);
     const auto* still = hub_.registry.find(uid);
     return still != nullptr && still->spec;
   }

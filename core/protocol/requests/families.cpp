@@ -8,12 +8,12 @@
 
 namespace processhub::protocol {
 
-void Families::on_crashed(const std::string& parent, bool was_up) {
+void Families::on_crashed(const std::string& parent, bool was_up, bool is_silent) {
   if (mutated(Mutation::parent_crashes_alone)) return;
   for (const auto slot : registry_.children_of(parent)) {
     auto* child = registry_.at(slot);
     if (child == nullptr || !child->spec || !child->spec->spec.kind->crashes_with_parent) continue;
-    if (was_up || !child->durable()) requests_.end_with_parent(*child, !was_up);
+    if (was_up || !child->durable()) requests_.end_with_parent(*child, !was_up || is_silent);
   }
 }
 

@@ -22,8 +22,9 @@ class Families {
       : ctx_(context), registry_(registry), requests_(requests), durables_(durables) {}
 
   /// The parent's active worker has thrown, or its node is lost. Durable children are erased only if it is
-  /// certain that the parent was running then.
-  void on_crashed(const std::string& parent, bool was_up);
+  /// certain that the parent was running then. `is_silent`: its node may only be unreachable, which erases no
+  /// durable child that has not asked for it.
+  void on_crashed(const std::string& parent, bool was_up, bool is_silent = false);
   /// For a node that cannot ask the store: the parents that are missing now may be durable, so their children
   /// do not end here until the parent has appeared.
   void await_missing_parents();

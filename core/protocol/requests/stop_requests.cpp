@@ -226,7 +226,9 @@ void StopRequests::stop_missing(Op& op, std::size_t item) {
 }
 
 void StopRequests::on_child_changed(Op& op, std::size_t item, const Child& child) {
-  const bool erasing = durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
+  // A restarted parent waits for this stop, and must not wait for the store.
+  const bool erasing =
+      !op.stop.with_parent && durables_.is_erasing(child.uid) && !mutated(Mutation::answers_stops_early);
   if (child.spec || !stopped_everywhere(child) || erasing) return;
   if (!op.items[item].in_transit || op.stop.witnesses.empty()) end_item(op, item);
 }

@@ -89,10 +89,11 @@ bool Evidence::acts_after(const Action& action, Moment after) const {
   return action.ended + (action.error ? with_slack(std::chrono::seconds(2)) : Moment()) > after;
 }
 
-bool Evidence::may_have_crashed(int number, Moment after) const {
+bool Evidence::may_have_crashed(int number, Moment after, bool or_lost_node) const {
   const auto& faults = recorder.program.root.part("faults");
   const auto is_fault = [&](const Action& one) { return !one.step->is("faults") || !faults.options.empty(); };
-  return any("crash vanish pause isolate faults", is_fault) || any("throw", [&](const Action& thrown) {
+  return any(or_lost_node ? "crash vanish pause isolate faults" : "faults", is_fault) ||
+         any("throw", [&](const Action& thrown) {
            return thrown.worker == number && acts_after(thrown, after) &&
                   (thrown.origin->role != Role::passive || thrown.origin->run->script->is("on_role") ||
                    worker(number).text("restart") == "temporary");
@@ -100,7 +101,7 @@ bool Evidence::may_have_crashed(int number, Moment after) const {
 }
 
 /// Life cycle, Supervision; Guarantees, Starts and stops.
-bool Evidence::may_be_removed(int number, Moment after, bool is_durable) const {
+bool Evidence::may_be_removed(int number, Moment after, bool is_durable, bool is_ancestor) const {
   const auto policy = recorder.is_entity(number) ? "" : worker(number).text("restart");
   const auto removes = [&](const Action& action) {
     const auto& step = *action.step;
@@ -110,11 +111,12 @@ bool Evidence::may_be_removed(int number, Moment after, bool is_durable) const {
     return !recorder.is_entity(number) && (step.has("rollback") || (!is_durable && !action.has_succeeded()));
   };
   if (any("stop stop_self finish start ensure", removes)) return true;
-  if (policy == "temporary" && may_have_crashed(number, after)) return true;
+  const bool or_lost_node = !is_durable || !is_ancestor;
+  if (policy == "temporary" && may_have_crashed(number, after, or_lost_node)) return true;
   const int parent = recorder.parent_of(number);
   if (parent < 0) return false;
-  return may_be_removed(parent, after, is_durable) ||
-         (worker(number).has("crashes_with_parent") && may_have_crashed(parent, after));
+  return may_be_removed(parent, after, is_durable, true) ||
+         (worker(number).has("crashes_with_parent") && may_have_crashed(parent, after, or_lost_node));
 }
 
 /// Entities, How entities differ: a failed start, or no progress.

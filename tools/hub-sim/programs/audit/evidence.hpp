@@ -51,8 +51,8 @@ class Evidence {
   Saved released(const Action& action) const;
 
   /// The manual has a cause to remove the child, or to erase the entity, at some time after this moment.
-  bool may_be_removed(int worker, Moment after, bool is_durable) const;
-  bool may_have_crashed(int worker, Moment after) const;
+  bool may_be_removed(int worker, Moment after, bool is_durable, bool is_ancestor = false) const;
+  bool may_have_crashed(int worker, Moment after, bool or_lost_node = true) const;
   bool may_be_failed(int worker) const;
   /// From this moment on it exists, and is not failed.
   bool is_steady(int worker, Moment from) const;

@@ -144,8 +144,13 @@ void error_spares_others(const Evidence& e, const Action& call) {
   const auto ends_worker = [&](const Action& request) {
     return request.issued < call.ended && request.ended > call.issued && request.worker <= call.worker;
   };
-  require(e.any("throw finish stop_self", is_cause) || e.any("stop restart", ends_worker) ||
-              e.any("error drop", needs_recreation),
+  // The raw handler returns an error for a body that does not fit.
+  const auto is_refused = [&](const Action& send) {
+    return send.worker == call.worker && send.step->has("misfit") &&
+           e.worker(call.worker).text("state") == "omitted";
+  };
+  require(e.any("throw finish stop_self", is_cause) || e.any("send", is_refused) ||
+              e.any("stop restart", ends_worker) || e.any("error drop", needs_recreation),
           "error_spares_others", call, " ends with ", call.error->message);
 }
 
