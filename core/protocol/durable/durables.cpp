@@ -184,7 +184,7 @@ void Durables::erase(store::Erase request) {
   if (const auto record = section != 0 && spec ? read_spec(*spec) : nullptr) {
     spec = stored_spec(*record, section);
     ctx_.emit(effect::AskStore{store::Edit{uid, spec}});  // an erasure keeps the spec of an existing row
-    unanswered_.edits.insert(uid);
+    unanswered_.edits.emplace(uid, ctx_.now);
   }
   ctx_.emit(effect::AskStore{std::move(request)});
 }
@@ -227,20 +227,24 @@ void Durables::on_going(const Child& child) {
 
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
-  unanswered_.edits.insert(child.uid);
+  unanswered_.edits.emplace(child.uid, ctx_.now);
   auto spec = store::with_spec_version(*current_spec(child), child.value->noted.version);
   ctx_.emit(effect::AskStore{store::Edit{child.uid, std::make_shared<const Bytes>(std::move(spec))}});
 }
 
-/// The store has a concurrent change, or one from before a full stop. With a higher version, the registry and
-/// the store keep the same metadata.
-void Durables::edit_above(const Uid& uid, std::uint64_t stored) {
-  const auto* child = registry_.find(uid);
-  if (child == nullptr || !child->spec || child->value->noted.version > stored) return;
+/// The store may have a concurrent change, or one from before a full stop. A change whose request is still
+/// open then gets a higher version. Any other would undo changes that were confirmed after it.
+void Durables::on_edit_answered(const store::Edit& edit, const store::Answer& answer) {
+  constexpr Duration kRequestIsOpen = std::chrono::seconds(10);
+  const auto sent = unanswered_.edits.extract(edit.uid);
+  const auto* child = registry_.find(edit.uid);
+  if (answer.outcome != store::Outcome::outdated || !sent || ctx_.now > sent.mapped() + kRequestIsOpen ||
+      child == nullptr || !child->spec || child->value->noted.version != store::spec_version(*edit.spec))
+    return;
   auto value = *child->value;
-  value.noted.version = stored + 1;
+  value.noted.version = answer.revision + 1;
   value.noted.writer = ctx_.self();
-  registry_sync_.set_value(uid, value);
+  registry_sync_.set_value(edit.uid, value);
   on_edited(*child);
 }
 
@@ -299,8 +303,7 @@ void Durables::on(event::StoreAnswered& answered) {
     return;
   }
   if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
-    unanswered_.edits.extract(edit->uid);
-    if (answered.answer.outcome == store::Outcome::outdated) edit_above(edit->uid, answered.answer.revision);
+    on_edit_answered(*edit, answered.answer);
     return events_.on_edit_stored();
   }
   if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);

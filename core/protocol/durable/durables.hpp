@@ -136,7 +136,7 @@ class Durables {
   void look();
   void on_looked(const store::Answer& news);
   void on_renewed(const store::Renew& renew, store::Outcome outcome);
-  void edit_above(const Uid& uid, std::uint64_t stored);
+  void on_edit_answered(const store::Edit& edit, const store::Answer& answer);
   void on_withdrawn(const Uid& uid, store::Outcome outcome);
   void take(const store::Answer& news);
   void see_strangers();
@@ -192,7 +192,7 @@ class Durables {
   struct UnansweredWrites {
     std::set<Uid> erasures{};
     std::set<Uid> withdrawals{};
-    std::multiset<Uid> edits{};
+    std::multimap<Uid, Time> edits{};  ///< and when each was sent
   };
   UnansweredWrites unanswered_{};
   AwaitedErasures awaited_{};

@@ -218,9 +218,15 @@ void monitor_is_current(const Evidence& e, const Action& monitor) {
 /// Hub, update_metadata.
 void metadata_holds(const Evidence& e, const Action& update) {
   const auto& left = e.remainders[update.worker];
+  // Across a network partition, the change with more predecessors wins.
+  const auto is_unsure = [&](const Action& other) {
+    const auto is_hidden = [&](const Action& fault) { return fault.issued < other.ended; };
+    return !e.is_calm && (e.any("crash vanish pause faults", is_hidden) ||
+                          (other.node != update.node && e.any("isolate", is_hidden)));
+  };
   const auto competes = [&](const Action& other) {
     return &other != &update && other.worker == update.worker &&
-           (!e.is_calm || other.ended + e.with_slack(50ms) > update.issued);
+           (is_unsure(other) || other.ended + e.with_slack(50ms) > update.issued);
   };
   const auto is_rival = [&](const Object& one) {
     return one.worker == update.worker && one.child != left.child && one.ended > update.issued;
