@@ -26,6 +26,22 @@ constexpr std::string_view kOptions =
     "timeout rollback by foreign children unanswered dropped form mark key retry any all lossy shared misfit "
     "user traced";
 
+bool is_option(const std::string& name, const std::string& value) {
+  static const std::map<std::string_view, std::string_view> kChoices{
+      {"form", "task reply sure read const_task raw"},
+      {"mark", "transactional exclusive reentrant inline"},
+      {"restart", "transient temporary"},
+      {"state", "table omitted"},
+      {"executor", "process dedicated"},
+      {"by", "ids prefix parent tag"},
+      {"far", "delay date"},
+      {"misfit", "name body"}};
+  if (const auto choices = kChoices.find(name); choices != kChoices.end())
+    return Step{value}.is(choices->second);
+  return Step{name}.is(kOptions) &&
+         (name == "user" || value.find_first_not_of("0123456789") == std::string::npos);
+}
+
 void write_body(const Step& parent, const std::string& indent, std::string& out) {
   for (const auto& step : parent.body) {
     out += indent + step.head() + (step.body.empty() ? "\n" : " {\n");
@@ -86,9 +102,10 @@ Result<Program> Program::parse(std::string_view text) {
     std::string word;
     while (words >> word && word != "{") {
       const auto equals = word.find('=');
-      if (!step.is("cluster config faults") && !Step{word.substr(0, equals)}.is(kOptions))
+      const auto value = equals == std::string::npos ? "" : word.substr(equals + 1);
+      if (!step.is("cluster config faults") && !is_option(word.substr(0, equals), value))
         return {ErrorCode::invalid, fmt::format("line {}: '{}' is no option", number, word)};
-      step.options[word.substr(0, equals)] = equals == std::string::npos ? "" : word.substr(equals + 1);
+      step.options[word.substr(0, equals)] = value;
     }
     auto& added = open.back()->body.emplace_back(std::move(step));
     if (word == "{") open.push_back(&added);
