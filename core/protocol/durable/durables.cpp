@@ -227,6 +227,13 @@ void Durables::on_going(const Child& child) {
 
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
+  // Before its first worker has claimed it, the child has no row. A claim below all workers' creates that.
+  const auto has_claimed = [](const Entry& e) {
+    return e.state == InstanceState::running && e.role != Role::passive;
+  };
+  if (child.latest(has_claimed) == nullptr)
+    ctx_.emit(effect::AskStore{
+        store::Claim{child.uid, child.spec->spec.id, stored_spec(*child.spec), {0, 0, ctx_.self()}}});
   unanswered_.edits.emplace(child.uid, ctx_.now);
   auto spec = store::with_spec_version(*current_spec(child), child.value->noted.version);
   ctx_.emit(effect::AskStore{store::Edit{child.uid, std::make_shared<const Bytes>(std::move(spec))}});
