@@ -331,7 +331,8 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return launch(child, StartReason::restart);
   }
   if (!down.is_bystander) ++ctx_.stats.worker_crashes;
-  events_.on_crashed(child, down.exit != WorkerExit::start_failed);
+  // A transaction can also fail without an exception, by awaiting after finish().
+  if (down.has_thrown || !down.in_retry) events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
