@@ -117,6 +117,7 @@ void Topics::hand_to_worker(std::uint64_t serial, const std::shared_ptr<const Nu
   const auto at = listeners_.find(serial);
   if (at == listeners_.end()) return;
   const auto& listener = at->second;
+  if (listener.to) return;  // its successor may get it too
   if (news->reliable) {
     if (!listener.begun) return;  // it waits in the log
     const auto had = listener.had.find(news->publisher);

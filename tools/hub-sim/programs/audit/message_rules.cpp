@@ -128,7 +128,9 @@ void stored_message_arrives(const Evidence& e, const Action& message) {
   const auto& step = *message.step;
   const auto runs = e.runs_of(message);
   if (e.released(message) != Saved::yes || step.has("far") || may_be_applied(e, runs)) return;
-  if ((step.is("remind") || step.has("ms")) && e.may_be_removed(message.worker, message.issued, true)) return;
+  if ((step.is("remind") || step.has("ms")) &&
+      e.may_be_removed(message.worker, e.history.action(message.message).issued, true))
+    return;
   // Durable children: a reminder replaces one with the same name, and a retry does not schedule it twice.
   const auto replaces = [&](const Action& other) {
     return &other != &message && other.worker == message.worker &&
