@@ -17,7 +17,7 @@ struct SendDelay : std::chrono::milliseconds {
   constexpr SendDelay() : SendDelay(0) {}
   constexpr explicit SendDelay(rep count) : std::chrono::milliseconds(count) {}
   template <class Rep, class Period>
-  requires WholeMilliseconds<Rep, Period>
+  requires WholeMilliseconds<Rep, Period>  // NOLINTNEXTLINE(google-explicit-constructor)
   constexpr SendDelay(std::chrono::duration<Rep, Period> time) : std::chrono::milliseconds(in_range(time)) {}
 };
 

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <future>
 
+#include <fmt/format.h>
+
 #include "tools/hub-sim/programs/audit/auditor.hpp"
 #include "tools/hub-sim/programs/interpreter/interpreter.hpp"
 #include "tools/hub-sim/programs/world.hpp"
@@ -240,7 +242,7 @@ HubConfig config_of(const Program& program) {
     sections["partition_tolerance"] = "initial_cluster_size = " + std::to_string(nodes) + '\n';
   std::string text;
   for (const auto& [section, lines] : sections)
-    text += (section.empty() ? "" : '[' + section + "]\n") + lines;
+    text.append(section.empty() ? "" : fmt::format("[{}]\n", section)).append(lines);
   auto config = HubConfig::from_text(text).value();
   config.mailbox_limit = program.root.part("faults").number("mailbox_limit", 100'000);
   config.mailbox_policy = program.root.part("faults").text("mailbox_policy", "reject");

@@ -1,5 +1,7 @@
 #include "tools/hub-sim/programs/simulation.hpp"
 
+#include <fmt/format.h>
+
 #include "core/api/idempotency.hpp"
 #include "core/api/sending.hpp"
 #include "core/worker/transitions.hpp"
@@ -91,7 +93,8 @@ class ProgramWorld final : public programs::World {
  private:
   void set_faults(const programs::Step& step) {
     for (const auto& [name, value] : step.options)
-      if (name != "seed" && name != "nodes" && !name.starts_with("mailbox")) kit_.faults(name + '=' + value);
+      if (name != "seed" && name != "nodes" && !name.starts_with("mailbox"))
+        kit_.faults(fmt::format("{}={}", name, value));
   }
 
   void send_message(Action& action) {
