@@ -95,6 +95,16 @@ class ConversionTest(unittest.TestCase):
         self.assertEqual(keeper.load(keeper.save()), 'done')
         self.assertRaisesRegex(ValueError, 'state.b: is missing', keeper.load, packb({'a': 1}))
 
+    def test_a_dict_that_is_stored_like_another_version_of_a_named_tuple_needs_an_annotation(self) -> None:
+        # If the other version were loaded as a dict, `a, b = self.state` would assign the keys.
+        stored = Keeper(initial=NamedTuple('Point', [('a', int), ('c', int)])(1, 2)).save()
+        unannotated, annotated = Keeper(initial=Point(0, 0)), Keeper(Any, Point(0, 0))
+        self.assertRaisesRegex(ValueError, 'state.b: is missing', unannotated.load, stored)
+        unannotated.state = {'a': 1, 'c': 2}
+        self.assertRaisesRegex(ValueError, 'expected Point, not dict', unannotated.save)
+        self.assertEqual(annotated.load(stored), unannotated.state)
+        self.assertEqual(annotated.save(), stored)
+
     def test_generated_states(self):
         converted = 0
         for seed in range(1000):
