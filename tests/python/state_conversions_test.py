@@ -105,6 +105,12 @@ class ConversionTest(unittest.TestCase):
         self.assertEqual(annotated.load(stored), unannotated.state)
         self.assertEqual(annotated.save(), stored)
 
+    def test_a_list_that_is_longer_than_an_unannotated_named_tuple_stays_whole(self):
+        keeper = Keeper(initial=Point(0, 0))
+        self.assertEqual(keeper.load(packb([1, 2, 3])), [1, 2, 3])
+        keeper.state = [4, 5, 6]
+        self.assertEqual(keeper.load(keeper.save()), [4, 5, 6])
+
     def test_generated_states(self):
         converted = 0
         for seed in range(1000):

@@ -195,6 +195,15 @@ def _custom(cls: type, codec: Codec, inner: StateCodec) -> StateCodec:
     return StateCodec(write, _optional(lambda form: decode(inner.read(form))), cls)
 
 
+def _or_longer_list(codec: StateCodec, length: int) -> StateCodec:
+    """Without an annotation, a list may replace a named tuple. Its further elements must not be lost."""
+    def read(form: Any) -> Any:
+        is_longer = type(form) is list and len(form) > length and _by_label(form) is None
+        return form if is_longer else codec.read(form)
+
+    return codec._replace(read=read)
+
+
 class StateCodecs:
     """The compiled hints of one worker type. For one thread. Raises TypeError for an unsupported hint."""
 
@@ -234,6 +243,8 @@ class StateCodecs:
     def of_initial(self, cls: Any) -> StateCodec:
         """For a state without an annotation, by the class of the constructor's state."""
         try:
+            if is_named_tuple(cls):
+                return _or_longer_list(self.of(cls), len(cls._fields))
             return self.of(cls) if is_record(cls) else PLAIN
         except (TypeError, NameError) as error:
             if not is_named_tuple(cls):  # release 0.2 ignored the hints of a named tuple
