@@ -106,8 +106,8 @@ class PROCESSHUB_API Client {
   /// Stores the message for a durable child or entity, which handles it exactly once. Complete when the store
   /// has it. Errors: invalid, overloaded (the inbox is full), refused (no store of format 2); after timeout
   /// and unknown it may have been stored.
-  template <class M>
-  Future<void> send(std::string_view id, const M& message, SendOptions options = {}) {
+  template <class M, std::convertible_to<SendOptions> Options = detail::BracedSendOptions>
+  Future<void> send(std::string_view id, const M& message, const Options& options = {}) {
     return send_raw(id, message_name<M>(), detail::encode_labelled(message), options);
   }
   Future<void> send_raw(std::string_view id, std::string_view message, Bytes body, SendOptions options = {});

@@ -2,7 +2,9 @@
 #pragma once
 
 #include <chrono>
+#include <concepts>
 #include <cstddef>
+#include <optional>
 #include <string_view>
 
 #include "processhub/time.hpp"
@@ -11,23 +13,40 @@ namespace processhub {
 
 inline constexpr std::size_t kMaxSentBody = 1U << 20;
 
-namespace detail {
-/// Milliseconds that take any coarser unit without overflow, such as hours::max().
-struct SendDelay : std::chrono::milliseconds {
-  constexpr SendDelay() : SendDelay(0) {}
-  constexpr explicit SendDelay(rep count) : std::chrono::milliseconds(count) {}
-  template <class Rep, class Period>
-  requires WholeMilliseconds<Rep, Period>  // NOLINTNEXTLINE(google-explicit-constructor)
-  constexpr SendDelay(std::chrono::duration<Rep, Period> time) : std::chrono::milliseconds(in_range(time)) {}
-};
-
-}  // namespace detail
-
 struct SendOptions {
-  detail::SendDelay after{};                 ///< it is handled no earlier
+  std::chrono::milliseconds after{0};        ///< it is handled no earlier
   std::chrono::milliseconds timeout{5'000};  ///< for the store to take it; not used by workers
   /// Up to 255 bytes. The receiver gets one message for each key, for key_retention. Empty: no key.
   std::string_view idempotency_key{};
 };
+
+namespace detail {
+
+/// SendOptions that are written in braces in a call of send(). Its times take any coarser unit without
+/// overflow, such as hours::max().
+// NOLINTBEGIN(google-explicit-constructor)
+struct BracedSendOptions {
+  struct Span {
+    constexpr Span() = default;
+    constexpr explicit Span(std::chrono::milliseconds::rep count) : time(count) {}
+    template <std::convertible_to<std::chrono::milliseconds> T>
+    constexpr Span(const T& given) : time(in_range(given)) {}
+    /// For `{options}`, which initializes the first member.
+    constexpr Span(const SendOptions& options) : whole(options) {}
+
+    std::chrono::milliseconds time{0};
+    std::optional<SendOptions> whole{};
+  };
+  constexpr operator SendOptions() const {
+    return after.whole.value_or(SendOptions{after.time, timeout.time, idempotency_key});
+  }
+
+  Span after{};
+  Span timeout{SendOptions().timeout};
+  std::string_view idempotency_key{};
+};
+// NOLINTEND(google-explicit-constructor)
+
+}  // namespace detail
 
 }  // namespace processhub

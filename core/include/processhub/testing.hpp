@@ -227,15 +227,16 @@ class PROCESSHUB_API Cluster {
   /// As Hub::subscribe, on a node and not a client. It steps time until the subscription is in place.
   Result<Subscription> subscribe(std::string_view node, std::string_view pattern);
   /// As Hub::send: steps time until the store has the message.
-  template <class M>
-  Result<void> send(std::string_view node, std::string_view id, const M& message, SendOptions options = {}) {
+  template <class M, std::convertible_to<SendOptions> Options = detail::BracedSendOptions>
+  Result<void> send(std::string_view node, std::string_view id, const M& message,
+                    const Options& options = {}) {
     const auto pending = begin_send(node, id, message, options);
-    wait([&pending] { return pending.ready(); }, in_range(options.timeout));
+    wait([&pending] { return pending.ready(); }, in_range(SendOptions(options).timeout));
     return pending.ready() ? pending.result() : Result<void>(unanswered("send", node));
   }
-  template <class M>
+  template <class M, std::convertible_to<SendOptions> Options = detail::BracedSendOptions>
   Pending<void> begin_send(std::string_view node, std::string_view id, const M& message,
-                           SendOptions options = {}) {
+                           const Options& options = {}) {
     return begin_send_raw(node, id, message_name<M>(), detail::encode_labelled(message), options);
   }
   /// As Hub::find: steps time until the page is there.

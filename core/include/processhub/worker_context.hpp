@@ -90,8 +90,8 @@ class PROCESSHUB_API WorkerContext {
   /// Stores the message for a durable child or entity, which handles it exactly once, in order. A durable
   /// worker's message is saved together with its state. Throws if there is no store of format 2, and
   /// std::invalid_argument for a bad id or a body over kMaxSentBody.
-  template <class M>
-  void send(std::string_view to, const M& message, SendOptions options = {}) {
+  template <class M, std::convertible_to<SendOptions> Options = detail::BracedSendOptions>
+  void send(std::string_view to, const M& message, const Options& options = {}) {
     send_raw(to, message_name<M>(), detail::encode_labelled(message), options);
   }
   /// Like send(), and the receiver's answer or error comes back exactly once, as a SendAnswer with this label

@@ -127,4 +127,20 @@ TEST_CASE("promises: an error recreates a worker whose state uses save_state() o
   }
 }
 
+TEST_CASE("promises: send takes its options in every form, and the longest delay never ends") {
+  static_assert(std::is_same_v<decltype(SendOptions::after), std::chrono::milliseconds>);
+  ProbeCluster lab;
+  lab.start({.id = "x", .durable = true});
+  lab.run_in("x", [](Probe& probe) {
+    const SendOptions never{.after = std::chrono::milliseconds::max()};
+    probe.ctx().send("x", Append{"named"}, never);
+    probe.ctx().send("x", Append{"copied"}, {never});
+    probe.ctx().send("x", Append{"hours"}, {.after = std::chrono::hours::max()});
+    probe.ctx().send("x", Append{"2"}, {1s});
+    probe.ctx().send<Append>("x", {"1"}, {});
+  });
+  lab.cluster.run_for(10s);
+  CHECK(lab.read("a", "x") == "12");
+}
+
 }  // namespace handler_promises_test

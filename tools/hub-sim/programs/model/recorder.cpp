@@ -37,7 +37,8 @@ CallOptions Envelope::call_options() const {
 
 SendOptions Envelope::send_options() const {
   if (step->has("far"))
-    return {.after = std::chrono::hours::max(), .timeout = timeout_of(*step), .idempotency_key = key};
+    return detail::BracedSendOptions{
+        .after = std::chrono::hours::max(), .timeout = timeout_of(*step), .idempotency_key = key};
   return {.after = step->delay(), .timeout = timeout_of(*step), .idempotency_key = key};
 }
 
