@@ -37,13 +37,22 @@ void SeatVote::follow(const Roll& roll) {
   // certainly promised nothing that it could now forget.
   const auto holder = roll_.holder(self_.name());
   const bool has_never_voted = roll_.epoch == 0 && !own_.promised && (!holder || holder == self_);
-  if (roll_.formed() && roll.root != roll_.root && !has_never_voted) abandoned_.insert(roll_.root);
+  if (roll_.formed() && roll.root != roll_.root && !has_never_voted) abandon(roll_);
   roll_ = roll;
   phase_ = Phase::none;  // others are asked now
   if (same) return;
   if (!roll.has(seat_)) std::erase(predecessors_, seat_);
   own_ = {};
+  // A promise is about one roll, so none is forgotten in a later one.
+  if (roll.has(self_) && abandoned_.contains(roll.root) && roll.epoch > forgotten_upto_[roll.root])
+    abandoned_.erase(roll.root);
   find_seat();
+}
+
+void SeatVote::abandon(const Roll& roll) {
+  abandoned_.insert(roll.root);
+  auto& upto = forgotten_upto_[roll.root];
+  upto = std::max(upto, roll.epoch);
 }
 
 void SeatVote::find_seat() {
@@ -61,8 +70,11 @@ void SeatVote::inherit(const VoteRecord& record) {
 
 void SeatVote::merge(const VoteRecord& record) {
   abandoned_.insert(record.abandoned.begin(), record.abandoned.end());
+  // A second process of this name may have voted for this one, in any epoch.
+  if (std::ranges::count(record.incarnations, self_) > 0)
+    for (const auto root : record.abandoned) forgotten_upto_[root] = UINT64_MAX;
   // The next record replaces this one, and with it the promises in the other sequence.
-  if (record.has_seat() && record.roll.root != roll_.root) abandoned_.insert(record.roll.root);
+  if (record.has_seat() && record.roll.root != roll_.root) abandon(record.roll);
   find_seat();
   if (record.roll.key() != roll_.key() || mutated(Mutation::forgets_stored_votes)) return;
   // An accepted ballot is a promise too, even if a damaged record has a lower one.

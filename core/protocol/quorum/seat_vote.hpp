@@ -14,6 +14,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <set>
 #include <vector>
 
@@ -79,6 +80,7 @@ class SeatVote {
  private:
   enum class Phase : std::uint8_t { none, preparing, accepting };
   bool votes() const { return seat_ && !retired_ && (seat_ == self_ || may_use_inherited_); }
+  void abandon(const Roll& roll);
   void find_seat();
   void begin(Phase phase);
   template <class M>
@@ -90,9 +92,11 @@ class SeatVote {
   const NodeId self_;
   SeatVoteEvents& events_;
   Roll roll_{};
-  /// Roots of sequences it has turned away from: what it promised there is forgotten, so it votes there no
-  /// more.
+  /// Roots of sequences it has turned away from: what it promised there is forgotten, so it votes there only
+  /// once a later roll counts this incarnation.
   std::set<std::uint64_t> abandoned_{};
+  /// By root: the last epoch in which a forgotten promise may have been made for this incarnation.
+  std::map<std::uint64_t, std::uint64_t> forgotten_upto_{};
   std::vector<NodeId> predecessors_{};  ///< earlier incarnations whose votes it knows, oldest first
   NodeId seat_{};                       ///< the voter of the roll for which it answers; none: it has no vote
   bool may_use_inherited_ = false;
