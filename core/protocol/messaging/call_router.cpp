@@ -363,8 +363,7 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
   if (request.token != 0) {
     request.token = calls_.open_for(client, request.token, request.id, until).value();
     const bool strict = request.number && request.number->strict;
-    number_call(request);
-    if (strict && !request.number) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
+    if (!number_call(request) && strict) return ends_.fail(request, ErrorCode::refused, kOnlyOnce);
     if (request.flush && sends_.holds_flush(request, until)) return;
     return route(std::move(request), until);
   }
@@ -372,14 +371,13 @@ void CallRouter::on_client(std::uint64_t client, CallRequest&& request) {
 }
 
 /// A client numbers its calls itself, as it may repeat them at another node; this one does it for those that
-/// do not.
-void CallRouter::number_call(CallRequest& request) {
-  if (!is_handled_once(request, request.number && request.number->idempotent)) {
-    request.number = nullptr;
-  } else {
-    if (!request.number) request.number = calls_.new_number();
-    calls_.repeat(request, calls_.is_durable_child(request.id));
-  }
+/// do not. False: its child does not deduplicate it. It keeps the client's number all the same, because a
+/// durable child may have the id when it arrives.
+bool CallRouter::number_call(CallRequest& request) {
+  if (!is_handled_once(request, request.number && request.number->idempotent)) return false;
+  if (!request.number) request.number = calls_.new_number();
+  calls_.repeat(request, calls_.is_durable_child(request.id));
+  return true;
 }
 
 bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {

@@ -128,7 +128,7 @@ class CallRouter {
   void deliver(CallRequest& request, const LocalChild& local, Time until);
   bool has_room(const std::string& id);
   bool is_handled_once(const CallRequest& request, bool retry);
-  void number_call(CallRequest& request);
+  bool number_call(CallRequest& request);
   bool keeps_order(const Child& child, NodeId to);
   void close_direct_way(const Child& child);
   void open_direct_way(const std::string& id);

@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <iterator>
 
+#include "core/api/entity_declarations.hpp"
+
 namespace processhub::protocol {
 
 namespace {
@@ -19,7 +21,11 @@ void HeldMessages::hold(CallRequest&& request, Time until) {
   ++count_;
   bytes_ += held.bytes();
   auto& waiting = held_[held.request.id];
-  (held.request.hops == 0 ? waiting.fresh : waiting.passed).push_back(std::move(held));
+  const bool is_returned = held.request.hops >= 2 && !entity_type_in(held.request.id).empty();
+  (is_returned              ? waiting.returned
+   : held.request.hops == 0 ? waiting.fresh
+                            : waiting.passed)
+      .push_back(std::move(held));
   note_deadlines(waiting);
 }
 
@@ -31,7 +37,7 @@ void HeldMessages::let_go(std::uint64_t bytes) {
 bool HeldMessages::waits_behind(const CallRequest& request) const {
   const auto held = held_.empty() ? held_.end() : held_.find(request.id);
   if (held == held_.end()) return false;
-  return request.hops == 0 || !held->second.left.empty() || !held->second.passed.empty();
+  return request.hops == 0 || held->second.has_forwarded();
 }
 
 /// Some node moves, starts or restarts it, however long that takes.
@@ -65,7 +71,7 @@ void HeldMessages::look_again() {
   for (auto& [id, waiting] : held_) {
     const auto* child = registry_.winner(id);
     if (child == nullptr || placement_.facts().why_nowhere(*child).empty()) continue;
-    for (auto* line : {&waiting.passed, &waiting.fresh}) {
+    for (auto* line : waiting.lines()) {
       std::erase_if(*line, [&](const Held& held) {
         const bool ends = ends_nowhere(held.request);
         if (ends) let_go(held.bytes());
@@ -114,7 +120,7 @@ void HeldMessages::expire(const std::string& id, Waiting& waiting) {
     left.end = Error{ErrorCode::timeout, text()};
     ready_.add(id);
   }
-  for (auto* line : {&waiting.passed, &waiting.fresh}) {
+  for (auto* line : waiting.lines()) {
     while (!line->empty() && late(line->front().until)) {
       if (line->front().request.token == 0 && is_coming(id)) {
         line->front().until = ctx_.now + kCastPatience;
@@ -128,9 +134,9 @@ void HeldMessages::expire(const std::string& id, Waiting& waiting) {
   }
 }
 
-void HeldMessages::note_deadlines(const Waiting& waiting) {
+void HeldMessages::note_deadlines(Waiting& waiting) {
   if (!waiting.left.empty()) earliest_ = std::min(earliest_, waiting.left.front().until);
-  for (const auto* line : {&waiting.passed, &waiting.fresh})
+  for (const auto* line : waiting.lines())
     if (!line->empty()) earliest_ = std::min(earliest_, line->front().until);
 }
 
@@ -140,7 +146,7 @@ void HeldMessages::end_all(const Error& error) {
     auto budget = left_count_;
     const auto all = [](CallRequest&, Time) { return true; };
     pass_on_left(waiting, id, budget, all);
-    for (const auto* line : {&waiting.passed, &waiting.fresh})
+    for (const auto* line : waiting.lines())
       for (const auto& held : *line) ends_.fail(held.request, error.code, error.message);
   }
   held_.clear();

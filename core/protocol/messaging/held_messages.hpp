@@ -1,6 +1,7 @@
 // HeldMessages: what waits for a child that does not run yet, in order and with its deadline.
 #pragma once
 
+#include <array>
 #include <cstddef>
 #include <cstdint>
 #include <list>
@@ -74,14 +75,17 @@ class HeldMessages {
     Time until{};                ///< then it is looked whether the child comes
     std::optional<Error> end{};  ///< of all of them
   };
-  /// Messages for one child, in three lines that follow each other. What was passed on stands before what
+  /// Messages for one child, in lines that follow each other. What was passed on stands before what
   /// enters the cluster here: whoever sent both, sent it first.
   struct Waiting {
     std::list<Left> left{};
+    std::list<Held> returned{};  ///< from an activation that has ended on another node
     std::list<Held> passed{};
     std::list<Held> fresh{};
 
-    bool empty() const { return left.empty() && passed.empty() && fresh.empty(); }
+    auto lines() { return std::array{&returned, &passed, &fresh}; }
+    bool has_forwarded() const { return !left.empty() || !returned.empty() || !passed.empty(); }
+    bool empty() const { return !has_forwarded() && fresh.empty(); }
   };
 
   template <class Pass>
@@ -105,7 +109,7 @@ class HeldMessages {
   }
   template <class Pass>
   void pass_on_lines(Waiting& waiting, std::size_t& budget, Pass& pass) {
-    for (auto* line : {&waiting.passed, &waiting.fresh}) {
+    for (auto* line : waiting.lines()) {
       for (; !line->empty(); line->pop_front()) {
         if (budget == 0) return;
         --budget;
@@ -119,7 +123,7 @@ class HeldMessages {
   bool ends_nowhere(const CallRequest& request);
   bool times_out(const Held& held);
   void expire(const std::string& id, Waiting& waiting);
-  void note_deadlines(const Waiting& waiting);
+  void note_deadlines(Waiting& waiting);
   void let_go(std::uint64_t bytes);
 
   Context& ctx_;
