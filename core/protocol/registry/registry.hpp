@@ -150,6 +150,10 @@ class Registry {
 
   // -- tables
   Table& table(NodeId node);
+  std::uint64_t table_version(NodeId node) const {
+    const auto found = tables_.find(node);
+    return found != tables_.end() ? found->second.version : 0;
+  }
   const NodeMap<Table>& tables() const { return tables_; }
   /// Writes one row of `node`'s table as part of `version`; the caller moves the table's own version when the
   /// change is complete. A released row with epoch 0 erases.

@@ -26,6 +26,8 @@ struct Entry {
   bool listed() const { return state != InstanceState::released; }
   /// And neither moves nor ends.
   bool runs() const { return state == InstanceState::running || state == InstanceState::starting; }
+  /// The worker of a durable child has claimed it in the store by then.
+  bool runs_as_active() const { return state == InstanceState::running && role != Role::passive; }
   Generation generation() const { return {epoch, restarts, node}; }
   friend bool operator==(const Entry&, const Entry&) = default;
   template <class State>

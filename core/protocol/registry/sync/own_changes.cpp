@@ -60,6 +60,7 @@ std::uint64_t OwnChanges::flush_specs() {
   if (specs_size_ > 0) {
     pubs_.publish(specs_);
     spec_publication_ = pubs_.last_seq();
+    if (!specs_.values.empty()) value_publication_ = spec_publication_;
     specs_ = {};
     specs_size_ = 0;
     pubs_.flush();

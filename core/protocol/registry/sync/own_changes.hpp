@@ -31,6 +31,8 @@ class OwnChanges {
 
   /// The number of the publication that completes the specs.
   std::uint64_t flush_specs();
+  /// The number of the last publication with a value.
+  std::uint64_t value_publication() const { return value_publication_; }
   void flush_rows();
   bool has_rows() const { return !rows_.empty(); }
   /// Of the table, as published.
@@ -45,6 +47,7 @@ class OwnChanges {
   SpecDelta specs_{};
   std::size_t specs_size_ = 0;
   std::uint64_t spec_publication_ = 0;
+  std::uint64_t value_publication_ = 0;
   std::vector<Uid> rows_{};  ///< one for each version after the published one
   std::uint64_t version_ = 0;
   std::uint64_t published_version_ = 0;

@@ -55,11 +55,9 @@ bool CurrentTables::current(NodeId node) const {
   auto member = membership_.members().find(node);
   if (member == membership_.members().end() || !member->second.announced || !pulls_.complete(node))
     return false;
-  auto table = registry_.tables().find(node);
-  auto version = table == registry_.tables().end() ? 0 : table->second.version;
   const auto peer = peers_.find(node);
   const auto seen = peer == peers_.end() ? 0 : peer->second.seen_version;
-  return version >= std::max(member->second.last.table_version, seen);
+  return registry_.table_version(node) >= std::max(member->second.last.table_version, seen);
 }
 
 /// Asked in every turn in which something happened: it looks at those only that were questioned since.

@@ -62,7 +62,7 @@ class RegistrySync {
   // -- facts of others
   void on(NodeId from, const SpecDelta& delta);
   void on(NodeId from, const TableDelta& delta);
-  void on(NodeId from, const Pull& pull) { snapshots_.on(from, pull); }
+  void on(NodeId from, const Pull& pull) { snapshots_.on(from, pull, acknowledged(from)); }
   void on(NodeId from, const PullChunk& chunk);
   void on(NodeId from, const PubAck& ack) { acks_.on(from, ack); }
   void on_heartbeat(NodeId from, const Heartbeat& heartbeat) { comparison_.on_heartbeat(from, heartbeat); }
@@ -82,7 +82,7 @@ class RegistrySync {
   /// Serves snapshots, and ends those of others, in slices; true if more is to do.
   bool work(std::size_t budget);
   void tick();
-  void flush_acks() { acks_.flush(table_version(ctx_.self())); }
+  void flush_acks() { acks_.flush(registry_.table_version(ctx_.self())); }
   Time next_deadline() const;
 
   /// A pull from it finished in this session.
@@ -95,7 +95,7 @@ class RegistrySync {
   std::uint64_t acknowledged(NodeId peer) const { return acks_.acknowledged(peer); }
   /// The peer has this publication, and its rows are here as far as it had written them then.
   bool has_rows_after(NodeId peer, std::uint64_t publication) {
-    return acknowledged(peer) >= publication && table_version(peer) >= acks_.table_version(peer);
+    return acknowledged(peer) >= publication && registry_.table_version(peer) >= acks_.table_version(peer);
   }
 
  private:
@@ -107,10 +107,6 @@ class RegistrySync {
     Removals removals;
   };
 
-  std::uint64_t table_version(NodeId node) const {
-    const auto table = registry_.tables().find(node);
-    return table != registry_.tables().end() ? table->second.version : 0;
-  }
   bool was_removed_before_restart(const SpecRecord& spec) const;
   void take_specs(const std::vector<SpecPtr>& specs, bool pulled);
   void take_values(const std::vector<UidValue>& values);

@@ -23,7 +23,7 @@ bool Snapshots::serves_table_of(NodeId owner, const Pull& p) const {
   return p.others || owner == ctx_.self() || !membership_.is_up(owner);
 }
 
-void Snapshots::on(NodeId from, const Pull& p) {
+void Snapshots::on(NodeId from, const Pull& p, std::uint64_t acknowledged) {
   std::erase_if(serving_, [&](const Serving& s) { return s.peer == from; });
   own_.flush_specs();
   pubs_.flush();
@@ -38,7 +38,8 @@ void Snapshots::on(NodeId from, const Pull& p) {
     job.seen = registry_.seen().snapshot();
     job.theirs.merge(p.seen);
     job.lacking = MissingDots(job.live, p.seen);
-    if (p.all_values) job.value_cursor = 0;
+    // After this snapshot, the peer confirms all publications up to `as_of`, also those that it has lost.
+    if (p.all_values || acknowledged < own_.value_publication()) job.value_cursor = 0;
   }
   if (p.static_digest != events_.static_digest()) job.last_static.emplace();
   std::map<NodeId, std::uint64_t> have;

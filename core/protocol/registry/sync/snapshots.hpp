@@ -32,7 +32,8 @@ class Snapshots {
         own_(own),
         events_(events) {}
 
-  void on(NodeId from, const Pull& pull);
+  /// `acknowledged`: the last publication of this node that the peer has confirmed.
+  void on(NodeId from, const Pull& pull, std::uint64_t acknowledged);
   /// Sends a slice; true if more is to do.
   bool work(std::size_t budget);
   void on_session_end(NodeId peer);
