@@ -38,20 +38,16 @@ bool TopicBacklog::has_sent_to(NodeId peer, Time now) const {
   return found != peers_.end() && now < found->second.keeps_until;
 }
 
-void TopicBacklog::take(const std::vector<TopicNews>& earlier, Time now) {
+std::size_t TopicBacklog::take(const std::vector<TopicNews>& earlier, Time now) {
+  auto left = earlier.size();
   for (const auto& news : earlier) {
-    if (bytes_ > 2 * TopicLog::kMostBytes) return;  // a node has two logs
-    auto item = std::make_shared<NumberedTopic>();
-    item->topic = news.topic;
-    item->message = news.message;
-    item->body = news.body;
-    item->publisher = news.publisher;
-    item->number = news.number;
-    item->order = news.order;
-    item->reliable = true;
-    item->came = last_taken_ = now;
+    if (bytes_ > 2 * TopicLog::kMostBytes) break;  // a node has two logs
+    --left;
+    last_taken_ = now;
+    const auto item = NumberedTopic::of(TopicNews(news), news.publisher, now);
     if (taken_.try_emplace({news.publisher, news.order}, item).second) bytes_ += TopicLog::size_of(*item);
   }
+  return left;
 }
 
 std::vector<TopicLog::Item> TopicBacklog::before(const TopicLog& log, TopicHad had) const {

@@ -22,7 +22,8 @@ class TopicBacklog {
   bool has_sent_to(NodeId peer, Time now) const;
 
   // -- its new node
-  void take(const std::vector<TopicNews>& earlier, Time now);
+  /// Returns the number of publications for which there was no room.
+  std::size_t take(const std::vector<TopicNews>& earlier, Time now);
   /// In order, the publications after `had` that are older than all in the log.
   std::vector<TopicLog::Item> before(const TopicLog& log, TopicHad had) const;
   void purge(Time now);

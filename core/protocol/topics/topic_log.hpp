@@ -19,9 +19,28 @@ struct NumberedTopic final : TopicMessage {
   Time came{};                ///< to this node
   std::uint64_t arrival = 0;  ///< orders the messages of all publishers at this node
 
+  static std::shared_ptr<NumberedTopic> of(TopicNews&& news, NodeId from, Time now) {
+    auto item = std::make_shared<NumberedTopic>();
+    item->topic = std::move(news.topic);
+    item->message = std::move(news.message);
+    item->body = std::move(news.body);
+    item->publisher = from;
+    item->number = news.number;
+    item->reliable = news.reliable;
+    item->order = news.order;
+    item->came = now;
+    return item;
+  }
   /// As it was published.
   TopicNews news() const { return {topic, message, body, number, order, reliable, {}, 0}; }
 };
+
+/// Of the publications in one message that repeats them.
+inline constexpr std::size_t kReplayBytes = 256 << 10;
+
+inline std::size_t size_of(const TopicNews& news) {
+  return sizeof(TopicNews) + news.topic.size() + news.message.size() + news.body.size();
+}
 
 class TopicLog {
  public:

@@ -13,16 +13,11 @@ namespace processhub::protocol {
 
 namespace {
 
-constexpr std::size_t kReplayBytes = 256 << 10;  // in one answer
-constexpr std::size_t kMaxEarly = 10'000;        // that wait for one before them
-constexpr std::size_t kMaxNames = 100'000;       // topics that are counted
+constexpr std::size_t kMaxEarly = 10'000;   // that wait for one before them
+constexpr std::size_t kMaxNames = 100'000;  // topics that are counted
 constexpr Duration kAskForMissed = std::chrono::milliseconds(200);
 constexpr Duration kFirstMark = std::chrono::milliseconds(50);
 constexpr Duration kLastMark = std::chrono::seconds(5);
-
-std::size_t size_of(const TopicNews& news) {
-  return sizeof(TopicNews) + news.topic.size() + news.message.size() + news.body.size();
-}
 
 }  // namespace
 
@@ -219,16 +214,8 @@ void Topics::deliver(NodeId publisher, Stream* stream, TopicNews&& news) {
   if (wanted_by.empty() && !news.reliable && (stream == nullptr || stream->numbers.empty())) return;
   const auto missed = stream != nullptr ? missed_before(*stream, news, !wanted_by.empty()) : 0;
   if (wanted_by.empty() && !news.reliable) return;
-  auto told = std::make_shared<NumberedTopic>();
-  told->topic = std::move(news.topic);
-  told->message = std::move(news.message);
-  told->body = std::move(news.body);
-  told->publisher = publisher;
-  told->number = news.number;
+  const auto told = NumberedTopic::of(std::move(news), publisher, ctx_.now);
   told->missed = missed;
-  told->reliable = news.reliable;
-  told->order = news.order;
-  told->came = ctx_.now;
   told->arrival = ++arrivals_;
   if (told->reliable) (stream != nullptr ? others_ : own_).add(told);
   for (const auto& subscriber : wanted_by) hand_out(subscriber, told);

@@ -209,13 +209,13 @@ void Topics::tell_place(const Uid& uid, Had had, Time since, NodeId to) {
 }
 
 void Topics::send_backlog(const std::vector<TopicHad>& had, NodeId to) {
-  const auto part_bytes = std::min<std::size_t>(256 << 10, ctx_.config.max_message_size / 2);
+  const auto part_bytes = std::min<std::size_t>(kReplayBytes, ctx_.config.max_message_size / 2);
   std::vector<TopicNews> all;
   for (const auto& one : had) backlog_.collect(to, log_of(one.publisher), one, ctx_.now, all);
   for (auto next = all.begin(); next != all.end();) {
     TopicPlace part;
     for (std::size_t bytes = 0; next != all.end(); ++next) {
-      bytes += sizeof(TopicNews) + next->topic.size() + next->message.size() + next->body.size();
+      bytes += size_of(*next);
       if (bytes > part_bytes && !part.earlier.empty()) break;
       part.earlier.push_back(std::move(*next));
     }
@@ -261,7 +261,10 @@ void Topics::on_elsewhere(const Uid& uid, NodeId node) {
 }
 
 void Topics::on(const TopicPlace& place, const LocalChild* local, const std::function<bool(NodeId)>& is_up) {
-  if (!place.uid) return backlog_.take(place.earlier, ctx_.now);
+  if (!place.uid) {
+    ctx_.stats.topics_missed += backlog_.take(place.earlier, ctx_.now);
+    return;
+  }
   const auto since = ctx_.now - std::min(place.age.value_or(kOldestOwed), kOldestOwed);
   auto had = read_place(place, since, is_up);
   const auto at = local == nullptr ? listeners_.end() : listeners_.find(local->serial);
