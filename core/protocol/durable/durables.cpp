@@ -228,10 +228,7 @@ void Durables::on_going(const Child& child) {
 void Durables::on_edited(const Child& child) {
   if (!on() || !child.durable() || !child.value->noted.metadata) return;
   // Before its first worker has claimed it, the child has no row. A claim below all workers' creates that.
-  const auto has_claimed = [](const Entry& e) {
-    return e.state == InstanceState::running && e.role != Role::passive;
-  };
-  if (child.latest(has_claimed) == nullptr)
+  if (std::ranges::none_of(child.entries(), &Entry::runs_as_active))
     ctx_.emit(effect::AskStore{
         store::Claim{child.uid, child.spec->spec.id, stored_spec(*child.spec), {0, 0, ctx_.self()}}});
   unanswered_.edits.emplace(child.uid, ctx_.now);
@@ -242,10 +239,9 @@ void Durables::on_edited(const Child& child) {
 /// The store may have a concurrent change, or one from before a full stop. A change whose request is still
 /// open then gets a higher version. Any other would undo changes that were confirmed after it.
 void Durables::on_edit_answered(const store::Edit& edit, const store::Answer& answer) {
-  constexpr Duration kRequestIsOpen = std::chrono::seconds(10);
   const auto sent = unanswered_.edits.extract(edit.uid);
   const auto* child = registry_.find(edit.uid);
-  if (answer.outcome != store::Outcome::outdated || !sent || ctx_.now > sent.mapped() + kRequestIsOpen ||
+  if (answer.outcome != store::Outcome::outdated || !sent || ctx_.now > sent.mapped() + kChangeTimeout ||
       child == nullptr || !child->spec || child->value->noted.version != store::spec_version(*edit.spec))
     return;
   auto value = *child->value;

@@ -53,6 +53,9 @@ class DurableEvents {
 
 class Durables {
  public:
+  /// How long a change of a child, such as of its metadata, waits to be confirmed.
+  static constexpr Duration kChangeTimeout = std::chrono::seconds(10);
+
   Durables(Context& context, Registry& registry, RegistrySync& registry_sync, const Membership& membership,
            Supervisor& supervisor, DurableEvents& events)
       : ctx_(context),

@@ -29,10 +29,12 @@ void ChildWiring::on_stopped_in_quarantine(Child& child) {
 void ChildWiring::on_child_changed(Child& child) {
   hub_.own.settlement.note_change();
   // A prepared worker has no row, and neither has a first start. A stop would not wait for them.
-  if (const auto* local = child.spec ? nullptr : hub_.supervisor.find(child.uid);
+  if (auto* local = child.spec ? nullptr : hub_.supervisor.find(child.uid);
       local != nullptr && (hub_.supervisor.is_prepared(child.uid) ||
-                           (local->unseen && local->state == LocalState::starting && !local->is_entity())))
+                           (local->unseen && local->state == LocalState::starting && !local->is_entity()))) {
+    hub_.durables.erases_first(*local);  // so that the store refuses what on_stop sends
     hub_.supervisor.stop(child.uid, StopReason::user);
+  }
   hub_.registry_sync.saver().on_child_changed(child);
   hub_.quarantine.on_child_changed(child);
   hub_.placement.enqueue(child);

@@ -21,6 +21,7 @@ class ChildWiring final : public ChildEvents {
   void on_child_changed(Child& child) override;
   void on_child_going(const Child& child) override {
     hub_.placement.on_child_going(child);
+    hub_.requests.on_child_going(child);
     hub_.durables.on_going(child);
     hub_.registry_sync.saver().on_child_going(child);
     if (child.is_entity()) hub_.calls.look_again(child.spec->spec.id);
@@ -103,6 +104,9 @@ class ChildWiring final : public ChildEvents {
   }
   bool runs_out_of_sight(const Child& child) const override { return hub_.durables.is_elsewhere(child); }
   bool awaits_erasure(LocalChild& child) override { return hub_.durables.erases_first(child); }
+  bool stops_dependents_of(const std::string& parent) const override {
+    return hub_.requests.stops_dependents_of(parent);
+  }
   void on_failure_unheard(const LocalChild& child) override { on_failed(child, *child.unstarted); }
   // -- DurableEvents
   void on_erase_answered(const Uid& uid) override;

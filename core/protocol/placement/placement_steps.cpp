@@ -270,7 +270,7 @@ void Placement::on(NodeId from, const MoveRequest& request) {
       continue;
     }
     if (local->state == LocalState::stopping || local->ended || local->resting) continue;
-    if (is_deferred(*local, from)) continue;
+    if (events_.stops_dependents_of(child->spec->spec.id) || is_deferred(*local, from)) continue;
     // One that starts may have come with a state a moment ago: it is asked for again when it runs.
     const bool hot = facts_.hands_over(*child) &&
                      (local->state == LocalState::running || local->state == LocalState::frozen ||

@@ -36,6 +36,7 @@ struct Operation {
     std::map<std::size_t, std::size_t> above{};
     std::map<std::size_t, std::size_t> below{};  ///< how many are left; one more while they are looked for
     std::vector<std::size_t> ready{};            ///< to be removed
+    std::vector<std::size_t> behind_others{};    ///< wait for children that were removed before
   };
   static constexpr std::size_t kNoPass = ~std::size_t{0};
   /// How far each pass has come: all are made in slices.

@@ -274,13 +274,22 @@ void Requests::end_family(const std::string& id) {
 
 void Requests::end_with_parent(Child& child, bool spares_durable) {
   if (is_stopping(child)) return;
-  if (!registry_.parents().contains(child.spec->spec.id))
+  if (const auto& id = child.spec->spec.id;
+      !registry_.parents().contains(id) && !stops_.has_stopping_children(id))
     return stops_.remove_with_parent(child, spares_durable);
   on(event::submitted(0, request::Stop{}));
   auto& op = open_.all.at(open_.last_id);
   op.stop.with_parent = true;
   op.stop.spares_durable = spares_durable;
   stops_.begin_with(open_.last_id, op, child);
+}
+
+bool Requests::stops_dependents_of(const std::string& parent) const {
+  if (open_.all.empty()) return false;
+  return std::ranges::any_of(registry_.children_of(parent), [this](Slot slot) {
+    const auto op = open_.all.find(registry_.at(slot)->op);
+    return op != open_.all.end() && op->second.stop.with_parent;
+  });
 }
 
 std::uint32_t Requests::end_all(std::vector<std::string> ids) {
@@ -302,7 +311,7 @@ void Requests::change_value(Token token, const std::string& child_id,
   }
   registry_sync_.set_value(child->uid, edit(*child->value));
   durables_.on_edited(*child);
-  auto id = open_.add(Kind::change, token, ctx_.now + std::chrono::seconds(10));
+  auto id = open_.add(Kind::change, token, ctx_.now + Durables::kChangeTimeout);
   open_.all[id].begun = true;
   open_.all[id].changed = child->uid;
   open_.touched.push_back(id);

@@ -35,6 +35,9 @@ class Requests {
   bool on_start_failed(const Uid& uid, const std::string& why);
   /// Called for every change of a child that an open request waits for.
   void on_child_changed(Child& child);
+  void on_child_going(const Child& child) { stops_.on_child_going(child); }
+  /// This node is stopping children that end with a crash of this parent.
+  bool stops_dependents_of(const std::string& parent) const;
   /// Whether a request waits for this child.
   bool waits_for(const Child& child) const {
     return child.op != 0 || (!open_.followers.empty() && open_.followers.contains(child.uid));

@@ -69,9 +69,8 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
       static_cast<std::size_t>(std::count_if(child.entries().begin(), child.entries().end(), runs));
   const auto wanted = followed ? 1 : std::min(child.owners().size(), child.spec->first.size());
   // Only the active instance of a durable one makes its row in the store.
-  const bool stored = !child.durable() || child.latest([&](const Entry& e) {
-    return runs(e) && e.role != Role::passive;
-  }) != nullptr;
+  const bool stored = !child.durable() ||
+                      child.latest([&](const Entry& e) { return runs(e) && e.runs_as_active(); }) != nullptr;
   if (running > 0 && running >= wanted && stored) op.item_done(item, std::nullopt);
 }
 
@@ -107,7 +106,7 @@ void Requests::on_moving_changed(Op& op, std::size_t item, const Child& child) {
   } else if (!membership_.is_up(op.target)) {
     op.item_done(item, Error{ErrorCode::node_down, op.target.str() + " left or went down before '" +
                                                        op.id_of(item) + "' had moved there"});
-  } else if (entry != nullptr && entry->state == InstanceState::running && entry->role != Role::passive) {
+  } else if (entry != nullptr && entry->runs_as_active()) {
     op.item_done(item, std::nullopt);  // a replica that is there already has yet to be the active one
   } else if (child.value->failed) {
     op.item_done(item,
@@ -330,6 +329,7 @@ bool Requests::work(std::size_t budget) {
 }
 
 void Requests::tick() {
+  stops_.tick();
   for (auto& [id, op] : open_.all) {
     if (op.start.answer_until != Op::kNoAnswer && ctx_.now >= op.start.answer_until) on_load_told(id);
     if (op.late || ctx_.now < op.deadline) continue;

@@ -21,6 +21,30 @@ bool StopRequests::stopped_everywhere(const Child& child) const {
                       [&](const Entry& e) { return e.listed() && membership_.is_up(e.node); });
 }
 
+void StopRequests::on_child_going(const Child& child) {
+  if (const auto& parent = child.spec->spec.kind->parent; !parent.empty() && !stopped_everywhere(child))
+    stopping_[parent].push_back(child.uid);
+}
+
+bool StopRequests::drop_stopped(std::list<Uid>& children) {
+  for (; !children.empty(); children.pop_front())
+    if (const auto* child = registry_.find(children.front()); child != nullptr && !stopped_everywhere(*child))
+      return false;
+  return true;
+}
+
+bool StopRequests::has_stopping_children(const std::string& parent) {
+  const auto found = stopping_.find(parent);
+  return found != stopping_.end() && !drop_stopped(found->second);
+}
+
+void StopRequests::tick() {
+  if (ctx_.now < next_purge_) return;
+  next_purge_ = ctx_.now + std::chrono::milliseconds(100);
+  for (auto at = stopping_.begin(); at != stopping_.end();)
+    at = drop_stopped(at->second) ? stopping_.erase(at) : std::next(at);
+}
+
 /// The item of a child that is to end.
 std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
   const auto uid = child.uid;
@@ -35,9 +59,7 @@ std::size_t StopRequests::add_stop(std::uint32_t id, Op& op, Child& child) {
   op.add_item(std::string(child.spec->spec.id)).uid = uid;
   const auto at = op.items.size() - 1;
   op.items[at].is_durable = child.durable();
-  op.items[at].has_run = child.latest([](const Entry& e) {
-    return e.state == InstanceState::running && e.role != Role::passive;
-  }) != nullptr;
+  op.items[at].has_run = std::ranges::any_of(child.entries(), &Entry::runs_as_active);
   for (const auto& e : child.entries())
     if (e.listed() && membership_.is_up(e.node))
       op.stop.result.children.back().nodes.emplace_back(e.node.name());
@@ -93,7 +115,7 @@ void StopRequests::begin_stop(std::uint32_t id, Op& op, const std::string& child
     const bool met = op.index.contains(child->uid);
     const auto at = add_stop(id, op, *child);
     if (met || op.items[at].followed) continue;
-    if (registry_.parents().empty()) {
+    if (registry_.parents().empty() && !has_stopping_children(child_id)) {
       remove(op, at, *child);
     } else {
       op.stop.family.below[at] = 1;
@@ -110,7 +132,7 @@ void StopRequests::gather_family(std::uint32_t id, Op& op, std::size_t& budget) 
     family.todo.pop_back();
     const auto slots = registry_.children_of(op.id_of(at), from, budget);
     if (slots.empty()) {
-      op.release(at);
+      has_stopping_children(op.id_of(at)) ? family.behind_others.push_back(at) : op.release(at);
       --budget;
       continue;
     }
@@ -252,6 +274,10 @@ void StopRequests::end_item(Op& op, std::size_t item) {
 }
 
 bool StopRequests::ends_wait(Op& op) {
+  auto& parents = op.stop.family.behind_others;
+  for (; !parents.empty() && !op.late && !has_stopping_children(op.id_of(parents.back())); parents.pop_back())
+    op.release(parents.back());
+  if (!op.stop.family.ready.empty()) return true;
   const auto has_reported = [&](NodeId node) {
     return !membership_.is_up(node) || registry_sync_.has_rows_after(node, op.publication);
   };

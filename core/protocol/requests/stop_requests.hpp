@@ -4,6 +4,8 @@
 
 #include <cstdint>
 #include <functional>
+#include <list>
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -45,8 +47,13 @@ class StopRequests {
   /// Removes the children that have no descendants left.
   void stop_ready(Op& op);
   void on_child_changed(Op& op, std::size_t item, const Child& child);
+  /// Any node has removed it.
+  void on_child_going(const Child& child);
+  /// Children of it are removed, and their workers have not stopped yet.
+  bool has_stopping_children(const std::string& parent);
+  void tick();
   void on_looked_for();
-  /// Checks the witnesses and the poll that this stop waits for. True: it can go on.
+  /// Checks the other stops, the witnesses and the poll that this stop waits for. True: it can go on.
   bool ends_wait(Op& op);
 
  private:
@@ -58,6 +65,8 @@ class StopRequests {
   void stop_missing(Op& op, std::size_t item);
   void gather_family(std::uint32_t id, Op& op, std::size_t& budget);
   bool stopped_everywhere(const Child& child) const;
+  /// True: none is left.
+  bool drop_stopped(std::list<Uid>& children);
 
   Context& ctx_;
   Registry& registry_;
@@ -68,6 +77,8 @@ class StopRequests {
   Quarantine& quarantine_;
   OpenOperations& open_;
   const StopEntity stop_entity_;
+  std::map<std::string, std::list<Uid>> stopping_{};  ///< removed children that may still run, by parent
+  Time next_purge_{};
 };
 
 }  // namespace processhub::protocol

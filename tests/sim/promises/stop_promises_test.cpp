@@ -45,6 +45,23 @@ TEST_CASE("promises: on_stop of a stopped durable child follows the erasure") {
   CHECK(lab.count("x stop") == 1);
 }
 
+TEST_CASE("promises: a parent that has crashed moves only when its dependents have ended") {
+  ProbeCluster lab;
+  lab.start({.id = "parent"});
+  lab.start({.id = "dependent", .parent = "parent", .crashes_with_parent = true});
+  lab.start({.id = "grandchild", .parent = "dependent", .durable = true});
+  lab.cluster.store()->away = true;  // the grandchild's on_stop waits for its erasure
+  lab.cast("a", "parent", "throw");
+  REQUIRE(lab.cluster.run_until([&] { return lab.count("parent start") == 2; }, 1s));
+  const auto& move = lab.cluster.migrate("a", "parent", lab.all_but(lab.runs_on("parent").front()).front());
+  lab.cluster.run_for(1s);
+  CHECK(lab.count("dependent stop") == 0);
+  CHECK(lab.count("parent start") == 2);
+  lab.cluster.store()->away = false;
+  CHECK(lab.outcome(move) == "ok");
+  CHECK(lab.count("dependent stop") == 1);
+}
+
 TEST_CASE("promises: messages from on_stop of a stopped durable child are dropped") {
   for (const std::string node : {"a", "b", "c"}) {
     CAPTURE(node);

@@ -71,6 +71,17 @@ void stop_holds(const Evidence& e, const Action& stop) {
               "stop_holds", stop, " has not erased ", *call);
 }
 
+/// Starts and stops: messages that the on_stop of a stopped durable child sends are dropped.
+void stopped_child_is_silent(const Evidence& e, const Action& message) {
+  if (message.origin == nullptr || !message.origin->run->script->is("on_stop") || message.step->has("key"))
+    return;
+  const auto& object = *message.origin->run->object;
+  const auto ends_itself = [&](const Action& one) { return one.worker == object.worker; };
+  if (object.is_durable && object.child != 0 && object.stop_reason == StopReason::user &&
+      !e.any("finish stop_self", ends_itself))
+    require(e.runs_of(message).empty(), "stopped_child_is_silent", message, " of an erased child arrives");
+}
+
 /// The table of Supervision. Starts and stops: once the call is answered, no crash brings a durable child
 /// back.
 void policy_holds(const Evidence& e, const Action& end) {
@@ -253,6 +264,8 @@ void audit_children(const Evidence& e) {
   deaths_end_dependents(e);
   for (int worker = 0; worker < std::ssize(e.remainders); ++worker) no_orphans(e, worker);
   if (!e.is_calm) return;
+  for (const auto* message : e.actions("call cast send ask publish broadcast"))
+    stopped_child_is_silent(e, *message);
   for (const auto* start : e.actions("start ensure")) failed_start_is_undone(e, *start);
   for (const auto& object : e.history.objects) {
     if (object.child == 0) continue;
