@@ -105,6 +105,7 @@ class Runner {
                   static_cast<unsigned long long>(result.seed), result.violation->invariant.c_str(),
                   result.violation->what.c_str(), static_cast<unsigned long long>(result.seed),
                   options_.replay_flags.c_str());
+      std::fflush(stdout);  // a search may take hours
     } else {
       summary_.add(result);
     }

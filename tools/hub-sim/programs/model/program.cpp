@@ -53,10 +53,10 @@ void write_body(const Step& parent, const std::string& indent, std::string& out)
 }  // namespace
 
 bool Step::is(std::string_view verbs) const {
-  for (std::size_t from = 0; from < verbs.size();) {
-    const auto end = std::min(verbs.find(' ', from), verbs.size());
-    if (verbs.substr(from, end - from) == verb) return true;
-    from = end + 1;
+  for (auto at = verbs.find(verb); at != std::string_view::npos && !verb.empty();
+       at = verbs.find(verb, at + 1)) {
+    const auto end = at + verb.size();
+    if ((at == 0 || verbs[at - 1] == ' ') && (end == verbs.size() || verbs[end] == ' ')) return true;
   }
   return false;
 }
