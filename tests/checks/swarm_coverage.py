@@ -1,6 +1,6 @@
 #!/usr/bin/env python3
-"""Plays seeds of the swarm, and prints the share of the lines of each PATH that they run. Then does the
-same for generated programs and core/worker.
+"""Plays generated programs, and prints the share of the lines of core/worker that they run. Then adds seeds
+of the swarm, and prints the share for each PATH.
 
     swarm_coverage.py PROGRAM OBJECTS PATH...
 
@@ -41,8 +41,6 @@ def report(title, runs):
 
 def play(program, objects, arguments, paths):
     """Returns whether it has failed, and the lines that have not run."""
-    for counts in Path(objects).rglob('*.gcda'):
-        counts.unlink()
     jobs = ['--jobs', os.environ['PH_JOBS']] if 'PH_JOBS' in os.environ else []
     failed = subprocess.call([program, *arguments, *jobs]) != 0
     lines = read_lines(Path(objects))
@@ -61,12 +59,14 @@ def play(program, objects, arguments, paths):
 
 def main(program, objects, *paths):
     seeds = int(os.environ.get('PH_SIM_SEEDS', '300'))
-    swarm_failed, missed = play(program, objects, ['--seeds', str(seeds)], paths)
-    programs_failed, by_programs = play(program, objects, ['--programs', '--seeds', str(5 * seeds)],
+    for counts in Path(objects).rglob('*.gcda'):
+        counts.unlink()
+    programs_failed, by_programs = play(program, objects, ['--programs', '--seeds', str(10 * seeds)],
                                         ['core/worker'])
+    swarm_failed, missed = play(program, objects, ['--seeds', str(seeds)], paths)
     missed += by_programs
     listing = Path(program).with_name('lines-not-run.txt')
-    listing.write_text(''.join(f'{name}:{line}\n' for name, line in sorted(missed)))
+    listing.write_text(''.join(f'{name}:{line}\n' for name, line in sorted(set(missed))))
     print(f'the other lines are listed in {listing}')
     return int(swarm_failed or programs_failed)
 

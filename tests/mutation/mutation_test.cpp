@@ -7,7 +7,6 @@
 #include <cstdio>
 #include <cstdlib>
 #include <filesystem>
-#include <fstream>
 #include <sstream>
 #include <stdexcept>
 #include <string>
@@ -22,6 +21,7 @@
 #include "tools/hub-sim/forked/forked_search.hpp"
 #include "tools/hub-sim/programs/simulation.hpp"
 #include "tools/hub-sim/scenario/scenario.hpp"
+#include "tools/hub-sim/seed_runner.hpp"
 #include "tools/hub-sim/swarm/swarm.hpp"
 #include "tools/hub-sim/workflows/workflows.hpp"
 #include "transport/sim/engine/checker_switch.hpp"
@@ -30,6 +30,7 @@ namespace mutation_test {
 
 using namespace processhub;
 using namespace processhub::sim;
+using hub_sim::read_file;
 
 namespace {
 
@@ -126,7 +127,7 @@ const std::vector<Mutant> kMutants{
     {Mutation::commits_failed_transactions, "commits_failed_transactions", 400, nullptr, play_bank},
     {Mutation::doorbells_begin_entities, "doorbells_begin_entities", 400, nullptr, play_bank},
     {Mutation::mailbox_goes_first, "mailbox_goes_first", 400, nullptr, play_bank},
-    {Mutation::effects_before_saves, "effects_before_saves", 400, nullptr, play_bank},
+    {Mutation::effects_before_saves, "effects_before_saves", 3000, nullptr, play_program},
     {Mutation::undoes_unsaved_neighbours, "undoes_unsaved_neighbours", 3000, nullptr, play_program},
     {Mutation::planned_start_is_a_crash, "planned_start_is_a_crash", 3000, nullptr, play_program},
     {Mutation::reuses_callback_numbers, "reuses_callback_numbers", 3000, nullptr, play_program},
@@ -139,12 +140,6 @@ const std::vector<Mutant> kMutants{
     {Mutation::forgets_stored_votes, "forgets_stored_votes", 3000, nullptr, play_stored_votes},
     {Mutation::counts_half_of_successors, "counts_half_of_successors", 3000, nullptr, play_stored_votes},
 };
-
-std::string read_file(const std::filesystem::path& path) {
-  const std::ifstream in(path);
-  if (!in) throw std::runtime_error("cannot read " + path.string());
-  return (std::ostringstream() << in.rdbuf()).str();
-}
 
 /// The plans of bugs that were found before find some of these again, too.
 std::string play_plans() {

@@ -105,7 +105,7 @@ class Bank {
     classes_->types.add<SmallAccount>("small-vault", small).add<LargeAccount>("large-vault", large);
     classes_->rebuild = rng_.chance(0.1);
     const auto version = [&](bool is_new) {
-      return shop_.with_tills(office_.with_clerks(classes_->types, is_new, options.idle), is_new,
+      return shop_.with_tills(Office::with_clerks(classes_->types, is_new, options.idle), is_new,
                               options.idle);
     };
     if (handlers_rng_.chance(0.5)) old_types_ = version(false);

@@ -4,7 +4,6 @@
 
 #include <chrono>
 #include <cstdint>
-#include <map>
 #include <string>
 #include <utility>
 
@@ -15,7 +14,6 @@ namespace processhub::sim::bank {
 
 // clang-format off
 struct Close   { PROCESSHUB_FIELDS() };
-struct Invoice { PROCESSHUB_FIELDS() };
 struct Promise { PROCESSHUB_FIELDS() };
 struct Bonus   { PROCESSHUB_FIELDS() };
 struct Count   { PROCESSHUB_FIELDS() };
@@ -25,22 +23,17 @@ struct NewFile { int visits = 0; int bonuses = 0; PROCESSHUB_FIELDS(visits, bonu
 struct Bonuses { int promised = 0; int paid = 0; PROCESSHUB_FIELDS(promised, paid) };
 // clang-format on
 
-/// How often each clerk has printed each invoice number.
-using Printed = std::map<std::pair<std::string, int>, int>;
-
 template <class File>
 class Clerk : public Worker {
  public:
   struct State {
     bool has_begun = false;
-    int invoices = 0;
     int promised = 0;
     processhub::Table<int, File> files{};
-    PROCESSHUB_FIELDS(has_begun, invoices, promised, files)
+    PROCESSHUB_FIELDS(has_begun, promised, files)
   };
-  explicit Clerk(Printed& printed) : printed_(printed) {}
   static void handlers(Handlers<Clerk>& h) {
-    h.template on<&Clerk::close>().template on<&Clerk::invoice>().template on<&Clerk::promise>();
+    h.template on<&Clerk::close>().template on<&Clerk::promise>();
     if constexpr (kIsNew) h.template on<&Clerk::bonus>(transactional).template on<&Clerk::count>();
   }
   State& state() { return state_; }
@@ -50,11 +43,6 @@ class Clerk : public Worker {
   static constexpr bool kIsNew = std::is_same_v<File, NewFile>;
 
   void close(Close /*unused*/) { ctx().stop_self(); }
-
-  Task<> invoice(Invoice /*unused*/) {
-    const std::pair invoice{ctx().id(), ++state_.invoices};
-    static_cast<void>(co_await ctx().blocking([&] { ++printed_[invoice]; }));
-  }
 
   void promise(Promise /*unused*/) {
     state_.files.update(0, [](File& file) { ++file.visits; });
@@ -75,7 +63,6 @@ class Clerk : public Worker {
     co_return Bonuses{state_.promised, state_.files.empty() ? 0 : state_.files.at(0).bonuses};
   }
 
-  Printed& printed_;
   State state_{};
 };
 

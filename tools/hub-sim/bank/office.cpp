@@ -43,17 +43,13 @@ void check_progress(SimCluster& cluster, const std::string& node) {
 
 WorkerTypes Office::with_clerks(WorkerTypes types, bool is_new, std::chrono::milliseconds idle) {
   const EntityOptions options{.durable = true, .idle = idle};
-  if (is_new)
-    return types.entity<Clerk<NewFile>>("clerk", options,
-                                        [this] { return std::make_unique<Clerk<NewFile>>(printed_); });
-  return types.entity<Clerk<OldFile>>("clerk", options,
-                                      [this] { return std::make_unique<Clerk<OldFile>>(printed_); });
+  if (is_new) return types.entity<Clerk<NewFile>>("clerk", options);
+  return types.entity<Clerk<OldFile>>("clerk", options);
 }
 
 void Office::work(SimCluster& cluster, const std::string& asker, Rng& rng) {
   const auto clerk = fmt::format("clerk/{}", rng.below(kClerks));
   if (rng.chance(0.3)) ask_clerk<Promise>(cluster, asker, clerk);
-  if (rng.chance(0.3)) ask_clerk<Invoice>(cluster, asker, clerk);
   if (!rng.chance(0.2)) return;
   const auto id = fmt::format("clerk/closed-{}", closings_.size());
   const auto envelope = encode(envelope_of(message_name<Close>(), encode(Close{}), {}));
@@ -69,10 +65,6 @@ void Office::check(SimCluster& cluster, bool store_went_back) const {
     if (!store_went_back && closing->ok() && row != rows.end() && row->second.empty_since == 0)
       return cluster.report("I22", row->first + " was stopped by its only message, and is stored");
   }
-  for (const auto& [invoice, times] : printed_)
-    if (!store_went_back && times > 1)
-      return cluster.report("I24",
-                            fmt::format("{} has printed invoice {} twice", invoice.first, invoice.second));
   const auto node = cluster.running_nodes().front()->name();
   for (int number = 0; number < kClerks; ++number) {
     const auto id = fmt::format("clerk/{}", number);

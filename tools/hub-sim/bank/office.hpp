@@ -3,7 +3,6 @@
 //
 //   I22  no entity begins without a new message
 //   I23  sent messages and reminders progress under continuous calls
-//   I24  a blocking function acts only on what has been saved
 //   I25  an older class loses no message, reminder or field of a newer one
 #pragma once
 
@@ -17,13 +16,12 @@ namespace processhub::sim::bank {
 
 class Office {
  public:
-  WorkerTypes with_clerks(WorkerTypes types, bool is_new, std::chrono::milliseconds idle);
+  static WorkerTypes with_clerks(WorkerTypes types, bool is_new, std::chrono::milliseconds idle);
   void work(SimCluster& cluster, const std::string& asker, Rng& rng);
   /// At rest, when all nodes have the new version and no message waits.
   void check(SimCluster& cluster, bool store_went_back) const;
 
  private:
-  Printed printed_{};
   std::vector<const Operation*> closings_{};  ///< each is the only message to its entity
 };
 

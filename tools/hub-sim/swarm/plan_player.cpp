@@ -28,9 +28,9 @@ const std::vector<PlanPlayer::Verb>& PlanPlayer::verbs() {
       {"broadcast", &PlanPlayer::broadcast}, {"crash_child", &PlanPlayer::crash_child},
       {"segv", &PlanPlayer::segv},           {"restart_child", &PlanPlayer::restart_child},
       {"migrate", &PlanPlayer::migrate},     {"lock", &PlanPlayer::lock},
-      {"dispatch", &PlanPlayer::dispatch},   {"explore", &PlanPlayer::explore},
-      {"burst", &PlanPlayer::burst},         {"publish", &PlanPlayer::publish},
-      {"subscribe", &PlanPlayer::subscribe}, {"close", &PlanPlayer::close}};
+      {"dispatch", &PlanPlayer::dispatch},   {"burst", &PlanPlayer::burst},
+      {"publish", &PlanPlayer::publish},     {"subscribe", &PlanPlayer::subscribe},
+      {"close", &PlanPlayer::close}};
   return all;
 }
 

@@ -13,8 +13,7 @@
 //   crash_child a ID / restart_child a ID / migrate a ID b      somebody at a wants it on b
 //   segv a ID 1.5s                               crashes the child's node, as the tag `fragile` does
 //   book a ID @17 1.5s / fail … / try …          calls to a ledger, a durable child
-//   start a hosted …                             its counters, ledgers and explorers run in hosts
-//   explore a ID ACTION PEER 17                  a call to an explorer; see explorer.hpp
+//   start a hosted …                             its counters and ledgers run in hosts
 //   lock a [2s] / dispatch a global
 //   burst a ID 17 ckb-K                          see swarm_races.hpp
 //   publish a TOPIC / subscribe k PATTERN… / close k
@@ -84,7 +83,6 @@ class PlanPlayer {
   void fail(Words& words) { call_ledger(words, "fail"); }
   void try_to_book(Words& words) { call_ledger(words, "try"); }
   void call_ledger(Words& words, const std::string& message);
-  void explore(Words& words);
   void crash_child(Words& words);
   void segv(Words& words);
   void restart_child(Words& words);

@@ -7,7 +7,6 @@
 #include "core/base/hash.hpp"
 #include "tools/hub-sim/swarm/plan_player.hpp"
 #include "tools/hub-sim/swarm/swarm_races.hpp"
-#include "transport/sim/workers/explorer.hpp"
 
 namespace processhub::sim {
 namespace {
@@ -76,7 +75,7 @@ void PlanPlayer::start(Words& words) {
   std::vector<ChildSpec> specs;
   for (const auto& word : words) read_children(word, specs);
   for (auto& spec : specs)  // the other types misbehave only in a node
-    spec.hosted = hosted && (spec.type == "counter" || spec.type == "ledger" || spec.type == "explorer");
+    spec.hosted = hosted && (spec.type == "counter" || spec.type == "ledger");
   guide(cluster_, specs);
   if (running(name) != nullptr) cluster_.start(name, std::move(specs), options);
 }
@@ -130,15 +129,6 @@ void PlanPlayer::call_ledger(Words& words, const std::string& message) {
   const auto booking = take_word(words);
   const auto timeout = take_duration(words);
   if (speaks(name)) cluster_.call(name, id, message, booking, timeout);
-}
-
-void PlanPlayer::explore(Words& words) {
-  const auto name = take_word(words);
-  const auto id = take_word(words);
-  const auto action = take_word(words);
-  const auto peer = take_word(words);
-  const auto message = explorer_message(action, peer, std::stoull(take_word(words)));
-  if (speaks(name)) cluster_.call(name, id, message.name, message.body, std::chrono::seconds(3));
 }
 
 void PlanPlayer::cast(Words& words) {

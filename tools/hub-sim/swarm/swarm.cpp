@@ -96,8 +96,7 @@ class Swarm {
     }
     if (more_.planned_only() && !keep_to_plan(words)) return;
     const bool starts = words.front() == "start" && !words.back().ends_with("/durable") &&
-                        !words.back().starts_with("fragile-") && !words.back().starts_with("explorer-") &&
-                        !words.back().starts_with("raced-");
+                        !words.back().starts_with("fragile-") && !words.back().starts_with("raced-");
     if (starts) more_.change_start(words);
     if (starts) families_.change_start(words, users_);
     if (words.front() == "start" && !words.back().starts_with("fragile-")) hosts_.change_start(words);

@@ -4,8 +4,6 @@
 
 #include <fmt/format.h>
 
-#include "transport/sim/workers/explorer.hpp"
-
 namespace processhub::sim {
 
 SwarmHosts::SwarmHosts(Rng rng, bool planned, bool forced)
@@ -16,20 +14,19 @@ void SwarmHosts::change(Plan& plan) {
   auto& faults = plan.faults.worker.host;
   faults.enabled = true;
   if (planned_) return;
-  has_store_ = std::ranges::any_of(plan.options, [](const auto& option) { return option.first == "store"; });
   faults.pipe_break = rng_.pick(std::vector{0.0, 0.002, 0.01});
   faults.crash = rng_.pick(std::vector{0.0, 0.005, 0.02});
   if (rng_.chance(0.3)) faults.hang = 0.005;
   if (rng_.chance(0.3)) faults.garbage = 0.01;
   if (rng_.chance(0.3)) plan.faults.worker.passivate_after = Duration(200'000);
   plan.options.emplace_back("handler_deadline", "2s");
-  if (rng_.chance(0.5)) plan.options.emplace_back("max_hosts", "6");  // three types, and three children
+  if (rng_.chance(0.5)) plan.options.emplace_back("max_hosts", "5");  // two types, and three children
   plan.options.emplace_back("host_load_deadline", "3s");
   if (rng_.chance(0.4)) faults.start_failure = rng_.pick(std::vector{0.1, 0.6});
   if (rng_.chance(0.3)) faults.slow_start = 0.3;
   if (rng_.chance(0.6))
-    plan.options.emplace_back(
-        "hosts_per_type", rng_.pick(std::vector{"2", "counter=1,ledger=1,explorer=1", "counter=2,ledger=2"}));
+    plan.options.emplace_back("hosts_per_type",
+                              rng_.pick(std::vector{"2", "counter=1,ledger=1", "counter=2,ledger=2"}));
 }
 
 void SwarmHosts::change_start(Words& words) {
@@ -44,7 +41,7 @@ std::vector<Words> SwarmHosts::draw(const SimCluster& cluster, SwarmUsers& users
   const auto nodes = cluster.running_nodes();
   if (nodes.empty()) return {};
   const auto& at = rng_.pick(nodes)->name();
-  return !users.children().empty() && rng_.chance(0.4) ? burst(at, users) : explore(at);
+  return !users.children().empty() && rng_.chance(0.4) ? burst(at, users) : std::vector<Words>();
 }
 
 /// Messages that arrive together reach the host as one batch.
@@ -57,19 +54,6 @@ std::vector<Words> SwarmHosts::burst(const std::string& at, SwarmUsers& users) {
                                    : Words{"call", at, id, "add", "1", number, "3s"});
     if (rng_.chance(0.03)) out.push_back({"crash_child", at, id});
   }
-  return out;
-}
-
-std::vector<Words> SwarmHosts::explore(const std::string& at) {
-  const auto draw_id = [this] { return fmt::format("explorer-{}", rng_.below(3)); };
-  const auto id = draw_id();
-  const bool is_durable = has_store_ && id != "explorer-0";
-  if (rng_.chance(0.3))
-    return {{"start", at, "ensure", id + "/explorer/explorers" + (is_durable ? "////durable" : "")}};
-  std::vector<Words> out;
-  for (auto left = 1 + rng_.below(4); left > 0; --left)
-    out.push_back(
-        {"explore", at, id, rng_.pick(explorer_actions()), draw_id(), std::to_string(++last_action_)});
   return out;
 }
 

@@ -1,8 +1,7 @@
-// SwarmHosts: in some seeds, counters, ledgers and explorers run in hosts, and the hosts fail. It has its own
+// SwarmHosts: in some seeds, counters and ledgers run in hosts, and the hosts fail. It has its own
 // random generator, so that it does not change the other seeds.
 #pragma once
 
-#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -24,13 +23,10 @@ class SwarmHosts {
 
  private:
   std::vector<Words> burst(const std::string& at, SwarmUsers& users);
-  std::vector<Words> explore(const std::string& at);
 
   Rng rng_;
   const bool planned_;
   const bool has_hosts_;
-  bool has_store_ = false;
-  std::uint64_t last_action_ = 0;
 };
 
 }  // namespace processhub::sim

@@ -8,7 +8,6 @@
 #include "core/node/open_answers.hpp"
 #include "core/runtime/views/snapshot.hpp"
 #include "transport/sim/machine/sim_callbacks.hpp"
-#include "transport/sim/workers/explorer.hpp"
 #include "transport/sim/workers/test_workers.hpp"
 
 namespace processhub::sim {
@@ -61,7 +60,6 @@ runtime::WorkerEngine::Options SimWorkers::engine_options() {
     auto counter = counter_class([this](std::uint64_t serial) -> Activation& { return log_of(serial); });
     options.find_class = [ledger = WorkerTypes().add<Ledger>("ledger").find("ledger"),
                           counter = std::move(counter)](const std::string& type) {
-      if (type == "explorer") return &explorer_class();
       return type == "ledger" ? ledger.get() : &counter;
     };
   }

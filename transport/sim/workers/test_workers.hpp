@@ -1,4 +1,4 @@
-// The worker classes of the simulator's own tests. Every type but "ledger" and "explorer" is a counter.
+// The worker classes of the simulator's own tests. Every type but "ledger" is a counter.
 //
 // A counter's messages: "add N" and "set N" answer the new total, "get" the total; "crash", "finish" and
 // "stop_self" end it; "mute" drops its reply. Some types of counter misbehave: "finisher" ends by itself
