@@ -71,7 +71,7 @@ bool SimExecutor::run_blocking(std::function<void()> work) {
 }
 
 const WorkerClass* SimExecutor::hosted_class(const WorkerClass& real) {
-  if (!options_.faults.host.enabled || !options_.has_test_types) return nullptr;
+  if (!options_.faults.host.enabled) return nullptr;
   if (!hosts_) {
     const auto make_log = [this] { return std::make_unique<HostLog>(*options_.log, options_.scheduler); };
     hosts_ = std::make_unique<SimHosts>(

@@ -142,7 +142,10 @@ void no_orphans(const Evidence& e, int worker) {
     return start.worker < worker && !start.has_succeeded() &&
            !(start.error && start.error->code == ErrorCode::already_started);
   };
-  const bool may_disappear = !e.is_calm || e.any("start ensure", is_undone);
+  const auto ends_a_start = [&](const Action& thrown) {
+    return thrown.worker < parent && thrown.origin->run->script->is("on_start spawn");
+  };
+  const bool may_disappear = !e.is_calm || e.any("throw", ends_a_start) || e.any("start ensure", is_undone);
   if (left.is_durable && may_disappear) return;
   require(e.remainders[parent].exists, "no_orphans", "worker ", std::to_string(worker), " has no parent");
   const auto& first = *std::ranges::find(e.history.objects, left.child, &Object::child);

@@ -59,11 +59,14 @@ void output_follows_save(const Evidence& e, const Action& action) {
     return same.message == action.message && e.released(same) != Saved::no;
   };
   if (action.step->has("key") && action.step->is("call")) return;  // any of its attempts may have sent it
+  // A reminder is a part of the state, which a passivated child keeps in memory.
   if (action.has_succeeded() || !e.runs_of(action).empty())
     require(e.any(action.step->verb, is_released) ||
-                (action.step->is("remind") &&
-                 std::ranges::none_of(e.runs_of(action),
-                                      [&](const Run* one) { return one->object != run.object; })),
+                (action.step->is("remind") && std::ranges::none_of(e.runs_of(action),
+                                                                   [&](const Run* one) {
+                                                                     return one->object->generation !=
+                                                                            run.object->generation;
+                                                                   })),
             "output_follows_save", action, " has an effect, but its state was not saved");
 }
 
@@ -137,8 +140,9 @@ void error_spares_others(const Evidence& e, const Action& call) {
     const auto opens_gate = [&](const Action& open) {
       return open.worker == call.worker && is_open(run, open.issued);
     };
+    const auto unlocks_in_timer = [&](const Action& lock) { return lock.origin->run->object == run.object; };
     return is_cause(error) &&
-           (e.worker(call.worker).text("state") == "omitted" ||
+           (e.any("lock", unlocks_in_timer) || e.worker(call.worker).text("state") == "omitted" ||
             std::ranges::any_of(e.history.segments, runs_beside) || e.any("open gate", opens_gate));
   };
   const auto ends_worker = [&](const Action& request) {
