@@ -97,8 +97,6 @@ std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal
     const auto token =
         calls_.open_for(client, message.token, message.id, message.deadline(ctx_.now), remote_node(last));
     WrittenCall(copy).set_token(token.value());
-    // A client numbers all calls if the cluster has a store. On another node, the id may be durable by now.
-    if (last.route.local != nullptr) WrittenCall(copy).drop_number();
   }
 }
 

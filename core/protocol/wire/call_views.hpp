@@ -130,8 +130,6 @@ class WrittenCall {
 
   void set_token(std::uint64_t token) const { store_le(call_ + 12, token); }
   void set_hops(std::uint8_t hops) const { call_[2] = static_cast<char>(hops); }
-  /// Readers skip its bytes from then on.
-  void drop_number() const { call_[1] = static_cast<char>(call_[1] & ~CallView::kNumbered); }
 
  private:
   char* call_;
