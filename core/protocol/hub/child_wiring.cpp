@@ -60,7 +60,10 @@ NodeId ChildWiring::next_place(const Child& child) const {
 
 void ChildWiring::on_running(const LocalChild& child) {
   if (child.is_entity()) return hub_.activations.on_running(child);
-  if (hub_.supervisor.is_prepared(child.uid)) return hub_.handover.on_prepared(child);  // as a successor
+  if (hub_.supervisor.is_prepared(child.uid)) {  // as a successor
+    hub_.restarts.end(child.uid, {});
+    return hub_.handover.on_prepared(child);
+  }
   if (child.unseen && child.restarts == 0)
     if (!child.spec->spec.kind->quiet)
       hub_.ctx.note(LogPart::children, LogLevel::info, "started", child.spec->spec.id);
