@@ -66,7 +66,8 @@ void restore_registry(Parts& hub) {
 /// True: there are static children left to check.
 bool check_settled(Parts& hub, std::size_t slice) {
   if (!hub.own.settlement.is_certain()) hub.quorum.look_again();
-  if (hub.membership.joined() && hub.quorum.decided()) hub.own.commands.end_joining();
+  if (hub.membership.joined() && !has_cut_join_short(hub.membership) && hub.quorum.decided())
+    hub.own.commands.end_joining();
   if (hub.own.settlement.check()) hub.statics.look_again();
   const bool may_start = hub.own.settlement.settled() && !hub.own.departure.leaving() &&
                          !hub.own.stall_guard.stalled() && !hub.quorum.lost();

@@ -167,4 +167,9 @@ class Membership final : private SuspicionEvents {
   std::set<std::string> refusals_{};  ///< told already
 };
 
+/// This node leaves before it has joined, so it may know nothing of the cluster.
+inline bool has_cut_join_short(const Membership& membership) {
+  return membership.status() == MemberStatus::leaving && membership.self_record().joined == 0;
+}
+
 }  // namespace processhub::protocol

@@ -96,6 +96,8 @@ bool CallRouter::try_route(CallRequest& request, Time until) {
   if (child != nullptr ? child->is_entity() : activations_.kind_of(request.id) != EntityKind::none)
     return try_route_to_entity(request, until);
   if (child == nullptr) {
+    if (has_cut_join_short(membership_))
+      return ends_.fail(request, ErrorCode::stopped, "this node leaves before it has joined"), true;
     if (!membership_.joined() || durables_.look_for(request.id)) return false;
     ends_.fail(request, ErrorCode::no_such_child, "no child '" + shortened(request.id) + "'");
     return true;

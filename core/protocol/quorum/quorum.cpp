@@ -231,7 +231,7 @@ bool Quorum::alike() const {
 bool Quorum::change_seats() {
   const auto here = present();
   if (!seats_.formed()) {  // all nodes form the same seats, because they agree on the view
-    if (here.size() < plan_.formed_by) return false;
+    if (here.size() < plan_.formed_by || has_cut_join_short(membership_)) return false;
     for (const auto name : here) seats_.set(name, true);
     return true;
   }

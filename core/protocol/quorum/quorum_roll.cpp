@@ -100,10 +100,7 @@ bool Quorum::owes_admission() const {
 /// True when the cluster has formed just now. Everything else comes about by votes.
 bool Quorum::advance_roll() {
   if (!roll_.formed() || (roll_is_stored_ && roll_.counted().empty())) {
-    // A node that leaves before it has joined may not have met the cluster yet.
-    const bool has_cut_join_short =
-        membership_.status() == MemberStatus::leaving && membership_.self_record().joined == 0;
-    if (present().size() < plan_.formed_by || has_cut_join_short) return false;
+    if (present().size() < plan_.formed_by || has_cut_join_short(membership_)) return false;
     reset_roll();
     return true;
   }
