@@ -114,6 +114,7 @@ Answer Referee::judge(const Edit& edit) {
   const auto row = rows_.find(edit.uid);
   if (row == rows_.end() || row->second.erased) return {};
   auto answer = judge_edit(*edit.spec, *row->second.spec);
+  if (is_new_version(*edit.spec, *row->second.spec)) touch(edit.uid, row->second);
   if (answer.outcome == Outcome::done) row->second.spec = edit.spec;
   return answer;
 }

@@ -218,6 +218,11 @@ inline Answer judge_edit(std::string_view edited, std::string_view stored) {
   return {.outcome = Outcome::outdated, .revision = spec_version(stored)};
 }
 
+/// The edit enters the change feed, for the nodes that its writer has not reached.
+inline bool is_new_version(std::string_view edited, std::string_view stored) {
+  return spec_version(edited) > spec_version(stored);
+}
+
 /// A connection that only reads. One thread at a time.
 class Snapshot {
  public:

@@ -25,6 +25,14 @@ SpecPtr read_spec(const store::Row& row) {
   return record && record->uid == row.uid && record->spec.id == row.id ? record : nullptr;
 }
 
+SpecValue read_edited_value(const store::Row& row) {
+  SpecValue value;
+  const auto version = row.spec ? store::spec_version(*row.spec) : 0;
+  if (const auto record = version != 0 ? read_spec(row) : nullptr)
+    value.noted = {version, {}, record->spec.kind->metadata};
+  return value;
+}
+
 /// The hash follows the record, so it takes no memory in the registry and no field number on the wire.
 std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record, std::uint64_t section) {
   Bytes bytes;

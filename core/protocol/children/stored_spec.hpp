@@ -18,6 +18,8 @@ std::shared_ptr<const Bytes> stored_spec(const SpecRecord& record);
 /// Null: nobody here can read it. `epoch`: one that was given out since.
 SpecPtr read_spec(const Bytes& stored, std::uint64_t epoch = 0);
 SpecPtr read_spec(const store::Row& row);
+/// The last change of metadata that the store has, without its writer. Not set if there was none.
+SpecValue read_edited_value(const store::Row& row);
 
 /// The stored spec of a child whose stop keeps a section of a config file stopped. `section`: the hash of
 /// that section's spec, as in StaticValue.

@@ -413,6 +413,9 @@ void Durables::take(const store::Answer& news) {
     }
   }
   if (!fresh.empty()) registry_sync_.learn(fresh);
+  // The node that has stored a change of metadata may have ended before any other node knew of it.
+  for (const auto& row : news.rows)
+    if (!row.erased && !is_editing(row.uid)) registry_.merge_value(row.uid, read_edited_value(row));
 }
 
 void Durables::see_strangers() {

@@ -109,10 +109,11 @@ SELECT $2, old.id, $3::bytea, 0, 0, '', 0, old.revision, old.record, old.saved, 
 /// An edit with a version. The last twelve bytes of two such specs compare as their versions do.
 void single(const Statements& out, const Edit& edit) {
   constexpr const char* kSql = R"sql(
-UPDATE processhub_children SET spec = $2::bytea WHERE uid = $1 AND NOT erased AND
-  (substr(spec, length(spec) - 11, 4) <> substr($3::bytea, 1, 4) OR substr(spec, length(spec) - 11) < $3::bytea))sql";
-  out.db.limit_lock_waits("1s");
-  out.db.await_standby();
+WITH old AS MATERIALIZED (SELECT FROM processhub_children WHERE uid = $1 AND NOT erased AND
+    (substr(spec, length(spec) - 11, 4) <> substr($3::bytea, 1, 4) OR substr(spec, length(spec) - 11) < $3::bytea)),
+  number AS (UPDATE processhub_changes SET last = last + 1 WHERE EXISTS (SELECT FROM old) RETURNING last)
+UPDATE processhub_children SET spec = $2::bytea, changed = number.last FROM number WHERE uid = $1)sql";
+  lock_change_feed(out.db);
   out.db.queue(kSql, {edit.uid.str(), *edit.spec, with_spec_version({}, spec_version(*edit.spec))});
   out.add("SELECT spec FROM processhub_children WHERE uid = $1 AND NOT erased", {edit.uid.str()},
           [spec = edit.spec](const Rows& stored, Answer& answer) {

@@ -176,8 +176,12 @@ Answer SqliteRules::judge(const Read& read) {
 Answer SqliteRules::judge(const Edit& edit) {
   const auto uid = edit.uid.str();
   Answer answer;
-  for (spec_.with(uid); spec_.step();) answer = judge_edit(*edit.spec, spec_.text(0));
-  if (answer.outcome == Outcome::done) edit_.with(Blob{*edit.spec}, uid).run();
+  std::uint64_t change = 0;
+  for (spec_.with(uid); spec_.step();) {
+    answer = judge_edit(*edit.spec, spec_.text(0));
+    if (is_new_version(*edit.spec, spec_.text(0))) change = ++last_change_;
+  }
+  if (answer.outcome == Outcome::done) edit_.with(Blob{*edit.spec}, change, uid).run();
   return answer;
 }
 

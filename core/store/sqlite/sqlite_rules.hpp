@@ -86,7 +86,8 @@ class SqliteRules final : public SqliteTables {
       "SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM children "
       "WHERE id >= ? AND erased = 0 ORDER BY id LIMIT ?"};
   Statement spec_{db_, "SELECT spec FROM children WHERE uid = ? AND erased = 0"};
-  Statement edit_{db_, "UPDATE children SET spec = ? WHERE uid = ? AND erased = 0"};
+  Statement edit_{db_,
+                  "UPDATE children SET spec = ?, changed = max(changed, ?) WHERE uid = ? AND erased = 0"};
   Statement reset_{
       db_,
       "UPDATE children SET record = NULL, epoch = epoch + 1, restarts = 0, node = '', incarnation = 0, "

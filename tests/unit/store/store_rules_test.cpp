@@ -129,10 +129,13 @@ TEST_CASE("store: records are read in parts, edited and reset") {
       return ask(Edit{uid(1), bytes(with_spec_version(spec, version))});
     };
     CHECK(edit("early", 255).outcome == Outcome::done);
+    const auto before = ask(Look{}).upto;
     for (int copy = 0; copy < 2; ++copy) CHECK(edit("late", 256).outcome == Outcome::done);
     CHECK(edit("early", 255).revision == 256);
     CHECK(edit("rival", 256).outcome == Outcome::outdated);
     CHECK(ask(Read{"", 1}).rows[0].spec->starts_with("late"));
+    CHECK(ask(Look{before}).rows.at(0).spec->starts_with("late"));
+    CHECK(ask(Look{before}).upto == before + 1);
     CHECK(ask(Reset{"c1", uid(1), 1}).outcome == Outcome::done);
     CHECK(ask(Reset{"nobody"}).outcome == Outcome::unknown);
     CHECK(!ask(claim(1, "c1", gen(2))).record);
