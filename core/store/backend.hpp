@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/store/referee.hpp"
 #include "core/store/snapshots.hpp"
 #include "core/store/store.hpp"
 
@@ -28,8 +27,8 @@ class Rewinds {
   /// `node`: whose row it is. A node that may run no children polls without its name.
   std::uint64_t count(NodeId node, const Times& times) {
     if (std::exchange(node_, node) != node) left_ = 0;
-    constexpr auto kAlive = static_cast<std::uint64_t>(Referee::kAlive.count());
-    const bool forgotten = times.own == 0 && times.newest >= left_ + kAlive;  // by another node, as silent
+    const bool forgotten =
+        times.own == 0 && times.newest >= left_ + kAliveTime;  // by another node, as silent
     if (times.own < left_ && !forgotten) ++count_;
     left_ = times.now;
     return count_;

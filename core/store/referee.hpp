@@ -1,5 +1,4 @@
-// Referee: the rules of a store, on rows in memory. The simulated store is made of it, and every other one
-// must answer as it does.
+// Referee: a store in memory, for the simulator and as the reference in tests of the databases. One thread.
 #pragma once
 
 #include <cstdint>
@@ -17,10 +16,6 @@ namespace processhub::store {
 
 class Referee final : public MemoryTables {
  public:
-  /// A node that has not asked for so long is taken to be gone.
-  static constexpr Duration kAlive = std::chrono::seconds(5);
-  static constexpr std::size_t kRowsOfALook = 1'000;
-
   /// `clock_lead`: how far the store's clock is ahead of the nodes' clocks.
   explicit Referee(std::uint32_t format = kLatestFormat, Duration clock_lead = {})
       : format_(format), clock_lead_(clock_lead) {}
@@ -29,55 +24,38 @@ class Referee final : public MemoryTables {
   Answer judge(const Request& request, Time now);
   std::uint32_t format() const override { return format_; }
 
-  struct Held {
-    std::string id{};
-    std::shared_ptr<const Bytes> spec{};
-    Generation generation{};
-    std::uint64_t revision = 0;
-    std::shared_ptr<const Bytes> record{};
-    std::uint64_t saved = 0;
-    std::uint64_t changed = 0;
-    bool erased = false;
-    std::uint64_t erased_at = 0;  ///< 0: its tombstone is kept
-  };
-  const std::map<Uid, Held>& rows() const { return rows_; }
+  const std::map<Uid, ChildRow>& rows() const { return rows_; }
 
  private:
-  Answer judge(const Claim& claim);
-  Answer judge(const Save& save);
-  Answer judge(const Erase& erase);
-  Answer judge(const Look& look, Time now);
-  Answer judge(const Read& read) const;
-  Answer judge(const Edit& edit);
-  Answer judge(const Reset& reset);
-  Answer judge(const Renew& renew);
-  Answer judge(const ReadNotes& read) const;
-  Answer judge(const PutNote& put);
-  Answer judge(const Upgrade& upgrade);
-  Transactions transactions() { return {*this, now_, node_now_}; }
-  void touch(const Uid& uid, Held& row);
-  bool is_purged(const Uid& uid) const;
-
-  // -- Tables
-  std::optional<ChildHead> child(const Uid& uid) override;
+  void upgrade() override { format_ = kLatestFormat; }
+  bool has_living_child(const std::string& id) override { return living_.contains(id); }
+  std::uint64_t next_change() override { return ++last_change_; }
+  std::optional<ChildRow> child(const Uid& uid) override;
+  std::optional<ChildHead> child_head(const Uid& uid) override;
+  std::vector<Row> living_children(const std::string& from, std::uint64_t most) override;
+  std::vector<ChildRow> changed_children(std::uint64_t since, std::uint64_t most) override;
+  std::uint64_t put_child(const Row& row, std::uint64_t change) override;
+  void set_generation(const Uid& uid, const Generation& generation, std::uint64_t change) override;
   void save_child(const Uid& uid, std::uint64_t revision,
                   const std::shared_ptr<const Bytes>& record) override;
-  bool has_living_child(const std::string& id) override { return living_.contains(id); }
-  void add_child(const Claim& claim) override { judge(claim); }
   std::uint64_t purge_tombstones(std::uint64_t erased_by) override;
   void keep_tombstone(const Uid& uid) override;
+  bool is_purged(const Uid& uid) override;
+  void note_poll(NodeId node) override;
+  std::vector<NodeId> polled_since(std::uint64_t time) override;
+  Notes notes(const std::string& prefix) override;
+  void put_note(const std::string& name, const std::string& value) override;
 
-  std::map<Uid, Held> rows_{};
+  std::map<Uid, ChildRow> rows_{};
   std::map<std::string, Uid> living_{};
   std::map<std::uint64_t, Uid> changes_{};
   std::uint64_t last_change_ = 0;
-  std::map<NodeId, Time> heard_{};
+  std::map<NodeId, std::uint64_t> polls_{};
   Notes notes_{};
   std::map<NodeId, std::uint64_t> purged_{};  ///< by origin: the highest counter of a purged uid
   std::uint32_t format_;
   Duration clock_lead_;
   std::uint64_t now_ = 1;
-  std::uint64_t node_now_ = 1;
 };
 
 }  // namespace processhub::store

@@ -59,6 +59,10 @@ struct Erase {
   bool only_if_unsaved = false;  ///< a child that has ever saved stays, and the outcome is `outdated`
 };
 
+/// A node that has not polled for so many µs counts as gone.
+inline constexpr std::uint64_t kAliveTime = 5'000'000;
+inline constexpr std::uint64_t kChangesPage = 1'000;
+
 /// Which rows were made, claimed or erased after `since`? It also says that this node lives.
 struct Look {
   std::uint64_t since = 0;
@@ -216,11 +220,6 @@ inline Answer judge_edit(std::string_view edited, std::string_view stored) {
   const auto version = spec_version(edited);
   if (version == 0 || version > spec_version(stored) || edited == stored) return {};
   return {.outcome = Outcome::outdated, .revision = spec_version(stored)};
-}
-
-/// The edit enters the change feed, for the nodes that its writer has not reached.
-inline bool is_new_version(std::string_view edited, std::string_view stored) {
-  return spec_version(edited) > spec_version(stored);
 }
 
 /// A connection that only reads. One thread at a time.

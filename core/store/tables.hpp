@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "core/store/store.hpp"
+#include "core/store/child_tables.hpp"
 
 namespace processhub::store {
 
@@ -66,30 +66,13 @@ class PageLimit {
   bool more_ = false;
 };
 
-class Tables {
+class Tables : public ChildTables {
  public:
   using Leases = std::map<std::uint64_t, Lease>;
   using Place = std::pair<std::uint32_t, std::string>;  ///< a partition and a receiver
-  struct ChildHead {
-    Generation generation{};
-    std::uint64_t revision = 0;
-  };
-
-  virtual ~Tables() = default;
-  virtual std::uint32_t format() const = 0;
   // These two are written back when the transaction ends.
   virtual std::uint64_t& counter(Counter which) = 0;
   virtual Leases& leases() = 0;
-
-  /// Nothing: it is missing or erased.
-  virtual std::optional<ChildHead> child(const Uid& uid) = 0;
-  virtual void save_child(const Uid& uid, std::uint64_t revision,
-                          const std::shared_ptr<const Bytes>& record) = 0;
-  virtual bool has_living_child(const std::string& id) = 0;
-  virtual void add_child(const Claim& claim) = 0;
-  /// Those that were erased by then, and are not kept. Returns how many.
-  virtual std::uint64_t purge_tombstones(std::uint64_t erased_by) = 0;
-  virtual void keep_tombstone(const Uid& uid) = 0;
 
   virtual std::optional<EntityRow> entity(const std::string& id, bool with_record) = 0;
   /// A null record leaves the stored one.

@@ -13,15 +13,6 @@
 
 namespace processhub::store {
 
-Answer Transactions::judge(const Request& request) {
-  return std::visit(
-      [this](const auto& one) -> Answer {
-        if constexpr (requires { this->on(one); }) return on(one);
-        return {.outcome = Outcome::unknown};
-      },
-      request);
-}
-
 Totals Transactions::totals() {
   const auto [messages, oldest] = tables_.count_messages(Box::waiting);
   static const auto all = std::make_shared<const std::string>(kPartitions, '1');
@@ -32,17 +23,6 @@ Totals Transactions::totals() {
           .reminders_due = !tables_.due_entities({all, 0, {}, 1}, node_now_ + kWakeAhead).empty(),
           .delayed = has_format_3() ? tables_.count_messages(Box::delayed).first : 0,
           .delayed_due = has_format_3() && !tables_.due_messages(*all, now_ + kWakeAhead, 1).empty()};
-}
-
-void Transactions::on_child_created(const std::string& id) {
-  if (has_format_3()) tables_.mark_stray(id, false);
-}
-
-void Transactions::on_child_cleared(const std::string& id) {
-  if (tables_.format() >= 2) tables_.drop_entry_set(id, false);
-  if (!has_format_3()) return;
-  tables_.erase_delayed(id, kLastNumber);
-  tables_.erase_view(id);
 }
 
 // -- leases and entities
@@ -124,7 +104,7 @@ Answer Transactions::on(const ReadRevision& read) {
 
 /// As for a Save. The answer has the row's revision.
 Answer Transactions::check_child(const Writer& by) {
-  const auto head = tables_.child(by.uid);
+  const auto head = tables_.child_head(by.uid);
   if (!head || head->generation < by.generation) return {.outcome = Outcome::erased};
   if (by.generation < head->generation) return {.outcome = Outcome::outdated, .generation = head->generation};
   return {.revision = head->revision};
@@ -434,7 +414,8 @@ Answer Transactions::on(const Import& import) {
       return {.outcome = Outcome::taken, .ids = {owner.id}};
   tables_.counter(Counter::import) = contents.name;
   for (const auto& owner : contents.owners) {
-    if (owner.uid) tables_.add_child({owner.uid, owner.id, owner.spec, {1, 0, owner.uid.origin}});
+    if (owner.uid)
+      tables_.put_child({owner.uid, owner.id, owner.spec, {1, 0, owner.uid.origin}}, tables_.next_change());
     if (owner.uid && owner.record) tables_.save_child(owner.uid, 1, owner.record);
     if (!owner.uid)
       save_entity({.id = owner.id, .empty_since = now_}, 1, {owner.record, owner.next_reminder});

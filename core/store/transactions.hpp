@@ -15,14 +15,7 @@ class Transactions {
   Transactions(Tables& tables, std::uint64_t now, std::uint64_t node_now)
       : tables_(tables), now_(now), node_now_(node_now) {}
 
-  /// Only if needs_format_2(request).
-  Answer judge(const Request& request);
   Totals totals();
-  /// What the requests of format 1 change in the later tables.
-  void on_child_created(const std::string& id);
-  void on_child_cleared(const std::string& id);
-
- private:
   Answer on(const Commit& commit);
   Answer on(const Activate& activate);
   Answer on(const Release& release);
@@ -51,6 +44,7 @@ class Transactions {
   Answer on(const FindOutdated& find);
   Answer on(const Expire& expire);
 
+ private:
   KeyUse check_key(const Message& message);
   void send_with_commit(Message message);
   void write_keys_and_view(const Commit& commit);
@@ -83,5 +77,8 @@ class Transactions {
   const std::uint64_t now_;
   const std::uint64_t node_now_;
 };
+
+/// Carries out any request. The memory store and SQLite share this, so the simulator runs SQLite's rules.
+Answer apply_rules(Tables& tables, const Request& request, std::uint64_t now, std::uint64_t node_now);
 
 }  // namespace processhub::store

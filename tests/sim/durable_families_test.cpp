@@ -57,7 +57,7 @@ TEST_CASE("durable families: a child waits for a parent that the store has yet t
   Family family(1, true);
   auto& cluster = family.cluster;
   family.start_child_at("b");
-  std::vector<ChildSpec> others(store::Referee::kRowsOfALook, {.type = "ledger", .durable = true});
+  std::vector<ChildSpec> others(store::kChangesPage, {.type = "ledger", .durable = true});
   for (std::size_t i = 0; i < others.size(); ++i) others[i].id = "other" + std::to_string(i);
   cluster.start("a", std::move(others));
   family.comes_to_rest();

@@ -20,7 +20,6 @@
 #include "core/store/postgresql/server_watch.hpp"
 #include "core/store/postgresql/single_requests.hpp"
 #include "core/store/postgresql/tables.hpp"
-#include "core/store/referee.hpp"
 #include "core/store/row_text.hpp"
 
 namespace processhub::store {
@@ -289,8 +288,7 @@ class PostgresqlBackend final : public Backend {
     server_.queue(db_, answer);
     if (format_ >= 3) locked_.queue_overdue(db_, answer);
     if (look.counts && format_ >= 2) totals_.queue(db_, format_, answer);
-    const auto alive = static_cast<std::uint64_t>(Referee::kAlive.count());
-    const auto node = binary_values(look.node.name(), look.node.incarnation(), alive, id_);
+    const auto node = binary_values(look.node.name(), look.node.incarnation(), kAliveTime, id_);
     db_.queue(kPostgresqlHear, node, [this, &look, &answer](const Rows& heard) {
       format_ = answer.format;
       suspects_stall_ = server_.sees_old_transaction();
@@ -303,16 +301,15 @@ class PostgresqlBackend final : public Backend {
     constexpr const char* kChanges = R"sql(
 SELECT uid, id, spec, epoch, restarts, node, incarnation, erased, changed FROM processhub_children
 WHERE changed > $1 ORDER BY changed LIMIT $2)sql";
-    db_.queue(
-        kChanges, binary_values(look.since, Referee::kRowsOfALook + 1), [&look, &answer](const Rows& rows) {
-          answer.upto = look.since;
-          answer.more = rows.count() > static_cast<int>(Referee::kRowsOfALook);
-          for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row) {
-            answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)),
-                                   rows.bytes(row, 2), rows.generation(row, 3), rows.text(row, 7) == "t"});
-            answer.upto = rows.number(row, 8);
-          }
-        });
+    db_.queue(kChanges, binary_values(look.since, kChangesPage + 1), [&look, &answer](const Rows& rows) {
+      answer.upto = look.since;
+      answer.more = rows.count() > static_cast<int>(kChangesPage);
+      for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row) {
+        answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)), rows.bytes(row, 2),
+                               rows.generation(row, 3), rows.text(row, 7) == "t"});
+        answer.upto = rows.number(row, 8);
+      }
+    });
   }
 
   const std::string where_;

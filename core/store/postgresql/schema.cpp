@@ -11,7 +11,6 @@
 #include "core/store/postgresql/format_3_sql.hpp"
 #include "core/store/postgresql/keys_and_views_sql.hpp"
 #include "core/store/postgresql/tables.hpp"
-#include "core/store/referee.hpp"
 
 namespace processhub::store {
 
@@ -161,7 +160,7 @@ std::vector<NodeId> nodes_not_ready(Connection& db, const Upgrade& upgrade) {
   const auto alive = db.ask(
       "SELECT node, incarnation FROM processhub_nodes WHERE node <> '' AND "
       "heard >= extract(epoch FROM clock_timestamp()) * 1000000 - $1::bigint",
-      binary_values(static_cast<std::uint64_t>(Referee::kAlive.count())));
+      binary_values(kAliveTime));
   std::vector<NodeId> nodes;
   for (int row = 0; row < alive.count(); ++row)
     if (const auto node = node_of(alive.text(row, 0), alive.number(row, 1));

@@ -1,4 +1,4 @@
-// The tables in PostgreSQL, and the rules as functions of the server: what core/store/referee.cpp says, for
+// The tables in PostgreSQL, and the rules as functions of the server: what child_rules.cpp says, for
 // a batch. Text in a comment of the form /*2 … */ counts from format 2 on; see for_format().
 #pragma once
 

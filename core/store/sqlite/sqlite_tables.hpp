@@ -76,6 +76,7 @@ class SqliteTables : public Tables {
   std::vector<View> views(const FindViews& find, PageLimit& page) override;
 
  protected:
+  static std::uint64_t flag(bool set) { return set ? 1 : 0; }
   void reset_statements();
   /// `text`: a literal. It is prepared at its first use.
   template <class... Args>
@@ -90,7 +91,6 @@ class SqliteTables : public Tables {
   using Cached = std::optional<std::pair<T, T>>;
 
   static std::uint64_t part(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
-  static std::uint64_t flag(bool set) { return set ? 1 : 0; }
 
   Sqlite& db_;
   std::map<const char*, Statement> statements_{};
