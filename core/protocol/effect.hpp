@@ -65,7 +65,7 @@ struct StartWorker {
   std::shared_ptr<const Bytes> state{};  ///< null: none
   bool keep_state = false;  ///< which its class cannot read here: it waits with it, and does nothing
   std::shared_ptr<const Bytes> stored_spec{};  ///< of a durable one: to be claimed with
-  bool tells_saves = false;   ///< of a durable one, by event::StoreAnswered: it may have passive instances
+  bool tells_saves = false;   ///< of a durable one, by event::Saved: it may have passive instances
   bool reentrant = true;      ///< false: all its handlers are exclusive
   std::uint64_t lease = 0;    ///< of a durable entity
   bool hosted = false;        ///< its spec says so, or its type is isolated

@@ -293,6 +293,14 @@ struct LoadMeasured {
   LoadSample sample{};
 };
 
+/// A worker's save has been stored. It is reported only if the core needs one of the two pointers.
+struct Saved {
+  Uid uid{};
+  std::uint64_t revision = 0;
+  std::shared_ptr<const Bytes> record{};                      ///< for passive instances
+  std::shared_ptr<const store::Changes> with_short_delays{};  ///< its messages may be due before a poll
+};
+
 /// What the store says to AskStore.
 struct StoreAnswered {
   store::Request request{};
@@ -332,7 +340,7 @@ using EventWith =
           event::CastChild, event::Broadcast, event::PublishTopic, event::SubscribeTopic,
           event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
           event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
-          event::LoadMeasured, event::StoreAnswered, event::AdminAnswered, event::ClientChange,
+          event::LoadMeasured, event::StoreAnswered, event::Saved, event::AdminAnswered, event::ClientChange,
           event::CrashReported, event::MoveConsent, event::EntityResized, event::HostReadiness,
           event::AskTopicPosition, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;

@@ -174,7 +174,7 @@ void HubNode::log(protocol::effect::Log&& line) {
 }
 
 void HubNode::ask_store(store::Request&& request) {
-  storage_.for_request(request).ask(request, [this, request](store::Answer answer) {
+  storage_.for_request(request).ask_any(request, [this, request](store::Answer answer) {
     ingress_.report(protocol::event::StoreAnswered{request, std::move(answer)});
   });
 }

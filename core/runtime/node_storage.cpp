@@ -18,7 +18,7 @@ Result<store::Notes> read_notes_of_node(store::Store& from, const HubConfig& con
     const auto read = std::make_shared<std::promise<store::Notes>>();
     auto answer = read->get_future();
     from.ask(store::ReadNotes{std::move(prefix)},
-             [read](store::Answer stored) { read->set_value(std::move(stored.notes)); });
+             [read](store::ReadNotes::Answer stored) { read->set_value(std::move(stored.notes)); });
     if (answer.wait_for(kPatience) != std::future_status::ready)
       return {ErrorCode::system, std::string(config.crash_file.empty() ? "store" : "crash_file") +
                                      ": the crash marks cannot be read: no answer within 10 s. " +

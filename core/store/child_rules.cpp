@@ -13,7 +13,7 @@ struct ChildRules {
   Transactions& transactions;
   const std::uint64_t now;
 
-  Answer on(const Claim& claim) const {
+  Claim::Answer on(const Claim& claim) const {
     auto row = tables.child(claim.uid);
     if (!row) return create(claim);
     if (row->erased) return {Outcome::erased};
@@ -23,7 +23,7 @@ struct ChildRules {
     return {.revision = row->revision, .record = row->record, .bookmark = row->bookmark};
   }
 
-  Answer create(const Claim& claim) const {
+  Claim::Answer create(const Claim& claim) const {
     if (tables.format() >= 2 && tables.is_purged(claim.uid)) return {Outcome::erased};
     if (tables.has_living_child(claim.id)) return {Outcome::taken};
     if (tables.format() >= 3) tables.mark_stray(claim.id, false);
@@ -32,7 +32,7 @@ struct ChildRules {
         .bookmark = {tables.put_child({claim.uid, claim.id, claim.spec, claim.generation}, change), change}};
   }
 
-  Answer on(const Save& save) const {
+  Save::Answer on(const Save& save) const {
     if (tables.save_at_bookmark(save)) return {};
     const auto head = tables.child_head(save.uid);
     if (!head || head->generation < save.generation) return {Outcome::erased};
@@ -42,7 +42,7 @@ struct ChildRules {
     return {};
   }
 
-  Answer on(const Erase& erase) const {
+  Erase::Answer on(const Erase& erase) const {
     const auto row = tables.child(erase.uid);
     if (row && row->erased) return {};
     if (row && erase.only_if_unsaved && row->revision != 0) return {Outcome::outdated};
@@ -63,8 +63,8 @@ struct ChildRules {
     tables.erase_view(id);
   }
 
-  Answer on(const Read& read) const {
-    Answer answer{.rows = tables.living_children(read.from, std::uint64_t{read.most} + 1)};
+  Read::Answer on(const Read& read) const {
+    Read::Answer answer{.rows = tables.living_children(read.from, std::uint64_t{read.most} + 1)};
     answer.more = answer.rows.size() > read.most;
     if (answer.more) answer.rows.pop_back();
     for (auto& row : answer.rows)
@@ -72,7 +72,7 @@ struct ChildRules {
     return answer;
   }
 
-  Answer on(const Edit& edit) const {
+  Edit::Answer on(const Edit& edit) const {
     auto row = tables.child(edit.uid);
     if (!row || row->erased) return {};
     const auto stored = std::exchange(row->spec, edit.spec);
@@ -84,7 +84,7 @@ struct ChildRules {
     return answer;
   }
 
-  Answer on(const Reset& reset) const {
+  Reset::Answer on(const Reset& reset) const {
     if (!tables.has_living_child(reset.id)) return {Outcome::unknown};
     auto row = tables.living_children(reset.id, 1).at(0);
     if (row.uid != reset.uid || row.generation.epoch != reset.epoch)
@@ -96,7 +96,7 @@ struct ChildRules {
     return {};
   }
 
-  Answer on(const Renew& renew) const {
+  Renew::Answer on(const Renew& renew) const {
     if (tables.child(renew.heir)) return {};  // a retry
     const auto row = tables.child(renew.uid);
     if (!row || row->erased) return {Outcome::erased};
@@ -106,9 +106,9 @@ struct ChildRules {
     return {};
   }
 
-  Answer on(const Look& look) const {
+  Look::Answer on(const Look& look) const {
     tables.note_poll(look.node);
-    Answer answer{.upto = look.since, .alive = tables.polled_since(0), .format = tables.format()};
+    Look::Answer answer{.upto = look.since, .alive = tables.polled_since(0), .format = tables.format()};
     if (look.counts && answer.format >= 2) answer.totals = transactions.totals();
     for (auto& row : tables.changed_children(look.since, kChangesPage + 1)) {
       if ((answer.more = answer.rows.size() == kChangesPage)) break;
@@ -118,18 +118,18 @@ struct ChildRules {
     return answer;
   }
 
-  Answer on(const Upgrade& upgrade) const {
+  Upgrade::Answer on(const Upgrade& upgrade) const {
     if (tables.format() == kLatestFormat) return {};
     auto nodes = tables.polled_since(now - std::min(now, kAliveTime));
     std::erase_if(nodes, [&](NodeId node) { return !node || std::ranges::count(upgrade.ready, node) != 0; });
-    if (!nodes.empty()) return {.outcome = Outcome::taken, .alive = std::move(nodes)};
+    if (!nodes.empty()) return {.outcome = Outcome::taken, .not_ready = std::move(nodes)};
     tables.upgrade();
     return {};
   }
 
-  Answer on(const ReadNotes& read) const { return {.notes = tables.notes(read.prefix)}; }
+  ReadNotes::Answer on(const ReadNotes& read) const { return {.notes = tables.notes(read.prefix)}; }
 
-  Answer on(const PutNote& put) const {
+  PutNote::Answer on(const PutNote& put) const {
     auto answer = compare_note(put, tables.notes(put.name)[put.name]);
     if (answer.outcome == Outcome::done) tables.put_note(put.name, put.value);
     return answer;
@@ -141,12 +141,12 @@ struct ChildRules {
 Answer apply_rules(Tables& tables, const Request& request, std::uint64_t now, std::uint64_t node_now) {
   Transactions transactions(tables, now, node_now);
   const ChildRules children{tables, transactions, now};
-  if (needs_format_2(request) && tables.format() < 2) return {Outcome::conflict};
+  if (needs_format_2(request) && tables.format() < 2) return Status{Outcome::conflict};
   const auto apply = [&]<class R>(const R& one) -> Answer {
     if constexpr (requires { children.on(one); })
       return children.on(one);
     else if constexpr (std::is_same_v<R, Query>)
-      return {Outcome::unknown};  // it runs on a connection of its own
+      return Status{Outcome::unknown};  // it runs on a connection of its own
     else
       return transactions.on(one);
   };

@@ -13,6 +13,7 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/base/hash.hpp"
+#include "core/store/outcome.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/time.hpp"
@@ -152,29 +153,45 @@ struct Commit {
   Writer by{};
   std::uint64_t revision = 0;
   std::shared_ptr<const Changes> changes{};
+  using Answer = Verdict;
 };
 
 /// Finds or creates the entity's row, and holds it. `taken`: another lease does. `outdated`: this lease has
-/// ended. The answer's `number` is the highest call number that has been purged, and `more` says that the
-/// previous holder was lost.
+/// ended.
 struct Activate {
   Writer by{};
   /// How long the message that causes the activation can wait. None: the entity is active already.
   std::optional<Duration> patience{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    Generation holder{};  ///< if it is `taken`
+    std::uint64_t revision = 0;
+    std::shared_ptr<const Bytes> record{};  ///< null: nothing has been saved
+    bool was_holder_lost = false;           ///< the previous activation did not release the row
+    std::uint64_t forgotten = 0;            ///< the highest call number that has been purged
+  };
 };
 
 /// The revision of an entity's row; 0: it has no row.
 struct ReadRevision {
   std::string id{};
   std::uint64_t confirmed = 0;  ///< for who asks
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::uint64_t revision = 0;
+  };
 };
 
-/// Frees the entity's row, and deletes one that was never saved. `more`: messages wait.
+/// Frees the entity's row, and deletes one that was never saved.
 struct Release {
   Writer by{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    bool has_messages = false;
+  };
 };
 
-/// Renews a lease. The answer's `number` is that of a new one if the lease is 0 or has ended.
+/// Renews a lease.
 struct KeepLease {
   NodeId node{};  ///< none: it wants no lease
   std::uint64_t lease = 0;
@@ -182,11 +199,22 @@ struct KeepLease {
   /// Nodes that live, and may only have missed their renewals because the store was unavailable. The lease
   /// that each has renewed last does not expire.
   std::vector<NodeId> vouched{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::uint64_t lease = 0;  ///< a new number if the lease was 0 or has ended
+    std::vector<Lease> leases{};
+  };
 };
 
 /// The first messages of a receiver.
 struct ReadInbox {
   std::string id{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<Message> messages{};
+    bool more = false;
+    std::uint64_t now = 0;  ///< by the store's clock
+  };
 };
 
 /// The entries after this one, in order. `outdated`: the writer no longer holds its row.
@@ -194,10 +222,15 @@ struct ReadEntries {
   Writer by{};
   std::uint32_t table = 0;
   Bytes key{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<TableEntry> entries{};
+    bool more = false;
+  };
 };
 
 /// A message that no save sends. `full`: the inbox is. `unknown`: its number is too old to be deduplicated.
-/// `taken`: its key was used for another message. `more`: it is a repeat, and was not stored again.
+/// `taken`: its key was used for another message.
 /// `conflict`: it has a key, and the store has format 2.
 struct Send {
   std::uint64_t caller = 0;
@@ -207,6 +240,10 @@ struct Send {
   std::uint64_t inbox_limit = 0;
   std::uint64_t token = 0;               ///< for who asks
   Duration patience = kEndlessPatience;  ///< how long the sender waits
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    bool is_repeat = false;  ///< its key is known, so it was not stored again
+  };
 };
 
 /// Records a failed attempt, unless the message is gone or has more attempts.
@@ -217,6 +254,7 @@ struct Postpone {
   std::uint64_t retry_at = 0;
   std::string error{};
   bool dead = false;  ///< it becomes a dead letter
+  using Answer = Status;
 };
 
 /// Receivers that have messages, by partition and id.
@@ -225,26 +263,43 @@ struct FindReceivers {
   std::string after{};
   std::uint32_t most = 0;
   bool strays = false;  ///< those that MarkStrays has marked, instead of the others
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> ids{};
+    bool more = false;
+  };
 };
 
-/// Entities whose next reminder is due soon, by its time and their id. `upto` is the time of the last one.
+/// Entities whose next reminder is due soon, by its time and their id.
 struct FindDue {
   Partitions partitions{};
   std::uint64_t after_due = 0;
   std::string after{};
   std::uint32_t most = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> ids{};
+    bool more = false;
+    std::uint64_t last_due = 0;
+  };
 };
 
-/// Deletes a slice of what has expired. `number`: how many tombstones.
+/// Deletes a slice of what has expired.
 struct Purge {
   std::uint64_t tombstone_age = kRetention;
   std::uint64_t age = kRetention;  ///< of the rest
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::uint64_t tombstones = 0;
+    bool more = false;
+  };
 };
 inline constexpr std::uint32_t kPurgeSlice = 1'000;
 
 /// This tombstone is never purged: it keeps a static child stopped.
 struct KeepTombstone {
   Uid uid{};
+  using Answer = Status;
 };
 
 // -- for tools
@@ -255,6 +310,12 @@ struct ListEntities {
   std::string after{};
   std::uint32_t most = 0;
   bool with_records = false;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<Row> rows{};
+    bool more = false;
+    std::uint64_t now = 0;  ///< by the store's clock
+  };
 };
 
 /// Dead letters, or waiting and delayed messages, by partition, receiver and number.
@@ -263,6 +324,7 @@ struct ListMessages {
   std::string after_receiver{};
   std::uint64_t after_number = 0;
   std::uint32_t most = 0;
+  using Answer = ReadInbox::Answer;
 };
 
 /// The entries of all sets after this position, by set, table and key.
@@ -271,6 +333,12 @@ struct ListEntries {
   std::uint32_t table = 0;
   Bytes key{};
   std::uint32_t most = kEntriesPage;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<TableEntry> entries{};
+    std::vector<EntrySet> entry_sets{};  ///< their owners, in order
+    bool more = false;
+  };
 };
 
 /// Drops a message or a dead letter, or puts a dead letter at the end of its inbox. A waiting message that is
@@ -280,11 +348,20 @@ struct Resolve {
   bool retry = false;
   std::string receiver{};    ///< empty: any
   std::uint64_t number = 0;  ///< 0: any. With the receiver, it spares a search through all messages
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::string receiver{};
+  };
 };
 
 /// To the latest format. `taken`: nodes that are not `ready` have polled lately, and the answer names them.
 struct Upgrade {
   std::vector<NodeId> ready{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<NodeId> not_ready{};
+    std::string failure{};  ///< if it is `unknown`
+  };
 };
 
 /// All that an export has.
@@ -315,6 +392,10 @@ struct Contents {
 /// All or nothing. `taken`: the store has entities or messages, or a child with the id in the answer.
 struct Import {
   std::shared_ptr<const Contents> contents{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::string living_child{};
+  };
 };
 
 struct Totals {

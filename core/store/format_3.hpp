@@ -22,26 +22,37 @@ inline bool has_short_delay(const Message& message) {
   return message.delay != 0 && message.delay <= 2 * kWakeAhead;
 }
 
-/// Moves the delayed messages that are due to the ends of their inboxes, by due time and number. The answer's
-/// `ids` are their receivers. Unless `more` are due, its `number` is the time in µs until the next message is
-/// due, or 0 if that is longer than kWakeAhead.
+/// Moves the delayed messages that are due to the ends of their inboxes, by due time and number.
 struct DeliverDue {
   Partitions partitions{};
   std::uint32_t most = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> ids{};  ///< their receivers
+    bool more = false;
+    std::uint64_t next_in = 0;  ///< µs until the next message is due; 0 beyond kWakeAhead
+  };
 };
 
 /// Sets or clears the mark that hides a receiver from the ordinary poll. A living child is never marked, and
-/// its first claim clears the mark. A store may also clear it when the inbox changes. The answer's `ids` are
-/// the receivers whose mark has changed.
+/// its first claim clears the mark. A store may also clear it when the inbox changes.
 struct MarkStrays {
   std::vector<std::string> ids{};
   bool stray = true;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<std::string> ids{};  ///< the receivers whose mark has changed
+  };
 };
 
 /// The answer's `keys` are those among these keys of calls that the receiver has, in this order.
 struct ReadKeys {
   std::string id{};
   std::vector<KeyName> names{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<KeyRow> keys{};
+  };
 };
 
 /// The ids of the entities of a type after the id `after`. Both bounds are exclusive.
@@ -55,10 +66,14 @@ struct EntityRange {
 };
 
 /// Clears the dormant entities that were last saved `age` ago, and have no reminder, message or dead letter.
-/// The answer's `number` counts them. If there are `more` rows, `ids` has the last one that was examined.
 struct Expire {
   EntityRange range{};
   std::uint64_t age = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::uint64_t cleared = 0;
+    std::string next{};  ///< `after` of the next range; empty at the end
+  };
 };
 
 // -- reads for snapshots and queries
@@ -67,12 +82,22 @@ struct Expire {
 struct ListKeys {
   KeyRow after{};
   std::uint32_t most = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<KeyRow> keys{};
+    bool more = false;
+  };
 };
 
 /// All views after the one with this id, by partition and id.
 struct ListViews {
   std::string after{};
   std::uint32_t most = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<View> views{};
+    bool more = false;
+  };
 };
 
 /// The views of a type whose ids have the prefix, by id.
@@ -90,11 +115,11 @@ struct FindViews {
   /// The lowest id, and one above the highest. The second is empty if there is no prefix.
   std::string first() const { return std::max(prefix, after + '\x01'); }
   std::string end() const { return prefix.empty() ? prefix : prefix + "\U0010FFFF"; }
+  using Answer = ListViews::Answer;
 };
 
 /// The answer's `views` are the entities whose row has another shape, or the shape 0 if it is missing; they
-/// have no JSON. An entity whose record names this shape lacks its row on purpose. `number` counts the
-/// entities that were examined, and `more` and `ids` are as for Expire.
+/// have no JSON. An entity whose record names this shape lacks its row on purpose.
 struct FindOutdated {
   EntityRange range{};
   std::uint64_t shape = 0;
@@ -105,16 +130,25 @@ struct FindOutdated {
     for (int shift = 56; shift >= 0; shift -= 8) bytes += static_cast<char>(shape >> shift);
     return bytes;
   }
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<View> views{};
+    std::uint64_t examined = 0;
+    std::string next{};  ///< `after` of the next range; empty at the end
+  };
 };
 
 class Snapshot;
 
-/// Runs `run` on a connection and a thread that no save uses, and is never retried. `run` may throw. The
-/// answer is read with result_of_query().
+/// Runs `run` on a connection and a thread that no save uses, and is never retried. `run` may throw.
 struct Query {
   std::uint64_t token = 0;  ///< for who asks
   Duration patience{};
   std::function<Bytes(Snapshot&)> run{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    Result<Bytes> page = Bytes();
+  };
 };
 
 }  // namespace processhub::store

@@ -22,6 +22,10 @@ class Referee final : public MemoryTables {
 
   /// `now`: by the nodes' wall clock.
   Answer judge(const Request& request, Time now);
+  template <class R>
+  AnswerTo<R> judge(const R& request, Time now) {
+    return answer_to<R>(judge(Request(request), now));
+  }
   std::uint32_t format() const override { return format_; }
 
   const std::map<Uid, ChildRow>& rows() const { return rows_; }

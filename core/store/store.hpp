@@ -16,6 +16,7 @@
 #include <variant>
 #include <vector>
 
+#include "core/base/one_of.hpp"
 #include "core/store/format_2.hpp"
 #include "core/store/format_3.hpp"
 #include "core/store/spec_version.hpp"
@@ -25,19 +26,26 @@
 
 namespace processhub::store {
 
+/// Where a store has the row of a claim, so that saves need not search for it. Only that store reads it; one
+/// that is old or missing costs time and nothing else.
+struct Bookmark {
+  std::uint64_t row = 0;
+  std::uint64_t change = 0;
+};
+
 /// A worker of the child starts: from now on only its generation may save. The first claim makes the row.
 struct Claim {
   Uid uid{};
   std::string id{};
   std::shared_ptr<const Bytes> spec{};
   Generation generation{};
-};
-
-/// Where a store has the row of a claim, so that saves need not search for it. Only that store reads it; one
-/// that is old or missing costs time and nothing else.
-struct Bookmark {
-  std::uint64_t row = 0;
-  std::uint64_t change = 0;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    Generation latest{};  ///< if it is `outdated`
+    std::uint64_t revision = 0;
+    std::shared_ptr<const Bytes> record{};  ///< null: nothing has been saved
+    Bookmark bookmark{};
+  };
 };
 
 /// What the child is, whole. Later revisions of one generation take the place of earlier ones. A server that
@@ -48,6 +56,7 @@ struct Save {
   std::uint64_t revision = 0;
   std::shared_ptr<const Bytes> record{};
   Bookmark bookmark{};  ///< of the claim of this generation
+  using Answer = Verdict;
 };
 
 /// The child is removed for good. The mark that stays refuses whatever is still on its way, a first claim,
@@ -57,6 +66,21 @@ struct Erase {
   std::string id{};
   std::shared_ptr<const Bytes> spec{};
   bool only_if_unsaved = false;  ///< a child that has ever saved stays, and the outcome is `outdated`
+  using Answer = Status;
+};
+
+/// A request that the store keeps refusing while it takes others.
+struct Refused {
+  Uid uid{};
+  std::string id{};  ///< empty: the request does not name it
+  std::string why{};
+};
+
+/// A warning for `doctor`.
+struct Finding {
+  std::string code{};
+  std::string text{};
+  std::string advice{};
 };
 
 /// A node that has not polled for so many µs counts as gone.
@@ -68,21 +92,44 @@ struct Look {
   std::uint64_t since = 0;
   NodeId node{};
   bool counts = false;  ///< the answer has totals, if the store has format 2
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<Row> rows{};  ///< in the order of their changes
+    std::uint64_t upto = 0;   ///< `since` of the next poll
+    bool more = false;
+    std::vector<NodeId> alive{};          ///< the nodes that have polled within kAliveTime, in order
+    std::uint64_t server = 0;             ///< if it changes, the last confirmed writes may be lost
+    const char* risk = nullptr;           ///< why the store could lose confirmed writes, if known
+    std::chrono::microseconds slowest{};  ///< the longest batch since the previous poll
+    std::vector<Refused> refused{};
+    std::uint32_t format = 0;
+    std::optional<Totals> totals{};
+    std::vector<Finding> findings{};
+  };
 };
 
 /// The living children from this id on, with their records: some of them, in order.
 struct Read {
   std::string from{};
   std::uint32_t most = 1'000;
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::vector<Row> rows{};
+    bool more = false;
+  };
 };
 
 /// The first id that can follow `id`, because no id contains a control character. Empty for an empty one.
 inline std::string id_after(const std::string& id) { return id.empty() ? id : id + '\x01'; }
 
-/// Replaces the spec. `outdated`, with the stored version as the revision: see spec_version.hpp.
+/// Replaces the spec. For `outdated`, see spec_version.hpp.
 struct Edit {
   Uid uid{};
   std::shared_ptr<const Bytes> spec{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::uint64_t stored_version = 0;  ///< if it is `outdated`
+  };
 };
 
 /// The child goes on under another uid, with another spec: what is stored of it is the heir's.
@@ -90,6 +137,7 @@ struct Renew {
   Uid uid{};
   Uid heir{};
   std::shared_ptr<const Bytes> spec{};
+  using Answer = Status;
 };
 
 /// The record goes, the child stays: no life that there is may save any more, and the next one begins from
@@ -100,6 +148,7 @@ struct Reset {
   std::uint64_t epoch = 0;
   /// It is not sent later than this, and is answered `unknown`.
   std::chrono::steady_clock::time_point not_after = std::chrono::steady_clock::time_point::max();
+  using Answer = Verdict;
 };
 
 /// Small named texts that nodes need after a restart: crash marks and quorum votes. Names contain a slash.
@@ -107,6 +156,10 @@ using Notes = std::map<std::string, std::string>;
 
 struct ReadNotes {
   std::string prefix{};
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    Notes notes{};
+  };
 };
 
 /// Compare-and-set; the empty text stands for no note. `outdated`: the note is neither `expected` nor
@@ -115,6 +168,10 @@ struct PutNote {
   std::string name{};
   std::string value{};
   std::optional<std::string> expected{};  ///< none: replace whatever is there
+  struct Answer {
+    Outcome outcome = Outcome::done;
+    std::string stored{};  ///< if it is `outdated`
+  };
 };
 
 using Request =
@@ -145,81 +202,43 @@ inline bool is_about_notes(const Request& request) {
   return std::holds_alternative<ReadNotes>(request) || std::holds_alternative<PutNote>(request);
 }
 
-enum class Outcome : std::uint8_t {
-  done,
-  outdated,  ///< a later generation has claimed the child
-  erased,    ///< it was removed
-  taken,     ///< another child of that id lives
-  unknown,   ///< of a reset: there is none of that id
-  conflict,  ///< the store has lost what the request builds on
-  full,
-  /// From a backend to the queue: another session has locked the row. `ids` may name that session. Later
-  /// writes of the batch for the same child are not carried out either.
-  locked,
-  overloaded,  ///< from the queue: the store has not seen the request, whose patience has run out
+/// From a backend to the queue: another session has locked the row. Later writes of the batch for the same
+/// child are not carried out either.
+struct Locked {
+  static constexpr Outcome outcome = Outcome::locked;
+  std::string why = "it waits for a lock";
 };
 
-struct Row {
-  Uid uid{};
-  std::string id{};
-  std::shared_ptr<const Bytes> spec{};
-  Generation generation{};
-  bool erased = false;
-  // Of a read.
-  std::uint64_t revision = 0;
-  std::uint64_t saved = 0;  ///< when, by the calendar, in µs
-  std::shared_ptr<const Bytes> record{};
-};
+/// The answer to any request, on its way through a backend and the queue.
+using Answer =
+    OneOf<Status, Verdict, Locked, Claim::Answer, Look::Answer, Read::Answer, Edit::Answer, ReadNotes::Answer,
+          PutNote::Answer, Activate::Answer, ReadRevision::Answer, Release::Answer, KeepLease::Answer,
+          ReadInbox::Answer, ReadEntries::Answer, Send::Answer, FindReceivers::Answer, FindDue::Answer,
+          Purge::Answer, ListEntities::Answer, ListEntries::Answer, Resolve::Answer, Upgrade::Answer,
+          Import::Answer, DeliverDue::Answer, MarkStrays::Answer, ReadKeys::Answer, Expire::Answer,
+          ListKeys::Answer, ListViews::Answer, FindOutdated::Answer, Query::Answer>;
+template <class R>
+using AnswerTo = typename R::Answer;
 
-/// A request that the store keeps refusing while it takes others.
-struct Refused {
-  Uid uid{};
-  std::string id{};  ///< empty: the request does not name it
-  std::string why{};
-};
-
-/// A warning for `doctor`.
-struct Finding {
-  std::string code{};
-  std::string text{};
-  std::string advice{};
-};
-
-struct Answer {
-  Outcome outcome = Outcome::done;
-  Generation generation{};                ///< outdated: the latest one
-  std::uint64_t revision = 0;             ///< of a claim: that of the record
-  std::shared_ptr<const Bytes> record{};  ///< of a claim; null: nothing was saved yet
-  std::vector<Row> rows{};                ///< of a read; of a look, in the order of their changes …
-  std::uint64_t upto = 0;                 ///< … to be asked for next time
-  bool more = false;                      ///< there are more at once
-  std::vector<NodeId> alive{};            ///< of a look: nodes that asked lately, in order
-  std::uint64_t server = 0;    ///< of a look; another one than before may lack what that confirmed last
-  const char* risk = nullptr;  ///< of a look: why it could lose what it confirms; null: no reason is known
-  Bookmark bookmark{};         ///< of a claim
-  Notes notes{};
-  std::chrono::microseconds slowest{};  ///< of a look: the longest batch since the one before
-  std::vector<Refused> refused{};       ///< of a look
-  std::uint32_t format = 0;             ///< of a look
-  // See format_2.hpp.
-  std::optional<Totals> totals{};
-  std::uint64_t number = 0;
-  std::vector<std::string> ids{};
-  std::vector<Lease> leases{};
-  std::vector<Message> messages{};
-  std::vector<TableEntry> entries{};
-  std::vector<EntrySet> entry_sets{};  ///< of ListEntries: the owners of `entries`, in order
-  std::uint64_t now = 0;               ///< the store's clock, if the answer has messages or lists entities
-  std::vector<Finding> findings{};     ///< of a look
-  std::vector<KeyRow> keys{};
-  std::vector<View> views{};
-};
+inline Outcome outcome_of(const Answer& answer) {
+  return visit([](const auto& one) { return one.outcome; }, answer);
+}
+/// The answer with the type of its request. A mere Status is converted in place.
+template <class R>
+AnswerTo<R>& answer_to(Answer& answer) {
+  if (!holds_alternative<AnswerTo<R>>(answer)) answer = AnswerTo<R>{get<Status>(answer).outcome};
+  return get<AnswerTo<R>>(answer);
+}
+template <class R>
+AnswerTo<R> answer_to(Answer&& answer) {
+  return std::move(answer_to<R>(answer));
+}
 
 /// `done`: the edit replaces the stored spec, or has replaced it.
-inline Answer judge_edit(std::string_view edited, std::string_view stored) {
+inline Edit::Answer judge_edit(std::string_view edited, std::string_view stored) {
   const auto version = spec_version(edited);
   if (version == 0 || version > spec_version(stored) || edited == stored) return {};
-  return {.outcome = Outcome::outdated, .revision = spec_version(stored)};
+  return {Outcome::outdated, spec_version(stored)};
 }
 
 /// A connection that only reads. One thread at a time.
@@ -228,21 +247,16 @@ class Snapshot {
   virtual ~Snapshot() = default;
   /// Throws what goes wrong.
   virtual Answer read(const Request& request) = 0;
+  template <class R>
+  AnswerTo<R> read(const R& request) {
+    return answer_to<R>(read(Request(request)));
+  }
 };
 
-inline Answer answer_to_query(Result<Bytes> result) {
-  if (result) return {.record = std::make_shared<const Bytes>(std::move(*result))};
-  return {.number = static_cast<std::uint64_t>(result.error().code), .ids = {result.error().message}};
-}
-inline Result<Bytes> result_of_query(const Answer& answer) {
-  if (answer.record) return *answer.record;
-  return {static_cast<ErrorCode>(answer.number), answer.ids.at(0)};
-}
-
 /// The answer to `put`, given the note as it is stored. The store writes if the outcome is `done`.
-inline Answer compare_note(const PutNote& put, std::string stored) {
+inline PutNote::Answer compare_note(const PutNote& put, std::string stored) {
   if (!put.expected || stored == *put.expected || stored == put.value) return {};
-  return {.outcome = Outcome::outdated, .notes = {{put.name, std::move(stored)}}};
+  return {Outcome::outdated, std::move(stored)};
 }
 
 /// What it has to do.
@@ -266,7 +280,12 @@ class Store {
   virtual ~Store() = default;
   /// Any thread. `then` is called once, on a thread of the store, or never. Requests about one child are
   /// carried out in order.
-  virtual void ask(Request request, Then then) = 0;
+  virtual void ask_any(Request request, Then then) = 0;
+  template <class R, class F>
+  void ask(R request, F then) {
+    ask_any(std::move(request),
+            [then = std::move(then)](Answer&& any) { then(std::move(answer_to<R>(any))); });
+  }
   /// `overloaded` if such work would not be done within `patience`. Any thread; it takes no lock.
   virtual Result<void> admit(Work /*work*/, Duration /*patience*/) { return {}; }
   /// Nodes with different ones use different stores, and cannot be one cluster.

@@ -55,21 +55,21 @@ void Transactions::expire_leases(const std::vector<NodeId>& vouched) {
   std::erase_if(leases, [&](const auto& one) { return is_older(one.second, kLeaseTime); });
 }
 
-Answer Transactions::on(const KeepLease& keep) {
+KeepLease::Answer Transactions::on(const KeepLease& keep) {
   auto& leases = tables_.leases();
   for (const auto number : keep.end) leases.erase(number);
-  Answer answer;
+  KeepLease::Answer answer;
   if (keep.node) {
     const auto own = leases.find(keep.lease);
-    answer.number = own != leases.end() && own->second.node == keep.node ? keep.lease : draw();
-    leases.try_emplace(answer.number, Lease{answer.number, keep.node}).first->second.renewed = now_;
+    answer.lease = own != leases.end() && own->second.node == keep.node ? keep.lease : draw();
+    leases.try_emplace(answer.lease, Lease{answer.lease, keep.node}).first->second.renewed = now_;
   }
   expire_leases(keep.vouched);
   for (const auto& [number, lease] : leases) answer.leases.push_back(lease);
   return answer;
 }
 
-Answer Transactions::on(const Activate& activate) {
+Activate::Answer Transactions::on(const Activate& activate) {
   const auto& by = activate.by;
   if (!passes_fence(by)) return {.outcome = Outcome::outdated};
   auto row = tables_.entity(by.id, true).value_or(EntityRow{.id = by.id, .empty_since = now_});
@@ -77,45 +77,40 @@ Answer Transactions::on(const Activate& activate) {
   if (is_own && row.activation > by.uid.counter) return {.outcome = Outcome::outdated};
   const auto holder = tables_.leases().find(row.lease);
   if (!is_own && holder != tables_.leases().end() && !mutated(Mutation::ignores_leases))
-    return {.outcome = Outcome::taken, .generation = {row.activation, 0, holder->second.node}};
+    return {.outcome = Outcome::taken, .holder = {row.activation, 0, holder->second.node}};
   row.lost = is_own ? row.lost && row.activation == by.uid.counter : row.lease != 0;
   row.lease = by.lease;
   row.activation = by.uid.counter;
-  Answer answer{.revision = row.revision, .record = std::exchange(row.record, nullptr), .more = row.lost};
-  answer.number = std::max(tables_.counter(Counter::forgotten), answer.record ? 0 : row.newest_call);
+  Activate::Answer answer{
+      .revision = row.revision, .record = std::exchange(row.record, nullptr), .was_holder_lost = row.lost};
+  answer.forgotten = std::max(tables_.counter(Counter::forgotten), answer.record ? 0 : row.newest_call);
   tables_.put_entity(row);
   return answer;
 }
 
-Answer Transactions::on(const Release& release) {
+Release::Answer Transactions::on(const Release& release) {
   if (auto row = passes_fence(release.by) ? held_row(release.by) : std::nullopt) {
     row->lease = 0;
     row->revision == 0 ? tables_.erase_entity(row->id) : tables_.put_entity(*row);
   }
-  return {.more = tables_.inbox_has(release.by.id, 1, false)};
+  return {.has_messages = tables_.inbox_has(release.by.id, 1, false)};
 }
 
-Answer Transactions::on(const ReadRevision& read) {
+ReadRevision::Answer Transactions::on(const ReadRevision& read) {
   const auto row = tables_.entity(read.id, false);
   return {.revision = row ? row->revision : 0};
 }
 
 // -- saves
 
-/// As for a Save. The answer has the row's revision.
-Answer Transactions::check_child(const Writer& by) {
-  const auto head = tables_.child_head(by.uid);
-  if (!head || head->generation < by.generation) return {.outcome = Outcome::erased};
-  if (by.generation < head->generation) return {.outcome = Outcome::outdated, .generation = head->generation};
-  return {.revision = head->revision};
-}
-
-Answer Transactions::on(const Commit& commit) {
+Commit::Answer Transactions::on(const Commit& commit) {
   const auto& [by, revision, changes] = commit;
   auto entity = by.is_entity() && passes_fence(by) ? held_row(by) : std::nullopt;
-  auto row = by.is_entity() ? Answer{.outcome = entity ? Outcome::done : Outcome::outdated} : check_child(by);
-  if (row.outcome != Outcome::done) return row;
-  const auto stored = entity ? entity->revision : row.revision;
+  const auto child = by.is_entity() ? std::nullopt : tables_.child_head(by.uid);
+  if (by.is_entity() && !entity) return {Outcome::outdated};
+  if (!entity && (!child || child->generation < by.generation)) return {Outcome::erased};
+  if (child && by.generation < child->generation) return {Outcome::outdated, child->generation};
+  const auto stored = entity ? entity->revision : child->revision;
   if (stored == revision) return {};
   const auto is_there = [&, &id = by.id](const TakenMessage& taken) {
     return tables_.has_message(id, taken);
@@ -163,20 +158,21 @@ void Transactions::write_entries(const std::string& owner, bool of_entity,
   for (const auto& entry : entries) tables_.put_entry(set, entry);
 }
 
-Answer Transactions::on(const ReadEntries& read) {
+ReadEntries::Answer Transactions::on(const ReadEntries& read) {
   const auto& by = read.by;
-  if (by.is_entity() ? !held_row(by) : check_child(by).outcome != Outcome::done)
+  const auto child = by.is_entity() ? std::nullopt : tables_.child_head(by.uid);
+  if (by.is_entity() ? !held_row(by) : !child || child->generation != by.generation)
     return {.outcome = Outcome::outdated};
   PageLimit page(kEntriesPage);
-  Answer answer;
+  ReadEntries::Answer answer;
   answer.entries = tables_.entries({tables_.entry_set_of(by.id, by.is_entity()), read.table, read.key}, page);
   answer.more = page.more();
   return answer;
 }
 
-Answer Transactions::on(const ListEntries& list) {
+ListEntries::Answer Transactions::on(const ListEntries& list) {
   PageLimit page(list.most);
-  Answer answer;
+  ListEntries::Answer answer;
   for (auto set = tables_.next_entry_set(list.set); set && !page.more();
        set = tables_.next_entry_set(set->number + 1)) {
     auto entries = tables_.entries(set->number == list.set ? list : ListEntries{set->number}, page);
@@ -206,9 +202,9 @@ void Transactions::enqueue(Message message) {
   append(Box::delayed, std::move(message));
 }
 
-Answer Transactions::on(const DeliverDue& deliver) {
+DeliverDue::Answer Transactions::on(const DeliverDue& deliver) {
   if (!has_format_3()) return {};
-  Answer answer;
+  DeliverDue::Answer answer;
   std::set<std::string> receivers;
   PageLimit page(deliver.most);
   for (const auto& [due, number, receiver] :
@@ -226,23 +222,23 @@ Answer Transactions::on(const DeliverDue& deliver) {
   answer.ids.assign(receivers.begin(), receivers.end());
   if ((answer.more = page.more())) return answer;
   for (const auto& next : tables_.due_messages(*deliver.partitions, now_ + kWakeAhead, 1))
-    answer.number = next.due - now_;
+    answer.next_in = next.due - now_;
   return answer;
 }
 
-Answer Transactions::on(const ReadInbox& read) {
+ReadInbox::Answer Transactions::on(const ReadInbox& read) {
   PageLimit page(kInboxPage);
-  Answer answer{.now = now_};
+  ReadInbox::Answer answer{.now = now_};
   answer.messages = tables_.messages(Box::waiting, read.id, 0, true, page);
   answer.more = page.more();
   return answer;
 }
 
-Answer Transactions::on(const Send& send) {
+Send::Answer Transactions::on(const Send& send) {
   if (send.message->key && !has_format_3()) return {.outcome = Outcome::conflict};
   if (tables_.has_send(send) && !mutated(Mutation::sends_twice)) return {};
   if (const auto key = check_key(*send.message); key != KeyUse::first)
-    return key == KeyUse::reused ? Answer{.outcome = Outcome::taken} : Answer{.more = true};
+    return key == KeyUse::reused ? Send::Answer{.outcome = Outcome::taken} : Send::Answer{.is_repeat = true};
   if (send.number < tables_.settled_of(send.caller) || send.number <= tables_.counter(Counter::forgotten))
     return {.outcome = Outcome::unknown};
   if (tables_.inbox_has(send.message->receiver, send.inbox_limit, send.message->delay != 0))
@@ -262,7 +258,7 @@ std::optional<Message> Transactions::message_at(Box box, const std::string& rece
   return std::move(found[0]);
 }
 
-Answer Transactions::on(const Postpone& postpone) {
+Postpone::Answer Transactions::on(const Postpone& postpone) {
   auto found = message_at(Box::waiting, postpone.id, postpone.message);
   if (!found || found->attempts > postpone.attempts) return {};
   auto& message = *found;
@@ -274,13 +270,13 @@ Answer Transactions::on(const Postpone& postpone) {
   return {};
 }
 
-Answer Transactions::on(const Resolve& resolve) {
+Resolve::Answer Transactions::on(const Resolve& resolve) {
   for (const auto box : {Box::dead, Box::waiting, Box::delayed}) {
     if (box == Box::delayed && !has_format_3()) break;
     auto message = resolve.number != 0 ? message_at(box, resolve.receiver, {resolve.number, resolve.tag})
                                        : tables_.find_message(box, resolve.tag);
     if (!message || (!resolve.receiver.empty() && resolve.receiver != message->receiver)) continue;
-    Answer answer{.ids = {message->receiver}};
+    Resolve::Answer answer{.receiver = message->receiver};
     if (!resolve.retry || box == Box::dead) tables_.erase_message(box, message->receiver, message->number);
     if (const auto to = resolve.retry ? std::nullopt : SentOrigin::parse(message->origin).reply_to)
       append(Box::waiting, {to->id, 0, std::string(kDroppedTag) + message->tag, std::string(kAnswerMessage),
@@ -297,8 +293,8 @@ Answer Transactions::on(const Resolve& resolve) {
 }
 
 /// The merged page is full no later than the page of either table, so it skips no message.
-Answer Transactions::on(const ListMessages& list) {
-  Answer answer{.now = now_};
+ListMessages::Answer Transactions::on(const ListMessages& list) {
+  ListMessages::Answer answer{.now = now_};
   std::vector<Message> found;
   const auto read = [&](Box box) {
     PageLimit page(list.most);
@@ -321,9 +317,9 @@ Answer Transactions::on(const ListMessages& list) {
 // -- polls
 
 /// One probe for each receiver, and one for each run of partitions that is skipped.
-Answer Transactions::on(const FindReceivers& find) {
+FindReceivers::Answer Transactions::on(const FindReceivers& find) {
   if (find.strays && !has_format_3()) return {};
-  Answer answer;
+  FindReceivers::Answer answer;
   Tables::Place after{find.after.empty() ? 0 : partition_of(find.after), find.after};
   while (auto next = tables_.next_receiver(after, find.strays)) {
     const auto selected = find.partitions->find('1', next->first);
@@ -339,19 +335,19 @@ Answer Transactions::on(const FindReceivers& find) {
   return answer;
 }
 
-Answer Transactions::on(const MarkStrays& mark) {
+MarkStrays::Answer Transactions::on(const MarkStrays& mark) {
   if (!has_format_3()) return {};
-  Answer answer;
+  MarkStrays::Answer answer;
   for (const auto& id : mark.ids)
     if (!(mark.stray && tables_.has_living_child(id)) && tables_.mark_stray(id, mark.stray))
       answer.ids.push_back(id);
   return answer;
 }
 
-Answer Transactions::on(const FindDue& find) {
-  Answer answer;
+FindDue::Answer Transactions::on(const FindDue& find) {
+  FindDue::Answer answer;
   for (auto& row : tables_.due_entities(find, node_now_ + kWakeAhead)) {
-    answer.upto = row.due;
+    answer.last_due = row.due;
     answer.ids.push_back(std::move(row.id));
   }
   answer.more = answer.ids.size() == find.most;
@@ -366,9 +362,9 @@ void Transactions::forget_calls(std::uint64_t up_to) {
   forgotten = std::max(forgotten, std::min(up_to, node_now_));
 }
 
-Answer Transactions::on(const Purge& purge) {
-  Answer answer;
-  answer.number = tables_.purge_tombstones(ago(purge.tombstone_age));
+Purge::Answer Transactions::on(const Purge& purge) {
+  Purge::Answer answer;
+  answer.tombstones = tables_.purge_tombstones(ago(purge.tombstone_age));
   const auto entities = tables_.empty_entities(ago(purge.age), kPurgeSlice);
   for (const auto& row : entities) {
     forget_calls(row.newest_call);
@@ -376,22 +372,22 @@ Answer Transactions::on(const Purge& purge) {
   }
   const auto sends = tables_.purge_sends(ago(purge.age));
   for (const auto number : sends) forget_calls(number);
-  answer.more = tables_.purge_entries() || answer.number == kPurgeSlice || entities.size() == kPurgeSlice ||
-                sends.size() == kPurgeSlice;
+  answer.more = tables_.purge_entries() || answer.tombstones == kPurgeSlice ||
+                entities.size() == kPurgeSlice || sends.size() == kPurgeSlice;
   if (has_format_3() && tables_.purge_keys(now_) == kPurgedKeys) answer.more = true;
   return answer;
 }
 
-Answer Transactions::on(const KeepTombstone& keep) {
+KeepTombstone::Answer Transactions::on(const KeepTombstone& keep) {
   tables_.keep_tombstone(keep.uid);
   return {};
 }
 
 // -- tools
 
-Answer Transactions::on(const ListEntities& list) {
+ListEntities::Answer Transactions::on(const ListEntities& list) {
   PageLimit page(list.most);
-  Answer answer{.now = now_};
+  ListEntities::Answer answer{.now = now_};
   const auto from = std::max(list.prefix, id_after(list.after));
   for (auto& row : tables_.entities(from, list, page)) {
     const auto holder = tables_.leases().find(row.lease);
@@ -403,15 +399,14 @@ Answer Transactions::on(const ListEntities& list) {
   return answer;
 }
 
-Answer Transactions::on(const Import& import) {
+Import::Answer Transactions::on(const Import& import) {
   const auto& contents = *import.contents;
   if (contents.needs_format_3() && !has_format_3()) return {.outcome = Outcome::conflict};
   if (tables_.counter(Counter::import) == contents.name) return {};
   if (const auto has = totals(); tables_.has_entities() || has.messages + has.dead_letters + has.delayed != 0)
     return {.outcome = Outcome::taken};
   for (const auto& owner : contents.owners)
-    if (owner.uid && tables_.has_living_child(owner.id))
-      return {.outcome = Outcome::taken, .ids = {owner.id}};
+    if (owner.uid && tables_.has_living_child(owner.id)) return {Outcome::taken, owner.id};
   tables_.counter(Counter::import) = contents.name;
   for (const auto& owner : contents.owners) {
     if (owner.uid)

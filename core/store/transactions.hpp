@@ -16,45 +16,45 @@ class Transactions {
       : tables_(tables), now_(now), node_now_(node_now) {}
 
   Totals totals();
-  Answer on(const Commit& commit);
-  Answer on(const Activate& activate);
-  Answer on(const Release& release);
-  Answer on(const ReadRevision& read);
-  Answer on(const KeepLease& keep);
-  Answer on(const ReadInbox& read);
-  Answer on(const ReadEntries& read);
-  Answer on(const Send& send);
-  Answer on(const Postpone& postpone);
-  Answer on(const FindReceivers& find);
-  Answer on(const FindDue& find);
-  Answer on(const Purge& purge);
-  Answer on(const KeepTombstone& keep);
-  Answer on(const ListEntities& list);
-  Answer on(const ListMessages& list);
-  Answer on(const ListEntries& list);
-  Answer on(const Resolve& resolve);
-  Answer on(const Import& import);
-  Answer on(const DeliverDue& deliver);
-  Answer on(const MarkStrays& mark);
+  Commit::Answer on(const Commit& commit);
+  Activate::Answer on(const Activate& activate);
+  Release::Answer on(const Release& release);
+  ReadRevision::Answer on(const ReadRevision& read);
+  KeepLease::Answer on(const KeepLease& keep);
+  ReadInbox::Answer on(const ReadInbox& read);
+  ReadEntries::Answer on(const ReadEntries& read);
+  Send::Answer on(const Send& send);
+  Postpone::Answer on(const Postpone& postpone);
+  FindReceivers::Answer on(const FindReceivers& find);
+  FindDue::Answer on(const FindDue& find);
+  Purge::Answer on(const Purge& purge);
+  KeepTombstone::Answer on(const KeepTombstone& keep);
+  ListEntities::Answer on(const ListEntities& list);
+  ListMessages::Answer on(const ListMessages& list);
+  ListEntries::Answer on(const ListEntries& list);
+  Resolve::Answer on(const Resolve& resolve);
+  Import::Answer on(const Import& import);
+  DeliverDue::Answer on(const DeliverDue& deliver);
+  MarkStrays::Answer on(const MarkStrays& mark);
   // transactions_format_3.cpp
-  Answer on(const ReadKeys& read);
-  Answer on(const ListKeys& list);
-  Answer on(const ListViews& list) { return page_of_views(list); }
-  Answer on(const FindViews& find) { return page_of_views(find); }
-  Answer on(const FindOutdated& find);
-  Answer on(const Expire& expire);
+  ReadKeys::Answer on(const ReadKeys& read);
+  ListKeys::Answer on(const ListKeys& list);
+  ListViews::Answer on(const ListViews& list) { return page_of_views(list); }
+  FindViews::Answer on(const FindViews& find) { return page_of_views(find); }
+  FindOutdated::Answer on(const FindOutdated& find);
+  Expire::Answer on(const Expire& expire);
 
  private:
   KeyUse check_key(const Message& message);
   void send_with_commit(Message message);
   void write_keys_and_view(const Commit& commit);
-  std::vector<EntityRow> examine(const EntityRange& range, Answer& answer);
+  std::vector<EntityRow> examine(const EntityRange& range, std::string& next);
   bool is_awaited(const EntityRow& row);
   template <class Read>
-  Answer page_of_views(const Read& read) {
+  ListViews::Answer page_of_views(const Read& read) {
     if (!has_format_3()) return {};
     PageLimit page(read.most);
-    Answer answer{.views = tables_.views(read, page)};
+    ListViews::Answer answer{.views = tables_.views(read, page)};
     answer.more = page.more();
     return answer;
   }
@@ -62,7 +62,6 @@ class Transactions {
   void expire_leases(const std::vector<NodeId>& vouched);
   bool passes_fence(const Writer& by);
   std::optional<EntityRow> held_row(const Writer& by);
-  Answer check_child(const Writer& by);
   void save_entity(EntityRow row, std::uint64_t revision, const Changes& changes);
   void write_entries(const std::string& owner, bool of_entity, const std::vector<TableEntry>& entries);
   std::optional<Message> message_at(Box box, const std::string& receiver, const TakenMessage& which);

@@ -4,18 +4,18 @@
 namespace processhub::store {
 
 /// A key counts until it is purged, also after its expiry.
-Answer Transactions::on(const ReadKeys& read) {
+ReadKeys::Answer Transactions::on(const ReadKeys& read) {
   if (!has_format_3()) return {};
-  Answer answer;
+  ReadKeys::Answer answer;
   for (const auto& name : read.names)
     if (auto row = tables_.key(read.id, false, name)) answer.keys.push_back(std::move(*row));
   return answer;
 }
 
-Answer Transactions::on(const ListKeys& list) {
+ListKeys::Answer Transactions::on(const ListKeys& list) {
   if (!has_format_3()) return {};
   PageLimit page(list.most);
-  Answer answer{.keys = tables_.keys(list.after, page)};
+  ListKeys::Answer answer{.keys = tables_.keys(list.after, page)};
   answer.more = page.more();
   return answer;
 }
@@ -45,19 +45,18 @@ void Transactions::write_keys_and_view(const Commit& commit) {
     view->json.empty() ? tables_.erase_view(view->id) : tables_.put_view(*view, commit.revision);
 }
 
-std::vector<EntityRow> Transactions::examine(const EntityRange& range, Answer& answer) {
+std::vector<EntityRow> Transactions::examine(const EntityRange& range, std::string& next) {
   if (!has_format_3()) return {};
   PageLimit page(range.most);
   auto rows = tables_.entities(id_after(range.low()), {.prefix = range.type + '/'}, page);
-  answer.more = !rows.empty() && rows.size() == range.most;
-  if (answer.more) answer.ids = {rows.back().id};
+  if (!rows.empty() && rows.size() == range.most) next = rows.back().id;
   return rows;
 }
 
-Answer Transactions::on(const FindOutdated& find) {
-  Answer answer;
-  for (auto& row : examine(find.range, answer)) {
-    ++answer.number;
+FindOutdated::Answer Transactions::on(const FindOutdated& find) {
+  FindOutdated::Answer answer;
+  for (auto& row : examine(find.range, answer.next)) {
+    ++answer.examined;
     const auto shape = tables_.view_shape(row.id);
     const bool is_current =
         shape != 0 ? shape == find.shape
@@ -75,9 +74,9 @@ bool Transactions::is_awaited(const EntityRow& row) {
 
 /// The row stays until it is purged, so that a late retry of a call does not begin a new entity. Release 0.2
 /// did not write the number of the newest call, which is about the time of that call.
-Answer Transactions::on(const Expire& expire) {
-  Answer answer;
-  for (auto& row : examine(expire.range, answer)) {
+Expire::Answer Transactions::on(const Expire& expire) {
+  Expire::Answer answer;
+  for (auto& row : examine(expire.range, answer.next)) {
     if (row.saved > ago(expire.age) || is_awaited(row)) continue;
     row.empty_since = now_;
     if (row.newest_call == 0) row.newest_call = node_now_ - std::min(node_now_, now_ - row.saved);
@@ -85,7 +84,7 @@ Answer Transactions::on(const Expire& expire) {
     tables_.drop_entry_set(row.id, true);
     tables_.erase_view(row.id);
     --tables_.counter(Counter::entities);
-    ++answer.number;
+    ++answer.cleared;
   }
   return answer;
 }

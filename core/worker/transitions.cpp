@@ -467,7 +467,7 @@ void announce_down(WorkerCell& cell, Ending ending) {
   if (ending.exit == protocol::WorkerExit::displaced) {
     PH_CHECK(durable != nullptr && durable->saves.refusal() != nullptr);
     down.outcome = durable->saves.refusal()->outcome;
-    down.latest = durable->saves.refusal()->generation;
+    down.latest = durable->saves.refusal()->latest;
   }
   cell.engine().notify(std::move(down));
 }

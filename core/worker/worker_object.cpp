@@ -129,17 +129,13 @@ void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
   durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits);
   durable_->cause = start.cause;
   durable_->saves.now = wall_clock();
-  const auto report = [this](store::Request stored) {
-    with_node([&](WorkerEvents& node) {
-      node.on_event(protocol::event::StoreAnswered{std::move(stored), {}});
-    });
+  durable_->saves.report = [this](protocol::event::Saved saved) {
+    with_node([&](WorkerEvents& node) { node.on_event(std::move(saved)); });
   };
   durable_->ring = [this](const std::string& receiver) {
     const DurableLife::Turn not_held(nullptr);
     with_node([&](WorkerEvents& node) { node.cast_from_worker(receiver, kDoorbell, {}, {}); });
   };
-  if (start.tells_saves) durable_->saves.report = report;
-  durable_->saves.report_short_delays = report;
   if (setup().view == nullptr || follows()) return;
   const auto encode_view = [this] {
     const InPlace viewing("view()");

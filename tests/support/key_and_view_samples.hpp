@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "tests/support/answer_text.hpp"
 #include "tests/support/store_histories.hpp"
 
 namespace processhub::store {
@@ -16,7 +17,6 @@ namespace processhub::store {
 class KeyAndViewSamples {
  public:
   static constexpr std::uint64_t kShape = (std::uint64_t{1} << 62U) + 0x5c00;
-  static constexpr std::uint64_t kFarExpiry = std::uint64_t{1} << 61U;
 
   explicit KeyAndViewSamples(std::uint32_t seed) : random_(seed) {}
 
@@ -72,16 +72,6 @@ class KeyAndViewSamples {
   }
 
   /// PostgreSQL writes JSON in its own way, and an expiry that was not imported depends on the store's clock.
-  static void write(std::ostream& out, const Answer& answer) {
-    for (const auto& [receiver, of_send, key, expires] : answer.keys)
-      out << " key " << receiver << ' ' << of_send << ' ' << key.name.caller << ' ' << key.name.key << ' '
-          << key.request << ' ' << static_cast<int>(key.outcome) << ' ' << key.answer << ' '
-          << (expires >= kFarExpiry ? expires : 0);
-    for (const auto& view : answer.views)
-      out << " view " << view.id << ' ' << view.type << ' ' << view.shape << ' '
-          << (view.json.empty() ? "" : nlohmann::json::parse(view.json).dump());
-  }
-
  private:
   static inline const std::vector<std::string> kTypes{"e", "f", "g", "g"};
   static inline const std::vector<KeyName> kNames{{"token:ü'", "a"},

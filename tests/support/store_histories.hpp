@@ -11,6 +11,7 @@
 
 #include "core/store/backend.hpp"
 #include "core/store/referee.hpp"
+#include "tests/support/answer_text.hpp"
 
 namespace processhub::store {
 
@@ -64,10 +65,22 @@ class Histories {
   std::mt19937 random_{7};
 };
 
-inline std::string text(const std::shared_ptr<const Bytes>& bytes) { return bytes ? *bytes : "none"; }
+/// Asks a store, and returns the answer with the type of the request.
+struct Ask {
+  template <class R>
+  AnswerTo<R> operator()(const R& request) const {
+    return answer_to<R>(any(request));
+  }
 
-template <class Ask>
-void check_conditional_erasure(const Ask& ask) {
+  std::function<Answer(const Request&)> any;
+};
+
+template <class R>
+AnswerTo<R> ask(Backend& backend, const R& request) {
+  return answer_to<R>(std::move(backend.carry_out({request}).value().at(0)));
+}
+
+inline void check_conditional_erasure(const Ask& ask) {
   ask(claim(1, "saved", gen(1)));
   ask(Save{uid(1), gen(1), 1, bytes("one")});
   CHECK(ask(Erase{uid(1), "saved", bytes("spec"), true}).outcome == Outcome::outdated);
@@ -93,23 +106,11 @@ inline void check_histories(Backend& backend, int rounds, std::uint64_t children
     for (std::size_t i = 0; i < batch.size(); ++i) {
       const auto wanted = referee.judge(batch[i], Time(0));
       const auto& got = answers->at(i);
-      if (const auto* claim = std::get_if<Claim>(&batch[i]); claim != nullptr && got.outcome == Outcome::done)
-        bookmarks[{claim->uid, claim->generation}] = got.bookmark;
+      if (const auto* claim = std::get_if<Claim>(&batch[i]);
+          claim != nullptr && outcome_of(got) == Outcome::done)
+        bookmarks[{claim->uid, claim->generation}] = get<Claim::Answer>(got).bookmark;
       INFO("round " << round << ", request " << i << " of kind " << batch[i].index());
-      REQUIRE(static_cast<int>(got.outcome) == static_cast<int>(wanted.outcome));
-      REQUIRE(got.generation == wanted.generation);
-      REQUIRE(got.revision == wanted.revision);
-      REQUIRE(text(got.record) == text(wanted.record));
-      REQUIRE(got.upto == wanted.upto);
-      REQUIRE(got.more == wanted.more);
-      REQUIRE(got.notes == wanted.notes);
-      REQUIRE(got.rows.size() == wanted.rows.size());
-      for (std::size_t r = 0; r < got.rows.size(); ++r) {
-        REQUIRE(got.rows[r].uid == wanted.rows[r].uid);
-        REQUIRE(got.rows[r].generation == wanted.rows[r].generation);
-        REQUIRE(text(got.rows[r].spec) == text(wanted.rows[r].spec));
-        REQUIRE(text(got.rows[r].record) == text(wanted.rows[r].record));
-      }
+      REQUIRE(answer_text(batch[i], got) == answer_text(batch[i], wanted));
     }
   }
 }

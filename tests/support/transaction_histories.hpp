@@ -78,11 +78,11 @@ class TransactionHistory {
   std::string expire_imported() {
     said_.str({});
     auto& node = nodes_[0];
-    node.lease = carry_out_({KeepLease{node.id}}).at(0).number;
+    node.lease = ask_(KeepLease{node.id}).lease;
     for (const auto& request :
          std::vector<Request>{Expire{{"g"}}, ListKeys{.most = 999}, ListViews{.most = 999}})
       play(node, {request});
-    said_ << (carry_out_({claim_or_activate(node, "g/1")}).at(0).number > kRetention);
+    said_ << (ask_(std::get<Activate>(claim_or_activate(node, "g/1"))).forgotten > kRetention);
     return said_.str();
   }
   /// The rare cases of keys and views that have occurred.
@@ -142,10 +142,10 @@ class TransactionHistory {
     // Only the backend's clock runs, so a lease that expires there would not expire in the referee.
     for (const auto& other : nodes_) keep.vouched.push_back(other.id);
     if (below(2) == 0) keep.end.push_back(nodes_.at(below(2)).lease);
-    const auto answer = carry_out_({keep}).at(0);
-    said_ << "lease kept " << (answer.number == node.lease) << ", of";
+    const auto answer = ask_(keep);
+    said_ << "lease kept " << (answer.lease == node.lease) << ", of";
     for (const auto& lease : answer.leases) said_ << ' ' << lease.node.str();
-    node.lease = answer.number;
+    node.lease = answer.lease;
   }
 
   /// No mark outlasts this step, because a store may clear it when the inbox changes.
@@ -164,7 +164,7 @@ class TransactionHistory {
     std::map<std::string, std::string> by_owner;
     ListEntries list{.most = 1 + below(8)};
     for (bool more = true; more;) {
-      const auto page = carry_out_({list}).at(0);
+      const auto page = ask_(list);
       said_ << " page of " << page.entries.size();
       std::size_t at = 0;
       for (const auto& set : page.entry_sets) {
@@ -303,16 +303,18 @@ class TransactionHistory {
   void play(Node& node, std::vector<Request> batch) {
     const auto number = below(15) == 0 ? node.batch - 2 : ++node.batch;
     for (auto& request : batch) stamp(request, number);
-    const auto answers = carry_out_(batch);
+    auto answers = carry_out_(batch);
     for (std::size_t at = 0; at < batch.size(); ++at) {
-      std::visit([&](const auto& request) { learn(node, request, answers.at(at)); }, batch[at]);
-      said_ << "\nkind " << batch[at].index();
-      write(answers.at(at), batch[at]);
+      std::visit([&]<class R>(const R& request) { learn(node, request, answer_to<R>(answers.at(at))); },
+                 batch[at]);
+      said_ << "\nkind " << batch[at].index() << ": " << answer_text(batch[at], answers[at]);
     }
   }
 
   template <class R>
-  static void learn(Node& node, const R& request, const Answer& answer) {
+  void learn(Node& node, const R& request, const AnswerTo<R>& answer) {
+    ++outcomes_[answer.outcome];
+    note_case<R>(answer);
     if (answer.outcome != Outcome::done) return;
     if constexpr (std::is_same_v<R, Activate>) node.held.at(request.by.id).revision = answer.revision;
     if constexpr (std::is_same_v<R, Commit>) node.held.at(request.by.id).revision = request.revision;
@@ -320,47 +322,28 @@ class TransactionHistory {
       const auto held = node.held.find(request.id);
       if (held == node.held.end()) return;
       if constexpr (std::is_same_v<R, Claim>) held->second.revision = answer.revision;
-      held->second.page = answer.messages;
+      held->second.page.clear();
+      if constexpr (std::is_same_v<R, ReadInbox>) held->second.page = answer.messages;
     }
   }
 
-  void note_case(const Answer& answer, const Request& request) {
-    if (std::holds_alternative<Send>(request) && answer.more) cases_.insert("repeated send");
-    if (std::holds_alternative<Send>(request) && answer.outcome == Outcome::taken)
-      cases_.insert("reused key");
-    if (std::holds_alternative<ReadKeys>(request) && !answer.keys.empty()) cases_.insert("known key");
-    if (std::holds_alternative<Expire>(request) && answer.number != 0) cases_.insert("expiry");
-    if (std::holds_alternative<FindViews>(request) && !answer.views.empty()) cases_.insert("found view");
-    if (std::holds_alternative<FindOutdated>(request) && !answer.views.empty())
-      cases_.insert("outdated view");
-    for (const auto& message : answer.messages)
-      if (message.error.starts_with(kKeyReused)) cases_.insert("dead letter");
-  }
-
-  void write(const Answer& answer, const Request& request) {
-    ++outcomes_[answer.outcome];
-    note_case(answer, request);
-    said_ << ": " << static_cast<int>(answer.outcome) << ' ' << answer.generation.str() << " revision "
-          << answer.revision << ' ' << text(answer.record) << " more " << answer.more << " upto "
-          << answer.upto;
-    if (!answer.record || !std::holds_alternative<Activate>(request)) said_ << " number " << answer.number;
-    for (const auto& id : answer.ids) said_ << ' ' << id;
-    for (const auto& row : answer.rows)
-      said_ << " row " << row.id << ' ' << row.generation.str() << ' ' << row.revision << ' '
-            << text(row.record);
-    for (const auto& m : answer.messages)
-      said_ << " message " << m.receiver << ' ' << m.name << ' ' << m.body.size() << ' ' << m.delay << ' '
-            << m.attempts << ' ' << m.retry_at << ' ' << m.error << ' ' << m.tag << ' ' << m.origin;
-    for (const auto& e : answer.entries)
-      said_ << " entry " << e.table << ' ' << e.key << ' ' << e.value.value();
-    KeyAndViewSamples::write(said_, answer);
-    if (const auto& totals = answer.totals)
-      said_ << " totals " << totals->entities << ' ' << totals->messages << ' ' << totals->dead_letters << ' '
-            << totals->reminders_due << ' ' << totals->delayed << ' ' << totals->delayed_due;
-    if (!answer.messages.empty()) said_ << " has the time " << (answer.now >= answer.messages[0].sent);
+  template <class R>
+  void note_case(const AnswerTo<R>& answer) {
+    [[maybe_unused]] const auto note = [this](bool has_occurred, const char* name) {
+      if (has_occurred) cases_.insert(name);
+    };
+    if constexpr (std::is_same_v<R, Send>) note(answer.is_repeat, "repeated send");
+    if constexpr (std::is_same_v<R, Send>) note(answer.outcome == Outcome::taken, "reused key");
+    if constexpr (std::is_same_v<R, ReadKeys>) note(!answer.keys.empty(), "known key");
+    if constexpr (std::is_same_v<R, Expire>) note(answer.cleared != 0, "expiry");
+    if constexpr (std::is_same_v<R, FindViews>) note(!answer.views.empty(), "found view");
+    if constexpr (std::is_same_v<R, FindOutdated>) note(!answer.views.empty(), "outdated view");
+    if constexpr (requires { answer.messages; })
+      for (const auto& message : answer.messages) note(message.error.starts_with(kKeyReused), "dead letter");
   }
 
   const CarryOut carry_out_;
+  const Ask ask_{[this](const Request& request) { return carry_out_({request}).at(0); }};
   std::mt19937 random_;
   KeyAndViewSamples samples_;
   std::set<std::string> cases_{};
@@ -411,9 +394,9 @@ inline void check_transaction_histories(Backend& backend, int steps, std::uint32
 }
 
 /// Delayed messages enter the inbox before its receiver takes a stop. The store is new, and its clock runs.
-inline void check_late_stops(const std::function<Answer(const Request&)>& ask) {
+inline void check_late_stops(const Ask& ask) {
   const auto node = NodeId::of("a", 1);
-  const auto lease = ask(KeepLease{node}).number;
+  const auto lease = ask(KeepLease{node}).lease;
   const auto left_by_stop = [&](const std::string& id, std::uint64_t delay_of_stop, bool is_sent) {
     const Writer by{{node, 1}, id, {1, 0, node}, lease};
     ask(Activate{by});

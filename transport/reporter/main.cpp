@@ -71,7 +71,7 @@ void store_mark(const CrashContacts& contacts, const CrashMark& mark) {
   std::promise<void> stored;
   const auto store = store::open_store(contacts.notes, contacts.hub_id, not_stored);
   if (!store) return not_stored(store.error().message);
-  (*store)->ask(mark.note(), [&](const store::Answer&) { stored.set_value(); });
+  (*store)->ask(mark.note(), [&](const auto&) { stored.set_value(); });
   stored.get_future().wait();
 }
 

@@ -25,7 +25,7 @@ Concern concern_of(NodeId stranger, bool member) {
       "join, or give each its own store"};
 }
 
-std::vector<store::Finding> findings_of(const store::Answer& look) {
+std::vector<store::Finding> findings_of(const store::Look::Answer& look) {
   auto findings = look.findings;
   if (look.risk != nullptr)
     findings.push_back(
@@ -238,17 +238,18 @@ void Durables::on_edited(const Child& child) {
 
 /// The store may have a concurrent change, or one from before a full stop. A change whose request is still
 /// open then gets a higher version. Any other would undo changes that were confirmed after it.
-void Durables::on_edit_answered(const store::Edit& edit, const store::Answer& answer) {
+void Durables::on(const store::Edit& edit, const store::Edit::Answer& answer) {
   const auto sent = unanswered_.edits.extract(edit.uid);
   const auto* child = registry_.find(edit.uid);
   if (answer.outcome != store::Outcome::outdated || !sent || ctx_.now > sent.mapped() + kChangeTimeout ||
       child == nullptr || !child->spec || child->value->noted.version != store::spec_version(*edit.spec))
-    return;
+    return events_.on_edit_stored();
   auto value = *child->value;
-  value.noted.version = answer.revision + 1;
+  value.noted.version = answer.stored_version + 1;
   value.noted.writer = ctx_.self();
   registry_sync_.set_value(edit.uid, value);
   on_edited(*child);
+  events_.on_edit_stored();
 }
 
 bool Durables::lacks_store(NodeId member) const {
@@ -291,35 +292,25 @@ void Durables::judge_rivals(const Child& a, const Child& b) {
           store::Claim{child->uid, child->spec->spec.id, stored_spec(*child->spec), Generation()}});
 }
 
-void Durables::on(event::StoreAnswered& answered) {
-  if (const auto* renew = std::get_if<store::Renew>(&answered.request))
-    return on_renewed(*renew, answered.answer.outcome);
-  if (const auto* claim = std::get_if<store::Claim>(&answered.request)) {
-    const auto* child = registry_.find(claim->uid);
-    const bool lives = child != nullptr && child->spec;
-    if (lives && answered.answer.outcome == store::Outcome::taken) registry_sync_.remove_spec(claim->uid);
-    return;
-  }
-  if (const auto* erased = std::get_if<store::Erase>(&answered.request)) {
-    if (erased->only_if_unsaved) return on_withdrawn(erased->uid, answered.answer.outcome);
-    if (unanswered_.erasures.erase(erased->uid) != 0) events_.on_erase_answered(erased->uid);
-    return;
-  }
-  if (const auto* edit = std::get_if<store::Edit>(&answered.request)) {
-    on_edit_answered(*edit, answered.answer);
-    return events_.on_edit_stored();
-  }
-  if (std::holds_alternative<store::Look>(answered.request)) on_looked(answered.answer);
+void Durables::on(const store::Claim& claim, const store::Claim::Answer& answer) {
+  const auto* child = registry_.find(claim.uid);
+  if (child != nullptr && child->spec && answer.outcome == store::Outcome::taken)
+    registry_sync_.remove_spec(claim.uid);
+}
+
+void Durables::on(const store::Erase& erase, const store::Status& answer) {
+  if (erase.only_if_unsaved) return on_withdrawn(erase.uid, answer.outcome);
+  if (unanswered_.erasures.erase(erase.uid) != 0) events_.on_erase_answered(erase.uid);
 }
 
 /// Both are told together, so that few nodes see the id without a child.
-void Durables::on_renewed(const store::Renew& renew, store::Outcome outcome) {
+void Durables::on(const store::Renew& renew, const store::Status& answer) {
   registry_sync_.remove_spec(renew.uid);
-  if (outcome == store::Outcome::done && !registry_.seen().contains(renew.heir))
+  if (answer.outcome == store::Outcome::done && !registry_.seen().contains(renew.heir))
     registry_sync_.add_spec(read_spec(*renew.spec));
 }
 
-void Durables::on_looked(const store::Answer& news) {
+void Durables::on(const store::Look& /*look*/, const store::Look::Answer& news) {
   PH_CHECK(asked_at_ != kNever);
   constexpr Duration kSlowIsShown = std::chrono::seconds(5);
   const Duration took = std::max(ctx_.now - asked_at_, news.slowest);
@@ -380,7 +371,7 @@ void Durables::note_read(const store::Totals& totals) {
 }
 
 /// Who removed a child may have ended before the store knew of it: whoever meets it there sees to it.
-void Durables::take(const store::Answer& news) {
+void Durables::take(const store::Look::Answer& news) {
   alive_ = news.alive;
   see_strangers();
   std::vector<SpecPtr> fresh;

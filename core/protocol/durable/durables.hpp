@@ -118,7 +118,11 @@ class Durables {
   /// so on.
   bool is_elsewhere(const Child& child) const;
 
-  void on(event::StoreAnswered& answered);
+  void on(const store::Look& look, const store::Look::Answer& news);
+  void on(const store::Claim& claim, const store::Claim::Answer& answer);
+  void on(const store::Erase& erase, const store::Status& answer);
+  void on(const store::Renew& renew, const store::Status& answer);
+  void on(const store::Edit& edit, const store::Edit::Answer& answer);
   void tick();
   Time next_deadline() const;
 
@@ -137,11 +141,8 @@ class Durables {
   void note_refused(const std::vector<store::Refused>& refused);
   Concern refusal() const;
   void look();
-  void on_looked(const store::Answer& news);
-  void on_renewed(const store::Renew& renew, store::Outcome outcome);
-  void on_edit_answered(const store::Edit& edit, const store::Answer& answer);
   void on_withdrawn(const Uid& uid, store::Outcome outcome);
-  void take(const store::Answer& news);
+  void take(const store::Look::Answer& news);
   void see_strangers();
   void note_read(const store::Totals& totals);
   void see_claim(Child& child, const Generation& latest);

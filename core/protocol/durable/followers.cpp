@@ -12,7 +12,7 @@ namespace {
 bool runs_as(const Entry& e, Role role) { return e.role == role && e.state == InstanceState::running; }
 }  // namespace
 
-void Followers::on_saved(const store::Save& save) {
+void Followers::on_saved(const event::Saved& save) {
   const auto* child = registry_.find(save.uid);
   if (child == nullptr) return;
   const RecordSaved saved{save.uid, save.revision, save.record};
@@ -66,7 +66,7 @@ void Followers::ask_store(const std::string& id) {
   if (fresh) ctx_.emit(effect::AskStore{store::Read{id, 1}});
 }
 
-void Followers::on_read(const store::Read& read, const store::Answer& answer) {
+void Followers::on_read(const store::Read& read, const store::Read::Answer& answer) {
   for (const auto& row : answer.rows) on(RecordSaved{row.uid, row.revision, row.record});
   if (const auto was = reading_.extract(read.from); was && was.mapped()) ask_store(read.from);
 }

@@ -24,7 +24,7 @@ class Followers {
       : ctx_(context), registry_(registry), links_(links), supervisor_(supervisor) {}
 
   // -- where the active instance is
-  void on_saved(const store::Save& save);
+  void on_saved(const event::Saved& save);
   /// A passive instance may be new, or the active one.
   void on_child_changed(const Child& child);
   /// What was sent in an earlier session may be lost.
@@ -35,7 +35,7 @@ class Followers {
   // -- where a passive one is
   void on(const RecordSaved& saved);
   void on(const RecordsMissed& missed);
-  void on_read(const store::Read& read, const store::Answer& answer);
+  void on_read(const store::Read& read, const store::Read::Answer& answer);
 
  private:
   /// A longer one would hold up calls on the link.

@@ -237,7 +237,7 @@ void Activations::on_store_rewound() {
   end_durable_ones();
 }
 
-void Activations::on(const store::KeepLease& asked, const store::Answer& answer) {
+void Activations::on(const store::KeepLease& asked, const store::KeepLease::Answer& answer) {
   if (!leases_.on(asked, answer)) return;
   if (asked.lease != 0)
     ctx_.log(LogPart::children, LogLevel::warn,
@@ -246,7 +246,7 @@ void Activations::on(const store::KeepLease& asked, const store::Answer& answer)
   if (retry_due_ != kNever) retry_due_ = ctx_.now;
 }
 
-void Activations::on(const store::ReadRevision& read, const store::Answer& answer) {
+void Activations::on(const store::ReadRevision& read, const store::ReadRevision::Answer& answer) {
   if (answer.outcome == store::Outcome::done && answer.revision < read.confirmed)
     durables_.note_conflict(read.id);
 }

@@ -56,8 +56,8 @@ class Activations {
   void on_down(const LocalChild& child, const event::WorkerDown& down);
   void on_store_counted();
   void on_store_rewound();
-  void on(const store::KeepLease& asked, const store::Answer& answer);
-  void on(const store::ReadRevision& read, const store::Answer& answer);
+  void on(const store::KeepLease& asked, const store::KeepLease::Answer& answer);
+  void on(const store::ReadRevision& read, const store::ReadRevision::Answer& answer);
   LeaseKeeper& leases() { return leases_; }
   ActivationLimits& limits() { return limits_; }
   void tick();

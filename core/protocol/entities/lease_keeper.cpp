@@ -39,7 +39,7 @@ void LeaseKeeper::tick() {
   ctx_.emit(effect::AskStore{std::move(keep)});
 }
 
-bool LeaseKeeper::on(const store::KeepLease& asked, const store::Answer& answer) {
+bool LeaseKeeper::on(const store::KeepLease& asked, const store::KeepLease::Answer& answer) {
   // Exactly one renewal is in flight. Meanwhile the lease can be dropped, but not replaced.
   PH_CHECK(started_ && due_ == kNever);
   PH_CHECK(lease_ == asked.lease || lease_ == 0);
@@ -53,8 +53,8 @@ bool LeaseKeeper::on(const store::KeepLease& asked, const store::Answer& answer)
   due_ = hurries_ ? ctx_.now : ctx_.now + kRenewEvery;
   end_leases_of_lost_nodes();
   if (asked.lease != lease_) return false;  // dropped meanwhile
-  to_end_.erase(answer.number);             // a store that went back gives a number out again
-  return std::exchange(lease_, answer.number) != answer.number;
+  to_end_.erase(answer.lease);              // a store that went back gives a number out again
+  return std::exchange(lease_, answer.lease) != answer.lease;
 }
 
 /// It was a member, or a member is a later incarnation of it.

@@ -27,7 +27,7 @@ class LeaseKeeper {
   void on_member_up(NodeId node) { ended_.erase(node); }
   void on_member_gone() { end_leases_of_lost_nodes(); }
   /// True: it has another lease than before.
-  bool on(const store::KeepLease& asked, const store::Answer& answer);
+  bool on(const store::KeepLease& asked, const store::KeepLease::Answer& answer);
   void tick();
   Time next_deadline() const { return due_; }
 

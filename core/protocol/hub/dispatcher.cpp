@@ -90,40 +90,56 @@ void Dispatcher::on(event::RestartChild& e) {
   hub_.restarts.add(child->uid, e.token, child->durable());
 }
 
+namespace {
+
+template <class R, class... Kinds>
+concept IsOneOf = (std::is_same_v<R, Kinds> || ...);
+
+/// Gives an answer of the store to the part that has asked for it.
+template <class R>
+void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
+  if constexpr (IsOneOf<R, store::Look, store::Claim, store::Erase, store::Edit, store::Renew>) {
+    hub.durables.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::KeepLease, store::ReadRevision>) {
+    hub.activations.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays,
+                               store::DeliverDue>) {
+    hub.store_poll.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Expire>) {
+    hub.store_poll.expiry().on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Purge>) {
+    hub.store_poll.on_purged(answer);
+  } else if constexpr (IsOneOf<R, store::Read>) {
+    hub.followers.on_read(request, answer);
+  } else if constexpr (IsOneOf<R, store::ReadNotes>) {
+    hub.quarantine.on_read(answer.notes);
+  } else if constexpr (IsOneOf<R, store::PutNote>) {
+    hub.quorum.on_stored(request, answer);
+  } else if constexpr (IsOneOf<R, store::Query>) {
+    hub.calls.queries().on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Release>) {
+    if (answer.has_messages) hub.calls.ring(request.by.id);
+  } else if constexpr (IsOneOf<R, store::Send>) {
+    hub.calls.on_stored(request, answer);
+    if (answer.outcome != store::Outcome::done) return;
+    if (request.message->delay == 0 || hub.durables.format() < 3) hub.calls.ring(request.message->receiver);
+    hub.store_poll.delayed().on_stored(*request.message);
+  } else {
+    PH_CHECK((IsOneOf<R, store::KeepTombstone>));  // only workers and tools make the other requests
+  }
+}
+
+}  // namespace
+
 void Dispatcher::on(event::StoreAnswered& e) {
-  if (const auto* save = std::get_if<store::Save>(&e.request)) return hub_.followers.on_saved(*save);
-  if (const auto* read = std::get_if<store::Read>(&e.request)) return hub_.followers.on_read(*read, e.answer);
-  if (std::holds_alternative<store::ReadNotes>(e.request)) return hub_.quarantine.on_read(e.answer.notes);
-  if (const auto* put = std::get_if<store::PutNote>(&e.request)) return hub_.quorum.on_stored(*put, e.answer);
-  if (const auto* send = std::get_if<store::Send>(&e.request)) {
-    hub_.calls.on_stored(*send, e.answer);
-    if (e.answer.outcome != store::Outcome::done) return;
-    if (send->message->delay == 0 || hub_.durables.format() < 3) hub_.calls.ring(send->message->receiver);
-    return hub_.store_poll.delayed().on_stored(*send->message);
-  }
-  if (const auto* commit = std::get_if<store::Commit>(&e.request)) {
-    for (const auto& message : commit->changes->sent) hub_.store_poll.delayed().on_stored(message);
-    return;
-  }
-  if (const auto* keep = std::get_if<store::KeepLease>(&e.request))
-    return hub_.activations.on(*keep, e.answer);
-  if (const auto* read = std::get_if<store::ReadRevision>(&e.request))
-    return hub_.activations.on(*read, e.answer);
-  if (const auto* release = std::get_if<store::Release>(&e.request))
-    return e.answer.more ? hub_.calls.ring(release->by.id) : void();
-  if (const auto* find = std::get_if<store::FindReceivers>(&e.request))
-    return hub_.store_poll.on(*find, e.answer);
-  if (const auto* find = std::get_if<store::FindDue>(&e.request)) return hub_.store_poll.on(*find, e.answer);
-  if (const auto* mark = std::get_if<store::MarkStrays>(&e.request))
-    return hub_.store_poll.on(*mark, e.answer);
-  if (const auto* deliver = std::get_if<store::DeliverDue>(&e.request))
-    return hub_.store_poll.on(*deliver, e.answer);
-  if (const auto* query = std::get_if<store::Query>(&e.request))
-    return hub_.calls.queries().on(*query, e.answer);
-  if (const auto* expire = std::get_if<store::Expire>(&e.request))
-    return hub_.store_poll.expiry().on(*expire, e.answer);
-  if (std::holds_alternative<store::Purge>(e.request)) return hub_.store_poll.on_purged(e.answer);
-  hub_.durables.on(e);
+  std::visit([&]<class R>(const R& request) { route_answer(hub_, request, store::answer_to<R>(e.answer)); },
+             e.request);
+}
+
+void Dispatcher::on(event::Saved& e) {
+  if (e.record) hub_.followers.on_saved(e);
+  if (e.with_short_delays)
+    for (const auto& message : e.with_short_delays->sent) hub_.store_poll.delayed().on_stored(message);
 }
 
 void Dispatcher::on(event::CrashReported& e) {

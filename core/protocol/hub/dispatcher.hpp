@@ -80,6 +80,7 @@ class Dispatcher {
   void on(event::CrashReported& e);
   void on(event::LoadMeasured& e);
   void on(event::StoreAnswered& e);
+  void on(event::Saved& e);
   void on(event::AdminAnswered& e);
   void on(event::ClientChange& e) {
     for (const auto& id : e.ids) hub_.ctx.note(LogPart::clients, LogLevel::info, e.what, id);

@@ -74,7 +74,7 @@ class CallRouter {
   bool on_client(std::uint64_t client, const AdminRequest& request);
   /// Tells a durable child or entity that its inbox has messages.
   void ring(const std::string& id) { route_doorbell({ctx_.self(), 0, id, std::string(kDoorbell)}); }
-  void on_stored(const store::Send& send, const store::Answer& answer);
+  void on_stored(const store::Send& send, const store::Send::Answer& answer);
   /// `then` is called once, perhaps at once.
   void call_entity(std::string_view message, const std::string& id, Time deadline,
                    std::function<void(Result<Bytes>)> then);

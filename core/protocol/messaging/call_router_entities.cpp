@@ -81,7 +81,7 @@ void CallRouter::route_replay(CallRequest& request, Time until) {
   ends_.end({request.origin, request.token}, std::get<Result<Bytes>>(std::move(outcome)));
 }
 
-void CallRouter::on_stored(const store::Send& send, const store::Answer& answer) {
+void CallRouter::on_stored(const store::Send& send, const store::Send::Answer& answer) {
   for (auto& [flush, until] : sends_.on_stored(send, answer)) route(std::move(flush), until);
 }
 

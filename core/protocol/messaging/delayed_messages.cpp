@@ -39,11 +39,11 @@ void DelayedMessages::tick() {
   ctx_.emit(effect::AskStore{store::DeliverDue{std::move(partitions), kMostMoved}});
 }
 
-void DelayedMessages::on(const store::DeliverDue& asked, const store::Answer& answer) {
+void DelayedMessages::on(const store::DeliverDue& asked, const store::DeliverDue::Answer& answer) {
   if (answer.more) return ctx_.emit(effect::AskStore{asked});
   asking_ = false;
-  if (answer.number == 0) return wait_beyond_horizon();
-  next_ = ctx_.now + Duration(answer.number);
+  if (answer.next_in == 0) return wait_beyond_horizon();
+  next_ = ctx_.now + Duration(answer.next_in);
 }
 
 }  // namespace processhub::protocol

@@ -19,7 +19,7 @@ class DelayedMessages {
   void on_counted(const store::Totals& totals);
   /// This node has stored the message.
   void on_stored(const store::Message& message);
-  void on(const store::DeliverDue& asked, const store::Answer& answer);
+  void on(const store::DeliverDue& asked, const store::DeliverDue::Answer& answer);
   void tick();
   Time next_deadline() const;
 

@@ -39,12 +39,12 @@ void EntityExpiry::on_polled(std::uint32_t format) {
 }
 
 /// Passes take at most a tenth of the time, unless that would delay one by more than an hour.
-void EntityExpiry::on(const store::Expire& expire, const store::Answer& answer) {
+void EntityExpiry::on(const store::Expire& expire, const store::Expire::Answer& answer) {
   const auto& type = expire.range.type;
   auto& pass = passes_.at(type);
-  ctx_.meters.entities_expired += answer.number;
-  if (answer.more && !member_that_differs(type, pass))
-    return ctx_.emit(effect::AskStore{store::Expire{{type, answer.ids.at(0)}, expire.age}});
+  ctx_.meters.entities_expired += answer.cleared;
+  if (!answer.next.empty() && !member_that_differs(type, pass))
+    return ctx_.emit(effect::AskStore{store::Expire{{type, answer.next}, expire.age}});
   const auto pause = std::max<Duration>(in_range(pass.age) / 10, 9 * (ctx_.now - pass.began));
   pass.due = ctx_.now + std::min<Duration>(pause, std::chrono::hours(1));
 }

@@ -18,7 +18,7 @@ class EntityExpiry {
 
   /// About once a second.
   void on_polled(std::uint32_t format);
-  void on(const store::Expire& expire, const store::Answer& answer);
+  void on(const store::Expire& expire, const store::Expire::Answer& answer);
   void list(std::vector<Concern>& out) const;
 
  private:

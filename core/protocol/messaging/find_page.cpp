@@ -48,14 +48,15 @@ struct FindPlan {
     return bytes_of_tagged(request.form == FindForm::outdated ? outdated(store) : matching(store));
   }
 
-  store::Answer read(store::Snapshot& store, const std::string& prefix, std::uint32_t most) const {
+  store::FindViews::Answer read(store::Snapshot& store, const std::string& prefix, std::uint32_t most) const {
     if (view) return store.read(store::FindViews{request.type, equal, prefix, request.after, most});
-    auto answer = store.read(store::ListEntities{prefix, request.after, most});
-    for (auto& row : answer.rows) answer.views.push_back({std::move(row.id)});
+    auto entities = store.read(store::ListEntities{prefix, request.after, most});
+    store::FindViews::Answer answer{.more = entities.more};
+    for (auto& row : entities.rows) answer.views.push_back({std::move(row.id)});
     return answer;
   }
 
-  store::Answer read(store::Snapshot& store, const IdRange& range, std::uint32_t most) const {
+  store::FindViews::Answer read(store::Snapshot& store, const IdRange& range, std::uint32_t most) const {
     if (!range.is_whole) return read(store, range.begin, most);
     auto answer = read(store, range.begin, 1);  // an id is the first of those that begin with it
     const bool is_found = !answer.views.empty() && answer.views.front().id == range.begin;
@@ -91,9 +92,7 @@ struct FindPlan {
         store.read(store::FindOutdated{{request.type, request.after, request.limit}, view->shape()});
     auto rows = Json::array();
     for (const auto& found : answer.views) rows.push_back({{"id", found.id}, {"missing", found.shape == 0}});
-    return {{"rows", std::move(rows)},
-            {"next", answer.more ? answer.ids.at(0) : ""},
-            {"examined", answer.number}};
+    return {{"rows", std::move(rows)}, {"next", answer.next}, {"examined", answer.examined}};
   }
 };
 

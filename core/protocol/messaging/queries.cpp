@@ -52,12 +52,11 @@ void Queries::find(FindRequest request, Time until, Then then) {
   ctx_.emit(effect::AskStore{store::Query{last_, patience, std::move(*plan)}});
 }
 
-void Queries::on(const store::Query& query, const store::Answer& answer) {
+void Queries::on(const store::Query& query, const store::Query::Answer& answer) {
   const auto open = std::move(open_.extract(query.token).mapped());
-  auto page = store::result_of_query(answer);
   if (open.is_measured) ctx_.meters.query_time.note(ctx_.now - open.since);
-  if (!page) ++ctx_.meters.queries_failed;
-  open.then(std::move(page));
+  if (!answer.page) ++ctx_.meters.queries_failed;
+  open.then(answer.page);
 }
 
 }  // namespace processhub::protocol

@@ -24,7 +24,7 @@ class Queries {
   Result<NodeId> node_for(const FindRequest& request) const;
   /// Only if this node can run it. `then` is called once, perhaps at once.
   void find(FindRequest request, Time until, Then then);
-  void on(const store::Query& query, const store::Answer& answer);
+  void on(const store::Query& query, const store::Query::Answer& answer);
 
  private:
   struct Open {

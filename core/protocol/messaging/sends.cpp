@@ -50,7 +50,7 @@ bool Sends::holds_flush(CallRequest& flush, Time until) {
   return true;
 }
 
-Sends::Flushes Sends::on_stored(const store::Send& send, const store::Answer& answer) {
+Sends::Flushes Sends::on_stored(const store::Send& send, const store::Send::Answer& answer) {
   const auto outcome = answer.outcome;
   auto open = std::move(open_.extract(send.token).mapped());
   bytes_ -= send.message->body.size();
@@ -60,7 +60,9 @@ Sends::Flushes Sends::on_stored(const store::Send& send, const store::Answer& an
                                : Error{ErrorCode::refused, std::string("send: ") + store::kNeedsFormat2};
   if (outcome == store::Outcome::taken) result = key_reused();
   if (send.message->key && (result || outcome == store::Outcome::taken))
-    ctx_.meters.keyed_sends.note(!result ? KeyUse::reused : answer.more ? KeyUse::repeated : KeyUse::first);
+    ctx_.meters.keyed_sends.note(!result            ? KeyUse::reused
+                                 : answer.is_repeat ? KeyUse::repeated
+                                                    : KeyUse::first);
   if (outcome == store::Outcome::full)
     result = Error{ErrorCode::overloaded, "the inbox of '" + send.message->receiver +
                                               "' is full (inbox_limit is " +

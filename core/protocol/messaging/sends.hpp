@@ -25,7 +25,7 @@ class Sends {
   bool has_ended_up_to(std::uint64_t number) const { return open_.empty() || open_.begin()->first > number; }
   using Flushes = std::vector<std::pair<CallRequest, Time>>;
   /// Answers the caller, and returns the questions that have waited for that.
-  Flushes on_stored(const store::Send& send, const store::Answer& answer);
+  Flushes on_stored(const store::Send& send, const store::Send::Answer& answer);
 
  private:
   struct Open {

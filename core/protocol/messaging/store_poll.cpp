@@ -47,7 +47,7 @@ void StorePoll::on_counted(const store::Totals& totals, std::uint32_t format) {
   if (purges) ctx_.emit(effect::AskStore{store::Purge{}});
 }
 
-void StorePoll::on_purged(const store::Answer& answer) {
+void StorePoll::on_purged(const store::Purge::Answer& answer) {
   if (answer.more) return ctx_.emit(effect::AskStore{store::Purge{}});
   next_purge_ = ctx_.now + kPurgeEvery;
 }
@@ -70,7 +70,7 @@ void StorePoll::end_page(ReceiverRound& round, bool goes_on) {
     ask(round);
 }
 
-void StorePoll::on(const store::FindReceivers& find, const store::Answer& answer) {
+void StorePoll::on(const store::FindReceivers& find, const store::FindReceivers::Answer& answer) {
   (find.strays ? marked_ : receivers_).next.after = answer.more ? answer.ids.back() : std::string();
   if (find.strays) return on_swept(answer);
   store::MarkStrays mark;
@@ -90,7 +90,7 @@ void StorePoll::on(const store::FindReceivers& find, const store::Answer& answer
   ctx_.emit(effect::AskStore{std::move(mark)});
 }
 
-void StorePoll::on(const store::MarkStrays& mark, const store::Answer& answer) {
+void StorePoll::on(const store::MarkStrays& mark, const store::MarkStrays::Answer& answer) {
   if (!mark.stray) return ask(receivers_);
   auto changed = answer.ids.begin();
   for (const auto& id : mark.ids) {
@@ -116,7 +116,7 @@ void StorePoll::sweep() {
   ask(marked_);
 }
 
-void StorePoll::on_swept(const store::Answer& answer) {
+void StorePoll::on_swept(const store::FindReceivers::Answer& answer) {
   store::MarkStrays clear{.stray = false};
   for (const auto& id : answer.ids) {
     const auto* why = why_stray(id);
@@ -132,17 +132,17 @@ void StorePoll::on_swept(const store::Answer& answer) {
 }
 
 /// Without room, dormant receivers are left to the next round.
-void StorePoll::on(const store::DeliverDue& deliver, const store::Answer& answer) {
+void StorePoll::on(const store::DeliverDue& deliver, const store::DeliverDue::Answer& answer) {
   for (const auto& id : answer.ids)
     if (activations_.has_room() || registry_.winner(id) != nullptr) calls_.ring(id);
   delayed_.on(deliver, answer);
 }
 
-void StorePoll::on(const store::FindDue&, const store::Answer& answer) {
+void StorePoll::on(const store::FindDue&, const store::FindDue::Answer& answer) {
   for (const auto& id : answer.ids) calls_.ring(id);
   reminders_ = {};
   if (!answer.more) return;
-  reminders_.next.after_due = answer.upto;
+  reminders_.next.after_due = answer.last_due;
   reminders_.next.after = answer.ids.back();
   ask(reminders_);
 }

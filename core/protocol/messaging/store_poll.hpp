@@ -34,11 +34,11 @@ class StorePoll {
 
   /// About once a second.
   void on_counted(const store::Totals& totals, std::uint32_t format);
-  void on(const store::FindReceivers& find, const store::Answer& answer);
-  void on(const store::FindDue& find, const store::Answer& answer);
-  void on(const store::MarkStrays& mark, const store::Answer& answer);
-  void on(const store::DeliverDue& deliver, const store::Answer& answer);
-  void on_purged(const store::Answer& answer);
+  void on(const store::FindReceivers& find, const store::FindReceivers::Answer& answer);
+  void on(const store::FindDue& find, const store::FindDue::Answer& answer);
+  void on(const store::MarkStrays& mark, const store::MarkStrays::Answer& answer);
+  void on(const store::DeliverDue& deliver, const store::DeliverDue::Answer& answer);
+  void on_purged(const store::Purge::Answer& answer);
   const std::optional<store::Totals>& totals() const { return totals_; }
   DelayedMessages& delayed() { return delayed_; }
   EntityExpiry& expiry() { return expiry_; }
@@ -75,7 +75,7 @@ class StorePoll {
   void ask(Round<Find>& round);
   void end_page(ReceiverRound& round, bool goes_on);
   void sweep();
-  void on_swept(const store::Answer& answer);
+  void on_swept(const store::FindReceivers::Answer& answer);
   const char* why_stray(const std::string& id) const;
 
   Context& ctx_;

@@ -372,7 +372,7 @@ void Quorum::save_votes() {
   storage_.save(record);
 }
 
-void Quorum::on_stored(const store::PutNote& put, const store::Answer& answer) {
+void Quorum::on_stored(const store::PutNote& put, const store::PutNote::Answer& answer) {
   if (put.name != vote_note(ctx_.self().name())) return;
   const auto written = storage_.on_stored(put, answer);
   if (written.conflict) take_record(*written.conflict);

@@ -55,7 +55,7 @@ class Quorum : private SeatVoteEvents {
   void on(NodeId from, const QuorumReply& reply);
   void on(NodeId from, const SeatList& list);
   void on(NodeId from, const RollNews& news);
-  void on_stored(const store::PutNote& put, const store::Answer& answer);
+  void on_stored(const store::PutNote& put, const store::PutNote::Answer& answer);
   void tick();
   Time next_deadline() const;
   /// The view has changed.

@@ -28,7 +28,7 @@ void VoteStorage::save(const VoteRecord& record) {
   ctx_.emit(effect::AskStore{store::PutNote{vote_note(ctx_.self().name()), wanted_, stored_}});
 }
 
-VoteStorage::Written VoteStorage::on_stored(const store::PutNote& put, const store::Answer& answer) {
+VoteStorage::Written VoteStorage::on_stored(const store::PutNote& put, const store::PutNote::Answer& answer) {
   PH_CHECK(writing_since_ != kNever);  // exactly one write is in flight
   PH_CHECK_COSTLY(put.expected == stored_);
   last_write_took_ = waited();
@@ -37,7 +37,7 @@ VoteStorage::Written VoteStorage::on_stored(const store::PutNote& put, const sto
     stored_ = put.value;
     return {is_current() ? std::exchange(held_, {}) : Answers(), {}};
   }
-  stored_ = answer.notes.at(put.name);
+  stored_ = answer.stored;
   held_.clear();  // they may contradict the stored promises; proposers ask again
   return {{}, stored()};
 }

@@ -38,7 +38,7 @@ class VoteStorage {
   /// Until the last record that was saved is stored.
   void hold(NodeId proposer, const SeatMessage& answer) { held_.insert_or_assign(proposer, answer); }
   /// Call save() afterwards.
-  Written on_stored(const store::PutNote& put, const store::Answer& answer);
+  Written on_stored(const store::PutNote& put, const store::PutNote::Answer& answer);
 
   /// For how long the write under way has had no answer.
   Duration waited() const { return writing_since_ == kNever ? Duration::zero() : ctx_.now - writing_since_; }

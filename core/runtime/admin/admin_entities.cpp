@@ -14,18 +14,16 @@
 namespace processhub::runtime {
 namespace {
 
-using OnStored = std::function<void(const store::Answer&, const AnswerAdmin&)>;
-
 /// `then` runs on a thread of the store, unless the store has format 1.
-void ask_store(store::Store& store, store::Request request, const AnswerAdmin& answer, OnStored then) {
-  store.ask(std::move(request), [answer, then = std::move(then)](const store::Answer& said) {
+void ask_store(store::Store& store, auto request, const AnswerAdmin& answer, auto then) {
+  store.ask(std::move(request), [answer, then = std::move(then)](const auto& said) {
     if (said.outcome == store::Outcome::conflict)
       return answer(error_reply({ErrorCode::refused, store::kNeedsFormat2}));
     then(said, answer);
   });
 }
 
-void ask_store(const AdminAsked& r, store::Request request, OnStored then) {
+void ask_store(const AdminAsked& r, auto request, auto then) {
   if (!lacks_store(r.hub.store(), r.answer))
     ask_store(*r.hub.store(), std::move(request), r.answer, std::move(then));
 }
@@ -50,34 +48,35 @@ struct MessagesShown {
 /// A page never names a receiver that is out of reach, not even as the position of the next page.
 void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights,
                    MessagesShown shown, const AnswerAdmin& to) {
-  ask_store(*hub.store(), list, to, [=, &hub](const store::Answer& read, const AnswerAdmin& answer) {
-    Json out{{"messages", Json::array()}, {"now_us", read.now}};
-    for (const auto& message : read.messages) {
-      if (!rights.reaches(message.receiver)) continue;
-      if (message.delay != 0 && !list.dead && !shown.delayed && hub.store()->format() >= 3) continue;
-      auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
-                                                    {"to", message.receiver},
-                                                    {"number", message.number},
-                                                    {"message", message.name},
-                                                    {"sent_us", message.sent},
-                                                    {"attempts", message.attempts},
-                                                    {"error", message.error}});
-      if (message.delay != 0) one["due_us"] = message.sent + message.delay;
-      if (shown.contents)
-        show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
-          if (const auto* type = hub.worker_class_of(message.receiver))
-            mask_body(body, hub.masked(), *type, message.name);
-          else if (const auto* types = hub.worker_types())
-            mask_body_of_any_class(body, hub.masked(), *types, message.name);
-          else
-            mask_body_of_any_class(body, hub.masked(), WorkerTypes(), message.name);
-        });
-      if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
-    }
-    if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
-    const auto& last = read.messages.back();
-    list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, shown, answer);
-  });
+  ask_store(
+      *hub.store(), list, to, [=, &hub](const store::ListMessages::Answer& read, const AnswerAdmin& answer) {
+        Json out{{"messages", Json::array()}, {"now_us", read.now}};
+        for (const auto& message : read.messages) {
+          if (!rights.reaches(message.receiver)) continue;
+          if (message.delay != 0 && !list.dead && !shown.delayed && hub.store()->format() >= 3) continue;
+          auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
+                                                        {"to", message.receiver},
+                                                        {"number", message.number},
+                                                        {"message", message.name},
+                                                        {"sent_us", message.sent},
+                                                        {"attempts", message.attempts},
+                                                        {"error", message.error}});
+          if (message.delay != 0) one["due_us"] = message.sent + message.delay;
+          if (shown.contents)
+            show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
+              if (const auto* type = hub.worker_class_of(message.receiver))
+                mask_body(body, hub.masked(), *type, message.name);
+              else if (const auto* types = hub.worker_types())
+                mask_body_of_any_class(body, hub.masked(), *types, message.name);
+              else
+                mask_body_of_any_class(body, hub.masked(), WorkerTypes(), message.name);
+            });
+          if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
+        }
+        if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
+        const auto& last = read.messages.back();
+        list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, shown, answer);
+      });
 }
 
 /// The receivers are a list of their own, because rights and the audit log go by the argument `ids`.
@@ -120,7 +119,7 @@ void resolve_messages(AdminAsked& r, bool retry) {
     const auto& id = all[i].receiver;
     const bool rings = (i + 1 == all.size() || all[i + 1].receiver != id) && r.hub.lookup(id);
     r.hub.store()->ask(all[i], [&hub = r.hub, answer = r.answer, total = all.size(), counts, id,
-                                rings](const store::Answer& said) {
+                                rings](const store::Resolve::Answer& said) {
       if (rings) static_cast<void>(hub.cast_raw(id, kDoorbell, Bytes(kInboxEdited), nullptr));
       if (said.outcome == store::Outcome::done) ++counts->found;
       if (++counts->answered < total) return;
@@ -145,23 +144,23 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
         answer_(std::move(answer)) {}
 
   NodeId node() const { return by_.uid.origin; }
-  void on_lease(const store::Answer& lease) {
-    by_.lease = lease.number;
+  void on_lease(std::uint64_t lease) {
+    by_.lease = lease;
     ask(store::Activate{by_}, &EntityReset::on_row);
   }
 
  private:
-  void ask(store::Request request, void (EntityReset::*then)(const store::Answer&)) {
+  void ask(auto request, auto then) {
     store_.ask(std::move(request),
-               [self = shared_from_this(), then](const store::Answer& said) { ((*self).*then)(said); });
+               [self = shared_from_this(), then](const auto& said) { ((*self).*then)(said); });
   }
 
-  void on_row(const store::Answer& row) {
-    if (row.outcome != store::Outcome::done) return on_saved(row);
+  void on_row(const store::Activate::Answer& row) {
+    if (row.outcome != store::Outcome::done) return on_saved({row.outcome});
     // The memory of calls stays: a retry of an old call must not act on the next entity.
     auto record = row.record
                       ? decode_record(*row.record).value_or(Record{.forgotten = by_.uid.origin.incarnation()})
-                      : Record{.forgotten = row.number};
+                      : Record{.forgotten = row.forgotten};
     record = {
         .callers = std::move(record.callers), .forgotten = record.forgotten, .ended = true, .last_table = 0};
     ask(store::Commit{by_, row.revision + 1,
@@ -175,11 +174,11 @@ class EntityReset : public std::enable_shared_from_this<EntityReset> {
         &EntityReset::on_saved);
   }
 
-  void on_saved(const store::Answer& said) {
+  void on_saved(const store::Verdict& said) {
     const auto outcome = said.outcome;
-    store_.ask(store::Release{by_}, [](const store::Answer&) {});
+    store_.ask(store::Release{by_}, [](const auto&) {});
     store_.ask(store::KeepLease{{}, 0, {by_.lease}, members_}, [answer = answer_, id = by_.id,
-                                                                outcome](const store::Answer&) {
+                                                                outcome](const auto&) {
       if (outcome == store::Outcome::done) return answer({0, bytes_of(Json())});
       answer(error_reply(
           outcome == store::Outcome::taken
@@ -204,7 +203,7 @@ void stored::entities(AdminAsked& r) {
   if (storable_text(list.after) != list.after) r.args.refuse("after", "must be an id");
   const std::string type(entity_type_in(list.prefix + "x"));
   const bool may_be_misspelt = list.after.empty() && !r.is_entity(type + "/x");
-  ask_store(r, list, [=, &hub = r.hub](const store::Answer& read, const AnswerAdmin& answer) {
+  ask_store(r, list, [=, &hub = r.hub](const store::ListEntities::Answer& read, const AnswerAdmin& answer) {
     if (may_be_misspelt && read.rows.empty())
       return answer(
           error_reply({ErrorCode::no_such_child, "no node declares the entity type '" + type + "'"}));
@@ -237,15 +236,16 @@ void stored::resolve_message(AdminAsked& r) {
   r.args.done();
   for (const auto& text : {resolve.tag, resolve.receiver})
     if (storable_text(text) != text) r.args.refuse("tag", "must be as hubctl messages shows it");
-  ask_store(r, resolve, [&hub = r.hub, resolve](const store::Answer& said, const AnswerAdmin& answer) {
-    if (said.outcome != store::Outcome::done)
-      return answer(error_reply(
-          {ErrorCode::no_such_child,
-           "no message has the tag '" + resolve.tag + "'" +
-               (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
-    static_cast<void>(hub.cast_raw(said.ids.at(0), kDoorbell, Bytes(kInboxEdited), nullptr));
-    answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.ids[0]}})});
-  });
+  ask_store(r, resolve,
+            [&hub = r.hub, resolve](const store::Resolve::Answer& said, const AnswerAdmin& answer) {
+              if (said.outcome != store::Outcome::done)
+                return answer(error_reply(
+                    {ErrorCode::no_such_child,
+                     "no message has the tag '" + resolve.tag + "'" +
+                         (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
+              static_cast<void>(hub.cast_raw(said.receiver, kDoorbell, Bytes(kInboxEdited), nullptr));
+              answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.receiver}})});
+            });
 }
 
 void stored::retry_messages(AdminAsked& r) { resolve_messages(r, true); }
@@ -263,8 +263,9 @@ void stored::reset_entity(AdminAsked& r) {
   std::vector<NodeId> members;
   for (const auto& node : r.hub.nodes(true, false)) members.push_back(node.id);
   const auto reset = std::make_shared<EntityReset>(*r.hub.store(), id, members, r.answer);
-  ask_store(r, store::KeepLease{reset->node(), 0, {}, members},
-            [reset](const store::Answer& lease, const AnswerAdmin&) { reset->on_lease(lease); });
+  ask_store(
+      r, store::KeepLease{reset->node(), 0, {}, members},
+      [reset](const store::KeepLease::Answer& lease, const AnswerAdmin&) { reset->on_lease(lease.lease); });
 }
 
 void stored::upgrade(AdminAsked& r) {
@@ -276,11 +277,11 @@ void stored::upgrade(AdminAsked& r) {
   if (const auto& old = r.report.entities.lack_latest_format; !old.empty())
     return r.answer(refusal(names_of(old), " cannot read format 3; upgrade ProcessHub there first"));
   ask_store(r, store::Upgrade{r.report.entities.know_latest_format},
-            [refusal](const store::Answer& said, const AnswerAdmin& answer) {
+            [refusal](const store::Upgrade::Answer& said, const AnswerAdmin& answer) {
               if (said.outcome == store::Outcome::done)
                 return answer({0, bytes_of(Json{{"format", store::kLatestFormat}})});
-              if (said.outcome == store::Outcome::unknown) return answer(refusal(said.ids.at(0), ""));
-              answer(refusal(names_of(said.alive),
+              if (said.outcome == store::Outcome::unknown) return answer(refusal(said.failure, ""));
+              answer(refusal(names_of(said.not_ready),
                              " used it in the last 5 seconds, and is not a member of this cluster"));
             });
 }
@@ -288,8 +289,8 @@ void stored::upgrade(AdminAsked& r) {
 void stored::purge(AdminAsked& r) {
   const std::uint64_t age = r.args.count("older_than_ms").value_or(store::kRetention / 1'000);
   r.args.done();
-  ask_store(r, store::Purge{age * 1'000}, [](const store::Answer& said, const AnswerAdmin& answer) {
-    answer({0, bytes_of(Json{{"tombstones", said.number}, {"more", said.more}})});
+  ask_store(r, store::Purge{age * 1'000}, [](const store::Purge::Answer& said, const AnswerAdmin& answer) {
+    answer({0, bytes_of(Json{{"tombstones", said.tombstones}, {"more", said.more}})});
   });
 }
 

@@ -46,41 +46,47 @@ store::Request request_after(const ExportPosition& at, std::uint32_t most) {
 }
 
 /// Appends the lines of a page, and returns the position after them.
-ExportPosition add_lines(Json& lines, const AdminHub& hub, const store::Answer& read, ExportPosition at) {
+ExportPosition add_lines(Json& lines, const AdminHub& hub, const auto& read, ExportPosition at) {
   auto checksum = at.checksum;
-  for (const auto& row : read.rows) {
-    if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
-    at.id = row.id;
-  }
-  for (const auto& message : read.messages) {
-    lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
-    at = {at.part, message.receiver, message.number};
-  }
-  auto entry = read.entries.begin();
-  for (const auto& set : read.entry_sets) {
-    for (const auto end = entry + set.entries; entry != end; ++entry) {
-      lines.push_back(line_of_entry(set, *entry));
-      at = {at.part, {}, set.number, entry->table, entry->key};
+  if constexpr (requires { read.rows; })
+    for (const auto& row : read.rows) {
+      if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
+      at.id = row.id;
     }
-  }
-  for (const auto& view : read.views) {
-    if (auto line = line_of_view(view); !line.is_null())
-      lines.push_back(std::move(line));
-    else
-      ++checksum.sum;  // so an import notices that a row is missing
-    at.id = view.id;
-  }
-  for (const auto& row : read.keys) {
-    lines.push_back(line_of_key(row));
-    at = {.part = at.part,
-          .id = row.receiver,
-          .key = row.key.name.key,
-          .of_send = row.of_send,
-          .caller = row.key.name.caller};
-  }
+  if constexpr (requires { read.messages; })
+    for (const auto& message : read.messages) {
+      lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
+      at = {at.part, message.receiver, message.number};
+    }
+  if constexpr (requires { read.entry_sets; })
+    for (auto entry = read.entries.begin(); const auto& set : read.entry_sets) {
+      for (const auto end = entry + set.entries; entry != end; ++entry) {
+        lines.push_back(line_of_entry(set, *entry));
+        at = {at.part, {}, set.number, entry->table, entry->key};
+      }
+    }
+  if constexpr (requires { read.views; })
+    for (const auto& view : read.views) {
+      if (auto line = line_of_view(view); !line.is_null())
+        lines.push_back(std::move(line));
+      else
+        ++checksum.sum;  // so an import notices that a row is missing
+      at.id = view.id;
+    }
+  if constexpr (requires { read.keys; })
+    for (const auto& row : read.keys) {
+      lines.push_back(line_of_key(row));
+      at = {.part = at.part,
+            .id = row.receiver,
+            .key = row.key.name.key,
+            .of_send = row.of_send,
+            .caller = row.key.name.caller};
+    }
   for (const auto& line : lines) checksum.add(line);
   at.checksum = checksum;
-  if (read.more || !lines.empty()) return at;  // so the last page is empty
+  if constexpr (requires { read.more; })
+    if (read.more) return at;
+  if (!lines.empty()) return at;  // so the last page is empty
   if (at.part == ExportPart::views && checksum.has_views) lines.push_back(checksum.line());
   return {.part = static_cast<ExportPart>(static_cast<int>(at.part) + 1), .checksum = checksum};
 }
@@ -102,7 +108,8 @@ void stored::snapshot(AdminAsked& r) {
   const auto read = store->read_snapshot(number, request_after(*at, opens ? 1 : most));
   if (!read) return r.fail(read.error());
   Json out{{"snapshot", number}, {"lines", Json::array()}};
-  const auto next = opens ? *at : add_lines(out["lines"], r.hub, *read, *at);
+  const auto add_page = [&](const auto& page) { return add_lines(out["lines"], r.hub, page, *at); };
+  const auto next = opens ? *at : visit(add_page, *read);
   if (next.part == ExportPart::end) return store->end_snapshot(number), r.ok(out);
   append_hex((out["after"] = "").get_ref<std::string&>(), encode(next));
   r.ok(out);

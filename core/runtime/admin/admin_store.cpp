@@ -15,8 +15,8 @@ namespace processhub::runtime {
 
 namespace {
 
-AdminResult end_of_reset(const store::Reset& reset, const store::Answer& said) {
-  const bool repeated = said.generation == Generation{reset.epoch + 1, 0, {}};
+AdminResult end_of_reset(const store::Reset& reset, const store::Verdict& said) {
+  const bool repeated = said.latest == Generation{reset.epoch + 1, 0, {}};
   if (said.outcome == store::Outcome::done || repeated) return {0, bytes_of(Json())};
   if (std::chrono::steady_clock::now() > reset.not_after)
     return error_reply({ErrorCode::timeout, "the store has not answered in time"});
@@ -40,7 +40,7 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
 
 void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
   if (lacks_store(store, answer)) return;
-  store->ask(store::Read{id, 1}, [answer, id](const store::Answer& read) {
+  store->ask(store::Read{id, 1}, [answer, id](const store::Read::Answer& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(error_reply({ErrorCode::no_such_child, "the store has no child '" + id + "'"}));
     const auto& row = read.rows.front();
@@ -69,7 +69,7 @@ void read_records(const AdminHub& hub, const std::string& after, std::uint32_t m
   auto* store = hub.store();
   if (lacks_store(store, answer)) return;
   const store::Read next{store::id_after(after), most};
-  store->ask(next, [&hub, most, answer](const store::Answer& read) {
+  store->ask(next, [&hub, most, answer](const store::Read::Answer& read) {
     Json out{{"children", Json::array()}, {"more", read.more}};
     for (const auto& row : read.rows) {
       if (auto line = line_of_row(hub, row); !line.is_null()) out["children"].push_back(std::move(line));
@@ -97,7 +97,7 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
     store::Save save{claim.uid, claim.generation, 1, record};
     // Both at once: a node that sees the row without its record starts the child from its args.
     const auto claimed = std::make_shared<bool>(false);
-    const auto end = [all, i, id, claimed](const store::Answer& last) {
+    const auto end = [all, i, id, claimed](const auto& last) {
       if (!*claimed)
         return all->done(i, {{"id", id}}, Error{ErrorCode::already_started, "'" + id + "' already exists"});
       if (last.outcome == store::Outcome::done) return all->done(i, {{"id", id}}, std::nullopt);
@@ -105,7 +105,7 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
                 Error{ErrorCode::start_failed,
                       "'" + id + "' started before its state was imported: stop it, and import it again"});
     };
-    store->ask(std::move(claim), [claimed, end, alone = !record](const store::Answer& first) {
+    store->ask(std::move(claim), [claimed, end, alone = !record](const auto& first) {
       *claimed = first.outcome == store::Outcome::done;
       if (alone) end(first);
     });
@@ -116,12 +116,12 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
 void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
   if (lacks_store(store, answer)) return;
   store->ask(store::Read{id, 1}, [store, answer, id,
-                                  deadline = RequestDeadline::current()](const store::Answer& read) {
+                                  deadline = RequestDeadline::current()](const store::Read::Answer& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(end_of_reset({id}, {.outcome = store::Outcome::unknown}));
     store::Reset reset{id, read.rows.front().uid, read.rows.front().generation.epoch};
     if (deadline != kNever) reset.not_after = std::chrono::steady_clock::now() + (deadline - boot_now());
-    store->ask(reset, [answer, reset](const store::Answer& said) { answer(end_of_reset(reset, said)); });
+    store->ask(reset, [answer, reset](const store::Verdict& said) { answer(end_of_reset(reset, said)); });
   });
 }
 

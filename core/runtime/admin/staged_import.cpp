@@ -101,7 +101,7 @@ void check_entries(const AdminHub& hub, store::Contents::Owner& owner, bool leni
     throw BadRequest("an entry of '" + owner.id + "' does not fit its class: " + good.error().message);
 }
 
-AdminResult end_of_import(const store::Answer& answer, const StagedImport::Whole& whole) {
+AdminResult end_of_import(const store::Import::Answer& answer, const StagedImport::Whole& whole) {
   if (answer.outcome == store::Outcome::done)
     return {0, bytes_of(whole.outdated_views == 0 ? Json() : Json{{"outdated_views", whole.outdated_views}})};
   if (answer.outcome == store::Outcome::conflict &&
@@ -112,9 +112,9 @@ AdminResult end_of_import(const store::Answer& answer, const StagedImport::Whole
   if (answer.outcome == store::Outcome::conflict)
     return error_reply({ErrorCode::refused, store::kNeedsFormat2});
   return error_reply(
-      {ErrorCode::already_started,
-       (answer.ids.empty() ? "the store has entities or messages" : "'" + answer.ids[0] + "' exists") +
-           ", so nothing was imported: such a file needs a store without them"});
+      {ErrorCode::already_started, (answer.living_child.empty() ? "the store has entities or messages"
+                                                                : "'" + answer.living_child + "' exists") +
+                                       ", so nothing was imported: such a file needs a store without them"});
 }
 
 }  // namespace
@@ -140,9 +140,9 @@ void stored::import_all(AdminAsked& r) {
   for (auto& owner : whole.contents->owners)
     if (!owner.entries.empty()) check_entries(r.hub, owner, lenient);
   if (lacks_store(r.hub.store(), r.answer)) return;
-  r.hub.store()->ask(store::Import{whole.contents}, [answer = r.answer, whole](const store::Answer& said) {
-    answer(end_of_import(said, whole));
-  });
+  r.hub.store()->ask(
+      store::Import{whole.contents},
+      [answer = r.answer, whole](const store::Import::Answer& said) { answer(end_of_import(said, whole)); });
 }
 
 }  // namespace processhub::runtime

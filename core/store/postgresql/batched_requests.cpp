@@ -57,7 +57,7 @@ WITH t AS (SELECT * FROM unnest($1::bigint[], $2::text[], $3::bigint[], $4::text
 INSERT INTO processhub_dead_letters SELECT * FROM gone)sql";
 
 template <class R>
-using Placed = std::vector<std::pair<const R*, Answer*>>;
+using Placed = std::vector<std::pair<const R*, AnswerTo<R>*>>;
 
 std::string uid_of_child(const Writer& by) { return by.is_entity() ? std::string() : by.uid.str(); }
 std::uint64_t epoch_of(const Writer& by) { return by.is_entity() ? by.uid.counter : by.generation.epoch; }
@@ -131,7 +131,7 @@ class Round {
         [&]<class R>(const R& request) {
           if constexpr (BatchedKinds::kHas<R>) {
             if (!this->fits(request)) return false;
-            std::get<Placed<R>>(kinds_).emplace_back(&request, task.answer);
+            std::get<Placed<R>>(kinds_).emplace_back(&request, &answer_to<R>(*task.answer));
           }
           return true;
         },
@@ -220,7 +220,7 @@ class Round {
       for (int row = 0; row < refused.count(); ++row) {
         auto& answer = *commits.at(refused.number(row, 0) - 1).second;
         answer.outcome = static_cast<Outcome>(refused.number(row, 1));
-        if (answer.outcome == Outcome::outdated) answer.generation = refused.generation(row, 2);
+        if (answer.outcome == Outcome::outdated) answer.latest = refused.generation(row, 2);
       }
     });
   }
@@ -240,7 +240,7 @@ class Round {
     db_.queue("SELECT processhub_release($1, $2, $3, $4, $5, $6, $7)", values,
               [releases = std::move(releases)](const Rows& said) {
                 for (int row = 0; const auto& [request, answer] : releases)
-                  answer->more = said.text(row++, 0) == "t";
+                  answer->has_messages = said.text(row++, 0) == "t";
               });
   }
 
@@ -258,12 +258,12 @@ class Round {
       auto& answer = *std::ranges::lower_bound(activations, said.text(row, 0), {}, id_of)->second;
       answer.outcome = static_cast<Outcome>(said.number(row, 1));
       if (answer.outcome == Outcome::taken)
-        answer.generation = {said.number(row, 3), 0, node_of(said.text(row, 5), said.number(row, 6))};
+        answer.holder = {said.number(row, 3), 0, node_of(said.text(row, 5), said.number(row, 6))};
       if (answer.outcome != Outcome::done) continue;
-      answer.more = said.text(row, 2) == "t";
+      answer.was_holder_lost = said.text(row, 2) == "t";
       answer.revision = said.number(row, 3);
       answer.record = said.bytes(row, 4);
-      answer.number = std::max(said.number(last, 3), answer.record ? 0 : said.number(row, 6));
+      answer.forgotten = std::max(said.number(last, 3), answer.record ? 0 : said.number(row, 6));
     }
   }
 
@@ -296,8 +296,8 @@ class Round {
       constexpr std::uint64_t kRepeated = 100;
       for (int row = 0; const auto& [request, answer] : sends) {
         const auto verdict = said.number(row++, 0);
-        answer->more = verdict == kRepeated;
-        answer->outcome = answer->more ? Outcome::done : static_cast<Outcome>(verdict);
+        answer->is_repeat = verdict == kRepeated;
+        answer->outcome = answer->is_repeat ? Outcome::done : static_cast<Outcome>(verdict);
       }
     });
   }
@@ -305,7 +305,7 @@ class Round {
   void queue(const Placed<ReadKeys>& reads) {
     if (format_ < 3) return;
     BinaryRows rows{kNumber, kText, kText, kBytes};
-    std::vector<std::tuple<const ReadKeys*, const KeyName*, Answer*>> asked;
+    std::vector<std::tuple<const ReadKeys*, const KeyName*, ReadKeys::Answer*>> asked;
     for (const auto& [read, answer] : reads)
       for (const auto& name : read->names) {
         rows.add(partition_of(read->id), read->id, name.caller, name.key);

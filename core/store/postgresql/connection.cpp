@@ -263,15 +263,15 @@ bool replace_note(Connection& db, const PutNote& put, const std::string& stored)
 
 }  // namespace
 
-Answer read_notes(Connection& db, const ReadNotes& read) {
-  Answer answer;
+ReadNotes::Answer read_notes(Connection& db, const ReadNotes& read) {
+  ReadNotes::Answer answer;
   const auto rows =
       db.ask("SELECT name, value FROM processhub_about WHERE starts_with(name, $1)", {read.prefix});
   for (int row = 0; row < rows.count(); ++row) answer.notes.emplace(rows.text(row, 0), rows.text(row, 1));
   return answer;
 }
 
-Answer put_note(Connection& db, const PutNote& put) {
+PutNote::Answer put_note(Connection& db, const PutNote& put) {
   for (;;) {
     db.await_standby();
     const auto stored = read_notes(db, {put.name}).notes[put.name];

@@ -159,7 +159,7 @@ inline constexpr const char* kPostgresqlMayWriteNotes = R"(
 SELECT bool_and(has_table_privilege('processhub_about', what)) FROM unnest(ARRAY['INSERT', 'UPDATE', 'DELETE']) what
 )";
 
-Answer read_notes(Connection& db, const ReadNotes& read);
-Answer put_note(Connection& db, const PutNote& put);
+ReadNotes::Answer read_notes(Connection& db, const ReadNotes& read);
+PutNote::Answer put_note(Connection& db, const PutNote& put);
 
 }  // namespace processhub::store

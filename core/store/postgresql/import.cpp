@@ -140,7 +140,7 @@ SELECT at FROM processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9, 2 /*3 , 3 */
   return {};
 }
 
-Answer import_in_transaction(Connection& db, std::uint32_t format, const Contents& contents) {
+Import::Answer import_in_transaction(Connection& db, std::uint32_t format, const Contents& contents) {
   db.run("SET LOCAL enable_seqscan = off; SET LOCAL jit = off");  // the statistics are those of empty tables
   db.run(
       "SET LOCAL lock_timeout = '2s'; SET LOCAL plan_cache_mode = force_custom_plan; "
@@ -158,7 +158,7 @@ Answer import_in_transaction(Connection& db, std::uint32_t format, const Content
   insert_messages(db, format, contents.messages);
   if (format >= 3) db.run(kMoveToDelayed);
   if (auto living = insert_children(db, format, contents.owners); !living.empty())
-    return {.outcome = Outcome::taken, .ids = {std::move(living)}};
+    return {Outcome::taken, std::move(living)};
   insert_entries(db, contents.owners);
   insert_keys_and_views(db, contents);
   return {};
@@ -166,7 +166,7 @@ Answer import_in_transaction(Connection& db, std::uint32_t format, const Content
 
 }  // namespace
 
-Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents) try {
+Import::Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents) try {
   if (contents.needs_format_3() && format < 3) return {.outcome = Outcome::conflict};
   db.run("BEGIN");
   auto answer = import_in_transaction(db, format, contents);

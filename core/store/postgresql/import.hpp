@@ -5,6 +5,6 @@
 
 namespace processhub::store {
 
-Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents);
+Import::Answer import_contents(Connection& db, std::uint32_t format, const Contents& contents);
 
 }  // namespace processhub::store

@@ -42,11 +42,11 @@ class LeaseBackend final : public Backend {
       check_sequences(db_, format_);
     }
     if (format_ < 2) format_ = read_format(db_, id_);
-    if (format_ < 2) return std::vector<Answer>(batch.size(), {.outcome = Outcome::conflict});
+    if (format_ < 2) return std::vector<Answer>(batch.size(), Status{Outcome::conflict});
     std::vector<Answer> answers(batch.size());
     queue_format(db_, id_, format_);  // behind a pooler the server changes, and the connection stays
     for (std::size_t i = 0; i < batch.size(); ++i)
-      queue_renewal(db_, std::get<KeepLease>(batch[i]), answers[i]);
+      queue_renewal(db_, std::get<KeepLease>(batch[i]), answer_to<KeepLease>(answers[i]));
     db_.finish();
     return answers;
   } catch (const std::exception& e) {
@@ -63,7 +63,7 @@ class LeaseBackend final : public Backend {
 }  // namespace
 
 /// The server's function cannot vouch, and a node may lack the right to replace it. So it expires nothing.
-void queue_renewal(Connection& db, const KeepLease& keep, Answer& answer) {
+void queue_renewal(Connection& db, const KeepLease& keep, KeepLease::Answer& answer) {
   constexpr std::uint64_t kNoExpiry = std::numeric_limits<std::int64_t>::max();
   BinaryRows ended{BinaryList::int8};
   for (const auto lease : keep.end) ended.add(lease);
@@ -76,7 +76,7 @@ void queue_renewal(Connection& db, const KeepLease& keep, Answer& answer) {
   values.push_back(binary_number(kNoExpiry));
   db.queue("SELECT * FROM processhub_keep_lease($1, $2, $3, $4, $5)", values, [&answer](const Rows& rows) {
     for (int row = 0; row < rows.count(); ++row) {
-      if (rows.text(row, 0) == "t") answer.number = rows.number(row, 1);
+      if (rows.text(row, 0) == "t") answer.lease = rows.number(row, 1);
       answer.leases.push_back({rows.number(row, 1), node_of(rows.text(row, 2), rows.number(row, 3))});
     }
   });

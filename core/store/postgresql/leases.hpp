@@ -10,7 +10,7 @@
 namespace processhub::store {
 
 /// The answer is complete when the transaction finishes.
-void queue_renewal(Connection& db, const KeepLease& keep, Answer& answer);
+void queue_renewal(Connection& db, const KeepLease& keep, KeepLease::Answer& answer);
 
 /// See Backend::open_for_leases(). It connects at its first request.
 std::unique_ptr<Backend> postgresql_lease_backend(std::string where, std::string store_id);

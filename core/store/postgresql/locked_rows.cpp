@@ -153,12 +153,12 @@ bool LockedRows::set_aside(Connection& db, std::uint32_t format, Tasks& tasks) {
     const auto names = written_by(*task.request);
     if (std::ranges::none_of(names, [&](const std::string& name) { return locked.contains(name); })) continue;
     locked.insert(names.begin(), names.end());  // so that no later write overtakes this one
-    *task.answer = {.outcome = Outcome::locked, .ids = {why}};
+    *task.answer = Locked{why};
   }
-  return std::erase_if(tasks, [](const Task& task) { return task.answer->outcome == Outcome::locked; }) != 0;
+  return std::erase_if(tasks, [](const Task& task) { return holds_alternative<Locked>(*task.answer); }) != 0;
 }
 
-void LockedRows::queue_overdue(Connection& db, Answer& answer) {
+void LockedRows::queue_overdue(Connection& db, Look::Answer& answer) {
   db.queue(kOverdueMessage, binary_values(overdue_), [this, &answer](const Rows& rows) {
     overdue_ = rows.count() != 0 ? rows.number(0, 0) : 0;
     if (overdue_ == 0 || rows.text(0, 2) != "t") return;

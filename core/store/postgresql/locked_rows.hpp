@@ -18,7 +18,7 @@ class LockedRows {
   /// Answers the writes of each child or entity with a locked row, and removes them. False: there are none.
   bool set_aside(Connection& db, std::uint32_t format, Tasks& tasks);
   /// For a poll in format 3. A delivery skips a locked delayed message, so no refused request reports it.
-  void queue_overdue(Connection& db, Answer& answer);
+  void queue_overdue(Connection& db, Look::Answer& answer);
 
  private:
   std::uint64_t overdue_ = 0;  ///< the number of the first overdue message at the last poll

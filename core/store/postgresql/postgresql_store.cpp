@@ -34,7 +34,7 @@ class PostgresqlSnapshot final : public Snapshot {
     format_ = read_format(db_, store_id);
   }
   Answer read(const Request& request) override {
-    if (needs_format_2(request) && format_ < 2) return {.outcome = Outcome::conflict};
+    if (needs_format_2(request) && format_ < 2) return Status{Outcome::conflict};
     Answer answer;
     queue_single(db_, format_, {&request, &answer});
     db_.finish();
@@ -55,7 +55,7 @@ class PostgresqlReader final : public Reader {
     using std::chrono::milliseconds;
     if (!db_.is_open()) db_.connect();
     if (format_ < kLatestFormat) format_ = read_format(db_, store_id_);
-    if (format_ < 2) return {.outcome = Outcome::conflict};
+    if (format_ < 2) return Status{Outcome::conflict};
     const auto left = std::clamp<Duration>(deadline - boot_now(), milliseconds(1), std::chrono::hours(1));
     db_.queue("SELECT set_config('statement_timeout', $1, true)",
               {std::to_string(std::chrono::ceil<milliseconds>(left).count())});
@@ -229,11 +229,11 @@ class PostgresqlBackend final : public Backend {
   bool queue_cases() {
     if (std::ranges::none_of(tasks_, is_judged)) return false;
     Cases rows;
-    std::vector<Answer*> judged;
+    Tasks judged;
     for (const auto& task : tasks_) {
       if (!is_judged(task)) continue;
       std::visit([&](const auto& one) { add(rows, one); }, *task.request);
-      judged.push_back(task.answer);
+      judged.push_back(task);
     }
     // A plan that was kept while the table was small reads all of it for each claim.
     db_.queue("SELECT set_config('plan_cache_mode', 'force_custom_plan', true)");
@@ -246,11 +246,12 @@ class PostgresqlBackend final : public Backend {
       if (said.count() != static_cast<int>(judged.size()))
         throw std::runtime_error("the store gave no answer");
       for (int row = 0; row < said.count(); ++row) {
-        auto& answer = *judged.at(said.number(row, 0) - 1);
-        answer.outcome = static_cast<Outcome>(said.number(row, 1));
-        if (answer.outcome == Outcome::outdated) answer.generation = said.generation(row, 2);
-        answer.revision = said.number(row, 6);
-        answer.record = said.bytes(row, 7);
+        const auto& task = judged.at(said.number(row, 0) - 1);
+        const auto outcome = static_cast<Outcome>(said.number(row, 1));
+        const auto latest = outcome == Outcome::outdated ? said.generation(row, 2) : Generation();
+        *task.answer = is_task_of<Save, Reset>(task) ? Answer(Verdict{outcome, latest}) : Status{outcome};
+        if (is_task_of<Claim>(task))
+          *task.answer = Claim::Answer{outcome, latest, said.number(row, 6), said.bytes(row, 7)};
       }
       std::erase_if(tasks_, is_judged);
     });
@@ -262,11 +263,11 @@ class PostgresqlBackend final : public Backend {
     if (has_format_2) queue_batched(db_, format_, tasks_);
     for (const auto& task : tasks_) {
       if (is_batched(*task.request) ? !has_format_2 : needs_format_2(*task.request) && format_ < 2)
-        task.answer->outcome = Outcome::conflict;
+        *task.answer = Status{Outcome::conflict};
       else if (takes_steps(task))
         *task.answer = carry_out_in_steps(*task.request);
       else if (const auto* look = std::get_if<Look>(task.request))
-        queue_poll(*look, *task.answer);
+        queue_poll(*look, answer_to<Look>(*task.answer));
       else if (!is_batched(*task.request))
         queue_single(db_, format_, task);
     }
@@ -281,7 +282,7 @@ class PostgresqlBackend final : public Backend {
     return answer;
   }
 
-  void queue_poll(const Look& look, Answer& answer) {
+  void queue_poll(const Look& look, Look::Answer& answer) {
     db_.plan_by_keys();
     db_.limit_lock_waits("5s");
     queue_format(db_, id_, answer.format);  // behind a pooler the server changes, and the connection stays

@@ -270,20 +270,20 @@ void refuse_old_functions(Connection& db) {
         "that owns them");
 }
 
-Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade& upgrade) {
+Upgrade::Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade& upgrade) {
   if (const auto format = read_format(db, store_id); format < kLatestFormat) {
     if (auto nodes = nodes_not_ready(db, upgrade); !nodes.empty())
-      return {.outcome = Outcome::taken, .alive = std::move(nodes)};
+      return {.outcome = Outcome::taken, .not_ready = std::move(nodes)};
     // The saves of all nodes would queue behind an upgrade that waits for a lock.
     if (const auto why = why_upgrade_would_wait(db); !why.empty())
-      return {.outcome = Outcome::unknown, .ids = {why}};
+      return {.outcome = Outcome::unknown, .failure = why};
     try {
       db.run(upgrade_script(format, kLatestFormat));
     } catch (const std::runtime_error& e) {
       if (!db.is_open()) throw;
       if (read_format(db, store_id) < kLatestFormat) {  // else another node has done it meanwhile
         const auto why = why_upgrade_would_wait(db);
-        return {.outcome = Outcome::unknown, .ids = {e.what() + (why.empty() ? "" : "; " + why)}};
+        return {.outcome = Outcome::unknown, .failure = e.what() + (why.empty() ? "" : "; " + why)};
       }
     }
   }

@@ -29,7 +29,7 @@ void queue_format(Connection& db, const std::string& store_id, std::uint32_t& fo
 void update_functions(Connection& db, std::uint32_t format);
 /// Throws StatementRefused if no node has been allowed to update the functions of format 3.
 void refuse_old_functions(Connection& db);
-/// `unknown`: the server has refused, and the answer's first id says why.
-Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade& upgrade);
+/// `unknown`: the server has refused, and the answer says why.
+Upgrade::Answer upgrade_tables(Connection& db, const std::string& store_id, const Upgrade& upgrade);
 
 }  // namespace processhub::store

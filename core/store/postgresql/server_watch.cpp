@@ -37,7 +37,7 @@ constexpr std::uint64_t kOldSnapshotMessages = 5'000;
 
 }  // namespace
 
-void ServerWatch::queue(Connection& db, Answer& answer) {
+void ServerWatch::queue(Connection& db, Look::Answer& answer) {
   db.queue(kBackgroundProcesses, {}, [this](const Rows& rows) { count_crashes(rows); });
   db.queue(kServerRisks, {}, [this, &answer](const Rows& rows) {
     answer.server = rows.number(0, 0) + crashes_;
@@ -58,7 +58,7 @@ void ServerWatch::count_crashes(const Rows& rows) {
     ++crashes_;
 }
 
-void ServerWatch::check_horizon(const Rows& rows, Answer& answer) {
+void ServerWatch::check_horizon(const Rows& rows, Look::Answer& answer) {
   if (rows.count() == 0) {
     horizon_ = {};
     return;

@@ -13,12 +13,12 @@ namespace processhub::store {
 class ServerWatch {
  public:
   /// When the transaction finishes, the answer has `server`, `risk` and `findings`.
-  void queue(Connection& db, Answer& answer);
+  void queue(Connection& db, Look::Answer& answer);
   bool sees_old_transaction() const { return horizon_.polls > 2; }
 
  private:
   void count_crashes(const Rows& rows);
-  void check_horizon(const Rows& rows, Answer& answer);
+  void check_horizon(const Rows& rows, Look::Answer& answer);
 
   /// The oldest transaction whose deleted rows the server must keep.
   struct Horizon {

@@ -33,15 +33,18 @@ std::uint64_t wall_clock_of_node() {
   return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
-void collect_ids(const Rows& rows, Answer& answer) {
-  for (int row = 0; row < rows.count(); ++row) answer.ids.emplace_back(rows.text(row, 0));
+std::vector<std::string> ids_in(const Rows& rows) {
+  std::vector<std::string> ids(static_cast<std::size_t>(rows.count()));
+  for (int row = 0; auto& id : ids) id = rows.text(row++, 0);
+  return ids;
 }
 
 /// Queues the statements of one request.
+template <class R>
 struct Statements {
   Connection& db;
   std::uint32_t format;
-  Answer& answer;
+  AnswerTo<R>& answer;
 
   template <class Fill>
   void add(const std::string& sql, const Connection::Values& values, Fill fill) const {
@@ -49,12 +52,12 @@ struct Statements {
   }
 };
 
-void single(const Statements& out, const Read& read) {
+void single(const Statements<Read>& out, const Read& read) {
   if (!is_text(read.from)) return;
   constexpr const char* kSql = R"sql(
 SELECT uid, id, spec, epoch, restarts, node, incarnation, revision, record, saved FROM processhub_children
 WHERE id >= $1 AND NOT erased ORDER BY id LIMIT $2::bigint + 1)sql";
-  out.add(kSql, binary_values(read.from, read.most), [&read](const Rows& rows, Answer& answer) {
+  out.add(kSql, binary_values(read.from, read.most), [&read](const Rows& rows, auto& answer) {
     answer.more = rows.count() > static_cast<int>(read.most);
     for (int row = 0; row < rows.count() - (answer.more ? 1 : 0); ++row)
       answer.rows.push_back({uid_of(rows.text(row, 0)), std::string(rows.text(row, 1)), rows.bytes(row, 2),
@@ -72,7 +75,7 @@ void lock_change_feed(Connection& db) {
 }
 
 /// The condition is outside processhub_judge, which only its owner can update.
-void single(const Statements& out, const Erase& erase) {
+void single(const Statements<Erase>& out, const Erase& erase) {
   constexpr const char* kSql = R"sql(
 SELECT processhub_judge($1, $2, $3, $4, $5, $6, $7, $8, $9 /*2 , 2 */ /*3 , 3 */)
 WHERE NOT EXISTS (SELECT FROM processhub_children WHERE uid = $10 AND revision <> 0 AND NOT erased))sql";
@@ -83,13 +86,13 @@ WHERE NOT EXISTS (SELECT FROM processhub_children WHERE uid = $10 AND revision <
   cases.add(erase);
   auto values = cases.take();
   values.push_back(erase.uid.str());
-  out.add(kSql, values, [](const Rows& judged, Answer& answer) {
+  out.add(kSql, values, [](const Rows& judged, auto& answer) {
     if (judged.count() == 0) answer.outcome = Outcome::outdated;
   });
 }
 
 /// One statement sees the rows as they were before it: the record goes over while its old row loses it.
-void single(const Statements& out, const Renew& renew) {
+void single(const Statements<Renew>& out, const Renew& renew) {
   constexpr const char* kSql = R"sql(
 WITH old AS MATERIALIZED (SELECT * FROM processhub_children WHERE uid = $1 AND NOT erased AND
     NOT EXISTS (SELECT FROM processhub_children WHERE uid = $2) FOR UPDATE),
@@ -101,13 +104,13 @@ SELECT $2, old.id, $3::bytea, 0, 0, '', 0, old.revision, old.record, old.saved, 
   lock_change_feed(out.db);
   out.db.queue(kSql, {renew.uid.str(), renew.heir.str(), *renew.spec});
   out.add("SELECT FROM processhub_children WHERE uid = $1", {renew.heir.str()},
-          [](const Rows& heir, Answer& answer) {
+          [](const Rows& heir, auto& answer) {
             if (heir.count() == 0) answer.outcome = Outcome::erased;
           });
 }
 
 /// An edit with a version. The last twelve bytes of two such specs compare as their versions do.
-void single(const Statements& out, const Edit& edit) {
+void single(const Statements<Edit>& out, const Edit& edit) {
   constexpr const char* kSql = R"sql(
 WITH old AS MATERIALIZED (SELECT FROM processhub_children WHERE uid = $1 AND NOT erased AND
     (substr(spec, length(spec) - 11, 4) <> substr($3::bytea, 1, 4) OR substr(spec, length(spec) - 11) < $3::bytea)),
@@ -116,14 +119,16 @@ UPDATE processhub_children SET spec = $2::bytea, changed = number.last FROM numb
   lock_change_feed(out.db);
   out.db.queue(kSql, {edit.uid.str(), *edit.spec, with_spec_version({}, spec_version(*edit.spec))});
   out.add("SELECT spec FROM processhub_children WHERE uid = $1 AND NOT erased", {edit.uid.str()},
-          [spec = edit.spec](const Rows& stored, Answer& answer) {
+          [spec = edit.spec](const Rows& stored, auto& answer) {
             if (stored.count() != 0) answer = judge_edit(*spec, *stored.bytes(0, 0));
           });
 }
 
-void single(const Statements& out, const KeepLease& keep) { queue_renewal(out.db, keep, out.answer); }
+void single(const Statements<KeepLease>& out, const KeepLease& keep) {
+  queue_renewal(out.db, keep, out.answer);
+}
 
-void single(const Statements& out, const ListEntries& list) {
+void single(const Statements<ListEntries>& out, const ListEntries& list) {
   const auto sql = "SELECT number, owner, of_entity, table_number, key, " +
                    within_page("value", "number, table_number, key") + R"sql(
 FROM (SELECT * FROM processhub_entry_sets s, LATERAL (SELECT * FROM processhub_entries WHERE entry_set = s.number AND
@@ -133,8 +138,7 @@ FROM (SELECT * FROM processhub_entry_sets s, LATERAL (SELECT * FROM processhub_e
 ORDER BY number, table_number, key)sql";
   out.db.queue("SELECT set_config('enable_sort', 'off', true)");  // which would read all later sets
   out.add(
-      sql, binary_values(list.set, list.table, list.key, list.most),
-      [&list](const Rows& rows, Answer& answer) {
+      sql, binary_values(list.set, list.table, list.key, list.most), [&list](const Rows& rows, auto& answer) {
         PageLimit page(list.most);
         auto& sets = answer.entry_sets;
         for (int row = 0; row < rows.count(); ++row) {
@@ -167,7 +171,7 @@ FROM (SELECT tag, reply_to::json AS origin FROM dead UNION ALL SELECT tag, reply
   convert_to(origin ->> 'label', 'UTF8') label WHERE origin ->> 'reply_to' <> '')sql";
 }
 
-void single(const Statements& out, const Resolve& resolve) {
+void single(const Statements<Resolve>& out, const Resolve& resolve) {
   const bool has_key = resolve.number != 0;
   const std::string which = has_key ? " WHERE tag = $1 AND receiver = $2 AND part = $3 AND number = $4"
                                     : " WHERE tag = $1 AND $2 IN ('', receiver)";
@@ -190,18 +194,18 @@ void single(const Statements& out, const Resolve& resolve) {
   auto values = binary_values(resolve.tag, resolve.receiver, partition_of(resolve.receiver), resolve.number);
   if (!has_key) values.resize(2);
   out.db.always_await_standby();
-  out.add(sql, values, [](const Rows& rows, Answer& answer) {
-    collect_ids(rows, answer);
-    if (answer.ids.empty()) answer.outcome = Outcome::unknown;
+  out.add(sql, values, [](const Rows& rows, auto& answer) {
+    if (rows.count() == 0) answer.outcome = Outcome::unknown;
+    if (rows.count() != 0) answer.receiver = rows.text(0, 0);
   });
 }
 
-void read_clock(const Statements& out) {
+void read_clock(const auto& out) {
   out.add("SELECT processhub_now()", {},
-          [](const Rows& rows, Answer& answer) { answer.now = rows.number(0, 0); });
+          [](const Rows& rows, auto& answer) { answer.now = rows.number(0, 0); });
 }
 
-void single(const Statements& out, const ListMessages& list) {
+void single(const Statements<ListMessages>& out, const ListMessages& list) {
   const std::string order = "part, receiver, number";
   const auto first = " ORDER BY " + order + " LIMIT $4::bigint + 1";
   const auto page_of = [&](const std::string& table, const std::string& columns) {
@@ -216,7 +220,7 @@ void single(const Statements& out, const ListMessages& list) {
                    ", delay, sent, attempts, retry_at, error, reply_to FROM (" + pages + ") page" + first;
   const auto values =
       binary_values(part_or_first(list.after_receiver), list.after_receiver, list.after_number, list.most);
-  out.add(sql, values, [&list](const Rows& rows, Answer& answer) {
+  out.add(sql, values, [&list](const Rows& rows, auto& answer) {
     PageLimit page(list.most);
     for (int row = 0; row < rows.count(); ++row)
       if (auto message = message_in(rows, row, 0); page.takes(message.body.size()))
@@ -226,13 +230,13 @@ void single(const Statements& out, const ListMessages& list) {
   read_clock(out);
 }
 
-void single(const Statements& out, const ListEntities& list) {
+void single(const Statements<ListEntities>& out, const ListEntities& list) {
   const auto sql = "SELECT id, revision, saved, node, incarnation, " +
                    (list.with_records ? within_page("record", "id") : "NULL") + R"sql(
 FROM (SELECT * FROM processhub_entities WHERE id >= $1 AND empty_since IS NULL ORDER BY id LIMIT $2::bigint + 1) page
 LEFT JOIN processhub_leases ON number = lease ORDER BY id)sql";
   const auto from = std::max(list.prefix, id_after(list.after));
-  out.add(sql, binary_values(from, list.most), [&list](const Rows& rows, Answer& answer) {
+  out.add(sql, binary_values(from, list.most), [&list](const Rows& rows, auto& answer) {
     PageLimit page(list.most);
     for (int row = 0; row < rows.count() && rows.text(row, 0).starts_with(list.prefix); ++row) {
       const auto record = rows.bytes(row, 5);
@@ -248,88 +252,87 @@ LEFT JOIN processhub_leases ON number = lease ORDER BY id)sql";
   read_clock(out);
 }
 
-void single(const Statements& out, const FindReceivers& find) {
+void single(const Statements<FindReceivers>& out, const FindReceivers& find) {
   if (find.strays && out.format < 3) return;
   auto values =
       binary_values(*find.partitions, part_or_first(find.after), find.after, std::uint64_t{find.most} + 1);
   if (out.format >= 3) values.push_back(binary_value(find.strays));
   out.add("SELECT processhub_receivers($1, $2, $3, $4 /*3 , $5::bigint = 1 */)", values,
-          [&find](const Rows& rows, Answer& answer) {
-            collect_ids(rows, answer);
+          [&find](const Rows& rows, auto& answer) {
+            answer.ids = ids_in(rows);
             answer.more = answer.ids.size() > find.most;
             if (answer.more) answer.ids.pop_back();
           });
 }
 
-void single(const Statements& out, const MarkStrays& mark) {
+void single(const Statements<MarkStrays>& out, const MarkStrays& mark) {
   if (out.format < 3) return;
   BinaryRows ids{BinaryList::text, BinaryList::int8};
   for (const auto& id : mark.ids) ids.add(id, partition_of(id));
   out.add("SELECT processhub_mark_strays($1, $2, $3::bigint = 1)", binary_values(ids, mark.stray),
-          collect_ids);
+          [](const Rows& rows, auto& answer) { answer.ids = ids_in(rows); });
 }
 
 /// Messages that are due but locked are left to the next poll.
-void single(const Statements& out, const DeliverDue& deliver) {
+void single(const Statements<DeliverDue>& out, const DeliverDue& deliver) {
   if (out.format < 3) return;
   const auto values = binary_values(*deliver.partitions, deliver.most, kPageBytes, kWakeAhead);
-  out.add("SELECT * FROM processhub_deliver($1, $2, $3, $4)", values, [](const Rows& rows, Answer& answer) {
-    collect_ids(rows, answer);
+  out.add("SELECT * FROM processhub_deliver($1, $2, $3, $4)", values, [](const Rows& rows, auto& answer) {
+    answer.ids = ids_in(rows);
     answer.ids.pop_back();
     answer.more = rows.text(rows.count() - 1, 1) == "0" && !answer.ids.empty();
-    answer.number = rows.number(rows.count() - 1, 1);
+    answer.next_in = rows.number(rows.count() - 1, 1);
   });
 }
 
-void single(const Statements& out, const FindDue& find) {
+void single(const Statements<FindDue>& out, const FindDue& find) {
   constexpr const char* kSql = R"sql(
 SELECT id, due FROM processhub_entities WHERE due <= $1 AND (due, id) > ($2, $3) AND substr($4, part + 1, 1) = '1'
 ORDER BY due, id LIMIT $5)sql";
   const auto values = binary_values(wall_clock_of_node() + kWakeAhead, find.after_due, find.after,
                                     *find.partitions, find.most);
-  out.add(kSql, values, [&find](const Rows& rows, Answer& answer) {
-    collect_ids(rows, answer);
-    if (rows.count() != 0) answer.upto = rows.number(rows.count() - 1, 1);
+  out.add(kSql, values, [&find](const Rows& rows, auto& answer) {
+    answer.ids = ids_in(rows);
+    if (rows.count() != 0) answer.last_due = rows.number(rows.count() - 1, 1);
     answer.more = answer.ids.size() == find.most;
   });
 }
 
-void single(const Statements& out, const Purge& purge) {
+void single(const Statements<Purge>& out, const Purge& purge) {
   auto values = binary_values(purge.tombstone_age, purge.age, kPurgeSlice, kEntriesPage);
   if (out.format >= 3) values.push_back(binary_number(wall_clock_of_node()));
   out.db.always_await_standby();
   out.add("SELECT * FROM processhub_purge($1, $2, $3, $4 /*3 , $5 */)", values,
-          [](const Rows& rows, Answer& answer) {
-            answer = {.more = rows.text(0, 1) == "t", .number = rows.number(0, 0)};
+          [](const Rows& rows, auto& answer) {
+            answer = {.tombstones = rows.number(0, 0), .more = rows.text(0, 1) == "t"};
           });
   if (out.format < 3) return;
   constexpr const char* kKeys = R"sql(
 WITH gone AS (DELETE FROM processhub_keys WHERE ctid = ANY(ARRAY(SELECT ctid FROM processhub_keys
   WHERE expires <= (SELECT processhub_now()) ORDER BY expires LIMIT $1 FOR UPDATE SKIP LOCKED)) RETURNING 1)
 SELECT count(*) FROM gone)sql";
-  out.add(kKeys, binary_values(kPurgedKeys), [](const Rows& rows, Answer& answer) {
+  out.add(kKeys, binary_values(kPurgedKeys), [](const Rows& rows, auto& answer) {
     answer.more = answer.more || rows.number(0, 0) == kPurgedKeys;
   });
 }
 
 /// The first row begins with the number of entities that were examined, and the last id.
-void note_examined(const EntityRange& range, const Rows& rows, Answer& answer) {
-  answer.more = range.most != 0 && rows.number(0, 0) == range.most;
-  if (answer.more) answer.ids = {std::string(rows.text(0, 1))};
+std::string next_range(const EntityRange& range, const Rows& rows) {
+  return std::string(range.most != 0 && rows.number(0, 0) == range.most ? rows.text(0, 1) : "");
 }
 
-void single(const Statements& out, const Expire& expire) {
+void single(const Statements<Expire>& out, const Expire& expire) {
   if (out.format < 3) return;
   const auto& range = expire.range;
   out.add("SELECT * FROM processhub_expire($1, $2, $3, $4, $5)",
           binary_values(range.low(), range.high(), range.most, expire.age, wall_clock_of_node()),
-          [&range](const Rows& rows, Answer& answer) {
-            note_examined(range, rows, answer);
-            answer.number = rows.number(0, 2);
+          [&range](const Rows& rows, auto& answer) {
+            answer.next = next_range(range, rows);
+            answer.cleared = rows.number(0, 2);
           });
 }
 
-void single(const Statements& out, const FindOutdated& find) {
+void single(const Statements<FindOutdated>& out, const FindOutdated& find) {
   if (out.format < 3) return;
   constexpr const char* kSql = R"sql(
 WITH page AS MATERIALIZED (
@@ -339,20 +342,20 @@ WITH page AS MATERIALIZED (
 SELECT * FROM (SELECT count(*), max(id) FROM page) examined LEFT JOIN page ON shape <> $4 ORDER BY id)sql";
   const auto& range = find.range;
   out.add(kSql, binary_values(range.low(), range.high(), range.most, find.shape, find.shape_bytes()),
-          [&range](const Rows& rows, Answer& answer) {
-            note_examined(range, rows, answer);
-            answer.number = rows.number(0, 0);
+          [&range](const Rows& rows, auto& answer) {
+            answer.next = next_range(range, rows);
+            answer.examined = rows.number(0, 0);
             for (int row = 0; row < rows.count() && !rows.text(row, 2).empty(); ++row)
               answer.views.push_back({.id = std::string(rows.text(row, 2)), .shape = rows.number(row, 3)});
           });
 }
 
 /// In `rest`, $1 is the limit.
-void read_views(const Statements& out, const std::string& rest, const Connection::Values& values,
+void read_views(const auto& out, const std::string& rest, const Connection::Values& values,
                 std::uint32_t most) {
   if (out.format < 3) return;
   out.add("SELECT id, type, shape, value FROM processhub_views WHERE " + rest + " LIMIT $1::bigint + 1",
-          values, [most](const Rows& rows, Answer& answer) {
+          values, [most](const Rows& rows, auto& answer) {
             PageLimit page(most);
             for (int row = 0; row < rows.count() && page.takes(rows.text(row, 3).size()); ++row)
               answer.views.push_back({std::string(rows.text(row, 0)), std::string(rows.text(row, 1)),
@@ -361,7 +364,7 @@ void read_views(const Statements& out, const std::string& rest, const Connection
           });
 }
 
-void single(const Statements& out, const ListViews& list) {
+void single(const Statements<ListViews>& out, const ListViews& list) {
   read_views(out, "(part, id) > ($2, $3) ORDER BY part, id",
              binary_values(list.most, part_or_first(list.after), list.after), list.most);
 }
@@ -369,7 +372,7 @@ void single(const Statements& out, const ListViews& list) {
 /// The server plans with the values of the parameters, so it finds an index on `value ->> 'field'`. It
 /// assumes that matches are spread evenly, and would rather filter rows that lie in the order of their ids.
 /// Without a price on pages, it takes the index that reads the fewest rows.
-void single(const Statements& out, const FindViews& find) {
+void single(const Statements<FindViews>& out, const FindViews& find) {
   auto values = binary_values(find.most, find.type, find.first());
   const auto parameter = [&values](const std::string& value) {
     values.push_back(value);
@@ -387,7 +390,7 @@ FROM unnest('{random_page_cost, seq_page_cost, max_parallel_workers_per_gather, 
   read_views(out, sql + " ORDER BY id", values, find.most);
 }
 
-void single(const Statements& out, const ListKeys& list) {
+void single(const Statements<ListKeys>& out, const ListKeys& list) {
   if (out.format < 3) return;
   const std::string order = "part, receiver, kind, caller, key";
   const auto sql = "SELECT receiver, kind, caller, key, request_hash, outcome, " +
@@ -396,7 +399,7 @@ void single(const Statements& out, const ListKeys& list) {
   const auto& [receiver, of_send, key, expires] = list.after;
   out.add(sql,
           binary_values(part_or_first(receiver), receiver, of_send, key.name.caller, key.name.key, list.most),
-          [&list](const Rows& rows, Answer& answer) {
+          [&list](const Rows& rows, auto& answer) {
             PageLimit page(list.most);
             for (int row = 0; row < rows.count(); ++row) {
               auto found = key_in(rows, row, 4, std::string(rows.text(row, 0)),
@@ -408,7 +411,7 @@ void single(const Statements& out, const ListKeys& list) {
           });
 }
 
-void single(const Statements& out, const KeepTombstone& keep) {
+void single(const Statements<KeepTombstone>& out, const KeepTombstone& keep) {
   out.db.always_await_standby();
   out.db.queue("UPDATE processhub_children SET saved = NULL WHERE uid = $1 AND erased AND saved IS NOT NULL",
                {keep.uid.str()});
@@ -436,10 +439,10 @@ FROM (SELECT sum(value * (name = 'entities')::int) AS entities, sum(value * (nam
 }  // namespace
 
 void queue_single(Connection& db, std::uint32_t format, const Task& task) {
-  const Statements out{db, format, *task.answer};
   db.plan_by_keys();
   std::visit(
-      [&out](const auto& one) {
+      [&]<class R>(const R& one) {
+        const Statements<R> out{db, format, answer_to<R>(*task.answer)};
         if constexpr (requires { single(out, one); })
           single(out, one);
         else
@@ -448,7 +451,7 @@ void queue_single(Connection& db, std::uint32_t format, const Task& task) {
       *task.request);
 }
 
-void TotalsReader::queue(Connection& db, std::uint32_t format, Answer& answer) {
+void TotalsReader::queue(Connection& db, std::uint32_t format, Look::Answer& answer) {
   constexpr std::uint64_t kRowsOfAPoll = 1'000;  // on average
   auto values = binary_values(kMostCounted, wall_clock_of_node(), kWakeAhead);
   if (format >= 3) values.push_back(binary_number(affordable_rows_ += kRowsOfAPoll));

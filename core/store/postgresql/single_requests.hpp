@@ -17,7 +17,7 @@ void queue_single(Connection& db, std::uint32_t format, const Task& task);
 /// the more messages wait.
 class TotalsReader {
  public:
-  void queue(Connection& db, std::uint32_t format, Answer& answer);
+  void queue(Connection& db, std::uint32_t format, Look::Answer& answer);
 
  private:
   std::uint64_t affordable_rows_ = kMostCounted;

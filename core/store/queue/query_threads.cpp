@@ -15,8 +15,8 @@ void QueryThreads::ask(Query query, Store::Then then) {
     if (open_ >= threads_.size() && threads_.size() < kThreads) threads_.emplace_back([this] { serve(); });
   } catch (const std::system_error& e) {
     lock.unlock();
-    return then(answer_to_query(
-        Error{ErrorCode::system, std::string("cannot create a thread for a query: ") + e.what()}));
+    return then(Query::Answer{
+        .page = Error{ErrorCode::system, std::string("cannot create a thread for a query: ") + e.what()}});
   }
   ++open_;
   jobs_.push_back({std::move(query), std::move(then), deadline});
@@ -53,7 +53,7 @@ void QueryThreads::serve() {
     lock.lock();
     --open_;
     lock.unlock();
-    job.then(answer_to_query(std::move(result)));
+    job.then(Query::Answer{.page = std::move(result)});
   }
 }
 

@@ -41,8 +41,8 @@ std::size_t bytes_of(const Request& request) {
 /// The dropped requests come last, because a client's flush waits only for its latest send.
 void Batch::reply() {
   for (std::size_t i = 0; i < answers.size(); ++i)
-    if (answers[i].outcome != Outcome::locked) tickets[i].then(std::move(answers[i]));
-  for (const auto& then : dropped) then({.outcome = Outcome::overloaded});
+    if (!holds_alternative<Locked>(answers[i])) tickets[i].then(std::move(answers[i]));
+  for (const auto& then : dropped) then(Status{Outcome::overloaded});
   requests.clear();
   tickets.clear();
   answers.clear();
@@ -190,18 +190,17 @@ void RequestQueue::on_done(Batch& batch, Duration took, Time now) {
     auto& request = batch.requests[i];
     // A read behind a locked write has seen the row without that write, so it is repeated.
     if (parked_.hold_if_behind(request, batch.tickets[i])) {
-      answer.outcome = Outcome::locked;
-    } else if (answer.outcome == Outcome::locked) {
-      parked_.park_locked({std::move(request), std::move(batch.tickets[i])},
-                          answer.ids.empty() ? "it waits for a lock" : answer.ids.front(), now);
+      answer = Locked();
+    } else if (const auto* locked = get_if<Locked>(&answer)) {
+      parked_.park_locked({std::move(request), std::move(batch.tickets[i])}, locked->why, now);
     } else {
       ++answered_;
-      if (std::holds_alternative<Look>(request)) describe(answer, now);
+      if (std::holds_alternative<Look>(request)) describe(answer_to<Look>(answer), now);
     }
   }
 }
 
-void RequestQueue::describe(Answer& look, Time now) {
+void RequestQueue::describe(Look::Answer& look, Time now) {
   look.slowest = std::max(std::exchange(slowest_, {}), now - std::min(lanes_.oldest(Lane::active), now));
   look.refused = parked_.lasting(now);
   if (const auto shed = load(now).shed; std::exchange(shed_at_last_look_, shed) != shed)

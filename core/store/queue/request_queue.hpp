@@ -67,7 +67,7 @@ class RequestQueue {
   bool drops(Lane lane, const Asked& asked, Time now);
   void on_refused(Batch& batch, std::string why, Duration took, Time now);
   void on_done(Batch& batch, Duration took, Time now);
-  void describe(Answer& look, Time now);
+  void describe(Look::Answer& look, Time now);
   Duration delay_of(Lane lane) const;
   Duration time_after_deferral() const;
   void publish();

@@ -56,15 +56,15 @@ struct StoreThread::Renewal {
   std::atomic<bool> is_answered{false};
 };
 
-void StoreThread::ask(Request request, Then then) {
+void StoreThread::ask_any(Request request, Then then) {
   if (auto* query = std::get_if<Query>(&request))
-    return format() < 3 ? then(answer_to_query(Error{ErrorCode::refused, kNeedsFormat3}))
+    return format() < 3 ? then(Query::Answer{.page = Error{ErrorCode::refused, kNeedsFormat3}})
                         : queries_.ask(std::move(*query), std::move(then));
   if (leases_ && std::holds_alternative<KeepLease>(request))
     return renew_lease(std::move(request), std::move(then));
   if (!leases_ || !std::holds_alternative<Look>(request)) return push(std::move(request), std::move(then));
   push(std::move(request), [this, then = std::move(then)](Answer look) {
-    watch_renewal(look);
+    watch_renewal(answer_to<Look>(look));
     then(std::move(look));
   });
 }
@@ -86,7 +86,7 @@ void StoreThread::renew_lease(Request&& request, Then&& then) {
 }
 
 /// This connection has just answered a poll. It stands in while the lease's own one is refused or hangs.
-void StoreThread::watch_renewal(Answer& look) {
+void StoreThread::watch_renewal(Look::Answer& look) {
   UniqueLock lock(mutex_);
   const auto renewal = renewal_;
   lock.unlock();

@@ -33,7 +33,7 @@ class StoreThread final : public Store {
   StoreThread(const StoreThread&) = delete;
   StoreThread& operator=(const StoreThread&) = delete;
 
-  void ask(Request request, Then then) override;
+  void ask_any(Request request, Then then) override;
   Result<void> admit(Work work, Duration patience) override { return gates_.admit(work, patience); }
   void close() override;
   std::string id() const override { return id_; }
@@ -48,7 +48,7 @@ class StoreThread final : public Store {
   struct Renewal;
   void push(Request&& request, Then&& then);
   void renew_lease(Request&& request, Then&& then);
-  void watch_renewal(Answer& look);
+  void watch_renewal(Look::Answer& look);
   void run();
   bool wait_for_work(Batch& batch, bool is_sent);
   std::optional<Result<std::vector<Answer>>> carry_out(std::vector<Request>& batch, bool is_sent);

@@ -52,7 +52,7 @@ void SqliteRules::end(bool commits) {
 /// The store is on the node's machine, so both have one clock.
 Answer SqliteRules::judge(const Request& request) {
   auto answer = apply_rules(*this, request, now_, now_);
-  if (std::holds_alternative<Look>(request)) answer.server = rewinds_seen_;
+  if (auto* poll = get_if<Look::Answer>(&answer)) poll->server = rewinds_seen_;
   return answer;
 }
 

@@ -152,7 +152,7 @@ class SqliteBackend final : public Backend {
   Answer judge(const Request& request) {
     if (!upgrade_failure_.empty() && std::holds_alternative<Upgrade>(request) &&
         rules_->format() < kLatestFormat)
-      return {.outcome = Outcome::unknown, .ids = {upgrade_failure_}};
+      return Upgrade::Answer{Outcome::unknown, {}, upgrade_failure_};
     return rules_->judge(request);
   }
   void remember_identity() {

@@ -50,11 +50,11 @@ DurableTransactions& DurableLife::transactions() {
 /// for.
 void DurableLife::claim(Duration patience) {
   if (saves.is_passive())
-    return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Answer& answer) {
+    return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Read::Answer& answer) {
       for (const auto& row : answer.rows)
         if (row.uid == saves.claim.uid && row.record) follow(row.revision, *row.record);
     });
-  const auto then = [this](const store::Answer& answer) { on_claimed(answer); };
+  const auto then = [this](const auto& answer) { on_claimed(answer); };
   // Calls that keep recreating a child must not starve its inbox.
   const bool reads_inbox =
       saves.is_entity() || (start_reason_ == StartReason::restart && saves.store().format() >= 2);
@@ -75,12 +75,16 @@ void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
            decoded ? std::make_shared<const Bytes>(std::move(decoded->state)) : nullptr};
 }
 
-void DurableLife::on_claimed(const store::Answer& answer) {
+void DurableLife::on_claimed(const store::Activate::Answer& answer) {
+  if (answer.was_holder_lost) transactions_->inbox.suspect_first();
+  if (!answer.record) messages.memory.load({.forgotten = answer.forgotten});
+  on_claimed(store::Claim::Answer{answer.outcome, answer.holder, answer.revision, answer.record});
+}
+
+void DurableLife::on_claimed(const store::Claim::Answer& answer) {
   is_claiming_ = false;
-  if (answer.outcome != store::Outcome::done) return saves.refuse(answer);
+  if (answer.outcome != store::Outcome::done) return saves.refuse({answer.outcome, answer.latest});
   saves.on_claimed(answer);
-  if (saves.is_entity() && answer.more) transactions_->inbox.suspect_first();
-  if (saves.is_entity() && !answer.record) messages.memory.load({.forgotten = answer.number});
   if (!answer.record || mutated(Mutation::forgets_records)) return;
   auto record = decode_record(*answer.record);
   left_.readable = record.has_value();
@@ -148,8 +152,8 @@ bool DurableLife::full() const {
 }
 
 bool DurableLife::rest() {
-  if (!saves.is_under_way() || saves.has_changes() || closed_ || saves.report || saves.has_short_delays() ||
-      full())
+  if (!saves.is_under_way() || saves.has_changes() || closed_ || saves.reports_records ||
+      saves.has_short_delays() || full())
     return false;
   if (handlers.any_undone() || (transactions_ && !transactions_->inbox.is_idle())) return false;
   return output.has_only_answers() && saves.tasks->rest();

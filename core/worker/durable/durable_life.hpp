@@ -196,7 +196,8 @@ class DurableLife {
 
   void hold_action(std::function<void()> send);
   Bytes to_save(const State& state);
-  void on_claimed(const store::Answer& answer);
+  void on_claimed(const store::Claim::Answer& answer);
+  void on_claimed(const store::Activate::Answer& answer);
   void on_save_ended();
   void end_sent(const HandlerRun& run, const Result<Bytes>& result);
   bool blame_sent_message(std::uint64_t culprit, const std::string& why);

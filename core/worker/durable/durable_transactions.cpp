@@ -34,13 +34,14 @@ void DurableTransactions::read_tables() {
 
 void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
   is_loading_ = true;
-  saves_.ask(store::ReadEntries{saves_.writer(), table, std::move(key)}, [this](const store::Answer& answer) {
-    is_loading_ = false;
-    if (answer.outcome != store::Outcome::done) return saves_.refuse(answer);
-    tables.add_page(answer.entries);
-    if (saves_.stored_size) saves_.stored_size->on_entries(answer.entries);
-    if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
-  });
+  saves_.ask(store::ReadEntries{saves_.writer(), table, std::move(key)},
+             [this](const store::ReadEntries::Answer& answer) {
+               is_loading_ = false;
+               if (answer.outcome != store::Outcome::done) return saves_.refuse({answer.outcome});
+               tables.add_page(answer.entries);
+               if (saves_.stored_size) saves_.stored_size->on_entries(answer.entries);
+               if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
+             });
 }
 
 store::Message DurableTransactions::stamp(store::Message message, std::optional<ReplyAddress> reply_to) {

@@ -33,7 +33,7 @@ void IdempotencyKeys::look_up(const std::vector<std::shared_ptr<const CallKey>>&
   for (const auto& key : keys)
     if (keys_.try_emplace(key->name).second) read.names.push_back(key->name);
   is_reading_ = true;
-  saves_.ask(std::move(read), [this](const store::Answer& answer) {
+  saves_.ask(std::move(read), [this](const store::ReadKeys::Answer& answer) {
     is_reading_ = false;
     if (mutated(Mutation::forgets_keys)) return;
     for (const auto& row : answer.keys) keys_.at(row.key.name) = Known{row.key};

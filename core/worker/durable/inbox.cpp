@@ -27,10 +27,11 @@ bool Inbox::begin_read() {
 }
 
 void Inbox::read_page() {
-  saves_.ask(store::ReadInbox{saves_.claim.id}, [this](const store::Answer& answer) { on_page(answer); });
+  saves_.ask(store::ReadInbox{saves_.claim.id},
+             [this](const store::ReadInbox::Answer& answer) { on_page(answer); });
 }
 
-void Inbox::on_page(const store::Answer& answer) {
+void Inbox::on_page(const store::ReadInbox::Answer& answer) {
   is_reading_ = false;
   store_time_ = answer.now;
   answered_at_ = saves_.now;
@@ -145,7 +146,7 @@ void Inbox::postpone(const store::Postpone& request) {
   open_number_ = 0;
   last_run_ = 0;
   is_stale_ = is_postponing_ = true;
-  saves_.ask(request, [this](const store::Answer&) { is_postponing_ = false; });
+  saves_.ask(request, [this](store::Status) { is_postponing_ = false; });
 }
 
 }  // namespace processhub::runtime

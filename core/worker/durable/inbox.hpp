@@ -89,7 +89,7 @@ class Inbox {
 
  private:
   bool is_paused() const { return page_.front().retry_at > saves_.now; }
-  void on_page(const store::Answer& answer);
+  void on_page(const store::ReadInbox::Answer& answer);
   void count_failure(const Attempt& attempt, const std::string& why, bool is_certain);
   void postpone(const store::Postpone& request);
 

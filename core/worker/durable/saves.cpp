@@ -12,12 +12,13 @@ Saves::Saves(const protocol::effect::StartWorker& start, std::shared_ptr<store::
     : claim{start.uid, start.spec->spec.id, start.stored_spec, start.generation},
       tasks(std::make_shared<TurnTasks>(std::move(wake))),
       stored_size(start.reports_size ? std::make_unique<StoredSize>() : nullptr),
+      reports_records(start.tells_saves),
       store_(std::move(store)),
       on_end_(std::move(on_end)),
       lease_(start.lease),
       is_passive_(start.role == Role::passive) {}
 
-void Saves::on_claimed(const store::Answer& answer) {
+void Saves::on_claimed(const store::Claim::Answer& answer) {
   begun_ = done_ = answer.revision;
   bookmark_ = answer.bookmark;
   has_record_ = answer.record != nullptr;
@@ -52,13 +53,14 @@ void Saves::begin(store::Changes changes, bool is_transaction, SteadyTime time) 
   if (const auto size = changes.record->size(); size > kNeedsNoPause)
     pause_ends_ = time + std::chrono::duration_cast<SteadyTime::duration>(kPausePerByte * size);
   if (stored_size) stored_size->on_save(changes);
-  unreported_ = report ? changes.record : nullptr;
+  unreported_ = reports_records ? changes.record : nullptr;
   const bool has_short_delays = std::ranges::any_of(changes.sent, store::has_short_delay);
   auto save = request(++begun_, std::move(changes), is_transaction);
   with_short_delays_ = has_short_delays ? std::get<store::Commit>(save).changes : nullptr;
-  store_->ask(std::move(save), [this, queue = tasks](store::Answer answer) {
+  store_->ask_any(std::move(save), [this, queue = tasks](store::Answer&& any) {
+    const auto answer = store::answer_to<store::Save>(any);
     if (answer.outcome == store::Outcome::done) return queue->run_or_post([this] { on_stored(); });
-    queue->post([this, answer = std::move(answer)] { on_refused(answer); });
+    queue->post([this, answer] { on_refused(answer); });
   });
 }
 
@@ -66,14 +68,14 @@ void Saves::on_stored() {
   PH_CHECK(under_way_ && done_ < begun_);
   done_ = begun_;
   has_saved_ = true;
-  if (report) report({claim.uid, claim.generation, done_, std::move(unreported_)});
-  if (with_short_delays_) report_short_delays({writer(), done_, std::move(with_short_delays_)});
+  if (unreported_) report({claim.uid, done_, std::move(unreported_)});
+  if (with_short_delays_) report({claim.uid, done_, nullptr, std::move(with_short_delays_)});
   end();
 }
 
 /// A server that lagged may lack the row. A claim creates it again, unless it finds a tombstone. Then the
 /// record is saved again, but not a transaction: it would restore one half of a transfer.
-void Saves::on_refused(const store::Answer& answer) {
+void Saves::on_refused(const store::Verdict& answer) {
   if (mutated(Mutation::ignores_the_referee)) return on_stored();
   if (answer.outcome == store::Outcome::conflict && takes_messages_)
     return read([this](const std::optional<Record>& record, std::uint64_t revision) {
@@ -82,10 +84,10 @@ void Saves::on_refused(const store::Answer& answer) {
       end();
     });
   if (answer.outcome != store::Outcome::erased) return refuse(answer), end();
-  ask(claim, [this](const store::Answer& claimed) {
+  ask(claim, [this](const store::Claim::Answer& claimed) {
     bookmark_ = claimed.bookmark;
     if (claimed.outcome != store::Outcome::done)
-      refuse(claimed);
+      refuse({claimed.outcome, claimed.latest});
     else
       is_transaction_ ? refuse({.outcome = store::Outcome::conflict}) : change();
     end();
@@ -99,13 +101,13 @@ void Saves::end() {
 
 void Saves::read(std::function<void(std::optional<Record>, std::uint64_t)> then) {
   if (is_entity())
-    return ask(store::Activate{writer()}, [then = std::move(then)](const store::Answer& answer) {
+    return ask(store::Activate{writer()}, [then = std::move(then)](const store::Activate::Answer& answer) {
       if (answer.outcome != store::Outcome::done) return then(std::nullopt, 0);
       then(answer.record ? decode_record(*answer.record)
-                         : Record{.forgotten = answer.number, .ended = true, .last_table = 0},
+                         : Record{.forgotten = answer.forgotten, .ended = true, .last_table = 0},
            answer.revision);
     });
-  ask(store::Read{claim.id, 1}, [this, then = std::move(then)](const store::Answer& answer) {
+  ask(store::Read{claim.id, 1}, [this, then = std::move(then)](const store::Read::Answer& answer) {
     const auto* row = answer.rows.empty() ? nullptr : &answer.rows.front();
     if (row == nullptr || row->uid != claim.uid || !row->record) return then(std::nullopt, 0);
     then(decode_record(*row->record), row->revision);
@@ -115,12 +117,14 @@ void Saves::read(std::function<void(std::optional<Record>, std::uint64_t)> then)
 void Saves::amend(store::Changes changes, bool is_transaction, std::function<void(bool)> then) {
   PH_CHECK(!under_way_ && done_ == begun_);
   unreported_ = changes.record;
-  ask(request(begun_ + 1, std::move(changes), is_transaction),
-      [this, then = std::move(then)](const store::Answer& answer) {
-        const bool stored = answer.outcome == store::Outcome::done;
-        if (stored && report) report({claim.uid, claim.generation, begun_ + 1, unreported_});
-        then(stored);
-      });
+  const auto on_answer = [this, then = std::move(then)](store::Verdict answer) {
+    const bool stored = answer.outcome == store::Outcome::done;
+    if (stored && reports_records) report({claim.uid, begun_ + 1, unreported_});
+    then(stored);
+  };
+  const auto write = request(begun_ + 1, std::move(changes), is_transaction);
+  is_transaction ? ask(std::get<store::Commit>(write), on_answer)
+                 : ask(std::get<store::Save>(write), on_answer);
 }
 
 }  // namespace processhub::runtime

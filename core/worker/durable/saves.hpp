@@ -26,11 +26,10 @@ class Saves {
 
   const store::Claim claim;
   const std::shared_ptr<TurnTasks> tasks;
-  std::uint64_t now = 0;                          ///< the wall clock in µs, as of this turn
-  std::function<void(store::Save)> report{};      ///< if set, it gets each record that has been stored
-  const std::unique_ptr<StoredSize> stored_size;  ///< null: nobody needs it
-  /// Gets each stored commit that has a message with a short delay.
-  std::function<void(store::Commit)> report_short_delays{};
+  std::uint64_t now = 0;                                 ///< the wall clock in µs, as of this turn
+  std::function<void(protocol::event::Saved)> report{};  ///< set before the first turn
+  const std::unique_ptr<StoredSize> stored_size;         ///< null: nobody needs it
+  const bool reports_records;                            ///< the child may have passive instances
 
   /// A passive instance never claims or saves.
   bool is_passive() const { return is_passive_; }
@@ -40,11 +39,11 @@ class Saves {
   /// `then` runs on a turn.
   template <class Request, class Then>
   void ask(Request&& request, Then then) {
-    store_->ask(std::forward<Request>(request), [then, queue = tasks](store::Answer answer) {
+    store_->ask(std::forward<Request>(request), [then, queue = tasks](auto answer) {
       queue->post([then, answer = std::move(answer)] { then(answer); });
     });
   }
-  void on_claimed(const store::Answer& answer);
+  void on_claimed(const store::Claim::Answer& answer);
   /// Of a passive instance. False: it has a later revision.
   bool follow(std::uint64_t revision);
 
@@ -80,9 +79,9 @@ class Saves {
   /// Reads the row again. No record: it is lost or damaged.
   void read(std::function<void(std::optional<Record>, std::uint64_t revision)> then);
 
-  void refuse(const store::Answer& answer) { refusal_ = std::make_unique<const store::Answer>(answer); }
+  void refuse(const store::Verdict& answer) { refusal_ = std::make_unique<const store::Verdict>(answer); }
   /// The store's refusal that ends this activation; null: there is none.
-  const store::Answer* refusal() const { return refusal_.get(); }
+  const store::Verdict* refusal() const { return refusal_.get(); }
   /// The refusal means no loss: an operator has dropped a message that the save would have taken.
   bool was_message_dropped() const { return was_message_dropped_; }
 
@@ -91,7 +90,7 @@ class Saves {
 
   store::Request request(std::uint64_t revision, store::Changes changes, bool is_transaction) const;
   void on_stored();
-  void on_refused(const store::Answer& answer);
+  void on_refused(const store::Verdict& answer);
   void end();
 
   const std::shared_ptr<store::Store> store_;
@@ -111,7 +110,7 @@ class Saves {
   std::shared_ptr<const store::Changes> with_short_delays_{};  ///< the save under way, if it has any
   store::Bookmark bookmark_{};
   SteadyTime pause_ends_{};
-  std::unique_ptr<const store::Answer> refusal_{};
+  std::unique_ptr<const store::Verdict> refusal_{};
 };
 
 }  // namespace processhub::runtime

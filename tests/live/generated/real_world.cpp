@@ -123,7 +123,7 @@ class RealWorld final : public World {
     const store::ListMessages list{.dead = dead, .most = store::kMostCounted};
     const auto answers = needed(store_->carry_out({list}), "reading the store");
     std::vector<testing::StoredMessage> all;
-    for (const auto& one : answers.front().messages)
+    for (const auto& one : get<store::ListMessages::Answer>(answers.front()).messages)
       all.push_back({one.receiver, one.name, one.tag, one.attempts, one.error});
     return all;
   }

@@ -11,6 +11,7 @@
 #include <thread>
 
 #include "examples/checkout/checkout.hpp"
+#include "processhub/client.hpp"
 #include "tests/live/store/postgresql_server.hpp"
 #include "tests/live/support/relay_lab.hpp"
 

@@ -133,7 +133,7 @@ FROM pg_class WHERE relnamespace = 'public'::regnamespace)sql";
     std::map<std::string, Reads> reads;
     const auto ask = [&](const std::string& name, const Batch& batch) {
       const auto work = [&] {
-        for (const auto& answer : node_.ask_all(batch)) REQUIRE(answer.outcome == Outcome::done);
+        for (const auto& answer : node_.ask_all(batch)) REQUIRE(outcome_of(answer) == Outcome::done);
       };
       counts ? void(reads[name] = count(work)) : work();
     };

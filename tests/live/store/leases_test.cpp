@@ -16,12 +16,12 @@ using processhub::store::KeepLease;
 
 namespace {
 
-void check_vouching(const std::function<processhub::store::Answer(const KeepLease&)>& ask,
+void check_vouching(const std::function<KeepLease::Answer(const KeepLease&)>& ask,
                     const std::function<void(int seconds)>& pass) {
   const auto a = NodeId::of("a", 1);
   const auto b = NodeId::of("b", 2);
-  const auto of_a = ask({a}).number;
-  const auto of_b = ask({b}).number;
+  const auto of_a = ask({a}).lease;
+  const auto of_b = ask({b}).lease;
   ask({b});  // a second copy of its first request
   ask({NodeId::of("b", 1)});
   pass(1);
@@ -48,7 +48,9 @@ TEST_CASE("leases: only the current lease of a node that is vouched for outlasts
   const Server server;
   const auto backend = processhub::store::open_postgresql(server.where(), "probe");
   check_vouching(
-      [&](const KeepLease& keep) { return backend.value()->carry_out({keep}).value().at(0); },
+      [&](const KeepLease& keep) {
+        return processhub::store::answer_to<KeepLease>(backend.value()->carry_out({keep}).value().at(0));
+      },
       [&](int seconds) {
         server.sql("UPDATE processhub_leases SET renewed = renewed - 1000000 * " + std::to_string(seconds));
       });

@@ -93,7 +93,7 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
   std::vector<store::Answer> count(const std::string& name, Batch batch, Outcome expected = Outcome::done) {
     INFO(name);
     auto answers = node_.ask_all(std::move(batch));
-    for (const auto& answer : answers) REQUIRE(answer.outcome == expected);
+    for (const auto& answer : answers) REQUIRE(outcome_of(answer) == expected);
     if (round_ == 1) return answers;  // it only makes the plans
     const auto before = std::exchange(last_, counters());
     constexpr std::uint64_t kOwnTrips = 2;
@@ -145,7 +145,7 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
     std::map<std::string, std::vector<store::TakenMessage>> inboxes;
     for (const auto& page :
          count("message: read an inbox of three", each([](Id id) { return store::ReadInbox{id}; })))
-      for (const auto& message : page.messages)
+      for (const auto& message : get<store::ReadInbox::Answer>(page).messages)
         inboxes[message.receiver].push_back({message.number, message.tag});
     count("message: save and take",
           each([&](Id id) { return node_.commit(id, 5, {.taken = {inboxes[id].at(0)}}); }));
@@ -193,7 +193,8 @@ SELECT concat_ws(' ', sum(pg_stat_get_tuples_returned(oid)), sum(pg_stat_get_blo
     node_.ask_all(each([&](Id id) { return node_.commit(prefix + id, 1, with_view(prefix + id)); }));
     node_.ask_all(each([&](Id id) { return store::Release{node_.entity(prefix + id)}; }));
     last_ = counters();
-    CHECK(count("entity: expire", {store::Expire{{type}}}).at(0).number == kRequests);
+    CHECK(store::answer_to<store::Expire>(count("entity: expire", {store::Expire{{type}}}).at(0)).cleared ==
+          kRequests);
   }
 
   const Server& server_;

@@ -34,14 +34,14 @@ TEST_CASE("postgresql: a server that has recovered from the crash of one process
           doctest::skip(!is_here())) {
   const Server server;
   const auto backend = processhub::store::open_postgresql(server.where(), "probe");
-  const auto before = backend.value()->carry_out(kLook).value().at(0).server;
+  const auto before = store::answer_to<store::Look>(backend.value()->carry_out(kLook).value().at(0)).server;
   const auto pid = server.sql(
       "SELECT max(pid) FROM pg_stat_activity WHERE query LIKE '%processhub_children%' "
       "AND application_name = 'processhub'");
   REQUIRE(::kill(std::stoi(pid), SIGKILL) == 0);
   REQUIRE_FALSE(backend.value()->carry_out(kLook));
   REQUIRE(eventually([&] { return backend.value()->carry_out(kLook).ok(); }, 60s));
-  CHECK(backend.value()->carry_out(kLook).value().at(0).server != before);
+  CHECK(store::answer_to<store::Look>(backend.value()->carry_out(kLook).value().at(0)).server != before);
 }
 
 TEST_CASE("postgresql: a statement that is complete is not confirmed if its commit fails" *
@@ -170,7 +170,7 @@ TEST_CASE("postgresql: a logical replication reader is no standby that commits s
   const auto reader = server.add_logical_reader();
   REQUIRE(eventually([&] { return server.sql("SELECT state FROM pg_stat_replication") == "streaming\n"; }));
   const auto backend = processhub::store::open_postgresql(server.where(), "probe");
-  CHECK(backend.value()->carry_out(kLook).value().at(0).risk == nullptr);
+  CHECK(store::answer_to<store::Look>(backend.value()->carry_out(kLook).value().at(0)).risk == nullptr);
 }
 
 TEST_CASE("postgresql: doctor reports slow writes, though the polls between them are fast" *

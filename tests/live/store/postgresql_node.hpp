@@ -57,9 +57,13 @@ struct StoreUser {
     REQUIRE_MESSAGE(answers.ok(), answers.error().message);
     return std::move(*answers);
   }
-  store::Answer ask(store::Request request) { return ask_all({std::move(request)}).at(0); }
-  store::Answer poll() { return ask(store::Look{0, id, true}); }
-  void renew() { lease = ask(store::KeepLease{id, lease}).number; }
+  template <class R>
+  store::AnswerTo<R> ask(const R& request) {
+    return store::answer_to<R>(ask_any(request));
+  }
+  store::Answer ask_any(store::Request request) { return ask_all({std::move(request)}).at(0); }
+  auto poll() { return ask(store::Look{0, id, true}); }
+  void renew() { lease = ask(store::KeepLease{id, lease}).lease; }
 
   store::Writer entity(const std::string& name) const { return {{id, 1}, name, {1, 0, id}, lease}; }
   store::Commit commit(const std::string& name, std::uint64_t revision, store::Changes changes = {}) const {

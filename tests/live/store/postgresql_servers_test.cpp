@@ -57,7 +57,7 @@ TEST_CASE("postgresql: a retry that finds its work done waits for the synchronou
         store::open_postgresql(where + kAsNode + "&options=-csynchronous_commit%3Don", "probe");
     for (auto request : every_write(first, format)) {
       INFO("format " << format << ", kind " << request.index());
-      REQUIRE(first.ask(request).outcome == Outcome::done);
+      REQUIRE(outcome_of(first.ask_any(request)) == Outcome::done);
       store::stamp(request, first.batches);
       REQUIRE(other.value()->carry_out({store::ReadNotes{}}).ok());  // connecting waits for no standby
       auto retry = std::async(std::launch::async, [&] { return other.value()->carry_out({request}); });
@@ -103,7 +103,7 @@ END LOOP; END $$)sql")
   StoreUser node(server.where());
   node.poll();
   for (const auto& request : every_write(node, store::kLatestFormat))
-    CHECK(node.ask(request).outcome == Outcome::done);
+    CHECK(outcome_of(node.ask_any(request)) == Outcome::done);
 }
 
 TEST_CASE("postgresql: a role without privileges tells a reset of the statistics from a crash" *
@@ -175,9 +175,9 @@ TEST_CASE("postgresql: each locked row gets a verdict, and the rest of the batch
     const auto holder = server.hold(locks, where);
     for (int attempt = 0; attempt < 3; ++attempt)
       for (std::size_t i = 0; const auto& answer : node.ask_all(batch))
-        CHECK(answer.outcome == (i++ < locked ? Outcome::locked : Outcome::done));
+        CHECK(outcome_of(answer) == (i++ < locked ? Outcome::locked : Outcome::done));
     server.end_sessions("PgSleep");
-    for (const auto& answer : node.ask_all(batch)) CHECK(answer.outcome == Outcome::done);
+    for (const auto& answer : node.ask_all(batch)) CHECK(outcome_of(answer) == Outcome::done);
     std::ifstream log(server.folder() / "log");
     std::uint32_t waits = 0;
     for (std::string line; std::getline(log, line);) waits += line.ends_with("due to lock timeout") ? 1 : 0;
@@ -199,7 +199,7 @@ TEST_CASE("postgresql: a lease is renewed beside a running batch, or in format 2
     const auto* waiting = "SELECT pid FROM pg_locks WHERE waitstart < now() - interval '300 ms'";
     CHECK(eventually([&] { return format == 2 ? !server.sql(waiting).empty() : is_ready(renewed); }));
     server.end_sessions("PgSleep");
-    CHECK(renewed.get().value().at(0).number == node.lease);
+    CHECK(store::answer_to<store::KeepLease>(renewed.get().value().at(0)).lease == node.lease);
 
     server.sql(
         "UPDATE processhub_about SET value = 'other' WHERE name = 'store'; DELETE FROM processhub_leases",
@@ -293,7 +293,7 @@ TEST_CASE("postgresql: a sent stop discards the earlier delayed messages that wa
           doctest::skip(!is_here())) {
   const Server server;
   StoreUser node(server.where());
-  store::check_late_stops([&](const store::Request& request) { return node.ask(request); });
+  store::check_late_stops({[&](const store::Request& request) { return node.ask_any(request); }});
 }
 
 TEST_CASE("postgresql: a stop whose delayed messages are locked gets a verdict of its own" *
@@ -312,7 +312,7 @@ TEST_CASE("postgresql: a stop whose delayed messages are locked gets a verdict o
                                      node.commit("e/due", 1, {.drops_delayed_below = 2}),
                                      store::Erase{store::uid(1), "child", store::bytes("spec")}});
   for (std::size_t at = 0; at < answers.size(); ++at)
-    CHECK(answers[at].outcome == (at == 0 ? Outcome::done : Outcome::locked));
+    CHECK(outcome_of(answers[at]) == (at == 0 ? Outcome::done : Outcome::locked));
 }
 
 TEST_CASE("postgresql: the counts of messages are exact after TRUNCATE" * doctest::skip(!is_here())) {
@@ -340,7 +340,7 @@ TEST_CASE("postgresql: tables that are read together get smaller pages, and lose
   for (int n = 0; n < 300; ++n) reads.emplace_back(store::ReadEntries{node.entity("e/" + std::to_string(n))});
   std::vector<std::size_t> pages;
   for (bool more = true; more;) {
-    const auto page = node.ask_all(reads).at(0);
+    const auto page = store::answer_to<store::ReadEntries>(node.ask_all(reads).at(0));
     pages.push_back(page.entries.size());
     reads[0] = store::ReadEntries{node.entity("e/all"), 1, page.entries.at(pages.back() - 1).key};
     more = page.more;
@@ -361,7 +361,7 @@ TEST_CASE("postgresql: formats 2 and 3 answer as the rules do behind pgbouncer i
     StoreUser node(where + kPooled, "c");
     node.ask(store::Activate{node.entity("locked/1")});
     const auto holder = server.hold("SELECT FROM processhub_entities FOR UPDATE", where);
-    CHECK(node.ask(node.commit("locked/1", 1)).outcome == Outcome::locked);
+    CHECK(outcome_of(node.ask_any(node.commit("locked/1", 1))) == Outcome::locked);
     server.end_sessions("PgSleep");
   }
 }

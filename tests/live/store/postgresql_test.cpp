@@ -81,9 +81,9 @@ TEST_CASE("postgresql: a conditional erasure spares a child that has saved, in e
     server.add_database(name);
     const auto backend = processhub::store::open_postgresql(server.where(name), "probe", format);
     REQUIRE_MESSAGE(backend.ok(), backend.error().message);
-    processhub::store::check_conditional_erasure([&](const processhub::store::Request& request) {
+    processhub::store::check_conditional_erasure({[&](const processhub::store::Request& request) {
       return (*backend)->carry_out({request}).value().at(0);
-    });
+    }});
   }
 }
 
@@ -142,7 +142,7 @@ TEST_CASE("postgresql: a save reads its own row alone, also by a plan that was m
   const auto save = [&](std::uint64_t revision) {
     const auto answers =
         (*backend)->carry_out({store::Save{store::uid(1), store::gen(1), revision, store::bytes("r")}});
-    return answers.value().front().outcome;
+    return outcome_of(answers.value().front());
   };
   CHECK(save(1) == store::Outcome::erased);
   server.sql(
@@ -168,9 +168,9 @@ TEST_CASE("postgresql: an id that is no text holds up no batch" * doctest::skip(
     const auto answers = backend.value()->carry_out(
         {store::claim(1, "a", store::gen(1)), store::Reset{id}, store::Read{id, 1}});
     REQUIRE_MESSAGE(answers.ok(), answers.error().message);
-    CHECK(answers->at(0).outcome == store::Outcome::done);
-    CHECK(answers->at(1).outcome == store::Outcome::unknown);
-    CHECK(answers->at(2).rows.empty());
+    CHECK(outcome_of(answers->at(0)) == store::Outcome::done);
+    CHECK(outcome_of(answers->at(1)) == store::Outcome::unknown);
+    CHECK(get<store::Read::Answer>(answers->at(2)).rows.empty());
   }
 }
 
@@ -186,7 +186,8 @@ TEST_CASE("postgresql: saves go on by themselves after what somebody did to the 
   const auto why_no_save = [&] {
     const auto saved = backend.value()->carry_out(
         {store::Save{store::uid(1), store::gen(1), ++revision, store::bytes("r")}});
-    if (saved && saved->at(0).outcome == store::Outcome::locked) return saved->at(0).ids.at(0);
+    if (saved && outcome_of(saved->at(0)) == store::Outcome::locked)
+      return get<store::Locked>(saved->at(0)).why;
     return saved ? std::string() : saved.error().message;
   };
   SUBCASE("it was read-only") {
@@ -284,7 +285,7 @@ TEST_CASE("postgresql: a look says when the tables have gone back" * doctest::sk
   const Server server;
   const auto backend = store::open_postgresql(server.where(), "probe");
   const auto look = [&] {
-    return backend.value()->carry_out({store::Look{0, processhub::NodeId::of("a", 1)}}).value().at(0).server;
+    return store::ask(*backend.value(), store::Look{0, processhub::NodeId::of("a", 1)}).server;
   };
   const auto before = look();
   CHECK(look() == before);

@@ -32,12 +32,10 @@ std::string restore_release(const Server& server, std::uint32_t format) {
 
 std::string stored_contents(StoreUser& node) {
   std::ostringstream out;
-  for (const auto& page :
-       node.ask_all({store::Read{}, store::ListEntities{"", "", 9, true}, store::ListEntries{},
-                     store::ListMessages{false, "", 0, 9}, store::ListMessages{true, "", 0, 9}})) {
-    for (const auto& row : page.rows) out << row.id << row.revision << store::text(row.record);
-    for (const auto& entry : page.entries) out << entry.key << entry.value.value_or("");
-    for (const auto& m : page.messages)
+  for (const auto& read : Batch{store::Read{}, store::ListEntities{"", "", 9, true}, store::ListEntries{}})
+    out << store::answer_text(read, node.ask_any(read)).substr(1);  // without the outcome
+  for (const bool dead : {false, true}) {
+    for (const auto& m : node.ask(store::ListMessages{dead, "", 0, 9}).messages)
       out << m.receiver << m.number << m.tag << m.body << m.delay << m.sent << m.error;
   }
   return out.str();
@@ -120,8 +118,8 @@ TEST_CASE("postgresql: an upgrade beside an open reader names it, and waits for 
   const auto reader = server.hold("SELECT FROM processhub_messages", where);
   const auto refused = owner.ask(store::Upgrade{});
   REQUIRE(refused.outcome == Outcome::unknown);
-  CHECK(refused.ids.at(0).starts_with("its tables are locked by pid "));  // and not with a lock timeout
-  CHECK(refused.ids.at(0).find("(psql)") != std::string::npos);
+  CHECK(refused.failure.starts_with("its tables are locked by pid "));  // and not with a lock timeout
+  CHECK(refused.failure.find("(psql)") != std::string::npos);
   server.end_sessions("PgSleep");
   CHECK(owner.ask(store::Upgrade{}).outcome == Outcome::done);
 }

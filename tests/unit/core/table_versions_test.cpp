@@ -60,7 +60,7 @@ struct Shop : Worker {
 
 /// The record and the entries of one worker.
 struct Disk final : store::Store {
-  void ask(store::Request /*request*/, Then /*then*/) override {}
+  void ask_any(store::Request /*request*/, Then /*then*/) override {}
   std::string id() const override { return "disk"; }
   void close() override {}
   std::uint32_t format() const override { return 2; }

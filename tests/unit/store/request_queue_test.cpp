@@ -30,7 +30,7 @@ struct Driver {
     queue.push(
         std::move(request),
         [this, name](const Answer& answer) {
-          (answer.outcome == Outcome::overloaded ? dropped : answered).push_back(name);
+          (outcome_of(answer) == Outcome::overloaded ? dropped : answered).push_back(name);
         },
         now);
   }
@@ -158,7 +158,7 @@ TEST_CASE(
     store.judge = [&](const std::vector<Request>& requests) -> Result<std::vector<Answer>> {
       if (!requests.empty() && random() % 4 == 0) return {ErrorCode::refused, "no"};
       std::vector<Answer> answers(requests.size());
-      for (auto& answer : answers) answer.outcome = random() % 10 == 0 ? Outcome::locked : Outcome::done;
+      for (auto& answer : answers) answer = random() % 10 == 0 ? Locked() : Answer();
       return answers;
     };
     std::map<std::string, std::vector<int>> asked;

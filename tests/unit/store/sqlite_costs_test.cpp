@@ -70,7 +70,7 @@ class CountedStore {
   }
 
   void fill() {
-    lease_ = rules_.judge(KeepLease{gen(1).node}).number;
+    lease_ = answer_to<KeepLease>(rules_.judge(KeepLease{gen(1).node})).lease;
     for (std::uint64_t n = 0; n < size_; ++n) {
       const auto key = std::to_string(100'000 + n);
       const std::size_t size = n + 10 < size_ ? 20 : 100 * size_;
@@ -83,8 +83,13 @@ class CountedStore {
                            .sent = {message("full"), message("e/own", kRetention), message("dead")},
                            .keys = {{{"", "key"}, 1, kRetention}},
                            .view = view(by.id)}));
-      rules_.judge(Postpone{
-          "dead", {rules_.judge(ReadInbox{"dead"}).messages.at(0).number, "tag"}, 1, 0, "why", true});
+      rules_.judge(
+          Postpone{"dead",
+                   {answer_to<ReadInbox>(rules_.judge(ReadInbox{"dead"})).messages.at(0).number, "tag"},
+                   1,
+                   0,
+                   "why",
+                   true});
       rules_.judge(send(message("stray-" + key, 0, size)));
       rules_.judge(MarkStrays{{"stray-" + key}});
       rules_.judge(Request(claim(100 + 2 * n, "child-" + key, gen(1))));
@@ -111,12 +116,13 @@ class CountedStore {
     return cost;
   }
 
-  Answer count(const std::string& name, const Request& request, Outcome outcome = Outcome::done) {
-    Answer answer;
+  template <class R>
+  AnswerTo<R> count(const std::string& name, const R& request, Outcome outcome = Outcome::done) {
+    AnswerTo<R> answer;
     take_cost();
-    in_transaction([&] { answer = rules_.judge(request); });
+    in_transaction([&] { answer = answer_to<R>(rules_.judge(request)); });
     costs[name] = take_cost();
-    kinds.insert(request.index());
+    kinds.insert(Request(request).index());
     REQUIRE_MESSAGE(answer.outcome == outcome, name);
     return answer;
   }

@@ -35,18 +35,14 @@ struct OldStore {
 std::unique_ptr<Backend> open(const std::string& file) {
   return std::move(open_sqlite(file, "default").value());
 }
-Answer ask(Backend& backend, const Request& request) { return backend.carry_out({request}).value().at(0); }
 
 std::string contents_of(Backend& backend) {
   std::string all;
-  const auto answers = backend.carry_out(
-      {Read{}, ListEntities{.most = 9, .with_records = true}, ListEntries{}, ListMessages{.most = 9}});
-  for (const auto& answer : answers.value()) {
-    for (const auto& row : answer.rows) all += row.id + text(row.spec) + text(row.record);
-    for (const auto& entry : answer.entries) all += entry.key + entry.value.value();
-    for (const auto& m : answer.messages)
-      all += m.receiver + std::to_string(m.number) + m.tag + m.name + m.body;
-  }
+  for (const auto& read :
+       std::vector<Request>{Read{}, ListEntities{.most = 9, .with_records = true}, ListEntries{}})
+    all += answer_text(read, backend.carry_out({read}).value().at(0)).substr(1);  // without the outcome
+  for (const auto& m : ask(backend, ListMessages{.most = 9}).messages)
+    all += m.receiver + std::to_string(m.number) + m.tag + m.name + m.body;
   return all;
 }
 
@@ -59,7 +55,7 @@ void upgrade_slowly(const std::string& file, std::function<void()> meanwhile) {
   sqlite3_progress_handler(
       db.get(), 200, [](void* call) { return (*static_cast<std::function<void()>*>(call))(), 0; },
       &meanwhile);
-  REQUIRE(rules.judge(Request(Upgrade{})).outcome == Outcome::done);
+  REQUIRE(outcome_of(rules.judge(Upgrade{})) == Outcome::done);
   sqlite3_progress_handler(db.get(), 0, nullptr, nullptr);
   rules.end(true);
   db.run("COMMIT");
@@ -101,14 +97,14 @@ TEST_CASE("sqlite upgrade: a failure is reported, and the rest of the batch is c
   const std::vector<Request> batch{claim(1, "ada", gen(1)), claim(1, "ada", gen(1)), Upgrade{},
                                    ReadInbox{"nobody"}};
   CHECK_FALSE(backend->carry_out(batch).ok());
-  const auto answers = backend->carry_out(batch).value();
-  CHECK(answers[2].outcome == Outcome::unknown);
-  CHECK(answers[2].ids.at(0) == "table views already exists");
-  CHECK(answers[3].messages.size() == 1);
+  auto answers = backend->carry_out(batch).value();
+  CHECK(outcome_of(answers[2]) == Outcome::unknown);
+  CHECK(answer_to<Upgrade>(answers[2]).failure == "table views already exists");
+  CHECK(answer_to<ReadInbox>(answers[3]).messages.size() == 1);
   CHECK(backend->format() == 2);
 
   Sqlite(old.file).run("DROP TABLE views");
-  CHECK(backend->carry_out(batch).value()[3].messages.size() == 1);
+  CHECK(answer_to<ReadInbox>(backend->carry_out(batch).value()[3]).messages.size() == 1);
   CHECK(backend->format() == kLatestFormat);
   CHECK(Sqlite(old.file).number("SELECT count(*) FROM ids") == 1);
 }
@@ -117,7 +113,8 @@ TEST_CASE("sqlite upgrade: it is refused while a node that is not ready uses the
   const OldStore old(2);
   const auto backend = open(old.file);
   const auto node = NodeId::of("old", 1);
-  CHECK(backend->carry_out({Look{0, node}, Upgrade{}}).value().at(1).alive == std::vector{node});
+  CHECK(answer_to<Upgrade>(backend->carry_out({Look{0, node}, Upgrade{}}).value().at(1)).not_ready ==
+        std::vector{node});
   CHECK(backend->format() == 2);
   CHECK(ask(*backend, Upgrade{{node}}).outcome == Outcome::done);
 }

@@ -167,9 +167,7 @@ TEST_CASE("store file: after a restore a look says so, and no save goes to the r
   const TemporaryDirectory folder;
   const std::string file = folder / "store.db";
   const auto backend = open_sqlite(file, "shop");
-  const auto ask = [&](const Request& request) {
-    return backend.value()->carry_out({request}).value().at(0);
-  };
+  const auto ask = [&](const auto& request) { return store::ask(*backend.value(), request); };
   const Look look{0, NodeId::of("a", 1)};
   const auto server = ask(look).server;
   const auto bookmark = ask(claim(1, "ada", gen(1))).bookmark;

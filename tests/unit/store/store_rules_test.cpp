@@ -25,24 +25,18 @@ struct Folder : TemporaryDirectory {
   std::string file() const { return *this / "store.db"; }
 };
 
-using Ask = std::function<Answer(const Request&)>;
-
 /// Each kind of store, new.
 void on_each(const std::function<void(const Ask&)>& check) {
   SUBCASE("in memory") {
     Referee referee;
     std::int64_t now = 0;
-    check([&](const Request& request) { return referee.judge(request, Time(++now)); });
+    check({[&](const Request& request) { return referee.judge(request, Time(++now)); }});
   }
   SUBCASE("sqlite") {
     const Folder folder;
     auto backend = open_sqlite(folder.file(), "hub");
     REQUIRE_MESSAGE(backend.ok(), backend.error().message);
-    check([&](const Request& request) {
-      auto answers = (*backend)->carry_out({request});
-      REQUIRE_MESSAGE(answers.ok(), answers.error().message);
-      return answers->at(0);
-    });
+    check({[&](const Request& request) { return (*backend)->carry_out({request}).value().at(0); }});
   }
 }
 
@@ -67,7 +61,7 @@ TEST_CASE("store: of two that run a child only the later generation saves") {
     CHECK(*second.record == "one");
     const auto late = ask(Save{uid(1), gen(1), 2, bytes("late")});
     CHECK(late.outcome == Outcome::outdated);
-    CHECK(late.generation == gen(2, "b"));
+    CHECK(late.latest == gen(2, "b"));
     CHECK(ask(claim(1, "ada", gen(1))).outcome == Outcome::outdated);
     CHECK(ask(Save{uid(1), gen(2, "b"), 2, bytes("two")}).outcome == Outcome::done);
     CHECK(ask(Save{uid(1), gen(2, "b"), 2, bytes("two")}).outcome == Outcome::done);  // said again
@@ -90,7 +84,7 @@ TEST_CASE("store: one living child has an id, and a removed one never comes back
 }
 
 TEST_CASE("store: a conditional erasure spares a child that has saved") {
-  on_each(check_conditional_erasure<Ask>);
+  on_each(check_conditional_erasure);
 }
 
 TEST_CASE("store: the news are what was made, claimed and erased since, and who lives") {
@@ -131,7 +125,7 @@ TEST_CASE("store: records are read in parts, edited and reset") {
     CHECK(edit("early", 255).outcome == Outcome::done);
     const auto before = ask(Look{}).upto;
     for (int copy = 0; copy < 2; ++copy) CHECK(edit("late", 256).outcome == Outcome::done);
-    CHECK(edit("early", 255).revision == 256);
+    CHECK(edit("early", 255).stored_version == 256);
     CHECK(edit("rival", 256).outcome == Outcome::outdated);
     CHECK(ask(Read{"", 1}).rows[0].spec->starts_with("late"));
     CHECK(ask(Look{before}).rows.at(0).spec->starts_with("late"));
@@ -147,7 +141,7 @@ TEST_CASE("store: a reset that is said again spares what was saved since") {
     ask(claim(1, "ada", gen(1)));
     const Reset reset{"ada", uid(1), 1};
     CHECK(ask(reset).outcome == Outcome::done);
-    CHECK(ask(reset).generation == Generation{2, 0, {}});
+    CHECK(ask(reset).latest == Generation{2, 0, {}});
     ask(claim(1, "ada", gen(3)));
     ask(Save{uid(1), gen(3), 1, bytes("since")});
     CHECK(ask(reset).outcome == Outcome::outdated);

@@ -93,14 +93,14 @@ TEST_CASE("store thread: without a connection of its own, the lease uses the mai
   const auto answer_to = [&](Request request) {
     const auto answer = std::make_shared<std::promise<Answer>>();
     auto future = answer->get_future();
-    store.ask(std::move(request), [answer](Answer given) { answer->set_value(std::move(given)); });
+    store.ask_any(std::move(request), [answer](Answer given) { answer->set_value(std::move(given)); });
     REQUIRE(future.wait_for(std::chrono::seconds(30)) == std::future_status::ready);
     return future.get();
   };
   store.ask(KeepLease{}, [&](const Answer&) { ++renewals; });
   const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds(30);
-  for (Answer look; look.findings.empty() || !look.findings[0].text.ends_with("too many connections");
-       look = answer_to(Look{}))
+  for (Look::Answer look; look.findings.empty() || !look.findings[0].text.ends_with("too many connections");
+       look = get<Look::Answer>(answer_to(Look{})))
     REQUIRE(std::chrono::steady_clock::now() < deadline);
   answer_to(KeepLease{});
   CHECK(renewals == 1);

@@ -224,13 +224,25 @@ struct EventText {
   }
   std::string operator()(const event::StoreAnswered& e) {
     if (const auto* keep = std::get_if<store::KeepLease>(&e.request)) {
-      auto out = fmt::format("store answers keep_lease: has {}, ended [{}], knows", e.answer.number,
+      const auto kept = store::answer_to<store::KeepLease>(store::Answer(e.answer));
+      auto out = fmt::format("store answers keep_lease: has {}, ended [{}], knows", kept.lease,
                              fmt::join(keep->end, " "));
-      for (const auto& lease : e.answer.leases) out += fmt::format(" {}:{}", lease.number, lease.node.str());
+      for (const auto& lease : kept.leases) out += fmt::format(" {}:{}", lease.number, lease.node.str());
       return out;
     }
-    return fmt::format("store answers {}: {} rows, up to {}", name_of(e.request), e.answer.rows.size(),
-                       e.answer.upto);
+    const auto* poll = get_if<store::Look::Answer>(&e.answer);
+    const auto* read = get_if<store::Read::Answer>(&e.answer);
+    const auto* due = get_if<store::FindDue::Answer>(&e.answer);
+    return fmt::format("store answers {}: {} rows, up to {}", name_of(e.request),
+                       poll != nullptr   ? poll->rows.size()
+                       : read != nullptr ? read->rows.size()
+                                         : 0,
+                       poll != nullptr  ? poll->upto
+                       : due != nullptr ? due->last_due
+                                        : 0);
+  }
+  std::string operator()(const event::Saved& e) {
+    return fmt::format("store answers {}: 0 rows, up to 0", e.record ? "save" : "commit");
   }
   std::string operator()(const event::AdminAnswered& e) {
     return fmt::format("admin answer {}/{} code {}", e.client, e.request, e.code);

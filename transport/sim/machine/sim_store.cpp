@@ -39,15 +39,16 @@ bool is_costly(const store::Request& request) {
 void SimStore::run(store::Query query, Then then) {
   tasks_.after(delay(), [this, query = std::move(query), then = std::move(then)] {
     if (!shared_->reached_by(self_.name()))
-      return then(
-          store::answer_to_query(Error{ErrorCode::system, "the query failed: the store is unavailable"}));
-    if (format() < 3) return then(store::answer_to_query(Error{ErrorCode::refused, store::kNeedsFormat3}));
+      return then(store::Query::Answer{
+          .page = Error{ErrorCode::system, "the query failed: the store is unavailable"}});
+    if (format() < 3)
+      return then(store::Query::Answer{.page = Error{ErrorCode::refused, store::kNeedsFormat3}});
     RefereeReader reader(shared_->referee, scheduler_.now());
-    then(store::answer_to_query(query.run(reader)));
+    then(store::Query::Answer{.page = query.run(reader)});
   });
 }
 
-void SimStore::ask(store::Request request, Then then) {
+void SimStore::ask_any(store::Request request, Then then) {
   if (auto* query = std::get_if<store::Query>(&request)) return run(std::move(*query), std::move(then));
   auto& connection =
       faults_.store.lease_connection && std::holds_alternative<store::KeepLease>(request) ? leases_ : main_;
@@ -101,7 +102,7 @@ store::Answer SimStore::judge(store::Request request) {
     save->revision = std::max(save->revision, row->second.revision);
   }
   auto answer = shared_->referee.judge(request, scheduler_.now());
-  answer.server = shared_->server;
+  if (auto* poll = get_if<store::Look::Answer>(&answer)) poll->server = shared_->server;
   return answer;
 }
 
@@ -117,8 +118,7 @@ void SimStore::arrive(Connection& connection) {
   const auto& requests = connection.batch.requests;
   auto answers = std::make_shared<std::vector<store::Answer>>();
   for (const auto& request : requests)
-    answers->push_back(is_locked(request) ? store::Answer{.outcome = store::Outcome::locked}
-                                          : judge(request));
+    answers->push_back(is_locked(request) ? store::Locked() : judge(request));
   if (rng_.chance(faults_.store.repeat)) {
     // A late copy; its node may be gone by then.
     scheduler_.after(rng_.between(Duration(0), Duration(2'000'000)),

@@ -37,7 +37,7 @@ class SimStore final : public store::Store {
   SimStore(std::shared_ptr<SharedStore> shared, Scheduler& scheduler, const Faults& faults, NodeId self)
       : shared_(std::move(shared)), scheduler_(scheduler), faults_(faults), self_(self) {}
 
-  void ask(store::Request request, Then then) override;
+  void ask_any(store::Request request, Then then) override;
   Result<void> admit(store::Work work, Duration patience) override {
     return main_.gates.admit(work, patience);
   }

@@ -105,7 +105,7 @@ void SimDriver::ask_store(store::Request&& request) {
   auto* const to = store::is_about_notes(request) ? site_.notes : site_.children;
   // A real node refuses such a configuration at its start. A shrunk plan can have one.
   if (to == nullptr) throw std::invalid_argument("a durable static child needs a store");
-  to->ask(request, [this, request](store::Answer answer) {
+  to->ask_any(request, [this, request](store::Answer answer) {
     ingress_.report(protocol::event::StoreAnswered{request, std::move(answer)});
   });
 }

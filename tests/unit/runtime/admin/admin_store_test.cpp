@@ -58,7 +58,7 @@ struct OddTill : Worker {
 
 class StoreInMemory final : public store::Store {
  public:
-  void ask(store::Request request, Then then) override { then(referee_.judge(request, {})); }
+  void ask_any(store::Request request, Then then) override { then(referee_.judge(request, {})); }
   std::string id() const override { return "memory"; }
   void close() override {}
 
@@ -155,7 +155,7 @@ TEST_CASE("export: what JSON cannot hold is tagged, and an import restores it") 
   hub.its_store = &other;
   CHECK(runtime::first_mistake(hub, Json::array({line}), false).is_null());
   runtime::import_records(&other, Json::array({line}), [](const auto& answer) { CHECK(answer.code == 0); });
-  other.ask(store::Read{"a", 1}, [&](const store::Answer& read) {
+  other.ask(store::Read{"a", 1}, [&](const store::Read::Answer& read) {
     const auto state = runtime::decode_record(*read.rows.at(0).record).value().state;
     CHECK(encode(decode<Odd>(state).value()) == encode(odd));
   });
