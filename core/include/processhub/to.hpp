@@ -46,4 +46,12 @@ struct InstanceAnswer {
 template <class R>
 using InstanceAnswers = std::vector<InstanceAnswer<R>>;
 
+namespace detail {
+/// If this is inlined, g++ 12 falsely warns at -O2 that the absent value is uninitialized.
+template <class R>
+[[gnu::noinline]] InstanceAnswer<R> unasked(NodeId node) {
+  return {node, Error{ErrorCode::unknown, "the request has not been made yet"}};
+}
+}  // namespace detail
+
 }  // namespace processhub

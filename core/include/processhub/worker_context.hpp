@@ -145,8 +145,7 @@ class PROCESSHUB_API WorkerContext {
     const auto child = lookup(to);
     for (const auto& instance : child ? child->instances : std::vector<Instance>())
       if (instance.state == InstanceState::running)
-        answers->push_back(
-            {instance.ref.node, Error{ErrorCode::unknown, "the request has not been made yet"}});
+        answers->push_back(detail::unasked<Answer>(instance.ref.node));
     *open = answers->size();
     if (answers->empty()) state->finish(no_instance(to));
     for (std::size_t i = 0; i < answers->size(); ++i) {
