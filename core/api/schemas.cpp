@@ -4,6 +4,7 @@
 #include <map>
 #include <vector>
 
+#include "core/api/system_messages.hpp"
 #include "core/base/mutex.hpp"
 #include "core/base/text/strings.hpp"
 
@@ -155,7 +156,7 @@ const Json& schema_part(const Json& schema, std::string_view name) {
 Json describe_type(const WorkerClass& type) {
   auto messages = Json::array();
   for (const auto& handler : type.handlers)
-    if (!handler.name.starts_with("ph.")) messages.push_back(describe_handler(handler));
+    if (!has_system_prefix(handler.name)) messages.push_back(describe_handler(handler));
   Json out{
       {"type", type.type}, {"takes_any_message", type.raw != nullptr}, {"messages", std::move(messages)}};
   if (type.workflow_version != 0) out["workflow_version"] = type.workflow_version;

@@ -1,4 +1,4 @@
-// The library's own messages, which travel as calls and casts, and the checks of send(). Any thread.
+// Sent messages: their envelope, origin and answer, and the checks of send(). Any thread.
 #pragma once
 
 #include <cstdint>
@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "core/api/rights.hpp"
+#include "core/api/system_messages.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 #include "processhub/send.hpp"
@@ -14,21 +14,8 @@
 
 namespace processhub {
 
-/// A call with a SendEnvelope: the node that gets it stores the message. Also the message of the reminder
-/// that a delayed message becomes in a store of format 2.
-inline constexpr std::string_view kSendMessage = "ph.send";
-/// A cast: the receiver's inbox has new messages. It may be lost or repeated.
-inline constexpr std::string_view kDoorbell = "ph.inbox";
 /// The body of a doorbell after an operator has dropped or retried messages. Otherwise it is empty.
 inline constexpr std::string_view kInboxEdited = "\xc3";
-/// A cast that looks for a call cycle. No handler sees it.
-inline constexpr std::string_view kCycleProbe = "ph.cycle_probe";
-/// A call that clears an entity. If it has interrupted the handler of a sent message, its body is that
-/// message's number.
-inline constexpr std::string_view kStopEntity = "ph.stop";
-
-/// The name of SendAnswer. Only the library sends it.
-inline constexpr std::string_view kAnswerMessage = "ph.answer";
 
 struct SendEnvelope {
   std::string message{};
@@ -39,8 +26,6 @@ struct SendEnvelope {
 };
 
 inline constexpr const char* kInterruptedByStop = "a stop of the entity has interrupted the handler";
-inline constexpr const char* kOnlyAsAnswer =
-    "the message 'ph.answer' is reserved for the answers to sent messages";
 inline constexpr const char* kSendNeedsStore = "send needs a store, and this node has none (option store)";
 
 SendEnvelope envelope_of(std::string_view message, Bytes body, const SendOptions& options);

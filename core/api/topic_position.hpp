@@ -9,6 +9,7 @@
 #include <string_view>
 #include <vector>
 
+#include "core/api/system_messages.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/topic.hpp"
@@ -48,9 +49,6 @@ struct EventId {
   std::string str() const;
   static std::optional<EventId> parse(std::string_view text);
 };
-
-/// A call with a ReplayRequest, which only nodes may make. The answer is a ReplayPage.
-inline constexpr std::string_view kReplayMessage = "ph.replay";
 
 struct ReplayRequest {
   std::string pattern{};

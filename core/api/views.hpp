@@ -10,16 +10,11 @@
 
 #include "core/api/masking.hpp"
 #include "core/api/rights.hpp"
+#include "core/api/system_messages.hpp"
 #include "processhub/view.hpp"
 #include "processhub/worker.hpp"
 
 namespace processhub {
-
-/// A call with a FindRequest, to find_id(). The answer is the map {"rows": [{"id", "view"}], "next"}.
-inline constexpr std::string_view kFindMessage = "ph.find";
-/// A call that makes a durable worker save its view again. It begins no entity, and needs the right
-/// `operate`.
-inline constexpr std::string_view kRebuildView = "ph.view";
 
 /// No child is looked up by it. Errors and traces show it.
 inline std::string find_id(std::string_view type) { return "the views of " + std::string(type); }

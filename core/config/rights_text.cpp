@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "core/api/system_messages.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/config/forms/text.hpp"
 #include "core/config/forms/written_value.hpp"
@@ -38,7 +39,7 @@ Result<void> add_id(Rights& to, const std::string& word) {
 }
 
 Result<void> add_message(Rights& to, const std::string& word) {
-  if (word.starts_with("ph.") || word.find_first_of("*{") != std::string::npos)
+  if (has_system_prefix(word) || word.find_first_of("*{") != std::string::npos)
     return {ErrorCode::invalid, "`messages` lists whole names of messages, not '" + shortened(word) + "'"};
   to.messages.push_back(word);
   return {};

@@ -235,7 +235,8 @@ void NodeIngress::report(protocol::Event&& event) {
 }
 
 void NodeIngress::check_sent(std::string_view to, std::string_view message, const Result<void>& sent) {
-  if (!sent && message != kDoorbell) node_.process.on_lost(to, message, sent.error());
+  if (!sent && !traits_of(kind_of_message(message)).may_be_lost)
+    node_.process.on_lost(to, message, sent.error());
 }
 
 // -- the queue

@@ -350,7 +350,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   const bool is_call = !message.topic && wants_answer(message);
   if (cell_->durable() != nullptr) {
     if (message.message == kAnswerMessage)
-      return engine_.discard(*cell_, message, {ErrorCode::refused, kOnlyAsAnswer}), true;
+      return engine_.discard(*cell_, message, reserved_message(kAnswerMessage)), true;
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
     // Its sender did not know that the child is durable, or has chosen an instance.
     if (message.reply && (!message.number || message.number->of_a_life))

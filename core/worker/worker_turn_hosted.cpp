@@ -12,7 +12,7 @@ namespace processhub::runtime {
 /// True if nothing is decided for this message between the mailbox and its handler, or after it.
 bool WorkerTurn::may_share_batch(const MailItem& item) const {
   const auto* message = std::get_if<protocol::PostedMessage>(&item.work);
-  if (message == nullptr || message->trace || message->message.starts_with("ph.")) return false;
+  if (message == nullptr || message->trace || has_system_prefix(message->message)) return false;
   const auto* handler = cell_->worker_class()->find(message->message);
   if (handler == nullptr) return cell_->worker_class()->raw != nullptr;
   return !handler->transactional && (!handler->answers_later || !cell_->is_exclusive(*handler));

@@ -1,5 +1,5 @@
 // The worker class of a workflow type.
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/workflow/workflow_worker.hpp"
 
 namespace processhub {

@@ -5,7 +5,7 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/api/msgpack_json.hpp"
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/worker/worker_engine.hpp"
 #include "core/workflow/workflow_worker.hpp"
 

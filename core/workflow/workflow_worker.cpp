@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <stdexcept>
 
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/base/mutation.hpp"
 #include "core/worker/worker_engine.hpp"
 

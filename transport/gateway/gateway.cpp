@@ -5,6 +5,7 @@
 #include <iterator>
 #include <thread>
 
+#include "core/api/system_messages.hpp"
 #include "core/config/forms/values.hpp"
 #include "transport/gateway/access.hpp"
 #include "transport/gateway/http_server.hpp"
@@ -131,7 +132,9 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (path.starts_with(kViewsPath)) {
       if (!reads) return wrong_method("GET");
       // The query applies the token's ids itself.
-      const auto check = [](const Principal& who) { return processhub::refusal(who, Right::query, "query"); };
+      const auto check = [](const Principal& who) {
+        return authorize(who, MessageVerb::call, {}, kFindMessage);
+      };
       if (auto refused = access_.authorize(*exchange, "query", check)) return refused;
       find_views(hub_, json_, redactor_, exchange);
       return std::nullopt;
@@ -140,8 +143,12 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (!message) return problem(message.error());
     if (exchange->method != "POST") return wrong_method("POST");
     const auto check = [&](const Principal& who) {
-      const auto no = processhub::refusal(who, Right::call, message->verb, std::span(&message->id, 1));
-      return no ? no : message_refusal(who, message->message);
+      using enum MessageVerb;
+      return authorize(who,
+                       message->verb == "call"   ? call
+                       : message->verb == "cast" ? cast
+                                                 : send,
+                       message->id, message->message);
     };
     if (auto refused = access_.authorize(*exchange, message->verb, check)) return refused;
     deliver(hub_, json_, redactor_, concerns_, *message, exchange);

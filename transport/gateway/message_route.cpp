@@ -124,7 +124,7 @@ Result<MessageRoute> MessageRoute::parse(const http::RequestTarget& target) {
     return {ErrorCode::invalid, "the path must end in /ID/MESSAGE"};
   const MessageRoute route{path.substr(kVersion.size(), kVerbSize),
                            rest.substr(0, rest.size() - message.size() - 1), message};
-  if (route.message.starts_with("ph."))
+  if (has_system_prefix(route.message))
     return {ErrorCode::invalid, "messages that begin with ph. are reserved"};
   return route;
 }

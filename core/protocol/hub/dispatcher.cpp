@@ -2,7 +2,7 @@
 
 #include <algorithm>
 
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/base/hash.hpp"
 
 namespace processhub::protocol {

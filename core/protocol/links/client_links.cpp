@@ -4,10 +4,8 @@
 #include <array>
 #include <string_view>
 
-#include "core/api/sending.hpp"
-#include "core/api/topic_position.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/api/views.hpp"
-#include "core/api/workflows.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {
@@ -18,33 +16,19 @@ constexpr std::size_t kPlacesOfTools = 64;  // beyond those: whoever is on call 
 constexpr Duration kClientIdle = std::chrono::minutes(2);
 constexpr Duration kQuietClient = std::chrono::seconds(3);  // one that is there asks for the nodes more often
 
-/// Inside the envelopes of a key and of a send.
-std::string name_for_handler(std::string_view message, std::string_view body) {
-  if (const auto keyed = message == kKeyedMessage ? decode<KeyedEnvelope>(body) : Error{}) {
-    message = keyed->message;
-    body = keyed->body;
-  }
-  const auto sent = message == kSendMessage ? decode<SendEnvelope>(body) : Error{};
-  return sent ? sent->message : std::string(message);
-}
-
 std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& call) {
-  const std::array<std::string_view, 1> ids{call.id};
-  if (call.message == kFindMessage) return refusal(who, Right::query, "a query");
-  if (call.message == kReplayMessage) return refusal(who, Right::node, "reading earlier publications");
-  if (call.message == kStopEntity) return refusal(who, Right::operate, "stop", ids);
-  if (call.message == kRebuildView) return refusal(who, Right::operate, "rebuilding a view", ids);
-  if (call.message == kListSteps) return refusal(who, Right::operate, "listing the steps", ids);
-  if (controls_workflow(call.message) && who.rights.has(Right::operate))
-    return refusal(who, Right::operate, call.message, ids);
-  if (auto no = refusal(who, Right::call, "a message", ids)) return no;
-  if (who.rights.messages.empty() || (call.flush && call.message.empty())) return std::nullopt;
-  return message_refusal(who, name_for_handler(call.message, call.body));
+  const std::string_view id = call.id;
+  if (call.flush && call.message.empty()) return refusal(who, Right::call, "a message", {&id, 1});
+  const auto verb = call.token != 0 ? MessageVerb::call : MessageVerb::cast;
+  if (const auto keyed = call.message == kKeyedMessage ? decode<KeyedEnvelope>(call.body) : Error{})
+    return authorize(who, verb, id, keyed->message, keyed->body);
+  return authorize(who, verb, id, call.message, call.body);
 }
 
-/// Arguments that cannot be decoded are refused where they are used.
+/// A subscription that cannot be decoded is refused where it is used.
 std::optional<Error> refusal_of_request(const Principal& who, const AdminRequest& request) {
-  if (who.rights.listed.empty()) return std::nullopt;
+  // Spares most publications a second decoding.
+  if (who.rights.listed.empty() && request.args.find("ph.") == Bytes::npos) return std::nullopt;
   if (request.verb == "subscribe") {
     if (auto no = refusal(who, Right::subscribe, request.verb)) return no;
     if (const auto args = decode<SubscribeArgs>(request.args))
@@ -54,12 +38,10 @@ std::optional<Error> refusal_of_request(const Principal& who, const AdminRequest
   }
   if (request.verb == "publish") {
     const auto args = decode<PublishArgs>(request.args);
-    if (auto no = topic_refusal(who, Right::call, request.verb, args ? args->topic : "")) return no;
-    return args ? message_refusal(who, args->message) : std::nullopt;
+    return args ? authorize(who, MessageVerb::publish, args->topic, args->message) : args.error();
   }
-  if (auto no = refusal(who, Right::call, request.verb, {})) return no;
   const auto args = decode<BroadcastArgs>(request.args);
-  return args ? message_refusal(who, args->message) : std::nullopt;
+  return args ? authorize(who, MessageVerb::broadcast, args->tag, args->message) : args.error();
 }
 
 /// Replaces what a client has said of itself. CallRouter refuses a body that cannot be decoded.

@@ -84,7 +84,7 @@ void CallRouter::on(NodeId, CallReply&& reply) {
 }
 
 void CallRouter::route(CallRequest&& request, Time until) {
-  if (request.message.starts_with("ph.") && route_own_message(request, until)) return;
+  if (has_system_prefix(request.message) && route_own_message(request, until)) return;
   if (request.to && route_to_instance(request, until)) return;
   if (!held_.waits_behind(request) && try_route(request, until)) return;
   held_.hold(std::move(request), until);

@@ -44,7 +44,7 @@ bool CallRouter::route_keyed(CallRequest& request, Time until) {
     return fail({ErrorCode::invalid, "an idempotency key is only for a call or send to the active instance"});
   const auto envelope = decode<KeyedEnvelope>(request.body);
   if (!envelope || storable_text(envelope->caller) != envelope->caller ||
-      (envelope->message.starts_with("ph.") && envelope->message != kSendMessage))
+      (has_system_prefix(envelope->message) && envelope->message != kSendMessage))
     return fail({ErrorCode::invalid, "the request with an idempotency key is malformed"});
   const auto* child = registry_.winner(request.id);
   if (child != nullptr ? !child->durable() : activations_.kind_of(request.id) == EntityKind::in_memory)

@@ -80,15 +80,13 @@ void DataPath::on(event::SendMessages& messages) {
 
 std::string_view DataPath::on_client_parts(std::uint64_t client, const Principal& who,
                                            std::string_view parts) {
-  if (!who.rights.has(Right::call)) return parts;
   const auto extension = links_.clients().extension_of(client);
   LastRoute last;
   for (CallView message;; ++ctx_.stats.messages_in) {
     const auto part = read_first(parts, message);
     // The control path corrects or refuses what a client may not ask for.
     if (part.empty() || message.hops != 0 || message.timeout > kLongestCall || message.is_strict() ||
-        message.has(CallView::kExtended) || !who.rights.reaches(message.id) ||
-        !who.rights.may_send(message.message))
+        message.has(CallView::kExtended) || !allows_call(who.rights, message.id, message.message))
       return parts;
     char* const copy = extension.empty() ? enter(message, part, last) : enter_as(message, extension, last);
     if (copy == nullptr) return parts;

@@ -164,7 +164,7 @@ bool OpenCalls::complete_in_place(CallToken token, std::string_view answer) {
 
 /// Where a client should send its next message. Any node takes a send or a query, so those answers name none.
 NodeId OpenCalls::place_of(const OpenCall& call) const {
-  if (call.again && call.again->request.message.starts_with("ph.")) {
+  if (call.again && has_system_prefix(call.again->request.message)) {
     const auto message = message_inside(call.again->request.message, call.again->request.body);
     if (message == kSendMessage || message == kFindMessage) return {};
   }

@@ -70,7 +70,7 @@ class OpenCalls {
       auto request = call->again->request;
       request.timeout = call->deadline - ctx_.now;
       request.number = repeated(request.number,
-                                call->again->retry.may_be_handled() && !request.message.starts_with("ph."));
+                                call->again->retry.may_be_handled() && !has_system_prefix(request.message));
       route(std::move(request), call->deadline);
     }
   }

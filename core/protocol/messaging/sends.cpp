@@ -24,7 +24,8 @@ void Sends::store(const CallRequest& request, Time until, const KeyedEnvelope* k
     return ends_.fail(request, ErrorCode::invalid, "send: the request is malformed");
   if (const auto good = check_send(request.id, *envelope); !good)
     return ends_.fail(request, good.error().code, good.error().message);
-  if (envelope->message == kAnswerMessage) return ends_.fail(request, ErrorCode::refused, kOnlyAsAnswer);
+  if (kind_of_message(envelope->message) != MessageKind::user)
+    return ends_.fail(request, reserved_message(envelope->message));
   if (open_.size() >= kMostOpenSends || bytes_ >= kMostOpenSendBytes)
     return ends_.fail(request, ErrorCode::overloaded,
                       "too many sends wait for the store (100,000, or 256 MiB)");

@@ -8,6 +8,7 @@
 
 #include "core/api/idempotency.hpp"
 #include "core/api/rights.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/protocol/wire/codec.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/payload.hpp"

@@ -102,7 +102,7 @@ struct CallView {
   bool has(unsigned any_of) const { return (flags & any_of) != 0; }
   /// It is for the active instance, comes from its origin, and is none of the library's own messages.
   bool is_usual() const {
-    return !has(kFlush | kToAny | kToNode | kToAll) && origin.empty() && !message.starts_with("ph.");
+    return !has(kFlush | kToAny | kToNode | kToAll) && origin.empty() && !has_system_prefix(message);
   }
   Time deadline(Time now) const { return deadline_after(now, timeout); }
   std::size_t known_options() const {

@@ -7,11 +7,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/api/idempotency.hpp"
-#include "core/api/sending.hpp"
-#include "core/api/topic_position.hpp"
-#include "core/api/views.hpp"
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
@@ -158,11 +154,11 @@ struct AdminMessage {
 
 AdminMessage message_of(AdminArgs& args) {
   AdminMessage message{args.text("id"), args.text("message"), bytes_of(args.take("body").value_or(Json()))};
-  if (message.name == kStopEntity) args.refuse("message", "is reserved: use the verb stop");
+  const auto kind = kind_of_message(message.name);
+  if (kind == MessageKind::stop) args.refuse("message", "is reserved: use the verb stop");
   // These verbs call through the node's program, which would skip the client's rights, masks and scope of
   // keys.
-  if (message.name == kKeyedMessage || message.name == kFindMessage || message.name == kRebuildView ||
-      message.name == kReplayMessage || message.name == kListSteps)
+  if (kind != MessageKind::user && kind != MessageKind::send)
     args.refuse("message", "is reserved: send it as an ordinary call");
   return message;
 }

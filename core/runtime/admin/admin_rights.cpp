@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <array>
 
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 #include "core/base/text/strings.hpp"
 
 namespace processhub::runtime {
@@ -58,14 +58,16 @@ Right right_for(Deed deed) {
 }  // namespace
 
 std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
-  auto right = right_for(asked.deed);
-  if (asked.deed == Deed::send && asked.args.contains("message") && asked.args["message"].is_string()) {
-    const auto& message = asked.args["message"].get_ref<const std::string&>();
-    if (controls_workflow(message) && who.rights.has(Right::operate))
-      right = Right::operate;
-    else if (auto no = message_refusal(who, message))
-      return no;
-  }
+  const auto right = right_for(asked.deed);
+  const auto argument = [&](const char* key) { return asked.args.contains(key) ? asked.args[key] : Json(); };
+  if (asked.deed == Deed::send && argument("id").is_string() && argument("message").is_string())
+    return authorize(who, asked.verb == "call" ? MessageVerb::call : MessageVerb::cast,
+                     argument("id").get<std::string>(), argument("message").get<std::string>(),
+                     bytes_of(argument("body")));
+  // Keys with `read` or `call` had this verb before there was a right for it.
+  if (asked.verb == "entities" &&
+      std::ranges::count(who.rights.listed, Right::subscribe) == std::ssize(who.rights.listed))
+    if (auto no = refusal(who, Right::query, asked.verb)) return no;
   if (who.rights.reaches_all() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }

@@ -33,7 +33,7 @@ class TracedCall final : public processhub::detail::CallSink {
 std::optional<Span> begin_span(const SpanSink& spans, TracePtr& trace, std::string_view id,
                                std::string_view message, const char* verb) {
   const bool is_send = message == kSendMessage;
-  if (message.starts_with("ph.") && !is_send) return std::nullopt;
+  if (has_system_prefix(message) && !is_send) return std::nullopt;
   if (!trace && !processhub::detail::inside_worker())
     if (const auto root = spans.start_trace(); is_sampled(root)) trace = std::make_shared<const Trace>(root);
   if (!trace || !is_sampled(*trace)) return std::nullopt;

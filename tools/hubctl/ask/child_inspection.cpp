@@ -3,7 +3,7 @@
 #include <algorithm>
 
 #include "core/api/msgpack_json.hpp"
-#include "core/api/workflows.hpp"
+#include "core/api/system_messages.hpp"
 
 namespace processhub::hubctl {
 
