@@ -31,4 +31,24 @@ Error error_from_text(ErrorCode code, std::string text, bool answered) {
   return {code, text.substr(end + kEndOfReason.size()), answered, text.substr(0, end)};
 }
 
+ErrorClass classify(const Error& error) {
+  using enum ErrorCode;
+  auto code = error.reason.empty() ? error.code : invalid;
+  for (const auto original : {worker_crashed, start_failed, system, stopped, timeout, unknown, node_down})
+    if (error.code == invalid && error.reason == to_string(original)) code = original;
+  if (code == invalid) return ErrorClass::for_caller;
+  // A failed child answers `stopped` with its last crash, and the error of a retry can quote an earlier
+  // error.
+  const bool quotes_crash = error.message.find("' failed: ") != std::string::npos ||
+                            error.message.find(" crashed: ") != std::string::npos;
+  return quotes_crash || code == worker_crashed || code == start_failed || code == system
+             ? ErrorClass::of_exception
+             : ErrorClass::of_delivery;
+}
+
+Error as_final(const Error& error) {
+  if (!error.reason.empty() || classify(error) == ErrorClass::for_caller) return error;
+  return Error::of(std::string(to_string(error.code)), error.message);
+}
+
 }  // namespace processhub

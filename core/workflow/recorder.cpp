@@ -5,21 +5,12 @@
 #include <algorithm>
 #include <bit>
 
+#include "core/api/error_text.hpp"
 #include "core/api/trace_mark.hpp"
 #include "core/base/hash.hpp"
 #include "core/worker/worker_engine.hpp"
 
 namespace processhub::workflow {
-
-namespace {
-
-/// A caller retries after a `timeout` or `overloaded`, but the error of a workflow never changes.
-Error as_final(const Error& error) {
-  if (!error.reason.empty() || error.code == ErrorCode::invalid) return error;
-  return Error::of(std::string(processhub::to_string(error.code)), error.message);
-}
-
-}  // namespace
 
 std::string_view to_string(StepKind kind) {
   constexpr std::array<std::string_view, 7> kNames{"run",     "call", "send",  "sleep",

@@ -4,28 +4,14 @@
 
 #include <random>
 
+#include "core/api/error_text.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 
 namespace processhub::gateway {
 
-namespace {
-
-/// Also if a handler has passed the error on. Errors have no flag for this, and may come from older nodes.
-bool may_quote_exception(const Error& error) {
-  using enum ErrorCode;
-  if (!error.reason.empty() || error.code == invalid) return false;  // written for the caller
-  if (error.code == worker_crashed || error.code == start_failed || error.code == system) return true;
-  // A failed child answers `stopped` with its last crash, and the error of a retry can quote an earlier
-  // error.
-  return error.message.find("' failed: ") != std::string::npos ||
-         error.message.find(" crashed: ") != std::string::npos;
-}
-
-}  // namespace
-
 Error Redactor::shown_to(const PrincipalPtr& who, Error error) {
-  if (who && !who->rights.has(Right::operate) && may_quote_exception(error))
+  if (who && !who->rights.has(Right::operate) && classify(error) == ErrorClass::of_exception)
     error.message = "the cause is in the node's log, under the reference " +
                     log_once(shortened(error.message, kLongestError));
   return error;
