@@ -58,17 +58,6 @@ std::uint64_t hash_of_body(std::string_view body) try {
 
 }  // namespace
 
-void wrap_with_key(std::string_view& message, Bytes& body, std::string_view key, std::string_view caller) {
-  body = encode(KeyedEnvelope{message, body, key, caller});
-  message = kKeyedMessage;
-}
-
-std::string_view message_inside(std::string_view message, std::string_view body) {
-  if (message != kKeyedMessage) return message;
-  const auto envelope = decode<KeyedEnvelope>(body);
-  return envelope ? envelope->message : message;
-}
-
 Result<void> check_idempotency_key(std::string_view key) {
   if (!key.empty() && key.size() <= kMaxIdempotencyKey) return {};
   return {ErrorCode::invalid, "an idempotency key has 1 to 255 bytes, not " + std::to_string(key.size())};

@@ -1,5 +1,4 @@
-// Idempotency keys on their way to the receiver. A call or send with a key travels inside the message
-// `ph.keyed`, so no node that does not know keys can handle it as an ordinary one. Any thread.
+// Idempotency keys: their names, the hash of their request, and their errors. Any thread.
 #pragma once
 
 #include <array>
@@ -8,13 +7,12 @@
 #include <string>
 #include <string_view>
 
+#include "core/base/counted.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
 
 namespace processhub {
 
-/// A call with a KeyedEnvelope. For a send, the message inside is kSendMessage.
-inline constexpr std::string_view kKeyedMessage = "ph.keyed";
 inline constexpr std::size_t kMaxIdempotencyKey = 255;
 inline constexpr std::size_t kMaxKeptAnswer = 64U << 10;
 
@@ -22,26 +20,23 @@ inline constexpr std::size_t kMaxKeptAnswer = 64U << 10;
 inline constexpr std::string_view kKeyReused = "key_reused";
 inline constexpr std::string_view kKeyUnsupported = "key_unsupported";
 
-/// It points into the bytes that it was decoded from.
-struct KeyedEnvelope {
-  std::string_view message{};
-  std::string_view body{};
-  std::string_view key{};
-  std::string_view caller{};  ///< Principal::key_scope(); a node overwrites what a client has sent
-  PROCESSHUB_FIELDS(message, body, key, caller)
-};
-
 /// A key among those of one receiver.
 struct KeyName {
-  std::string caller{};
+  std::string caller{};  ///< Principal::key_scope(); a node overwrites what a client has sent
   Bytes key{};
   auto operator<=>(const KeyName&) const = default;
 };
 
+/// Null: the message has no key.
+using KeyPtr = BoxedPtr<KeyName>;
+inline KeyPtr make_key(std::string_view key, std::string_view caller = {}) {
+  return boxed(KeyName{std::string(caller), Bytes(key)});
+}
+
 /// The key of a call that has reached its worker.
 struct CallKey {
-  KeyName name{};
-  std::uint64_t request = 0;  ///< request_hash()
+  KeyPtr name{};
+std::uint64_t request = 0;  ///< request_hash()
 };
 
 /// What a receiver has made of a key.
@@ -52,11 +47,6 @@ struct KeyCounts {
   void note(KeyUse use) { ++by_use.at(static_cast<std::size_t>(use)); }
 };
 
-/// Replaces a message and its body with the envelope. `key` is not empty.
-void wrap_with_key(std::string_view& message, Bytes& body, std::string_view key,
-                   std::string_view caller = {});
-/// The name of the message inside an envelope; for any other message, its own name.
-std::string_view message_inside(std::string_view message, std::string_view body);
 Result<void> check_idempotency_key(std::string_view key);
 
 /// Part of the store format; it has 63 bits. The order of the entries of a map does not count, because JSON

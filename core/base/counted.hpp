@@ -29,4 +29,16 @@ CountedPtr<T> counted(T value) {
   return new Counted<T>(std::move(value));
 }
 
+/// The same on the ordinary heap, for values that any thread creates for one message.
+template <class T>
+struct Boxed final : T, CountsOwners<Boxed<T>> {
+  explicit Boxed(T&& value) : T(std::move(value)) {}
+};
+template <class T>
+using BoxedPtr = IntrusivePtr<const Boxed<T>>;
+template <class T>
+BoxedPtr<T> boxed(T value) {
+  return new Boxed<T>(std::move(value));
+}
+
 }  // namespace processhub

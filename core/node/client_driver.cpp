@@ -37,7 +37,7 @@ Result<void> ClientDriver::admit(std::size_t size, Add add) {
 }
 
 Result<void> ClientDriver::tell(ClientRequest request) {
-  request.trace = next_trace();
+  request.content.trace = next_trace();
   return admit(request.size(), [&](auto& requests) { requests.push_back(std::move(request)); });
 }
 
@@ -55,9 +55,7 @@ Result<void> ClientDriver::submit(OutgoingMessage& message, CallAnswer& answer) 
     });
   ClientRequest request{.kind = answer ? ClientRequest::Kind::call : ClientRequest::Kind::cast,
                         .child = std::string(message.id),
-                        .name = std::string(message.message),
-                        .body = std::move(message.body),
-                        .named = message.named_reply,
+                        .content = message.take({}),
                         .deadline = now() + message.timeout,
                         .answer = answer,
                         .to = protocol::target_of(message.to)};

@@ -23,7 +23,7 @@ enum class StopWorkers : std::uint8_t {
 struct Legacy {
   std::map<std::uint64_t, std::shared_ptr<const Bytes>> states{};  ///< by serial
   std::map<std::uint64_t, protocol::WorkerExit> exits{};           ///< likewise
-  std::vector<protocol::event::CastChild> casts{};                 ///< that no worker has handled
+  std::vector<protocol::event::SendMessage> casts{};               ///< that no worker has handled
 };
 
 /// Loop thread, from the moment the node winds down; take() after the loop has ended. Workers that were never
@@ -41,7 +41,7 @@ class LegacyKeeper {
   void take_from(protocol::event::WorkerDown& down);
   void take_from(protocol::event::WorkerFrozen& frozen);
   /// A cast that had reached no worker.
-  void keep(protocol::event::CastChild&& cast) { late_casts_.push_back(std::move(cast)); }
+  void keep(protocol::event::SendMessage&& cast) { late_casts_.push_back(std::move(cast)); }
 
   Legacy take();
 
@@ -50,7 +50,7 @@ class LegacyKeeper {
 
   std::map<std::uint64_t, std::string> ids_{};  ///< by serial
   std::set<std::uint64_t> unsaved_{};
-  std::vector<protocol::event::CastChild> late_casts_{};  ///< go behind those that workers left
+  std::vector<protocol::event::SendMessage> late_casts_{};  ///< go behind those that workers left
   Legacy legacy_{};
 };
 

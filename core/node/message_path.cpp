@@ -1,9 +1,14 @@
 #include "core/node/message_path.hpp"
 
-#include "core/api/system_messages.hpp"
+#include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::runtime {
+
+bool OutgoingMessage::has_usable_key() const {
+  return kind_of_message(message) == MessageKind::user && check_idempotency_key(key->key) &&
+         storable_text(key->caller) == key->caller;
+}
 
 MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
   if (message.needs_core()) return MessagePath::command;
@@ -12,7 +17,7 @@ MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {
   if (facts.is_local && keeps_order && may_deliver &&
       !(facts.is_call && traits_of(kind_of_message(message.message)).is_for_core))
     return MessagePath::direct;
-  const bool fits_batch = !facts.is_traced && !message.caller && !facts.has_low_priority &&
+  const bool fits_batch = !facts.is_traced && !message.caller && !message.key && !facts.has_low_priority &&
                           protocol::MessageBatch::takes(message.view());
   return fits_batch ? MessagePath::batch : MessagePath::command;
 }

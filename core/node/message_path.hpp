@@ -22,9 +22,15 @@ struct OutgoingMessage {
   bool retry = false;
   To to{};
   CallerPtr caller{};
+  KeyPtr key{};
 
-  /// Only the core retries, and finds other instances than the active one.
-  bool needs_core() const { return retry || to.which() != To::Which::active; }
+  /// Only the core retries, finds other instances than the active one, and refuses keys.
+  bool needs_core() const { return retry || to.which() != To::Which::active || (key && !has_usable_key()); }
+  bool has_usable_key() const;
+  /// It gives up its body.
+  protocol::ChildMessage take(TracePtr trace) {
+    return {std::string(message), std::move(body), named_reply, std::move(trace), caller, key};
+  }
   protocol::CallView view() const {
     protocol::CallView wire{id, message, body, 0, timeout};
     if (named_reply) wire.flags = protocol::CallView::kNamedReply;
@@ -34,9 +40,11 @@ struct OutgoingMessage {
 
 inline OutgoingMessage outgoing_call(std::string_view id, std::string_view message, Bytes&& body,
                                      const CallOptions& options, bool named_reply) {
+  OutgoingMessage call{id,          message,       std::move(body), in_range(options.timeout),
+                       named_reply, options.retry, options.to};
   if (!options.idempotency_key.empty()) [[unlikely]]
-    wrap_with_key(message, body, options.idempotency_key);
-  return {id, message, std::move(body), in_range(options.timeout), named_reply, options.retry, options.to};
+    call.key = make_key(options.idempotency_key);
+  return call;
 }
 
 /// The trace for the next message of the calling thread; null if the thread has none.
@@ -54,8 +62,8 @@ enum class MessagePath : std::uint8_t {
 struct PathFacts {
   bool is_call = false;
   bool is_traced = false;
-  bool is_local = false;          ///< the active instance runs on this node
-  bool is_quiet = false;          ///< no earlier message to the child is on its way
+  bool is_local = false;  ///< the active instance runs on this node, and can keep a key if there is one
+  bool is_quiet = false;  ///< no earlier message to the child is on its way
   bool has_low_priority = false;  ///< the sender must take no lock that the loop needs
   bool may_block = false;         ///< `mailbox_policy = block`, which works only on the direct path
 };

@@ -59,9 +59,7 @@ std::size_t body_size(const protocol::Event& event) {
                                                               OutgoingMessage& message, const TracePtr& trace,
                                                               CallAnswer& answer) {
   const bool is_call = answer != nullptr;
-  protocol::PostedMessage posted{
-      std::string(message.message), std::move(message.body), message.named_reply, {}, {}, trace};
-  if (message.caller) posted.caller = message.caller;
+  protocol::PostedMessage posted{message.take(trace)};
   if (is_call)
     direct_calls_.open(
         {message.id, worker.is_durable, node_.process.now(), message.timeout, node_.process.caller_stripe()},
@@ -97,7 +95,7 @@ std::size_t body_size(const protocol::Event& event) {
       message.needs_core() ? NodeProcess::LocalWorker() : node_.process.find_local(message.id, hash);
   PathFacts facts{.is_call = answer != nullptr,
                   .is_traced = trace != nullptr,
-                  .is_local = worker.serial != 0,
+                  .is_local = worker.serial != 0 && (worker.is_durable || !message.key),
                   .has_low_priority = node_.process.caller_has_low_priority(),
                   .may_block = mailboxes_block_};
   facts.is_quiet = facts.is_local && node_.traffic.quiet(bucket);
@@ -120,22 +118,8 @@ std::size_t body_size(const protocol::Event& event) {
 Result<void> NodeIngress::send_as_command(OutgoingMessage& message, TracePtr trace, const CallAnswer& answer,
                                           LoopTraffic::Bucket bucket, bool has_low_priority) {
   const QueueCost cost{message.body.size()};
-  Command command;
-  if (answer)
-    command.event = event::CallChild{answer,
-                                     std::string(message.id),
-                                     std::string(message.message),
-                                     std::move(message.body),
-                                     message.timeout,
-                                     message.named_reply,
-                                     std::move(trace),
-                                     message.retry,
-                                     protocol::target_of(message.to),
-                                     std::move(message.caller)};
-  else
-    command.event =
-        event::CastChild{std::string(message.id), std::string(message.message),    std::move(message.body),
-                         std::move(trace),        protocol::target_of(message.to), std::move(message.caller)};
+  Command command{event::SendMessage{message.take(std::move(trace)), std::string(message.id), answer,
+                                     message.timeout, message.retry, protocol::target_of(message.to)}};
   return push(command, bucket, cost, has_low_priority);
 }
 
@@ -158,9 +142,9 @@ Result<void> NodeIngress::cast(OutgoingMessage&& message) {
 void NodeIngress::hold_call(DurableLife& life, OutgoingMessage&& message, CallAnswer answer) {
   const auto held = std::make_shared<HeldAnswer>(node_.callbacks, std::move(answer));
   const auto later = [this, held, timeout = message.timeout, named = message.named_reply,
-                      retry = message.retry](std::string_view id, std::string_view name, Bytes&& body,
-                                             To to) {
-    call({id, name, std::move(body), timeout, named, retry, to}, std::get<CallAnswer>(held->take()));
+                      retry = message.retry,
+                      key = message.key](std::string_view id, std::string_view name, Bytes&& body, To to) {
+    call({id, name, std::move(body), timeout, named, retry, to, {}, key}, std::get<CallAnswer>(held->take()));
   };
   life.hold_request(later, message.id, message.message, std::move(message.body), message.to);
 }

@@ -112,15 +112,14 @@ void NodeShutdown::drop(Command& command) {
 }
 
 void NodeShutdown::drop_message(protocol::Event& event) {
-  const auto keep = [this](event::CastChild&& cast) {
-    if (how_ == StopWorkers::with_state) legacy_.keep(std::move(cast));
+  const auto drop = [this](event::SendMessage&& message) {
+    if (message.answer) return OpenAnswers::end_call(node_.callbacks, message.answer, node_.stopped);
+    if (how_ == StopWorkers::with_state) legacy_.keep(std::move(message));
   };
-  if (auto* cast = get_if<event::CastChild>(&event)) keep(std::move(*cast));
-  if (const auto* call = get_if<event::CallChild>(&event))
-    OpenAnswers::end_call(node_.callbacks, call->answer, node_.stopped);
+  if (auto* message = get_if<event::SendMessage>(&event)) drop(std::move(*message));
   if (auto* messages = get_if<event::SendMessages>(&event))
     messages->batch.each([&](const protocol::CallView& message, std::string_view, const CallAnswer& answer) {
-      answer ? OpenAnswers::end_call(node_.callbacks, answer, node_.stopped) : keep(event::cast_of(message));
+      drop(event::message_of(message, answer));
     });
 }
 

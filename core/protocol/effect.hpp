@@ -74,6 +74,7 @@ struct StartWorker {
   struct Cause {
     std::string message{};
     CallNumberPtr call{};
+    CallKey key{};
     Duration patience = store::kEndlessPatience;
   };
   std::shared_ptr<const Cause> cause{};

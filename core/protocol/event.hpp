@@ -39,16 +39,11 @@ struct ReplyRef {
 };
 
 /// A message at a worker's mailbox.
-struct PostedMessage {
-  std::string message{};
-  Bytes body{};
-  bool named_reply = false;
+struct PostedMessage : ChildMessage {
   ReplyRef reply{};
-  std::shared_ptr<const TopicMessage> topic{};  ///< a cast that was published, as what
-  TracePtr trace{};                             ///< of its sender; mostly none
   Time until{};                                 ///< of a call: its deadline
   CallNumberPtr number{};                       ///< of a message to a durable child
-  CallerPtr caller{};
+  std::shared_ptr<const TopicMessage> topic{};  ///< of a cast that was published
 };
 
 enum class SubscriberKind : std::uint8_t {
@@ -158,27 +153,14 @@ using LeaveCluster = Submitted<request::Leave>;
 struct SendMessages {
   MessageBatch batch{};
 };
-/// A call that no batch takes: it is long, traced, has a caller, may be retried, or is for a certain
-/// instance.
-struct CallChild {
-  CallAnswer answer{};
+/// A call or cast that no batch takes: it is long, has a trace, caller or key, may be retried, or is for a
+/// certain instance.
+struct SendMessage : ChildMessage {
   std::string id{};
-  std::string message{};
-  Bytes body{};
-  Duration timeout{};
-  bool named_reply = false;
-  TracePtr trace{};
+  CallAnswer answer{};  ///< null: a cast
+  Duration timeout = kCastPatience;
   bool retry = false;  ///< it may be handled more than once
   TargetPtr to{};
-  CallerPtr caller{};
-};
-struct CastChild {
-  std::string id{};
-  std::string message{};
-  Bytes body{};
-  TracePtr trace{};
-  TargetPtr to{};
-  CallerPtr caller{};
 };
 struct Broadcast {
   std::string tag{};
@@ -323,12 +305,8 @@ struct ClientChange {
 };
 
 /// The same message for the control path.
-inline CallChild call_of(const CallView& call, CallAnswer answer) {
-  return {std::move(answer), std::string(call.id), std::string(call.message),
-          Bytes(call.body),  call.timeout,         call.has(CallView::kNamedReply)};
-}
-inline CastChild cast_of(const CallView& cast) {
-  return {std::string(cast.id), std::string(cast.message), Bytes(cast.body)};
+inline SendMessage message_of(const CallView& view, CallAnswer answer) {
+  return {view.owned(), std::string(view.id), std::move(answer), view.timeout};
 }
 
 }  // namespace event
@@ -336,13 +314,12 @@ inline CastChild cast_of(const CallView& cast) {
 template <class... Requests>
 using EventWith =
     OneOf<event::LinkFrame, event::RouteFrame, event::Publication, event::LinkUp, event::LinkDown,
-          event::SendRefused, event::TimerDue, event::CallChild, event::SendMessages, event::SendAnswers,
-          event::CastChild, event::Broadcast, event::PublishTopic, event::SubscribeTopic,
-          event::UnsubscribeTopic, event::WorkerUp, event::RoleTaken, event::WorkerFrozen,
-          event::WorkerPrepared, event::WorkerDown, event::Undelivered, event::WorkerAnswer,
-          event::LoadMeasured, event::StoreAnswered, event::Saved, event::AdminAnswered, event::ClientChange,
-          event::CrashReported, event::MoveConsent, event::EntityResized, event::HostReadiness,
-          event::AskTopicPosition, event::Submitted<Requests>...>;
+          event::SendRefused, event::TimerDue, event::SendMessage, event::SendMessages, event::SendAnswers,
+          event::Broadcast, event::PublishTopic, event::SubscribeTopic, event::UnsubscribeTopic,
+          event::WorkerUp, event::RoleTaken, event::WorkerFrozen, event::WorkerPrepared, event::WorkerDown,
+          event::Undelivered, event::WorkerAnswer, event::LoadMeasured, event::StoreAnswered, event::Saved,
+          event::AdminAnswered, event::ClientChange, event::CrashReported, event::MoveConsent,
+          event::EntityResized, event::HostReadiness, event::AskTopicPosition, event::Submitted<Requests>...>;
 using Event = request::All<EventWith>;
 
 inline Event event_of(Token token, request::Any request, Time not_after = kNever) {

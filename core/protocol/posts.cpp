@@ -17,7 +17,11 @@ void PostMessages::decode() {
   message.reply = is_call ? ReplyRef{origin_, call.token} : ReplyRef{};
   message.until = is_call ? call.deadline(now_) : Time{};
   if (message.trace || call.has(CallView::kTraced)) message.trace = call.trace();
-  if (message.number || call.has(CallView::kNumbered)) message.number = call.number();
+  if (message.number || call.has(CallView::kNumbered)) {
+    message.number = call.number();
+    message.key = nullptr;
+    open_envelope(message);
+  }
   if (call.extension != extension_) {
     extension_ = call.extension;
     caller_ = call.caller();

@@ -21,8 +21,6 @@ std::string_view to_string(Hop hop) {
 
 Tapped tapped(Hop hop, NodeId peer, const CallRequest& call) {
   const auto kind = call.flush ? "flush" : call.token == 0 ? "cast" : "call";
-  if (const auto keyed = call.message == kKeyedMessage ? decode<KeyedEnvelope>(call.body) : Error{})
-    return {hop, kind, peer, call.id, keyed->message, {}, call.token, keyed->body, call.trace.get()};
   return {hop, kind, peer, call.id, call.message, {}, call.token, call.body, call.trace.get()};
 }
 

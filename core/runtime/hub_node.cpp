@@ -234,8 +234,7 @@ void HubNode::observe(const OutgoingMessage& sent, TracePtr& trace, CallAnswer& 
   if ((shared_.spans || is_logged || tap_.open()) && proxy_->is_needed())
     return proxy_->run([&] { observe(sent, trace, answer); });
   if (shared_.spans && answer)
-    answer =
-        trace_call(shared_.spans, trace, sent.id, message_inside(sent.message, sent.body), std::move(answer));
+    answer = trace_call(shared_.spans, trace, sent.id, sent.message, std::move(answer));
   else if (shared_.spans)
     trace_cast(*shared_.spans, trace, sent.id, sent.message);
   const std::string_view kind = answer ? "call" : "cast";

@@ -72,10 +72,10 @@ class alignas(128) TurnState {
     return item;
   }
   /// Adds the idempotency keys among the next `most` messages.
-  void collect_keys(std::size_t most, std::vector<std::shared_ptr<const CallKey>>& keys) {
+  void collect_keys(std::size_t most, std::vector<KeyPtr>& keys) {
     const LockGuard guard(lock_);
     batch_.has_message([&](const protocol::PostedMessage& message) {
-      if (message.number && message.number->key) keys.push_back(message.number->key);
+      if (message.key) keys.push_back(message.key);
       return --most == 0;
     });
   }

@@ -28,8 +28,9 @@ const HandlerEntry* builtin_handler(const WorkerCell& cell, const protocol::Post
   static const auto& rebuild =
       *new HandlerEntry{.name = std::string(kRebuildView), .invoke = &handle_rebuild, .reads = true};
   if (cell.setup().entity && is_stop(message)) return &stop;
-  return cell.durable() != nullptr && message.message == kRebuildView && wants_answer(message) ? &rebuild
-                                                                                               : nullptr;
+  return cell.durable() != nullptr && message.kind() == MessageKind::rebuild_view && wants_answer(message)
+             ? &rebuild
+             : nullptr;
 }
 
 }  // namespace processhub::runtime

@@ -64,11 +64,11 @@ inline bool wants_answer(const protocol::PostedMessage& message) { return static
 void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);
 
 inline bool is_stop(const protocol::PostedMessage& message) {
-  return message.message == kStopEntity && wants_answer(message);
+  return message.kind() == MessageKind::stop && wants_answer(message);
 }
 
 inline bool is_doorbell(const protocol::PostedMessage& message) {
-  return message.message == kDoorbell && !wants_answer(message);
+  return message.kind() == MessageKind::doorbell && !wants_answer(message);
 }
 
 }  // namespace processhub::runtime

@@ -14,7 +14,8 @@
 namespace processhub::runtime {
 
 inline bool is_cycle_probe(const protocol::PostedMessage& message, const WorkerClass& receiver) {
-  return message.message == kCycleProbe && !wants_answer(message) && receiver.find(kCycleProbe) == nullptr;
+  return message.kind() == MessageKind::cycle_probe && !wants_answer(message) &&
+         receiver.find(kCycleProbe) == nullptr;
 }
 
 class ExclusiveHandlers {

@@ -20,7 +20,7 @@ namespace processhub::runtime {
   if (error.answered && way != sent)
     worker.engine().warn(worker.describe() + (way == cast ? ": the cast '" : ": the reminder's message '") +
                          shortened(message) + "' has failed: " + storable_text(returned_error_text(error)));
-  protocol::PostedMessage misfit{message};
+  protocol::PostedMessage misfit{{message}};
   if (!error.answered && way == cast) worker.engine().discard(worker, misfit, error);
 }
 

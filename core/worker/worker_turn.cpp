@@ -73,8 +73,8 @@ bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
   if (admitted) return false;
   const auto& number = call.number;
   if (number && (number->of_a_life || durable.messages.memory.look_up(*number) != CallMemory::Seen::never))
-    return false;  // it may have been handled
-  if (number && number->key && durable.keys().is_looked_up(*number->key)) return false;  // admitted before
+    return false;                                                        // it may have been handled
+  if (call.key && durable.keys().is_looked_up(*call.key)) return false;  // admitted before
   answer_now(engine.port(), call, protocol::error_after_retry(number, admitted.error()));
   return true;
 }
@@ -90,15 +90,15 @@ void put_back_item(WorkerCell& cell, std::unique_ptr<MailItem> item) {
 bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   auto& call = std::get<protocol::PostedMessage>(item->work);
+  if (durable.saves.store().format() < 3)
+    return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
   const auto* handler = cell.worker_class()->find(call.message);
   if ((handler != nullptr && handler->reads) || ignores_keys(handler) || durable.saves.is_passive())
     return false;
-  if (durable.saves.store().format() < 3)
-    return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
-  if (durable.keys().is_looked_up(*call.number->key)) return false;
+  if (durable.keys().is_looked_up(*call.key)) return false;
   if (sheds(cell, call)) return true;
   put_back_item(cell, std::move(item));
-  std::vector<std::shared_ptr<const CallKey>> keys;
+  std::vector<KeyPtr> keys;
   cell.turn().collect_keys(IdempotencyKeys::kMostRead, keys);
   durable.keys().look_up(keys);
   return true;
@@ -109,7 +109,7 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
 bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
-    if (message->number && message->number->key && awaits_key(cell, item)) return true;
+    if (message->key && awaits_key(cell, item)) return true;
     const auto* handler = durable.saves.is_saved() ? nullptr : cell.worker_class()->find(message->message);
     if (handler == nullptr || !handler->transactional || cell.may_begin({.handler = handler})) return false;
     put_back_item(cell, std::move(item));
@@ -349,7 +349,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   if (handler == nullptr && !is_for_raw_handler(message)) return true;
   const bool is_call = !message.topic && wants_answer(message);
   if (cell_->durable() != nullptr) {
-    if (message.message == kAnswerMessage)
+    if (message.kind() == MessageKind::answer)
       return engine_.discard(*cell_, message, reserved_message(kAnswerMessage)), true;
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
     // Its sender did not know that the child is durable, or has chosen an instance.

@@ -18,10 +18,10 @@ bool has_deferred_work(WorkerCell& cell) {
 }
 
 std::optional<Result<Bytes>> answer_to_retry(const WorkerCell& cell, const std::string& message,
-                                             const protocol::CallNumberPtr& call) {
+                                             const protocol::CallNumberPtr& call, const CallKey& key) {
   if (message == kRebuildView) return Bytes(1, '\xc0');  // msgpack nil
   if (!call) return std::nullopt;
-  return cell.durable()->messages.known_answer(*call, cell.worker_class()->find(message));
+  return cell.durable()->messages.known_answer(*call, key, cell.worker_class()->find(message));
 }
 
 /// False: it ends when its handler returns.
@@ -80,12 +80,12 @@ std::optional<TurnEnd> WorkerTurn::begin_durable_turn(Durable& durable) {
   if (cause == nullptr) return std::nullopt;
   if (durable.is_new_entity() && is_rung && transactions->inbox.is_idle())
     return end_activation({.exit = protocol::WorkerExit::finished, .is_routine = true}, false);
-  if (const auto key = cause->call ? cause->call->key : nullptr; key && durable.is_new_entity()) {
+  if (const auto& key = cause->key.name; key && durable.is_new_entity()) {
     auto& keys = durable.keys();
     if (!keys.is_reading() && !keys.is_looked_up(*key)) keys.look_up({key});
     if (keys.is_reading()) return release_turn(cell_, {}), TurnEnd::again;
   }
-  if (durable.is_new_entity() && answer_to_retry(*cell_, cause->message, cause->call))
+  if (durable.is_new_entity() && answer_to_retry(*cell_, cause->message, cause->call, cause->key))
     return answer_retries();
   if (cause->message == kStopEntity)
     durable.expects_stop_until = engine_.executor().steady_now() + std::chrono::seconds(1);
@@ -100,7 +100,7 @@ TurnEnd WorkerTurn::answer_retries() {
   for (auto batch = cell_->turn().unload_batch(); auto item = batch.pop_front();) {
     auto* message = std::get_if<protocol::PostedMessage>(&item->work);
     if (message == nullptr) continue;
-    if (auto answer = answer_to_retry(*cell_, message->message, message->number))
+    if (auto answer = answer_to_retry(*cell_, message->message, message->number, message->call_key()))
       answer_now(engine_.port(), *message, std::move(*answer));
     else
       others.push_back(std::move(item));

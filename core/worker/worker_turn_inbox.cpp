@@ -79,7 +79,7 @@ bool moves_to_inbox(WorkerCell& cell, const ReminderBook::Key& key, const Remind
     durable.transactions().inbox.reminder_errors[tag] = why;
     durable.send_with_save({cell.id(), 0, tag, storable_text(reminder.message), reminder.body});
   } else {
-    protocol::PostedMessage lost{reminder.message};
+    protocol::PostedMessage lost{{reminder.message}};
     cell.engine().discard(cell, lost, {ErrorCode::worker_crashed, why});
   }
   return true;
@@ -128,7 +128,7 @@ WorkerTurn::Step WorkerTurn::run_inbox(Durable& durable) {
     auto* sent = cell_->takes_stored_work() && !engine_.closing() ? inbox.next() : nullptr;
     if (sent == nullptr || !engine_.gate().may_run() || engine_.executor().steady_now() > until) break;
     if (takes_without_handler(durable, inbox, *sent)) continue;
-    protocol::PostedMessage message{sent->name};
+    protocol::PostedMessage message{{sent->name}};
     HandlerRun run{HandlerRun::Way::sent, cell_->worker_class()->find(sent->name), &message,
                    tag_without_trace(sent->tag)};
     auto origin = SentOrigin::parse(sent->origin);
@@ -165,7 +165,7 @@ WorkerTurn::Step WorkerTurn::run_reminders(Durable& durable) {
       durable.saves.change();
       continue;
     }
-    protocol::PostedMessage message{reminder->message, reminder->body};
+    protocol::PostedMessage message{{reminder->message, reminder->body}};
     HandlerRun run{HandlerRun::Way::reminder, cell_->worker_class()->find(message.message), &message,
                    durable.reminders.call_id_of(key)};
     run.reminder = key;

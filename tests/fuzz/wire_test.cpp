@@ -90,7 +90,7 @@ TEST_CASE("random bytes and flipped bits never crash a decoder") {
   Rng rng(20'26);
   const Bytes goods[] = {
       encode_body(Heartbeat{1, 2, 3, 1ULL << 60, MemberStatus::synced, 70'000, 5}),
-      encode_body(CallRequest{NodeId::of("a", 1), 7, "id", "message", "body", true, {}, 1}),
+      encode_body(CallRequest{{"message", "body", true}, NodeId::of("a", 1), 7, "id", {}, 1}),
       encode_body(CallReply{7, ErrorCode::moved, "body", {}})};
   const std::uint16_t kinds[] = {message_kind<Heartbeat>(), message_kind<CallRequest>(),
                                  message_kind<CallReply>()};

@@ -169,7 +169,7 @@ struct Node {
   }
   /// A call if it has a token.
   bool post(std::string name, protocol::Token token = 0, Bytes body = {}) {
-    protocol::PostedMessage message{std::move(name), std::move(body), false, {NodeId::of("a", 1), token}};
+    protocol::PostedMessage message{{std::move(name), std::move(body)}, {NodeId::of("a", 1), token}};
     EffectsLeft none;
     return engine->post(1, message, none);
   }

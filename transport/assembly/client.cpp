@@ -51,9 +51,7 @@ class Client::Impl {
                std::shared_ptr<detail::CallSink> answered) {
     engine_.ask({ClientRequest::Kind::admin,
                  {},
-                 std::string(verb),
-                 std::move(arguments),
-                 false,
+                 {std::string(verb), std::move(arguments)},
                  deadline,
                  std::move(answered)});
   }
@@ -62,9 +60,7 @@ class Client::Impl {
   Result<void> tell(std::string_view verb, Bytes arguments) {
     return engine_.tell({ClientRequest::Kind::admin,
                          {},
-                         std::string(verb),
-                         std::move(arguments),
-                         false,
+                         {std::string(verb), std::move(arguments)},
                          deadline_in(kPatience),
                          nullptr});
   }
@@ -101,7 +97,7 @@ class Client::Impl {
   }
   Future<void> subscribe(std::chrono::milliseconds timeout) {
     const auto answered = std::make_shared<AdminCall<void>>(assembly::read_nothing);
-    engine_.ask({ClientRequest::Kind::subscribe, {}, {}, {}, false, deadline_in(timeout), answered});
+    engine_.ask({ClientRequest::Kind::subscribe, {}, {}, deadline_in(timeout), answered});
     return Future<void>(answered);
   }
   Future<StopResult> stop(const char* what, Json value, const StopOptions& options) {

@@ -153,7 +153,7 @@ void deliver(Hub::Impl& hub, JsonMapping& json, Redactor& redactor, Concerns& co
     message.caller = caller;
     if (!key) return hub.listener().call(std::move(message), responder);
     const auto fallback = std::make_shared<KeyFallback>(hub, concerns, message, responder);
-    wrap_with_key(message.message, message.body, *key, exchange->who ? exchange->who->key_scope() : "");
+    message.key = make_key(*key, exchange->who ? exchange->who->key_scope() : "");
     hub.listener().call(std::move(message), fallback);
   };
   if (route.verb == "call") {

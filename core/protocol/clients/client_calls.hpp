@@ -24,13 +24,10 @@ namespace processhub::protocol {
 struct ClientRequest {
   enum class Kind : std::uint8_t { call, cast, admin, subscribe, batch };
   Kind kind = Kind::call;
-  std::string child{};  ///< empty: any node will do
-  std::string name{};   ///< of the message, or the verb
-  Bytes body{};
-  bool named = false;
+  std::string child{};     ///< empty: any node will do
+  ChildMessage content{};  ///< of an admin request: the verb and its arguments
   Time deadline{};
   CallAnswer answer{};               ///< none for a cast
-  TracePtr trace{};                  ///< mostly none
   std::optional<CallRetry> retry{};  ///< of a call that may be handled more than once
   TargetPtr to{};                    ///< which instance; null: the active one
   /// Of a call, in a cluster with a store: a durable child handles it once, and so it is sent again by
@@ -40,7 +37,10 @@ struct ClientRequest {
   CallDeaths deaths{};
   std::shared_ptr<MessageBatch> batch{};  ///< of that kind, which has nothing else
 
-  std::size_t size() const { return child.size() + name.size() + body.size(); }
+  std::size_t size() const {
+    return child.size() + content.message.size() + content.body.size() +
+           (content.key ? content.key->key.size() : 0);
+  }
   /// The last error, for all attempts.
   Error truth(Error last) const {
     if (retry) return retry->truth(std::move(last));

@@ -22,8 +22,8 @@ struct OnlyPatterns {
   PROCESSHUB_FIELDS(patterns)
 };
 
-bool is_too_old(const ClientSession& session, std::string_view message) {
-  return !session.takes_keys_and_queries() && (message == kKeyedMessage || message == kFindMessage);
+bool is_too_old(const ClientSession& session, const ChildMessage& message) {
+  return !session.takes_keys_and_queries() && (message.key || message.kind() == MessageKind::find);
 }
 }  // namespace
 
@@ -86,15 +86,13 @@ void ClientCore::send_batch(MessageBatch& batch) {
   LastWay last;
   batch.each([&](const CallView& message, std::string_view part, CallAnswer& answer) {
     const auto deadline = now_ + message.timeout;
-    const bool goes =
-        deadline > now_ && find_way(message.id, last) &&
-        !(answer && (last.link->session.has_store() || is_too_old(last.link->session, message.message)));
+    const bool goes = deadline > now_ && find_way(message.id, last) &&
+                      !(answer && (last.link->session.has_store() || has_system_prefix(message.message)));
     char* const copy = goes ? last.link->session.send_part(last.flow, part) : nullptr;
     if (copy == nullptr) {
       last = {};
       const auto kind = answer ? ClientRequest::Kind::call : ClientRequest::Kind::cast;
-      return route({kind, std::string(message.id), std::string(message.message), Bytes(message.body),
-                    message.has(CallView::kNamedReply), deadline, std::move(answer)});
+      return route({kind, std::string(message.id), message.owned(), deadline, std::move(answer)});
     }
     last.way->last = ++last_number_;
     if (!answer) return static_cast<void>(last.link->one_way = true);
@@ -111,9 +109,9 @@ void ClientCore::route(ClientRequest request) {
     return fail(std::move(request), {ErrorCode::node_down, failure().message + "; nothing was sent"});
   // One that is being drained is not drained anew: under load the answer would always come to an older
   // question.
-  const auto id = request.name == kFindMessage    ? any_usable()  // queries need no order
-                  : ways_.draining(request.child) ? 0
-                                                  : way_of(request.child);
+  const auto id = request.content.kind() == MessageKind::find ? any_usable()  // queries need no order
+                  : ways_.draining(request.child)             ? 0
+                                                              : way_of(request.child);
   if (ways_.draining(request.child)) return ways_.hold(std::move(request));
   if (id == 0) return waiting_.push_back(std::move(request));
   send(id, links_.at(id), std::move(request));
@@ -124,8 +122,8 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
     return fail(std::move(request), fits.error());
   // That node may know nothing of numbers, and would hand it to any child.
   if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
-  if (is_too_old(link.session, request.name))
-    return give_up(request, refusal_by_older_node(link.session.node(), request.name));
+  if (is_too_old(link.session, request.content))
+    return give_up(request, refusal_by_older_node(link.session.node(), request.content.key != nullptr));
   const auto number = ++last_number_;
   if (request.kind == ClientRequest::Kind::call && link.session.has_store() && !request.to)
     this->number(request);
@@ -134,19 +132,15 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
   if (request.kind == ClientRequest::Kind::subscribe) {
     sent = subscribe(id, number);
   } else if (request.kind == ClientRequest::Kind::admin) {
-    sent = link.session.request({number, std::move(request.name), std::move(request.body),
+    sent = link.session.request({number, std::move(request.content.message), std::move(request.content.body),
                                  link.session.clock().convert(request.deadline)});
   } else {
-    CallRequest call;
+    CallRequest call{request.content.take()};
     call.token = request.kind == ClientRequest::Kind::call ? number : 0;
     call.id = request.child;
-    call.message = std::move(request.name);
-    call.body = std::move(request.body);
-    call.named_reply = request.named;
     call.timeout = std::max(request.deadline - now_, Duration::zero());
-    call.trace = std::move(request.trace);
     call.to = std::move(request.to);
-    if (request.number) call.number = std::make_shared<const CallNumber>(*request.number);
+    if (request.number) call.number = boxed(*request.number);
     if (!link.session.takes_keys_and_queries()) drop_extension(call);
     sent = link.session.call(call);
   }

@@ -17,10 +17,7 @@ constexpr Duration kRegistryIsCurrent = std::chrono::seconds(1);
 constexpr Duration kObsolete = std::chrono::seconds(3);
 
 effect::StartWorker::Cause cause_of_activation(const CallRequest& request, Duration patience) {
-  if (request.token == 0) return {request.message, nullptr, patience};
-  if (request.message != kKeyedMessage) return {request.message, request.number, patience};
-  const auto envelope = decode<KeyedEnvelope>(request.body).value();  // CallRouter has checked it
-  return {std::string(envelope.message), number_with_key(*request.number, envelope), patience};
+  return {request.message, request.token != 0 ? request.number : nullptr, request.call_key(), patience};
 }
 }  // namespace
 
@@ -115,7 +112,7 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   record.spec.id = id;
   const auto uid = active_[id] = record.uid;
   starting_.insert(uid);
-  if (cause.message == kDoorbell) rung_.insert(uid);
+  if (cause.kind() == MessageKind::doorbell) rung_.insert(uid);
   came_back_.erase(id);
   registry_sync_.add_spec(counted(std::move(record)));
   PH_CHECK(!type.spec.kind->durable || leases_.lease() != 0);

@@ -48,10 +48,9 @@ class Dispatcher {
     hub_.ctx.emit(effect::CompleteVoid{e.token, hub_.quarantine.unisolate(e.type)});
   }
   void on(event::Operate& e) { hub_.own.maintenance.on(e); }
-  void on(event::CallChild& e) { hub_.calls.on(std::move(e)); }
+  void on(event::SendMessage& e) { hub_.calls.on(std::move(e)); }
   void on(event::SendMessages& e) { hub_.data_path.on(e); }
   void on(event::SendAnswers& e) { hub_.data_path.on(e); }
-  void on(event::CastChild& e) { hub_.calls.on(std::move(e)); }
   void on(event::Broadcast& e) { hub_.calls.on(std::move(e)); }
   void on(event::PublishTopic& e) { hub_.topics.on(std::move(e)); }
   void on(event::SubscribeTopic& e);

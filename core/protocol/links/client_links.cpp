@@ -20,8 +20,6 @@ std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& ca
   const std::string_view id = call.id;
   if (call.flush && call.message.empty()) return refusal(who, Right::call, "a message", {&id, 1});
   const auto verb = call.token != 0 ? MessageVerb::call : MessageVerb::cast;
-  if (const auto keyed = call.message == kKeyedMessage ? decode<KeyedEnvelope>(call.body) : Error{})
-    return authorize(who, verb, id, keyed->message, keyed->body);
   return authorize(who, verb, id, call.message, call.body);
 }
 
@@ -46,11 +44,8 @@ std::optional<Error> refusal_of_request(const Principal& who, const AdminRequest
 
 /// Replaces what a client has said of itself. CallRouter refuses a body that cannot be decoded.
 void identify_caller(CallRequest& call, const Principal& who, const HubConfig& config) {
-  if (call.message == kKeyedMessage) {
-    auto envelope = decode<KeyedEnvelope>(call.body);
-    const auto scope = who.key_scope();
-    if (envelope && std::exchange(envelope->caller, scope) != scope) call.body = encode(*envelope);
-  } else if (call.message == kFindMessage) {
+  if (call.key && call.key->caller != who.key_scope()) call.key = make_key(call.key->key, who.key_scope());
+  if (call.kind() == MessageKind::find) {
     auto find = decode<FindRequest>(call.body);
     if (!find) return;
     find->restrict_to(who.rights, config.masked);

@@ -144,7 +144,7 @@ NodeId Links::peer_at(LinkId link) const {
 void Links::count_if_cast(NodeId to, const Part& part) {
   const auto request =
       part.kind == message_kind<CallRequest>() ? decode_body<CallRequest>(part.body) : std::nullopt;
-  if (!request || request->token != 0 || request->message == kDoorbell) return;
+  if (!request || request->token != 0 || traits_of(request->kind()).may_be_lost) return;
   ctx_.count_dead_letter(ErrorCode::unknown);
   ctx_.hook(hook::DeadLetter{
       request->id, request->message,

@@ -61,7 +61,7 @@ void CallEnds::end_here(CallToken token, Result<Bytes>&& result) {
 
 void CallEnds::fail(const CallRequest& request, Error error) {
   if (request.token == 0) {
-    if (request.message == kDoorbell) return;
+    if (traits_of(request.kind()).may_be_lost) return;
     ctx_.count_dead_letter(error.code);
     ctx_.hook(hook::DeadLetter{request.id, request.message, std::move(error.message)});
     return;

@@ -49,17 +49,17 @@ inline std::string call_id_of(const CallNumber& number) {
 /// the id must refuse it, unless the caller has asked for retries.
 inline CallNumberPtr repeated(const CallNumberPtr& number, bool only_durable = false) {
   if (!number) return nullptr;
-  auto again = *number;
+  CallNumber again = *number;
   again.again = true;
   again.strict = again.strict || (only_durable && !again.idempotent);
-  return std::make_shared<const CallNumber>(again);
+  return boxed(again);
 }
 
 /// Of a message that a life has handled, when that ends without knowing whether it is saved.
 inline CallNumberPtr left_behind(CallNumber number) {
   number.again = !number.of_a_life;
   number.begun = true;
-  return std::make_shared<const CallNumber>(number);
+  return boxed(number);
 }
 
 /// What the caller is told of a call that no handler gets now.

@@ -36,11 +36,14 @@ CallRouter::CallRouter(Context& context, Registry& registry, Links& links, Membe
       held_(context, registry, membership, placement, ends_, ready_),
       queries_(context, membership, placement.facts().partitions(), durables) {}
 
-void CallRouter::on(event::CallChild&& call) {
+void CallRouter::on(event::SendMessage&& call) {
+  CallRequest request{call.take(), ctx_.self(), 0, std::move(call.id), call.timeout};
+  request.to = std::move(call.to);
+  open_envelope(request);  // a program may have written it, with call_raw
+  if (!call.answer) return cast_on(std::move(request));
   const auto deadline = ctx_.now + call.timeout;
-  const auto token = calls_.open(call.id, deadline, std::move(call.answer));
+  request.token = calls_.open(request.id, deadline, std::move(call.answer)).value();
   const bool retry = call.retry;
-  auto request = request_of(std::move(call), ctx_.self(), token.value());
   if (is_handled_once(request, retry)) request.number = calls_.new_number(retry);
   if (retry || request.number) calls_.repeat(request, retry || calls_.is_durable_child(request.id));
   route(std::move(request), deadline);
@@ -50,18 +53,16 @@ void CallRouter::on(event::CallChild&& call) {
 /// repeated only with `retry`.
 bool CallRouter::is_handled_once(const CallRequest& request, bool retry) {
   if (request.to && !retry) return false;
-  if (request.message == kKeyedMessage) return true;
+  if (request.key) return true;
   const auto* child = registry_.winner(request.id);
   if (child == nullptr) return durables_.on() || calls_.is_durable(request.id);
-  return child->durable() || request.message == kSendMessage;
+  return child->durable() || request.kind() == MessageKind::send;
 }
-
-void CallRouter::on(event::CastChild&& cast) { cast_on(request_of(std::move(cast), ctx_.self())); }
 
 void CallRouter::on(event::Broadcast&& b) {
   for (const auto slot : registry_.tagged(b.tag)) {
     auto* child = registry_.at(slot);
-    CallRequest request{ctx_.self(), 0, child->spec->spec.id, b.message, b.body, false, kCastPatience, 0};
+    CallRequest request{{b.message, b.body}, ctx_.self(), 0, child->spec->spec.id, kCastPatience};
     request.caller = b.caller;
     const auto until = ctx_.now + kCastPatience;
     if ((recipients_.prefers_local() || b.everyone) && !child->loses && child->entries().size() > 1)
@@ -84,7 +85,9 @@ void CallRouter::on(NodeId, CallReply&& reply) {
 }
 
 void CallRouter::route(CallRequest&& request, Time until) {
-  if (has_system_prefix(request.message) && route_own_message(request, until)) return;
+  if (request.key || request.kind() == MessageKind::keyed)
+    if (auto good = check_key(request); !good) return ends_.fail(request, good.error());
+  if (request.kind() != MessageKind::user && route_own_message(request, until)) return;
   if (request.to && route_to_instance(request, until)) return;
   if (!held_.waits_behind(request) && try_route(request, until)) return;
   held_.hold(std::move(request), until);
@@ -142,13 +145,13 @@ Route CallRouter::open_route(std::string_view id, std::uint32_t hops) {
 
 void CallRouter::deliver(CallRequest& request, const LocalChild& local, Time until) {
   if (request.flush) return ends_.end({request.origin, request.token}, Bytes{});
-  if (!local.durable() && request.message == kKeyedMessage)
+  if (!local.durable() && request.key)
     return ends_.fail(request, key_unsupported("'" + request.id + "' is not durable"));
   ctx_.emit(effect::Post{local.serial, posted(std::move(request), until), local.uid});
 }
 
 void CallRouter::send(CallRequest& request, NodeId to, Time until) {
-  if (request.message == kKeyedMessage)
+  if (request.key)
     if (auto knows = check_knows_keys_and_views(to, request); !knows)
       return ends_.fail(request, knows.error());
   if (++request.hops > kMaxHops)

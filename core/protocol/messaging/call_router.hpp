@@ -62,8 +62,7 @@ class CallRouter {
   Route open_route(std::string_view id, std::uint32_t hops);
   /// False for a node of release 0.2, which passes on whatever a client claims about itself.
   bool identifies_callers(NodeId node) const;
-  void on(event::CallChild&& call);
-  void on(event::CastChild&& cast);
+  void on(event::SendMessage&& call);
   void on(event::Broadcast&& broadcast);
   void on(event::WorkerAnswer&& answer) { ends_.end(answer.to, std::move(answer.answer)); }
   void on(NodeId from, CallRequest&& request);
@@ -73,7 +72,7 @@ class CallRouter {
   /// The verb broadcast of clients. False: it is another verb.
   bool on_client(std::uint64_t client, const AdminRequest& request);
   /// Tells a durable child or entity that its inbox has messages.
-  void ring(const std::string& id) { route_doorbell({ctx_.self(), 0, id, std::string(kDoorbell)}); }
+  void ring(const std::string& id) { route_doorbell({{std::string(kDoorbell)}, ctx_.self(), 0, id}); }
   void on_stored(const store::Send& send, const store::Send::Answer& answer);
   /// `then` is called once, perhaps at once.
   void call_entity(std::string_view message, const std::string& id, Time deadline,
@@ -117,7 +116,7 @@ class CallRouter {
   Route route_to_child(const Child& child, std::uint32_t hops);
   bool route_own_message(CallRequest& request, Time until);
   void route_doorbell(CallRequest&& doorbell);
-  bool route_keyed(CallRequest& request, Time until);
+  Result<void> check_key(const CallRequest& request);
   void route_find(CallRequest& request, Time until);
   void route_replay(CallRequest& request, Time until);
   Result<void> check_knows_keys_and_views(NodeId node, const CallRequest& request) const;

@@ -10,11 +10,11 @@ namespace processhub::protocol {
 
 /// False: it is an ordinary message.
 bool CallRouter::route_own_message(CallRequest& request, Time until) {
-  if (request.message == kDoorbell && request.token == 0) return route_doorbell(std::move(request)), true;
-  if (request.message == kKeyedMessage) return route_keyed(request, until);
-  if (request.message == kFindMessage) return route_find(request, until), true;
-  if (request.message == kReplayMessage) return route_replay(request, until), true;
-  if (request.message != kSendMessage) return false;
+  if (request.kind() == MessageKind::doorbell && request.token == 0)
+    return route_doorbell(std::move(request)), true;
+  if (request.kind() == MessageKind::find) return route_find(request, until), true;
+  if (request.kind() == MessageKind::replay) return route_replay(request, until), true;
+  if (request.kind() != MessageKind::send) return false;
   calls_.give_up_retries(CallToken(request.token));
   sends_.store(request, until);
   return true;
@@ -33,29 +33,22 @@ Result<void> CallRouter::check_knows_keys_and_views(NodeId node, const CallReque
     return {ErrorCode::moved,
             ctx_.self().str() + " has not completed a handshake with " + node.str() + " yet"};
   if (knows_keys_and_views(member->second.record.types)) return {};
-  return refusal_by_older_node(node, request.message);
+  return refusal_by_older_node(node, request.key != nullptr);
 }
 
-/// False: it goes on to its receiver, like any call.
-bool CallRouter::route_keyed(CallRequest& request, Time until) {
-  const auto fail = [&](Error error) { return ends_.fail(request, std::move(error)), true; };
-  if (auto knows = check_knows_keys_and_views(request.origin, request); !knows) return fail(knows.error());
+Result<void> CallRouter::check_key(const CallRequest& request) {
+  if (!request.key || storable_text(request.key->caller) != request.key->caller ||
+      (request.kind() != MessageKind::user && request.kind() != MessageKind::send))
+    return {ErrorCode::invalid, "the request with an idempotency key is malformed"};
+  if (auto knows = check_knows_keys_and_views(request.origin, request); !knows) return knows;
   if (request.token == 0 || request.to || !request.number)
-    return fail({ErrorCode::invalid, "an idempotency key is only for a call or send to the active instance"});
-  const auto envelope = decode<KeyedEnvelope>(request.body);
-  if (!envelope || storable_text(envelope->caller) != envelope->caller ||
-      (has_system_prefix(envelope->message) && envelope->message != kSendMessage))
-    return fail({ErrorCode::invalid, "the request with an idempotency key is malformed"});
+    return {ErrorCode::invalid, "an idempotency key is only for a call or send to the active instance"};
   const auto* child = registry_.winner(request.id);
   if (child != nullptr ? !child->durable() : activations_.kind_of(request.id) == EntityKind::in_memory)
-    return fail(key_unsupported("'" + request.id + "' is not durable"));
+    return key_unsupported("'" + request.id + "' is not durable");
   if (const auto format = durables_.format(); format == 1 || format == 2)
-    return fail(key_unsupported(store::kNeedsFormat3));
-  if (auto good = check_idempotency_key(envelope->key); !good) return fail(good.error());
-  if (envelope->message != kSendMessage) return false;
-  calls_.give_up_retries(CallToken(request.token));
-  sends_.store(request, until, &*envelope);
-  return true;
+    return key_unsupported(store::kNeedsFormat3);
+  return check_idempotency_key(request.key->key);
 }
 
 void CallRouter::route_find(CallRequest& request, Time until) {
@@ -119,7 +112,8 @@ Route CallRouter::route_to_activation(const std::string& id, std::uint32_t hops)
 
 /// False: it has to wait.
 bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
-  if (request.token == 0 && request.message == kDoorbell) return route_doorbell(std::move(request)), true;
+  if (request.token == 0 && request.kind() == MessageKind::doorbell)
+    return route_doorbell(std::move(request)), true;
   if (request.number && request.number->strict && !calls_.is_durable(request.id))
     return ends_.fail(request, ErrorCode::refused, kOnlyOnce), true;
   const auto hop = route_of_entity(request.id, request.hops);
@@ -135,7 +129,7 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
     deliver(request, *activations_.find(request.id), until);
   } else if (request.flush) {
     ends_.end({request.origin, request.token}, Bytes{});
-  } else if (request.token == 0 && request.message == kCycleProbe) {
+  } else if (request.token == 0 && request.kind() == MessageKind::cycle_probe) {
     return true;  // a dormant entity is in no cycle
   } else if (const auto begun = activations_.activate(request, until); !begun) {
     ends_.fail(request, begun.error().code, begun.error().message);
@@ -148,8 +142,7 @@ bool CallRouter::try_route_to_entity(CallRequest& request, Time until) {
 void CallRouter::call_entity(std::string_view message, const std::string& id, Time deadline,
                              std::function<void(Result<Bytes>)> then) {
   const auto token = calls_.open_own(id, deadline, std::make_shared<CallTo>(std::move(then)));
-  CallRequest request{ctx_.self(), token.value(), id, std::string(message)};
-  request.timeout = deadline - ctx_.now;
+  CallRequest request{{std::string(message)}, ctx_.self(), token.value(), id, deadline - ctx_.now};
   number_call(request);
   route(std::move(request), deadline);
 }

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
-#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -12,75 +11,16 @@ namespace {
 constexpr std::size_t kLongestReason = 1024;  // of an error that takes the place of an answer
 }  // namespace
 
-CallRequest request_of(event::CallChild&& call, NodeId self, Token token) {
-  return {self,
-          token,
-          std::move(call.id),
-          std::move(call.message),
-          std::move(call.body),
-          call.named_reply,
-          call.timeout,
-          0,
-          false,
-          std::move(call.trace),
-          std::move(call.to),
-          {},
-          std::move(call.caller)};
-}
-
-CallRequest request_of(event::CastChild&& cast, NodeId self) {
-  return {self,
-          0,
-          std::move(cast.id),
-          std::move(cast.message),
-          std::move(cast.body),
-          false,
-          kCastPatience,
-          0,
-          false,
-          std::move(cast.trace),
-          std::move(cast.to),
-          {},
-          std::move(cast.caller)};
-}
-
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now) {
-  if (const auto* key = m.number ? m.number->key.get() : nullptr) {
-    m.body = encode(KeyedEnvelope{m.message, m.body, key->name.key, key->name.caller});
-    m.message = kKeyedMessage;
-  }
-  const auto until = m.until != Time{} ? std::max(m.until, now) : now + kCastPatience;
-  return {m.reply.origin ? m.reply.origin : self,
-          m.reply.token,
-          id,
-          std::move(m.message),
-          std::move(m.body),
-          m.named_reply,
-          until - now,
-          1,
-          false,
-          std::move(m.trace),
-          {},
-          std::move(m.number),
-          std::move(m.caller)};
+  const auto timeout = m.until != Time{} ? std::max(m.until, now) - now : kCastPatience;
+  CallRequest request{m.take(), m.reply.origin ? m.reply.origin : self, m.reply.token, id, timeout, 1};
+  request.number = std::move(m.number);
+  return request;
 }
 
 PostedMessage posted(CallRequest&& request, Time until) {
-  if (request.message == kKeyedMessage && request.token != 0) {
-    const auto wrapped = std::move(request.body);
-    const auto envelope = decode<KeyedEnvelope>(wrapped).value();  // CallRouter has checked it
-    request.number = number_with_key(*request.number, envelope);
-    request.message = envelope.message;
-    request.body = envelope.body;
-  }
-  PostedMessage m{std::move(request.message), std::move(request.body), request.named_reply};
-  m.trace = std::move(request.trace);
-  m.number = std::move(request.number);
-  m.caller = std::move(request.caller);
-  if (request.token == 0) return m;
-  m.reply = {request.origin, request.token};
-  m.until = until;
-  return m;
+  if (request.token == 0) return {request.take(), {}, {}, std::move(request.number)};
+  return {request.take(), {request.origin, request.token}, until, std::move(request.number)};
 }
 
 CallReply reply_of(Token token, Result<Bytes>&& answer) {

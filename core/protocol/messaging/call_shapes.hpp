@@ -9,8 +9,6 @@
 
 namespace processhub::protocol {
 
-CallRequest request_of(event::CallChild&& call, NodeId self, Token token);
-CallRequest request_of(event::CastChild&& cast, NodeId self);
 /// What a worker did not get to. It has its place in the order.
 CallRequest request_of(PostedMessage&& m, const std::string& id, NodeId self, Time now);
 PostedMessage posted(CallRequest&& request, Time until);

@@ -8,8 +8,8 @@
 namespace processhub::protocol {
 
 /// False: the message takes the control path. So does every message while a tap is open.
-inline bool DataPath::find_route(const CallView& message, LastRoute& last) {
-  if (!message.is_usual() || ctx_.tap != nullptr) return false;
+inline bool DataPath::find_route(const CallView& message, LastRoute& last, bool with_key) {
+  if (!message.is_usual(with_key) || ctx_.tap != nullptr) return false;
   // In a large unit, GCC does not inline the operator== of string_view here.
   if (last.route.node && last.id.size() == message.id.size() &&
       std::memcmp(last.id.data(), message.id.data(), last.id.size()) == 0)
@@ -74,7 +74,7 @@ void DataPath::on(event::SendMessages& messages) {
     }
     last = {};
     ctx_.housekeeping.request();
-    answer ? router_.on(event::call_of(message, std::move(answer))) : router_.on(event::cast_of(message));
+    router_.on(event::message_of(message, std::move(answer)));
   });
 }
 
@@ -110,8 +110,9 @@ std::string_view DataPath::on_peer_parts(NodeId peer, std::string_view parts) {
     auto part = read_first(parts, message);
     if (!part.empty()) {
       // A message that has to be forwarded needs its origin written into it.
-      if (message.hops == 0 || !find_route(message, last) || last.route.local == nullptr) return parts;
+      if (message.hops == 0 || !find_route(message, last, true) || last.route.local == nullptr) return parts;
       if (!last.route.durable && message.is_strict()) return parts;
+      if (message.is_keyed() && !(last.route.durable && knows_extension(peer))) return parts;
       if (message.has(CallView::kExtended) && !knows_extension(peer)) return parts;
       pass_on(part, peer, last);
     } else {

@@ -35,7 +35,7 @@ class DataPath {
     LaneQueue::Flow flow = 0;
   };
 
-  bool find_route(const CallView& message, LastRoute& last);
+  bool find_route(const CallView& message, LastRoute& last, bool with_key = false);
   char* pass_on(std::string_view part, NodeId origin, const LastRoute& to);
   char* enter(const CallView& message, std::string_view part, LastRoute& last);
   char* enter_as(CallView message, std::string_view extension, LastRoute& last);

@@ -13,19 +13,8 @@ void DirectCalls::open(const Call& call, PostedMessage& message, CallAnswer&& an
   if (call.durable) {
     number(call, message);
     again = std::make_unique<OpenCall::Again>();
-    again->request = {self_,
-                      0,
-                      std::string(call.id),
-                      message.message,
-                      message.body,
-                      message.named_reply,
-                      call.timeout,
-                      0,
-                      false,
-                      message.trace,
-                      nullptr,
-                      message.number,
-                      message.caller};
+    again->request = {message, self_, 0, std::string(call.id), call.timeout};
+    again->request.number = message.number;
     again->surely = true;
   }
   const auto kind = call.durable ? CallToken::Kind::direct_durable : CallToken::Kind::direct;
@@ -43,7 +32,7 @@ void DirectCalls::open(const Call& call, PostedMessage& message, CallAnswer&& an
 void DirectCalls::number(const Call& call, PostedMessage& message) {
   const LockGuard lock(mutex_);
   ++open_;
-  message.number = std::make_shared<const CallNumber>(numbers_.next(self_, call.now - began_));
+  message.number = boxed(numbers_.next(self_, call.now - began_));
 }
 
 void DirectCalls::count(Duration took, const Result<Bytes>& answer) {

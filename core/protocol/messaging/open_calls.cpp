@@ -93,7 +93,7 @@ CallNumberPtr OpenCalls::new_number(bool idempotent) {
   const auto age = ctx_.identity.started_at + (ctx_.now - ctx_.began);
   auto number = numbers_.next(ctx_.self(), age);
   number.idempotent = idempotent;
-  return std::make_shared<const CallNumber>(number);
+  return boxed(number);
 }
 
 void OpenCalls::sent(CallToken token, NodeId to) {
@@ -164,10 +164,7 @@ bool OpenCalls::complete_in_place(CallToken token, std::string_view answer) {
 
 /// Where a client should send its next message. Any node takes a send or a query, so those answers name none.
 NodeId OpenCalls::place_of(const OpenCall& call) const {
-  if (call.again && has_system_prefix(call.again->request.message)) {
-    const auto message = message_inside(call.again->request.message, call.again->request.body);
-    if (message == kSendMessage || message == kFindMessage) return {};
-  }
+  if (call.again && traits_of(call.again->request.kind()).is_for_core) return {};
   return call.at ? call.at : ctx_.self();
 }
 

@@ -69,8 +69,8 @@ class OpenCalls {
       if (call == nullptr) continue;  // an earlier attempt was answered after all
       auto request = call->again->request;
       request.timeout = call->deadline - ctx_.now;
-      request.number = repeated(request.number,
-                                call->again->retry.may_be_handled() && !has_system_prefix(request.message));
+      request.number = repeated(request.number, call->again->retry.may_be_handled() && !request.key &&
+                                                    request.kind() == MessageKind::user);
       route(std::move(request), call->deadline);
     }
   }

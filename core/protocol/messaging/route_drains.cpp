@@ -42,7 +42,7 @@ bool RouteDrains::follow(const std::string& id, Trail& trail, NodeId to) {
 bool RouteDrains::ask(const std::string& id, Drain& drain) {
   drain.token = CallToken(CallToken::Kind::drain, 0, questions_++, 0).value();
   drain.until = ctx_.now + kAnswerPatience;
-  const CallRequest question{{}, drain.token, id, {}, {}, false, kAnswerPatience, 1, true};
+  const CallRequest question{{}, {}, drain.token, id, kAnswerPatience, 1, true};
   return links_.send(drain.via, Lane::data, question, Sending::in_flow(hash64(id)));
 }
 

@@ -15,9 +15,9 @@ constexpr std::size_t kMostOpenSends = 100'000;
 constexpr std::uint64_t kMostOpenSendBytes = 256ULL << 20;
 }  // namespace
 
-void Sends::store(const CallRequest& request, Time until, const KeyedEnvelope* keyed) {
+void Sends::store(const CallRequest& request, Time until) {
   if (ctx_.identity.store.empty()) return ends_.fail(request, ErrorCode::refused, kSendNeedsStore);
-  auto envelope = decode<SendEnvelope>(keyed != nullptr ? keyed->body : request.body);
+  auto envelope = decode<SendEnvelope>(request.body);
   const auto& number = request.number;
   if (!envelope || !number || request.origin != ctx_.self() ||
       number->number > std::numeric_limits<std::int64_t>::max())
@@ -39,7 +39,8 @@ void Sends::store(const CallRequest& request, Time until, const KeyedEnvelope* k
       store::Message{request.id, 0, std::move(tag), std::move(envelope->message), std::move(envelope->body),
                      envelope->after_us});
   message->origin = SentOrigin::of(request.caller, trace).text();
-  if (keyed != nullptr) message->set_key(keyed->caller, keyed->key, in_range(ctx_.config.key_retention));
+  if (const auto& key = request.key)
+    message->set_key(key->caller, key->key, in_range(ctx_.config.key_retention));
   ctx_.emit(
       effect::AskStore{store::Send{number->caller, number->number, std::min(number->settled, number->number),
                                    std::move(message), ctx_.config.inbox_limit, last_, until - ctx_.now}});

@@ -33,19 +33,11 @@ struct CallNumber {
   bool strict = false;        ///< again, and only for a child that handles it once
   bool begun = false;         ///< an activation has handled it and ended; its last save may have come through
   bool idempotent = false;    ///< CallOptions::retry: a handler that was lost half done may run again
-  /// Only in a mailbox. Everywhere else the key is in the call's envelope.
-  std::shared_ptr<const CallKey> key{};
   friend bool operator==(const CallNumber&, const CallNumber&) = default;
 };
 
 /// Null for all other messages.
-using CallNumberPtr = std::shared_ptr<const CallNumber>;
-
-inline CallNumberPtr number_with_key(CallNumber number, const KeyedEnvelope& envelope) {
-  number.key = std::make_shared<const CallKey>(CallKey{{std::string(envelope.caller), Bytes(envelope.key)},
-                                                       request_hash(envelope.message, envelope.body)});
-  return std::make_shared<const CallNumber>(std::move(number));
-}
+using CallNumberPtr = BoxedPtr<CallNumber>;
 
 /// Which instance of a child a message is for, as the core carries it.
 struct Target {
@@ -62,21 +54,35 @@ inline TargetPtr target_of(const To& to) {
   return std::make_shared<const Target>(Target{to.which(), std::string(to.name())});
 }
 
-struct CallRequest {
+/// A call or cast, apart from its route. A node decodes it once, and moves it whole up to the handler.
+struct ChildMessage {
+  std::string message{};  ///< its name
+  Bytes body{};
+  bool named_reply = false;
+  TracePtr trace{};  ///< of its sender; mostly none
+  CallerPtr caller{};
+  KeyPtr key{};
+
+  /// Moves the message out, and leaves the route of a derived struct.
+  ChildMessage take() { return std::move(*this); }
+  MessageKind kind() const { return kind_of_message(message); }
+  CallKey call_key() const { return {key, key ? request_hash(message, body) : 0}; }
+};
+
+/// On the wire, a message with a key is inside `ph.keyed`, so that an older node cannot handle it without the
+/// key. This takes it out. A malformed envelope keeps the kind `keyed`.
+void open_envelope(ChildMessage& message);
+
+struct CallRequest : ChildMessage {
   static constexpr std::string_view name = "call_request";
   NodeId origin{};          ///< who gets the reply; no node: the sender
   std::uint64_t token = 0;  ///< 0: a cast
   std::string id{};
-  std::string message{};
-  Bytes body{};
-  bool named_reply = false;
   Duration timeout{};
   std::uint32_t hops = 0;
-  bool flush = false;      ///< no message: answered where the child runs, behind all that was sent before
-  TracePtr trace{};        ///< only in the flat form
-  TargetPtr to{};          ///< likewise
-  CallNumberPtr number{};  ///< likewise, and not with `to`
-  CallerPtr caller{};      ///< likewise
+  bool flush = false;  ///< no message: answered where the child runs, behind all that was sent before
+  TargetPtr to{};
+  CallNumberPtr number{};  ///< not with `to`
   PROCESSHUB_FIELDS(origin, token, id, message, body, named_reply, timeout, hops, flush)
 };
 

@@ -5,6 +5,7 @@
 
 #include "core/protocol/wire/messages.hpp"
 #include "core/protocol/wire/note_text.hpp"
+#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 
@@ -84,6 +85,15 @@ struct CallExtension {
   PROCESSHUB_FIELDS(kind, name, user, trace_state)
 };
 
+/// It points into the bytes that it was decoded from.
+struct KeyedEnvelope {
+  std::string_view message{};
+  std::string_view body{};
+  std::string_view key{};
+  std::string_view caller{};
+  PROCESSHUB_FIELDS(message, body, key, caller)
+};
+
 /// A malformed one says nothing.
 CallExtension extension_of(const CallView& call) {
   auto read = decode_body<CallExtension>(call.extension.substr(kExtensionSizeSize));
@@ -136,6 +146,15 @@ Bytes extension_bytes(const CallerInfo* caller, const Trace* trace) {
   return out;
 }
 
+void open_envelope(ChildMessage& message) {
+  if (message.key || message.kind() != MessageKind::keyed) return;
+  const auto envelope = decode<KeyedEnvelope>(message.body);
+  if (!envelope) return;
+  message.key = make_key(envelope->key, envelope->caller);
+  message.message = envelope->message;
+  message.body = envelope->body;
+}
+
 void drop_extension(CallRequest& request) {
   request.caller = nullptr;
   if (request.trace && request.trace->state_number != 0)
@@ -146,9 +165,9 @@ CallNumberPtr CallView::number() const {
   if (!has(kNumbered)) return nullptr;
   const char* at = options.data() + known_options() - kNumberSize;
   const auto is = [bits = number_flags(*this)](unsigned bit) { return (bits & bit) != 0; };
-  return std::make_shared<const CallNumber>(
-      CallNumber{load_le<std::uint64_t>(at), load_le<std::uint64_t>(at + 8), load_le<std::uint64_t>(at + 16),
-                 is(kAgain), is(kOfALife), is(kStrict), is(kBegun), is(kIdempotent)});
+  return boxed(CallNumber{load_le<std::uint64_t>(at), load_le<std::uint64_t>(at + 8),
+                          load_le<std::uint64_t>(at + 16), is(kAgain), is(kOfALife), is(kStrict), is(kBegun),
+                          is(kIdempotent)});
 }
 
 bool CallView::is_strict() const { return has(kNumbered) && (number_flags(*this) & kStrict) != 0; }
@@ -191,9 +210,10 @@ void Codec<CallRequest>::put(Writer& w, const CallRequest& v) {
   const auto extension = extension_bytes(v.caller.get(), v.trace.get());
   const unsigned flags = options.flags() | (v.named_reply ? CallView::kNamedReply : 0) |
                          (v.flush ? CallView::kFlush : 0) | (extension.empty() ? 0 : CallView::kExtended);
+  const auto envelope = v.key ? encode(KeyedEnvelope{v.message, v.body, v.key->key, v.key->caller}) : Bytes();
   const CallView call{v.id,
-                      v.message,
-                      v.body,
+                      v.key ? traits_of(MessageKind::keyed).name : v.message,
+                      v.key ? envelope : v.body,
                       v.token,
                       v.timeout,
                       static_cast<std::uint8_t>(flags),
@@ -225,6 +245,7 @@ void Codec<CallRequest>::get(Reader& r, CallRequest& v) {
   v.caller = call.caller();
   r.raw(r.left() - call.body.size());
   r.take_rest(v.body);
+  open_envelope(v);
 }
 
 void Codec<CallReply>::put(Writer& w, const CallReply& v) {

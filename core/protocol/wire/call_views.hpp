@@ -101,13 +101,19 @@ struct CallView {
 
   bool has(unsigned any_of) const { return (flags & any_of) != 0; }
   /// It is for the active instance, comes from its origin, and is none of the library's own messages.
-  bool is_usual() const {
-    return !has(kFlush | kToAny | kToNode | kToAll) && origin.empty() && !has_system_prefix(message);
+  bool is_usual(bool with_key) const {
+    return !has(kFlush | kToAny | kToNode | kToAll) && origin.empty() &&
+           (!has_system_prefix(message) || (with_key && is_keyed()));
+  }
+  bool is_keyed() const {
+    return has(kNumbered) && token != 0 && kind_of_message(message) == MessageKind::keyed;
   }
   Time deadline(Time now) const { return deadline_after(now, timeout); }
   std::size_t known_options() const {
     return (has(kTraced) ? kTraceSize : 0) + (has(kNumbered) ? kNumberSize : 0);
   }
+  /// Without a trace or caller, which no batch of a sender has.
+  ChildMessage owned() const { return {std::string(message), Bytes(body), has(kNamedReply)}; }
   // Null if it has none.
   TracePtr trace() const;
   CallNumberPtr number() const;

@@ -90,9 +90,9 @@ bool knows_keys_and_views(const OfferedTypes& types) {
   return offers(types, offer);
 }
 
-Error refusal_by_older_node(NodeId node, std::string_view message) {
+Error refusal_by_older_node(NodeId node, bool has_key) {
   const auto why = "the node " + std::string(node.name()) + " has an older version";
-  return message == kKeyedMessage ? key_unsupported(why) : Error{ErrorCode::refused, "find: " + why};
+  return has_key ? key_unsupported(why) : Error{ErrorCode::refused, "find: " + why};
 }
 
 void TypeOffers::lose_store(NodeId node) {

@@ -66,7 +66,7 @@ bool use_different_stores(const OfferedTypes& a, const OfferedTypes& b, std::str
 bool offers_store(const OfferedTypes& types);
 bool knows_keys_and_views(const OfferedTypes& types);
 /// For ph.keyed or ph.find, if that node does not.
-Error refusal_by_older_node(NodeId node, std::string_view message);
+Error refusal_by_older_node(NodeId node, bool has_key);
 /// What a node with this store offers beside its types.
 std::vector<std::uint64_t> store_offers(std::string_view id);
 /// All that a node offers. Without a store its entities are not durable.

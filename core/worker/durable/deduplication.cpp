@@ -29,12 +29,15 @@ bool Deduplication::admit(HandlerRun& run) {
     return false;
   }
   const bool has_key =
-      call != nullptr && call->key && !run.reads && !ignores_keys(run.handler) && !saves_.is_passive();
+      call != nullptr && run.message->key && !run.reads && !ignores_keys(run.handler) && !saves_.is_passive();
+  if (has_key) run.key = run.message->call_key();
   if (has_key && answers_by_key(run, *call)) return false;
-  auto known = !run.reads ? enter(run) : call != nullptr ? known_answer(*call, run.handler) : std::nullopt;
+  auto known = !run.reads        ? enter(run)
+               : call != nullptr ? known_answer(*call, {}, run.handler)
+                                 : std::nullopt;
   if (!known && has_key) {
     run.key_use = KeyUse::first;
-    keys->begin(*call->key, {call->caller, call->number});
+    keys->begin(run.key, {call->caller, call->number});
   }
   if (!known) return true;
   if (run.reply) output_.answer(run.reply, std::move(*known));
@@ -43,14 +46,14 @@ bool Deduplication::admit(HandlerRun& run) {
 
 /// The library's own retry is answered from the memory of calls, which also has exceptions and large answers.
 bool Deduplication::answers_by_key(HandlerRun& run, const protocol::CallNumber& call) {
-  PH_CHECK(keys && keys->is_looked_up(*call.key));
-  const auto* known = keys->find(*call.key);
+  PH_CHECK(keys && keys->is_looked_up(*run.key.name));
+  const auto* known = keys->find(*run.key.name);
   if (known == nullptr || memory.look_up(call) == CallMemory::Seen::answered) return false;
-  run.key_use = known->stored.request == call.key->request ? KeyUse::repeated : KeyUse::reused;
+  run.key_use = known->stored.request == run.key.request ? KeyUse::repeated : KeyUse::reused;
   if (known->open && run.key_use == KeyUse::repeated)
     retries_[*known->open].push_back(run.reply);
   else
-    output_.answer(run.reply, known->answer_to(*call.key));
+    output_.answer(run.reply, known->answer_to(run.key));
   return true;
 }
 
@@ -77,13 +80,13 @@ std::optional<Result<Bytes>> Deduplication::enter(HandlerRun& run) {
   return std::nullopt;
 }
 
-std::optional<Result<Bytes>> Deduplication::known_answer(const protocol::CallNumber& call,
+std::optional<Result<Bytes>> Deduplication::known_answer(const protocol::CallNumber& call, const CallKey& key,
                                                          const HandlerEntry* handler) const {
   using enum CallMemory::Seen;
   const auto state = call.of_a_life ? never : memory.look_up(call);
   const bool reads = handler != nullptr && handler->reads;
-  if (const auto* known = call.key && keys && !reads && state != answered ? keys->find(*call.key) : nullptr)
-    if (!known->open) return known->answer_to(*call.key);
+  if (const auto* known = key.name && keys && !reads && state != answered ? keys->find(*key.name) : nullptr)
+    if (!known->open) return known->answer_to(key);
   if (state == never || state == open || (state != answered && reads)) return std::nullopt;
   return answer_to_retry(call, state);
 }
@@ -103,7 +106,7 @@ void Deduplication::answer(HandlerRun& run, Result<Bytes>&& result) {
     saves_.change();
     if (run.key_use == KeyUse::first) {
       if (!result) result = processhub::detail::as_answer(result.error());  // as each repeat gets it
-      keys->answer(*run.call->key, result);
+      keys->answer(run.key, result);
     }
     memory.answer(*run.call, result);
     if (auto waiting = retries_.extract({run.call->caller, run.call->number}))

@@ -47,7 +47,7 @@ class Deduplication {
   /// A const handler is about to have a stored effect, so its message is no read. False: drop the effect.
   bool admit_effect(HandlerRun& run);
   /// What a retry is answered with. Nothing: the call is new, still open, or may run again.
-  std::optional<Result<Bytes>> known_answer(const protocol::CallNumber& call,
+  std::optional<Result<Bytes>> known_answer(const protocol::CallNumber& call, const CallKey& key,
                                             const HandlerEntry* handler) const;
   /// The handler of an admitted call has ended.
   void answer(HandlerRun& run, Result<Bytes>&& result);

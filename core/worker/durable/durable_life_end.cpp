@@ -44,7 +44,7 @@ void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error 
   // An error that a handler returns is its answer. After an exception or an interruption, the key stays free.
   std::vector<store::Key> keys;
   if (is_answer && handlers.find(culprit)->key_use)
-    keys.push_back(key_with_answer(*handlers.find(culprit)->call->key, error, limits_.key_retention));
+    keys.push_back(key_with_answer(handlers.find(culprit)->key, error, limits_.key_retention));
   failures_ = std::make_unique<FailureRecord>(
       saves,
       FailureRecord::Failures{std::move(failed), std::move(error), reminders_to_blame(culprit), why,

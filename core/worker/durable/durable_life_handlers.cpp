@@ -98,7 +98,7 @@ void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
     return;
   }
   if (starting_) saves.change();
-  if (is_misfit && std::exchange(run->key_use, std::nullopt)) messages.keys->cancel(*run->call->key);
+  if (is_misfit && std::exchange(run->key_use, std::nullopt)) messages.keys->cancel(run->key);
   if (run->way == HandlerRun::Way::call)
     messages.answer(*run, std::move(result));
   else if (is_misfit)
@@ -158,7 +158,7 @@ std::string DurableLife::call_id() {
   const auto* run = handlers.present();  // it may have answered before it returns
   if (run == nullptr || run->number != number) run = handlers.find(number);
   if (run == nullptr) return {};
-  if (run->key_use) return call_id_of_key(saves.claim.id, run->call->key->name);
+  if (run->key_use) return call_id_of_key(saves.claim.id, *run->key.name);
   const auto& call = run->reads && run->message != nullptr ? run->message->number : run->call;
   return call && !call->of_a_life ? protocol::call_id_of(*call) : run->id;
 }

@@ -41,7 +41,8 @@ struct HandlerRun {
   /// Of a const handler whose effects must be dropped: what its caller gets instead of its answer.
   std::optional<Result<Bytes>> known_answer{};
   std::optional<std::string> misfit{};  ///< why the handler could not read a sent message or a reminder
-  std::optional<KeyUse> key_use{};      ///< none: it has no idempotency key, or that is ignored
+  CallKey key{};
+  std::optional<KeyUse> key_use{};                 ///< none: it has no idempotency key, or that is ignored
   std::shared_ptr<const ReplyAddress> reply_to{};  ///< of a sent message; null: nobody gets its answer
 
   bool is_of_workflow() const { return handler != nullptr && handler->of_workflow; }

@@ -8,7 +8,7 @@
 namespace processhub::runtime {
 
 store::Key key_with_answer(const CallKey& key, const Result<Bytes>& answer, Duration retention) {
-  store::Key stored{key.name, key.request, static_cast<std::uint64_t>(retention.count()),
+  store::Key stored{*key.name, key.request, static_cast<std::uint64_t>(retention.count()),
                     answer ? ErrorCode{} : answer.error().code,
                     answer ? *answer : error_text(answer.error())};
   if (stored.answer.size() <= kMaxKeptAnswer) return stored;
@@ -26,12 +26,12 @@ Result<Bytes> IdempotencyKeys::Known::answer_to(const CallKey& key) const {
   return error_from_text(stored.outcome, stored.answer, true);
 }
 
-void IdempotencyKeys::look_up(const std::vector<std::shared_ptr<const CallKey>>& keys) {
+void IdempotencyKeys::look_up(const std::vector<KeyPtr>& keys) {
   PH_CHECK(!is_reading_);
   std::erase_if(keys_, [this](const auto& one) { return !one.second || !is_needed(*one.second); });
   store::ReadKeys read{saves_.claim.id};
   for (const auto& key : keys)
-    if (keys_.try_emplace(key->name).second) read.names.push_back(key->name);
+    if (keys_.try_emplace(*key).second) read.names.push_back(*key);
   is_reading_ = true;
   saves_.ask(std::move(read), [this](const store::ReadKeys::Answer& answer) {
     is_reading_ = false;
@@ -40,20 +40,20 @@ void IdempotencyKeys::look_up(const std::vector<std::shared_ptr<const CallKey>>&
   });
 }
 
-const IdempotencyKeys::Known* IdempotencyKeys::find(const CallKey& key) const {
-  const auto found = keys_.find(key.name);
+const IdempotencyKeys::Known* IdempotencyKeys::find(const KeyName& key) const {
+  const auto found = keys_.find(key);
   return found != keys_.end() && found->second ? &*found->second : nullptr;
 }
 
 void IdempotencyKeys::begin(const CallKey& key, Call call) {
-  const auto found = keys_.find(key.name);
+  const auto found = keys_.find(*key.name);
   PH_CHECK(!is_reading_ && found != keys_.end() && !found->second && saves_.has_changes());
   found->second = Known{{.request = key.request}, call, saves_.due()};
 }
 
 void IdempotencyKeys::answer(const CallKey& key, const Result<Bytes>& answer) {
   PH_CHECK(saves_.has_changes());
-  keys_.at(key.name) = Known{key_with_answer(key, answer, retention_), {}, saves_.due()};
+  keys_.at(*key.name) = Known{key_with_answer(key, answer, retention_), {}, saves_.due()};
 }
 
 std::vector<store::Key> IdempotencyKeys::unsaved() const {
@@ -62,7 +62,7 @@ std::vector<store::Key> IdempotencyKeys::unsaved() const {
   std::vector<store::Key> all;
   for (const auto& [name, known] : keys_) {
     if (!known || known->revision <= saves_.begun()) continue;
-    all.push_back(known->open ? key_with_answer({name, known->stored.request},
+    all.push_back(known->open ? key_with_answer({boxed(name), known->stored.request},
                                                 Error{ErrorCode::unknown, kLost}, retention_)
                               : known->stored);
   }

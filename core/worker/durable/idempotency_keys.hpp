@@ -31,18 +31,18 @@ class IdempotencyKeys {
 
   IdempotencyKeys(Saves& saves, Duration retention) : saves_(saves), retention_(retention) {}
 
-  bool is_looked_up(const CallKey& key) const { return !is_reading_ && keys_.contains(key.name); }
+  bool is_looked_up(const KeyName& key) const { return !is_reading_ && keys_.contains(key); }
   /// The worker runs nothing until the store has answered.
-  void look_up(const std::vector<std::shared_ptr<const CallKey>>& keys);
+  void look_up(const std::vector<KeyPtr>& keys);
   bool is_reading() const { return is_reading_; }
   /// Null: it is free, or has not been looked up.
-  const Known* find(const CallKey& key) const;
+  const Known* find(const KeyName& key) const;
 
   /// Its handler is about to run. If a save comes before the answer, it stores the key as `unknown`.
   void begin(const CallKey& key, Call call);
   void answer(const CallKey& key, const Result<Bytes>& answer);
   /// In the turn of begin(): the handler could not read the message, so the key stays free.
-  void cancel(const CallKey& key) { keys_.at(key.name).reset(); }
+  void cancel(const CallKey& key) { keys_.at(*key.name).reset(); }
 
   /// For the save that begins now.
   std::vector<store::Key> unsaved() const;

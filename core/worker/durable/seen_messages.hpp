@@ -53,8 +53,7 @@ class SeenMessages {
       if (earlier != lives_.end() && number->number <= earlier->handled) return false;
     }
     auto& own = lives_.back();
-    number = std::make_shared<const protocol::CallNumber>(
-        protocol::CallNumber{own.life, ++own.handled, 0, false, true});
+    number = boxed(protocol::CallNumber{own.life, ++own.handled, 0, false, true});
     return true;
   }
 

@@ -164,7 +164,7 @@ class TinyCore : public StandInCore {
 
   void on(protocol::event::SendMessages& e, protocol::Effects& fx) {
     e.batch.each([&](const protocol::CallView& message, std::string_view, CallAnswer& caller) {
-      if (caller) step(now_, protocol::event::call_of(message, std::move(caller)), fx);
+      if (caller) step(now_, protocol::event::message_of(message, std::move(caller)), fx);
     });
   }
 
@@ -176,13 +176,14 @@ class TinyCore : public StandInCore {
     });
   }
 
-  void on(protocol::event::CallChild& e, protocol::Effects& fx) {
+  void on(protocol::event::SendMessage& e, protocol::Effects& fx) {
+    if (!e.answer) return;
     auto found = children_.find(e.id);
     if (found == children_.end()) {
       return answer(protocol::effect::CompleteCall{e.answer, {ErrorCode::no_such_child, e.id}}, fx);
     }
     callers_.push_back(e.answer);
-    protocol::PostedMessage message{e.message, std::move(e.body), false, {identity_.self, callers_.size()}};
+    protocol::PostedMessage message{{e.message, std::move(e.body)}, {identity_.self, callers_.size()}};
     fx.emplace_back(protocol::effect::Post{found->second.serial, std::move(message)});
   }
 

@@ -32,8 +32,9 @@ struct InspectedNode : ClusterObserver, ProbeCluster {
   }
   bool reports(const std::string& check) {
     report = nullptr;
-    REQUIRE(doctor.tell(
-        {.kind = protocol::ClientRequest::Kind::admin, .name = "inspect", .deadline = cluster.now() + 5s}));
+    REQUIRE(doctor.tell({.kind = protocol::ClientRequest::Kind::admin,
+                         .content = {"inspect"},
+                         .deadline = cluster.now() + 5s}));
     REQUIRE(cluster.run_until([this] { return report != nullptr; }, 5s));
     return std::ranges::count(report->concerns, check, &protocol::Concern::check) != 0;
   }

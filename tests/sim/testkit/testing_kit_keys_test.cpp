@@ -133,8 +133,8 @@ TEST_CASE("keys: what cannot keep a key refuses it") {
     }
   CHECK(market.call("order/1", Add{5}, std::string(256, 'k')).error().code == ph::ErrorCode::invalid);
   CHECK_FALSE(market.cluster.call("a", "order/1", Add{5}, {.to = ph::To::any, .idempotency_key = "k"}));
-  CHECK_FALSE(market.cluster.call_raw("client", "order/1", ph::kKeyedMessage,
-                                      ph::encode(ph::KeyedEnvelope{"ph.stop", "", "k"})));
+  CHECK_FALSE(market.cluster.call_raw("client", "order/1", "ph.keyed",
+                                      ph::encode(std::vector<std::string>{"ph.stop", "", "k", ""})));
   CHECK(market.outside.runs == 0);
   CHECK(market.call("order/1", Add{5}, std::string(255, '\0')));
 }

@@ -122,8 +122,7 @@ Shop::Payment Shop::draw_payment() {
       std::vector{message_name<Sell>(), message_name<SellLater>(), message_name<Haggle>(), kSendMessage});
   auto body = encode(Sell{number});
   if (message == kSendMessage) body = encode(envelope_of(message_name<Sell>(), body, {}));
-  wrap_with_key(message, body, std::to_string(number));
-  return {till, std::string(message), std::move(body)};
+  return {till, std::string(message), std::move(body), make_key(std::to_string(number))};
 }
 
 void Shop::work(SimCluster& cluster, const std::string& asker) {
@@ -132,7 +131,8 @@ void Shop::work(SimCluster& cluster, const std::string& asker) {
   if (payments_.empty() || rng_.chance(0.5)) payments_.push_back(draw_payment());
   for (auto* payment : {&payments_.back(), &payments_[rng_.below(payments_.size())]})
     payment->attempts.push_back(&cluster.call(asker, payment->to, payment->message, payment->body,
-                                              rng_.between(Duration(1ms), Duration(3s)), rng_.chance(0.3)));
+                                              rng_.between(Duration(1ms), Duration(3s)), rng_.chance(0.3), {},
+                                              payment->key));
 }
 
 bool Shop::is_idle() const {

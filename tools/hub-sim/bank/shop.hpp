@@ -27,6 +27,7 @@ class Shop {
     std::string to{};
     std::string message{};
     Bytes body{};
+    KeyPtr key{};
     std::vector<const Operation*> attempts{};
   };
 

@@ -113,7 +113,7 @@ class SimCluster : private NodeObserver {
   const Operation& migrate(std::string_view node, const std::string& id, const std::string& target,
                            Duration timeout = std::chrono::seconds(10));
   const Operation& call(std::string_view node, const std::string& id, const std::string& message, Bytes body,
-                        Duration timeout, bool retry = false, To to = {});
+                        Duration timeout, bool retry = false, To to = {}, KeyPtr key = {});
   const Operation& cast(std::string_view node, const std::string& id, const std::string& message, Bytes body,
                         To to = {});
   const Operation& broadcast(std::string_view node, const std::string& tag, const std::string& message,

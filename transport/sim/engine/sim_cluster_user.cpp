@@ -104,12 +104,13 @@ Operation& SimCluster::new_message(std::string_view from, OpKind kind, const std
 }
 
 const Operation& SimCluster::call(std::string_view name, const std::string& id, const std::string& message,
-                                  Bytes body, Duration timeout, bool retry, To to) {
+                                  Bytes body, Duration timeout, bool retry, To to, KeyPtr key) {
   auto& operation = new_message(name, OpKind::call, id, timeout, body);
   if (body.starts_with('@')) operation.booking = body;
   const auto answer = std::make_shared<CallTo>(
       [this, &operation](const Result<Bytes>& result) { operations_.complete(operation, result); });
-  runtime::OutgoingMessage call{id, message, std::move(body), timeout, false, retry, to, caller};
+  runtime::OutgoingMessage call{id,    message, std::move(body), timeout,       false,
+                                retry, to,      caller,          std::move(key)};
   if (const auto client = clients_.find(name); client != clients_.end())
     client->second->call(std::move(call), answer);
   else if (auto* driver = node(name).driver())

@@ -138,8 +138,8 @@ struct EventText {
   std::string operator()(const event::Unisolate& e) {
     return fmt::format("unisolate #{} {}", e.token, e.type);
   }
-  std::string operator()(const event::CallChild& e) {
-    return fmt::format("call {} {}({})", e.id, e.message, e.body);
+  std::string operator()(const event::SendMessage& e) {
+    return fmt::format("{} {} {}({})", e.answer ? "call" : "cast", e.id, e.message, e.body);
   }
   std::string operator()(const event::SendMessages& e) {
     std::vector<std::string> messages;
@@ -157,9 +157,6 @@ struct EventText {
       });
     });
     return fmt::format("{}", fmt::join(answers, ", "));
-  }
-  std::string operator()(const event::CastChild& e) {
-    return fmt::format("cast {} {}({})", e.id, e.message, e.body);
   }
   std::string operator()(const event::Broadcast& e) {
     return fmt::format("broadcast {} {}({})", e.tag, e.message, e.body);

@@ -63,8 +63,7 @@ SimClient::~SimClient() { network_.detach(host_, SimNetwork::Detach::closed); }
 
 void SimClient::publish(const protocol::PublishArgs& what) {
   static_cast<void>(tell({.kind = protocol::ClientRequest::Kind::admin,
-                          .name = "publish",
-                          .body = encode(what),
+                          .content = {"publish", encode(what)},
                           .deadline = now() + kCastPatience}));
 }
 

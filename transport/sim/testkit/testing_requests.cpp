@@ -140,11 +140,12 @@ void Cluster::begin_call_raw(std::string_view node, std::string_view id, std::st
                              const CallOptions& options, Answer answer) {
   if (auto why = impl_->cannot_ask(node)) return answer(*why);
   const auto& caller = impl_->cluster.caller;
+  KeyPtr key;
   if (!options.idempotency_key.empty())
-    wrap_with_key(message, body, options.idempotency_key,
-                  caller ? Principal{caller->name, {}, {}, caller->kind, caller->user}.key_scope() : "");
+    key = make_key(options.idempotency_key,
+                   caller ? Principal{caller->name, {}, {}, caller->kind, caller->user}.key_scope() : "");
   const auto& op = impl_->cluster.call(node, std::string(id), std::string(message), std::move(body),
-                                       in_range(options.timeout), options.retry, options.to);
+                                       in_range(options.timeout), options.retry, options.to, key);
   impl_->expect(op, [answer = std::move(answer)](const Operation* answered) {
     if (answered == nullptr) return answer(node_lost());
     if (answered->error) return answer(*answered->error);

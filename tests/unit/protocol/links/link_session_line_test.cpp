@@ -81,7 +81,7 @@ TEST_CASE("however wide the window is, a flush copies about a megabyte, and asks
 TEST_CASE("a long body that is given away travels as one that is copied, and a refused one stays") {
   for (const std::size_t size : {kFrameTarget - 20, kFrameTarget, kFrameTarget + 500, 5 * kFrameTarget + 1}) {
     CAPTURE(size);
-    CallRequest call{{}, 7, "child", "message", Bytes(size, 'x')};
+    CallRequest call{{"message", Bytes(size, 'x')}, {}, 7, "child"};
     call.body.front() = 'a', call.body.back() = 'z';
     const auto body = call.body;
     SessionLimits tight;

@@ -42,7 +42,7 @@ struct Joining {
       CHECK(timed_out.emplace(token, last_run).second);
       why = result.error().message;
     });
-    if (!direct) return core.step(now, event::CallChild{ended, "c", "m", {}, timeout, false}, fx);
+    if (!direct) return core.step(now, event::SendMessage{{"m"}, "c", ended, timeout}, fx);
     PostedMessage message;
     core.direct_calls().open({"c", false, now, timeout}, message, ended);
   }

@@ -15,7 +15,7 @@ using namespace std::chrono_literals;
 
 struct Calls {
   PostedMessage open(bool durable = true, Duration timeout = 1s) {
-    PostedMessage message{"pay", "body"};
+    PostedMessage message{{"pay", "body"}};
     direct.open({"till", durable, Time(0), timeout}, message,
                 std::make_shared<CallTo>([](const Result<Bytes>&) {}));
     return message;

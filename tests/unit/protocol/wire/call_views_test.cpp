@@ -16,8 +16,21 @@ auto fields(const M& message) {
 }
 
 CallRequest full_request() {
-  return {NodeId::of("node-a", 12'345), 77, "child", "add", std::string(300, '\x01'), true,
-          Duration(5'000'000),          3};
+  return {{"add", std::string(300, '\x01'), true},
+          NodeId::of("node-a", 12'345),
+          77,
+          "child",
+          Duration(5'000'000),
+          3};
+}
+
+TEST_CASE("flat calls: a key travels in the envelope of release 0.3") {
+  const auto released = encode_body(CallRequest{{"ph.keyed", "\x94\xa3put\xa2\x91\x05\xa1k\xa7key:ops"}});
+  CHECK(encode_body(CallRequest{{.message = "put", .body = "\x91\x05", .key = make_key("k", "key:ops")}}) ==
+        released);
+  const auto read = decode_body<CallRequest>(released).value();
+  REQUIRE(read.key);
+  CHECK(read.message + read.body + read.key->key + read.key->caller == "put\x91\x05kkey:ops");
 }
 
 TEST_CASE("flat calls: every field survives, with and without an origin") {

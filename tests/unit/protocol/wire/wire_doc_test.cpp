@@ -220,7 +220,7 @@ TEST_CASE("wire.md says where the fields of calls and replies are") {
   CHECK(origin["origin incarnation"] == 12'345);
   CHECK(bytes.substr(origin["end"]) == "node-achildaddbody");
 
-  request.number = std::make_shared<const CallNumber>(CallNumber{77, 9, 8, true, false, true});
+  request.number = boxed(CallNumber{77, 9, 8, true, false, true});
   const auto again = encode_body(request);
   auto number = read_as(between(text, "[number: ", "] [node name]"), again, trace["end"]);
   CHECK(number["caller"] == 77);

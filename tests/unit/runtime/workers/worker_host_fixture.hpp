@@ -160,13 +160,13 @@ class Recorder : public WorkerEvents {
   ChildWatch& watch() override { throw std::logic_error("this fixture has no registry"); }
   HubPort& hub() override { throw std::logic_error("this fixture has no hub"); }
   void cast_from_worker(std::string_view to, std::string_view message, Bytes&& body, To) override {
-    PostedMessage m{std::string(message), std::move(body), false, {}, {}};
+    PostedMessage m{{std::string(message), std::move(body)}};
     host->deliver(routes.at(std::string(to)), std::move(m));
   }
   void call_from_worker(std::string_view to, std::string_view message, Bytes body, const CallOptions&,
                         std::function<void(Result<Bytes>)> done) override {
     const auto reply = open(std::move(done));
-    if (!host->deliver(routes.at(std::string(to)), {std::string(message), std::move(body), false, reply}))
+    if (!host->deliver(routes.at(std::string(to)), {{std::string(message), std::move(body)}, reply}))
       on_answer(reply, Error{ErrorCode::no_such_child, "not here"});
   }
   void on_dead_letter(std::string_view child, std::string_view message, std::string_view why) override {
@@ -324,20 +324,20 @@ struct Hosted {
   }
   template <class M>
   bool cast(std::uint64_t serial, const M& message) {
-    return host->deliver(serial, {std::string(message_name<M>()), encode(message), false, {}, {}});
+    return host->deliver(serial, {{std::string(message_name<M>()), encode(message)}});
   }
   template <class M>
   std::shared_ptr<CaughtAnswer> call(std::uint64_t serial, const M& message) {
     auto caught = std::make_shared<CaughtAnswer>();
     const auto reply = events.open([caught](Result<Bytes> answer) { caught->finish(std::move(answer)); });
     caught->token = reply.token;
-    PostedMessage m{std::string(message_name<M>()), encode(message), false, reply};
+    PostedMessage m{{std::string(message_name<M>()), encode(message)}, reply};
     if (!host->deliver(serial, std::move(m))) caught->finish({ErrorCode::no_such_child, "not delivered"});
     return caught;
   }
   template <class M>
   bool post(std::uint64_t serial, const M& message, protocol::Token token = 0) {
-    PostedMessage posted{std::string(message_name<M>()), encode(message), false, {node(), token}, {}};
+    PostedMessage posted{{std::string(message_name<M>()), encode(message)}, {node(), token}};
     EffectsLeft none;
     return host->post(serial, posted, none);
   }

@@ -154,7 +154,7 @@ TEST_CASE("a raw handler takes what no other handler takes") {
   t.start_up(1, "raw");
   CHECK(t.call(1, Unknown{})->wait() == "ok");
   CHECK(t.call(1, Say{"typed"})->wait() == "ok");
-  CHECK(t.host->deliver(1, {"any", "", false, {Hosted::node(), 7}}));
+  CHECK(t.host->deliver(1, {{"any"}, {Hosted::node(), 7}}));
   CHECK(t.events.wait_answer(7) == "invalid");
   CHECK(t.log->lines() == std::vector<std::string>{"raw unknown", "typed", "raw any"});
 }
@@ -163,7 +163,7 @@ TEST_CASE("deliver leaves the message untouched when the worker does not run her
   Hosted t;
   t.add<Scribe>("scribe", t.log, t.door);
   t.run();
-  PostedMessage message{"say", std::string(100, 'x'), false, {}, {}};
+  PostedMessage message{{"say", std::string(100, 'x')}};
   CHECK_FALSE(t.host->deliver(99, std::move(message)));
   CHECK(message.message == "say");               // NOLINT(bugprone-use-after-move): that is the promise
   CHECK(message.body == std::string(100, 'x'));  // NOLINT(bugprone-use-after-move)

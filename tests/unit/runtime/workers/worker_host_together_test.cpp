@@ -48,7 +48,7 @@ class Listener : public Worker {
 template <class M>
 protocol::Effect to(std::uint64_t serial, const M& message, protocol::Token token = 0) {
   return protocol::effect::Post{
-      serial, {std::string(message_name<M>()), encode(message), false, {Hosted::node(), token}, {}}, {}};
+      serial, {{std::string(message_name<M>()), encode(message)}, {Hosted::node(), token}}, {}};
 }
 
 /// The same messages as the data path posts them.
