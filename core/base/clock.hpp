@@ -24,4 +24,17 @@ inline Time coarse_monotonic_now() {
   return Time(now.tv_sec * 1'000'000 + now.tv_nsec / 1'000);
 }
 
+/// The clocks that workers see. In the simulator they are virtual.
+class WorkerClock {
+ public:
+  virtual ~WorkerClock() = default;
+  /// The hub's clock: of the gate, and of the deadlines of calls.
+  virtual Time now() const = 0;
+  /// The same, up to 10 ms behind. It is cheap enough for every message.
+  virtual Time rough_now() const { return now(); }
+  /// The clock of timers.
+  virtual SteadyTime steady_now() const = 0;
+  virtual std::chrono::system_clock::time_point wall_now() const = 0;
+};
+
 }  // namespace processhub

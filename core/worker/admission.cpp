@@ -43,10 +43,10 @@ const HandlerEntry* inline_handler(const WorkerCell& cell, const protocol::Poste
 bool rings_past_mailbox(WorkerTable::Locked& shard, const CellPtr& cell,
                         const protocol::PostedMessage& message) {
   if (!is_doorbell(message) || !cell->begun.up || cell->passivated()) return false;
-  const auto tasks = cell->durable()->saves.tasks;
-  const auto ring = [own = cell.get(), was_edited = message.body == kInboxEdited] { own->ring(was_edited); };
+  const auto kept = CellPtr(cell.get());  // the table may release it
   shard.unlock();
-  tasks->post(ring);
+  auto* const durable = kept->durable();
+  durable->post([durable, was_edited = message.body == kInboxEdited] { durable->on_doorbell(was_edited); });
   return true;
 }
 

@@ -10,8 +10,7 @@ namespace {
 void handle_stop(Worker& /*worker*/, Delivery& delivery) {
   auto* const durable = running_code.turn->durable();
   if (durable != nullptr && !delivery.body.empty())
-    if (const auto number = decode<std::uint64_t>(delivery.body))
-      durable->transactions().inbox.give_up_interrupted(*number);
+    if (const auto number = decode<std::uint64_t>(delivery.body)) durable->give_up_interrupted(*number);
   running_code.turn->stop_self();
   processhub::detail::answer(delivery, Result<void>());
 }

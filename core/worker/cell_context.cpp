@@ -143,9 +143,9 @@ ExclusiveHandlers& CellContext::exclusive_handlers() {
 
 bool CellContext::handler_awaits_timer() const {
   static constexpr std::chrono::seconds kSoon{5};  // a later timer is likely no part of the answer
-  return own_ && durable_ && durable_->handlers.any_suspended() && !follows() &&
+  return own_ && durable_ && durable_->has_suspended_run() && !follows() &&
          std::ranges::any_of(own_->timers, [this](const auto& timer) {
-           const auto* run = durable_->handlers.find(run_of(timer.second.handler));
+           const auto* run = durable_->find_run(run_of(timer.second.handler));
            return run != nullptr && !run->reply && timer.second.due < steady_now() + kSoon &&
                   timer.second.period == SteadyTime::duration::zero();
          });

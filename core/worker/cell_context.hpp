@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "core/worker/cell_setup.hpp"
-#include "core/worker/durable/durable_life.hpp"
+#include "core/worker/durable/durable_turn.hpp"
 #include "core/worker/event_port.hpp"
 #include "core/worker/mailbox.hpp"
 #include "core/worker/running_code.hpp"
@@ -21,20 +21,6 @@
 namespace processhub::runtime {
 
 class ExclusiveHandlers;
-
-/// A DurableLife, with what its cell needs to schedule it.
-struct Durable final : DurableLife {
-  using DurableLife::DurableLife;
-  /// They take turns in this order.
-  enum Source : std::uint8_t { from_inbox, from_reminders, from_mailbox, kSources };
-
-  std::uint8_t first_source = from_inbox;  ///< of the next turn
-  bool has_subscribed = false;
-  bool must_be_recreated = false;        ///< when no handler is suspended, whatever else is lost
-  SteadyTime timer = SteadyTime::max();  ///< when kStoreTimer is due, if it is armed
-  std::shared_ptr<const protocol::effect::StartWorker::Cause> cause{};  ///< until its object is constructed
-  std::optional<SteadyTime> expects_stop_until{};  ///< meanwhile it begins no stored work, which might hang
-};
 
 class CellContext : public WorkerContext {
  public:
@@ -78,11 +64,11 @@ class CellContext : public WorkerContext {
   const protocol::SpecRecord& spec_record() const { return *spec_; }
   std::string describe() const;  ///< for logs and errors
   /// Null: it is not durable.
-  Durable* durable() const { return durable_.get(); }
+  DurableTurn* durable() const { return durable_.get(); }
   /// Its thread did not return in time. Nothing that it does reaches the node any more.
   bool given_up() const { return given_up_.load(std::memory_order_relaxed); }
   /// A passive instance of a durable child: it runs nothing but reads.
-  bool follows() const { return durable_ && durable_->saves.is_passive(); }
+  bool follows() const { return durable_ && durable_->is_passive(); }
 
   // -- the way to the node
   /// Calls use(WorkerEvents&), unless the worker was given up or the hub is gone.
@@ -204,7 +190,7 @@ class CellContext : public WorkerContext {
   std::uint64_t last_callback_ = 0;
 
  protected:
-  std::unique_ptr<Durable> durable_{};
+  std::unique_ptr<DurableTurn> durable_{};
   std::uint64_t epoch_;  // turn, and while frozen; so is the next one
   std::uint32_t restarts_;
   Role role_;

@@ -20,7 +20,7 @@ bool detail::was_undone(std::uint64_t handler) {
   if (runtime::hosted_turn != nullptr) return runtime::hosted_turn->was_undone(runtime::run_of(handler));
   const auto* durable =
       runtime::running_code.turn != nullptr ? runtime::running_code.turn->durable() : nullptr;
-  return durable != nullptr && durable->handlers.was_undone(runtime::run_of(handler));
+  return durable != nullptr && durable->was_undone(runtime::run_of(handler));
 }
 
 void detail::continue_handler(std::uint64_t handler) {

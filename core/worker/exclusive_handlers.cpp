@@ -88,10 +88,10 @@ void ExclusiveHandlers::check() {
 /// all.
 void ExclusiveHandlers::report_long_wait(SteadyTime::duration waited) {
   auto* const durable = cell_.durable();
-  auto* const transaction = durable != nullptr ? durable->handlers.transaction() : nullptr;
-  if (transaction != nullptr && !transaction->is_marked) transaction->isolates = false;
+  const auto* transaction = durable != nullptr ? durable->open_transaction() : nullptr;
+  if (durable != nullptr) durable->end_isolation();
   const bool is_sent =
-      transaction != nullptr && durable->handlers.find(transaction->run)->way == HandlerRun::Way::sent;
+      transaction != nullptr && durable->find_run(transaction->run)->way == HandlerRun::Way::sent;
   cell_.engine().raise(
       WorkerConcerns::handler_blocks, cell_,
       {"handler_blocks", false,
@@ -119,7 +119,7 @@ void ExclusiveHandlers::send_probes(CycleProbe probe) {
     if (call.to == cell_.id()) continue;
     probe.message = call.message;
     probe.mark = mark;
-    if (cell_.durable() == nullptr || cell_.durable()->handlers.transaction() == nullptr) {
+    if (cell_.durable() == nullptr || cell_.durable()->open_transaction() == nullptr) {
       cell_.cast_raw(call.to, kCycleProbe, encode(probe));
     } else {  // its calls have not waited for a save either
       const DurableLife::Turn not_held(nullptr);

@@ -60,18 +60,6 @@ struct Runner {
   mutable std::shared_ptr<CallerReply> spare_reply{};  ///< its turns reuse it, so a call allocates none
 };
 
-class WorkerClock {
- public:
-  virtual ~WorkerClock() = default;
-  /// The hub's clock: of the gate, and of the deadlines of calls.
-  virtual Time now() const = 0;
-  /// The same, up to 10 ms behind. It is cheap enough for every message.
-  virtual Time rough_now() const { return now(); }
-  /// The clock of timers.
-  virtual SteadyTime steady_now() const = 0;
-  virtual std::chrono::system_clock::time_point wall_now() const = 0;
-};
-
 class WorkerExecutor : public WorkerClock {
  public:
   /// Runs a WorkerTurn for the cell later, never within this call. A turn too many does no harm.

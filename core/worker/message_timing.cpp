@@ -71,7 +71,7 @@ void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time
 /// Only a traced one waits for its save, because anything that is held costs the worker another turn.
 void MessageTiming::end_cast(const CellContext& worker, MessageFigures& figures, const Error* error) const {
   auto* const durable = worker.durable();
-  if (!is_exported || error != nullptr || durable == nullptr || durable->saves.is_passive())
+  if (!is_exported || error != nullptr || durable == nullptr || durable->is_passive())
     return end(worker, figures, {}, error);
   durable->hold([timing = *this, &worker, &figures, held = engine->executor().now()] {
     timing.end(worker, figures, held, nullptr);

@@ -110,7 +110,7 @@ void release_turn(const CellPtr& cell, MailQueue used) {
   const bool is_asked = cell->freeze.question.load(std::memory_order_relaxed) == MoveQuestion::now;
   const bool has_mail = cell->freeze.hold ? cell->takes_while_held() : !mail.empty();
   const bool is_due =
-      (durable != nullptr && durable->saves.tasks->any()) || !activity.inspectors.empty() ||
+      (durable != nullptr && durable->has_tasks()) || !activity.inspectors.empty() ||
       (!awaits_store && (has_mail || cell->stopping || cell->ending() != nullptr || freezes || is_asked));
   cell->state = is_due ? CellState::queued : CellState::idle;
   if (auto* passivation = cell->passivation()) passivation->last_used = executor.steady_now();
@@ -381,7 +381,7 @@ void check_waiting_stop(const CellPtr& cell) {
   while (!is_awaited(std::get<protocol::PostedMessage>((stop = activity->inbox.drop_oldest_message())->work)))
     earlier.push_back(std::move(stop));
   if (auto* durable = cell->durable())
-    std::get<protocol::PostedMessage>(stop->work).body = encode(durable->transactions().inbox.open_number());
+    std::get<protocol::PostedMessage>(stop->work).body = encode(durable->open_message());
   activity->is_interrupted = true;
   shard.unlock();
   for (auto& message : earlier.take_messages())
@@ -455,20 +455,11 @@ void announce_down(WorkerCell& cell, Ending ending) {
     down.state_refused = down.state_refused && loss->is_suspect;
   }
   const auto* durable = cell.durable();
-  if (durable != nullptr) durable->describe_crash(down);
-  // The row of an entity without a state may be purged.
-  if (durable != nullptr && !durable->has_ended_child() &&
-      (durable->recovered() || durable->saves.has_saved()))
-    down.revision = durable->saves.done();
+  if (durable != nullptr) durable->describe_end(down);
   down.undone = down.undone || ending.is_routine;
   down.made_no_progress = cell.setup().entity && cell.begun.up && !cell.stopping && !ending.is_routine &&
                           !down.is_bystander && ending.exit != protocol::WorkerExit::displaced &&
                           (durable != nullptr ? !durable->has_made_progress() : cell.handled == 0);
-  if (ending.exit == protocol::WorkerExit::displaced) {
-    PH_CHECK(durable != nullptr && durable->saves.refusal() != nullptr);
-    down.outcome = durable->saves.refusal()->outcome;
-    down.latest = durable->saves.refusal()->latest;
-  }
   cell.engine().notify(std::move(down));
 }
 

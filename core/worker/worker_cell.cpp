@@ -33,8 +33,7 @@ void WorkerCell::finish() {
 }
 
 void WorkerCell::stop_self() {
-  if (!may_end() || (durable_ && !durable_->admit_effect())) return;
-  if (durable_ && durable_->existing_transactions() != nullptr) durable_->transactions().on_stop_self();
+  if (!may_end() || (durable_ && !durable_->admit_stop())) return;
   end_with(protocol::WorkerExit::stop_self, {});
 }
 
@@ -78,9 +77,8 @@ bool WorkerCell::free_to_freeze() {
     const bool is_workflow = worker_class() != nullptr && worker_class()->workflow_version != 0;
     if (is_workflow && is_asked_to_freeze()) return false;  // its callers follow it
     if (handler_awaits_timer()) return true;
-    return durable_ && (is_workflow || freeze.how == Freeze::without_state)
-               ? durable_->handlers.has_waiting_caller(engine().executor().now())
-               : turn().owes_answers();
+    return durable_ && (is_workflow || freeze.how == Freeze::without_state) ? durable_->has_waiting_caller()
+                                                                            : turn().owes_answers();
   };
   // A passive replica's requests are dropped, so no answer comes.
   const bool free = (follows() || !expects_answers()) && merges_waiting.load() == 0 &&
@@ -92,26 +90,22 @@ bool WorkerCell::free_to_freeze() {
 }
 
 bool WorkerCell::free_to_passivate() {
-  const auto* transactions = durable_ ? durable_->existing_transactions() : nullptr;
   // A child would keep its tables in memory all the same, and write them all again.
-  if (transactions != nullptr &&
-      (!transactions->inbox.is_idle() || (worker_class()->has_table && !setup().entity)))
+  if (durable_ && durable_->uses_transactions() &&
+      (!durable_->is_inbox_idle() || (worker_class()->has_table && !setup().entity)))
     return false;
   return free_to_freeze() && !has_background_work() &&
-         (!durable_ || (durable_->safe() && !durable_->reminders.has_timer_fired));
+         (!durable_ || (durable_->safe() && !durable_->has_timer_fired()));
 }
 
 bool WorkerCell::takes_stored_work() {
   if (!begun.up || stopping || ending() != nullptr || activity_->is_exclusive()) return false;
-  if (durable_->full() || durable_->handlers.transaction() != nullptr) return false;
-  if (const auto until = durable_->expects_stop_until; until && steady_now() < *until) return false;
+  if (!durable_->takes_stored_work()) return false;
   return !is_asked_to_freeze() || !(freeze.hold || free_to_freeze());
 }
 
 bool WorkerCell::has_stored_work() {
-  auto* const transactions = durable_->existing_transactions();
-  const bool has_message = transactions != nullptr && transactions->inbox.next() != nullptr;
-  return (has_message || durable_->reminders.has_timer_fired) && takes_stored_work();
+  return (durable_->has_sent_message() || durable_->has_timer_fired()) && takes_stored_work();
 }
 
 std::unique_ptr<MailItem> WorkerCell::next_item() {

@@ -26,7 +26,8 @@ WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvent
                       {config.send_attempts, in_range(config.send_backoff),
                        std::bind_front(&WorkerEngine::report_failed_send, this)},
                       [] { return run_of(running_code.handler); },
-                      in_range(config.key_retention)},
+                      in_range(config.key_retention),
+                      executor_.get()},
       admission_(*this, config) {}
 
 // -- start
@@ -92,8 +93,7 @@ void WorkerEngine::begin_altered(const CellPtr& cell, Result<ChildSpec> altered)
 
 /// A durable worker begins when the store has returned its state.
 void WorkerEngine::first_turn(const CellPtr& cell) {
-  if (auto* durable = cell->durable())
-    return durable->claim(durable->cause ? durable->cause->patience : store::kEndlessPatience);
+  if (auto* durable = cell->durable()) return durable->start();
   executor_->schedule(cell);
 }
 
@@ -173,7 +173,7 @@ void WorkerEngine::cancel_freeze(std::uint64_t serial) {
   shard.unlock();
   notify(std::move(goes_on));
   if (is_due) executor_->schedule(cell);
-  if (auto* durable = cell->durable()) durable->saves.tasks->post([] {});  // its stored work has waited
+  if (auto* durable = cell->durable()) durable->post([] {});  // its stored work has waited
 }
 
 void WorkerEngine::resume(const protocol::effect::ResumeWorker& resume) {
@@ -220,8 +220,7 @@ void WorkerEngine::on_timer(const WorkerTimer& timer) {
   if (timer.id == kIdleCheck) return check_idle(cell, timer.due);
   if (timer.id == kStopWaits) return check_waiting_stop(cell);
   // Not through the mailbox, whose first message may be waiting for the save that is due.
-  if (timer.id == kStoreTimer)
-    return cell->durable()->saves.tasks->post([own = cell.get()] { own->on_store_timer(); });
+  if (timer.id == kStoreTimer) return cell->durable()->post([own = cell.get()] { own->on_store_timer(); });
   enqueue(cell, TimerFired{timer.id});
 }
 

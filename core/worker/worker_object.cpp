@@ -81,12 +81,12 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
     const processhub::detail::UsesTableStorage tables(stored_tables());
     worker_class()->load(*worker_, *state);
   }
-  if (auto* tables = stored_tables()) tables->forget_pages();
+  if (stored_tables() != nullptr) durable_->on_tables_loaded();
   state_refused = false;
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
   if (durable_ && worker_class()->check_state &&
       processhub::detail::StateAccess::gains_names(*state, record()))
-    durable_->saves.change();
+    durable_->note_change();
 }
 
 void WorkerObject::start(StartReason reason) {
@@ -94,14 +94,12 @@ void WorkerObject::start(StartReason reason) {
   stop_awaiting_spawned();
   // No audit finds the outdated row of a child.
   if (setup().view == nullptr || !durable_ || setup().entity || follows() || !recovered()) return;
-  if (!durable_->transactions().view().is_outdated()) return;
+  if (!durable_->has_outdated_view()) return;
   if (const auto rebuilt = rebuild_view(); !rebuilt) engine().warn(rebuilt.error().message);
 }
 
 Result<void> WorkerObject::rebuild_view() try {
-  if (follows() || (durable_->is_new_entity() && !durable_->saves.has_saved())) return {};
-  durable_->transactions().view().invalidate();
-  durable_->saves.change();
+  durable_->rebuild_view();
   return {};
 } catch (const std::exception& e) {
   if (setup().host_loss) throw;
@@ -113,11 +111,6 @@ void WorkerObject::stop_awaiting_spawned() {
   if (auto* hosted = hosted_object()) hosted->stop_awaiting_spawned();
 }
 
-std::uint64_t WorkerObject::wall_clock() const {
-  const auto today = std::chrono::duration_cast<std::chrono::microseconds>(now().time_since_epoch());
-  return static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0));
-}
-
 void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
   if (follows()) return durable_->follow(revision, state);
   if (worker_class()->merge) worker_class()->merge(*worker_, state);
@@ -126,22 +119,20 @@ void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
 void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
                                 const protocol::effect::StartWorker& start, std::function<void()> wake,
                                 const DurableLife::Limits& limits) {
-  durable_ = std::make_unique<Durable>(start, std::move(store), std::move(wake), limits);
-  durable_->cause = start.cause;
-  durable_->saves.now = wall_clock();
-  durable_->saves.report = [this](protocol::event::Saved saved) {
+  DurableTurn::Ports ports{std::move(wake)};
+  ports.report = [this](protocol::event::Saved saved) {
     with_node([&](WorkerEvents& node) { node.on_event(std::move(saved)); });
   };
-  durable_->ring = [this](const std::string& receiver) {
+  ports.ring = [this](const std::string& receiver) {
     const DurableLife::Turn not_held(nullptr);
     with_node([&](WorkerEvents& node) { node.cast_from_worker(receiver, kDoorbell, {}, {}); });
   };
-  if (setup().view == nullptr || follows()) return;
   const auto encode_view = [this] {
     const InPlace viewing("view()");
     return worker_class()->view.encode(*worker_);
   };
-  durable_->transactions().view().source = {worker_class()->type, setup().view, encode_view};
+  if (setup().view != nullptr) ports.view = {worker_class()->type, setup().view, encode_view};
+  durable_ = std::make_unique<DurableTurn>(start, std::move(store), std::move(ports), limits);
 }
 
 bool WorkerObject::when_saved(const std::function<void()>& then) {
@@ -162,20 +153,14 @@ bool WorkerObject::when_saved(const std::function<void()>& then) {
 void WorkerObject::remind_raw(std::string_view name, std::chrono::system_clock::time_point when,
                               std::string_view message, Bytes body) {
   if (!durable_) return WorkerContext::remind_raw(name, when, message, std::move(body));
-  if (follows() || !durable_->admit_effect()) return;
   const auto due =
       std::chrono::duration_cast<std::chrono::microseconds>(in_range(when).time_since_epoch()).count();
-  durable_->reminders.set(
-      {std::string(name), static_cast<std::uint64_t>(due), std::string(message), std::move(body)},
-      durable_->handlers.find(run_of(running_code.handler)));
+  durable_->remind(
+      {std::string(name), static_cast<std::uint64_t>(due), std::string(message), std::move(body)});
 }
 
 void WorkerObject::forget_reminder(std::string_view name) {
-  if (durable_ && !follows() && durable_->admit_effect()) durable_->reminders.forget(std::string(name));
-}
-
-void WorkerObject::ring(bool was_edited) {
-  if (durable_ && !follows()) durable_->transactions().inbox.ring(was_edited);
+  if (durable_) durable_->forget_reminder(std::string(name));
 }
 
 void WorkerObject::restore(const Bytes& state) {
@@ -186,7 +171,7 @@ void WorkerObject::restore(const Bytes& state) {
   }
   const processhub::detail::UsesTableStorage storage(stored_tables());
   type.restore(*worker_, state);
-  if (auto* tables = stored_tables()) tables->forget_pages();
+  if (stored_tables() != nullptr) durable_->on_tables_loaded();
 }
 
 /// As after a passivation: a class need not load a state twice, and on_start may derive something from it.
@@ -199,8 +184,8 @@ void WorkerObject::catch_up() {
 }
 
 /// Null: tables are encoded with the rest of the state.
-StoredTables* WorkerObject::stored_tables() const {
-  return durable_ && worker_class()->has_table && !follows() ? &durable_->transactions().tables : nullptr;
+processhub::detail::TableStorage* WorkerObject::stored_tables() const {
+  return durable_ && worker_class()->has_table && !follows() ? &durable_->table_storage() : nullptr;
 }
 
 void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
@@ -243,7 +228,7 @@ void WorkerObject::send_for_answer_raw(std::string_view to, std::string_view mes
   for (const auto& good : {check_send(to, envelope), check_stored_name("send_for_answer: the label", label),
                            check_stored_name("send_for_answer: the sender's id", id())})
     if (!good) throw std::invalid_argument(good.error().message);
-  if (durable_->saves.store().format() < 3)
+  if (durable_->store_format() < 3)
     throw std::runtime_error(std::string("send_for_answer: ") + store::kNeedsFormat3);
   if (!durable_->admit_effect()) return;
   durable_->send_with_save({std::string(to), 0, {}, std::move(envelope.message), std::move(envelope.body)},
@@ -289,22 +274,9 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 }
 
 void WorkerObject::save_record() {
-  auto* const transactions = durable_->existing_transactions();
   durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
-  constexpr auto kNothingDue = UINT64_MAX;
-  auto due = durable_->reminders.has_timer_fired ? kNothingDue
-                                                 : durable_->reminders.book().next().value_or(kNothingDue);
-  if (transactions != nullptr && !durable_->closed()) {
-    auto& inbox = transactions->inbox;
-    if (inbox.begin_read()) inbox.read_page();
-    due = std::min(due, inbox.retry_at().value_or(kNothingDue));
-  }
-  if (due == kNothingDue) return;
-  using std::chrono::microseconds;
-  constexpr microseconds kLongest = std::chrono::hours(24);  // the two clocks drift apart
-  wake_by(steady_now() +
-          std::clamp(microseconds(due) - microseconds(wall_clock()), microseconds(0), kLongest));
+  if (const auto wait = durable_->plan_stored_work()) wake_by(steady_now() + *wait);
 }
 
 /// The timer is never postponed, although each call may postpone a reminder. A timer that fires too early
@@ -324,14 +296,11 @@ void WorkerObject::disarm_store_timer() {
 
 void WorkerObject::on_store_timer() {
   disarm_store_timer();
-  durable_->reminders.has_timer_fired = true;
+  durable_->on_timer();
 }
 
 void WorkerObject::destroy() {
-  if (durable_) {
-    durable_->saves.tasks->resume();
-    durable_->output.discard();  // a held blocking function would pin the object
-  }
+  if (durable_) durable_->discard_output();
   disarm_store_timer();
   drop_object();
 }

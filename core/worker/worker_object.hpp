@@ -92,14 +92,10 @@ class WorkerObject : public CellContext {
   }
   bool may_begin(const HandlerRun& run) { return durable_->may_begin(run, has_work_in_memory()); }
   std::size_t coroutines() const { return tasks() != nullptr ? tasks()->size() : 0; }
-  /// A doorbell has come.
-  void ring(bool was_edited);
   /// Sets the existing object back to an earlier record(). User code; it also throws if that is impossible.
   void restore(const Bytes& state);
   /// The last code of the activation. `reason`: none if on_stop is left out.
   void run_last(protocol::WorkerExit exit, std::optional<StopReason> reason);
-  /// In µs.
-  std::uint64_t wall_clock() const;
 
  protected:
   std::unique_ptr<Worker> release_object() { return std::move(worker_); }
@@ -115,7 +111,7 @@ class WorkerObject : public CellContext {
 
  private:
   processhub::detail::TaskSet* tasks() const { return worker_ ? tasks_of(*worker_) : nullptr; }
-  StoredTables* stored_tables() const;
+  processhub::detail::TableStorage* stored_tables() const;
   void wake_by(SteadyTime due);
   void disarm_store_timer();
   void drop_object();

@@ -6,7 +6,6 @@
 
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
-#include "core/protocol/messaging/call_numbers.hpp"
 #include "core/worker/builtin_handlers.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
@@ -60,23 +59,13 @@ class TurnScope {
                                cell.describe() + " is not durable"});
 }
 
-/// Of a call that may change a durable worker. True, and it is answered: its save would come too late. A call
-/// that shares a save adds no load, and the first call of an entity was admitted with the activation.
+/// Answers a call to a durable worker whose save would come too late. The first call of an entity was
+/// admitted with its activation.
 bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
-  auto& durable = *cell.durable();
-  if (durable.saves.has_changes() || durable.saves.is_passive() || call.until == Time() || is_stop(call))
-    return false;
   if (cell.setup().entity && cell.handled.load(std::memory_order_relaxed) == 0) return false;
-  auto& engine = cell.engine();
-  const auto admitted =
-      engine.options().store->admit(store::Work::save, call.until - engine.executor().now());
-  if (admitted) return false;
-  const auto& number = call.number;
-  if (number && (number->of_a_life || durable.messages.memory.look_up(*number) != CallMemory::Seen::never))
-    return false;                                                        // it may have been handled
-  if (call.key && durable.keys().is_looked_up(*call.key)) return false;  // admitted before
-  answer_now(engine.port(), call, protocol::error_after_retry(number, admitted.error()));
-  return true;
+  const auto admitted = cell.durable()->admit_to_store(call);
+  if (!admitted) answer_now(cell.engine().port(), call, admitted.error());
+  return !admitted;
 }
 
 void put_back_item(WorkerCell& cell, std::unique_ptr<MailItem> item) {
@@ -90,17 +79,14 @@ void put_back_item(WorkerCell& cell, std::unique_ptr<MailItem> item) {
 bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   auto& call = std::get<protocol::PostedMessage>(item->work);
-  if (durable.saves.store().format() < 3)
+  if (durable.store_format() < 3)
     return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
-  const auto* handler = cell.worker_class()->find(call.message);
-  if ((handler != nullptr && handler->reads) || ignores_keys(handler) || durable.saves.is_passive())
-    return false;
-  if (durable.keys().is_looked_up(*call.key)) return false;
+  if (!durable.must_look_up_key(call, cell.worker_class()->find(call.message))) return false;
   if (sheds(cell, call)) return true;
   put_back_item(cell, std::move(item));
   std::vector<KeyPtr> keys;
   cell.turn().collect_keys(IdempotencyKeys::kMostRead, keys);
-  durable.keys().look_up(keys);
+  durable.look_up_keys(keys);
   return true;
 }
 
@@ -110,14 +96,14 @@ bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   if (const auto* message = std::get_if<protocol::PostedMessage>(&item->work)) {
     if (message->key && awaits_key(cell, item)) return true;
-    const auto* handler = durable.saves.is_saved() ? nullptr : cell.worker_class()->find(message->message);
+    const auto* handler = durable.is_saved() ? nullptr : cell.worker_class()->find(message->message);
     if (handler == nullptr || !handler->transactional || cell.may_begin({.handler = handler})) return false;
     put_back_item(cell, std::move(item));
     return true;
   }
   const auto* fired = std::get_if<TimerFired>(&item->work);
   const auto owner = fired != nullptr && fired->id == kExclusiveCheck ? std::nullopt : cell.handler_of(*item);
-  if (!owner || !durable.handlers.must_wait(run_of(*owner))) return false;
+  if (!owner || !durable.awaits_transaction(run_of(*owner))) return false;
   cell.exclusive_handlers().deferred.push_back(std::move(item));
   return true;
 }
@@ -130,10 +116,10 @@ void end_by_exception(WorkerCell& cell, const std::string& why) {
 /// Before an item of a durable worker that is no message. False: the handler that asked for it was undone.
 bool resume_owner(WorkerCell& cell, const MailItem& item) {
   auto& durable = *cell.durable();
-  const auto* open = durable.handlers.transaction();
+  const auto* open = durable.open_transaction();
   const auto owner =
       cell.handler_of(item).value_or(open != nullptr && open->is_marked ? open->run | kAnonymous : 0);
-  if (durable.handlers.was_undone(run_of(owner))) return false;
+  if (durable.was_undone(run_of(owner))) return false;
   running_code.handler = durable.resume(run_of(owner)) != 0 ? owner : 0;
   return true;
 }
@@ -232,7 +218,7 @@ bool WorkerTurn::may_go_on(std::uint32_t items) {
   if (const auto* durable = cell_->durable()) {
     // When a handler that ran alone has ended, it is the turn of the next source.
     const bool is_exclusive = cell_->activity()->is_exclusive();
-    was_exclusive_ = was_exclusive_ || is_exclusive || durable->handlers.transaction() != nullptr;
+    was_exclusive_ = was_exclusive_ || is_exclusive || durable->open_transaction() != nullptr;
     if (durable->full() || was_exclusive_ != is_exclusive) return false;
   }
   if (cell_->freeze.how.load(std::memory_order_relaxed) != Freeze::no && cell_->free_to_freeze())
@@ -327,7 +313,7 @@ bool WorkerTurn::run_inner_work(MailItem& item) {
 /// False: the message is a probe or a doorbell, or nobody takes it, and it has been dealt with.
 bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
   if (is_doorbell(message)) {
-    cell_->ring(message.body == kInboxEdited);
+    if (auto* durable = cell_->durable()) durable->on_doorbell(message.body == kInboxEdited);
     return false;
   }
   if (is_cycle_probe(message, *cell_->worker_class())) {

@@ -76,15 +76,15 @@ class WorkerTurn {
   bool run_hosted(MailItem& first);
   bool has_had_its_share(std::uint32_t items);
   bool give_back(protocol::PostedMessage& message, CallerReply* answer);
-  std::optional<TurnEnd> begin_durable_turn(Durable& durable);
+  std::optional<TurnEnd> begin_durable_turn(DurableTurn& durable);
   TurnEnd answer_retries();
-  Step run_sources(Durable& durable);
+  Step run_sources(DurableTurn& durable);
   Step run_deferred();
-  Step run_inbox(Durable& durable);
-  Step run_reminders(Durable& durable);
+  Step run_inbox(DurableTurn& durable);
+  Step run_reminders(DurableTurn& durable);
   Step run_stored(HandlerRun& run);
   bool run_handler(HandlerRun& run);
-  Step settle_transaction(Durable& durable);
+  Step settle_transaction(DurableTurn& durable);
 
   [[gnu::always_inline]] Measured measure(const protocol::PostedMessage& message,
                                           const HandlerEntry* handler) {
@@ -131,8 +131,8 @@ class WorkerTurn {
   void note_handled(const protocol::PostedMessage& message);
   void judge_inline(Duration took, const HandlerEntry& handler);
   StopReason stop_reason() const;
-  bool close(DurableLife& durable);
-  std::optional<TurnEnd> end_durable_turn(Durable& durable, bool stopping);
+  void save_durable(DurableTurn& durable, bool is_last);
+  std::optional<TurnEnd> end_durable_turn(DurableTurn& durable, bool stopping);
   TurnEnd finish_turn();
   TurnEnd end_activation(Ending ending, bool call_on_stop);
   Step save_for_next_activation(Ending& ending);

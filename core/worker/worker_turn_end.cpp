@@ -22,50 +22,55 @@ StopReason WorkerTurn::stop_reason() const {
   return is_dormant ? StopReason::passivation : StopReason::user;
 }
 
-/// False: it was before.
-bool WorkerTurn::close(DurableLife& durable) {
-  if (!durable.close()) return false;
-  arm_stop_deadline(*cell_);
-  return true;
+/// User code. `is_last`: the activation is closed first, unless it has been in an earlier turn.
+void WorkerTurn::save_durable(DurableTurn& durable, bool is_last) {
+  if (is_last && !durable.closed()) {
+    const auto* ending = cell_->ending();
+    if (ending != nullptr && !ending->is_routine) durable.on_own_end();
+    durable.close();
+    arm_stop_deadline(*cell_);
+    cell_->run_last(ending != nullptr ? ending->exit : protocol::WorkerExit::stopped,
+                    engine_.gate().closed() ? std::nullopt : std::optional(stop_reason()));
+  }
+  cell_->save_record();
 }
 
-/// What it is now goes to the store. An activation that is to end waits for that; nothing: it need not.
-std::optional<TurnEnd> WorkerTurn::end_durable_turn(Durable& durable, bool stopping) {
+/// Saves the worker, or records its failure. Returns a value if an ending activation has to wait for the
+/// store.
+std::optional<TurnEnd> WorkerTurn::end_durable_turn(DurableTurn& durable, bool stopping) {
   if (settle_transaction(durable) == Step::given_up) return come_back_late();
   const auto* ending = cell_->ending();
-  // No code runs after the handler that throws or ends the worker. That one is also to blame if on_stop
-  // throws.
+  // No code runs after the handler that throws or ends the worker. It is also to blame if on_stop throws.
   const auto culprit = ending != nullptr ? run_of(running_code.handler) : 0;
   running_code.handler = 0;
-  const bool is_routine = ending != nullptr && ending->is_routine;
-  const bool crashed = ending != nullptr && ending->exit == protocol::WorkerExit::crashed;
-  const bool ends = ending != nullptr || stopping;
-  const bool is_cut_short = ends && durable.handlers.transaction() != nullptr;
-  bool saves = !crashed && !is_cut_short && cell_->begun.up && cell_->constructed();
-  if (saves && ending != nullptr && !is_routine && !durable.closed()) durable.on_own_end();
-  if (saves) {
-    const auto step = user_code("state()", [&] {
-      if (ends && close(durable))
-        cell_->run_last(ending != nullptr ? ending->exit : protocol::WorkerExit::stopped,
-                        engine_.gate().closed() ? std::nullopt : std::optional(stop_reason()));
-      cell_->save_record();
-    });
+  auto outcome =
+      outcome_of_turn({.has_object = cell_->begun.up && cell_->constructed(),
+                       .ends = ending != nullptr || stopping,
+                       .is_spoiled = ending != nullptr && ending->exit == protocol::WorkerExit::crashed,
+                       .is_routine = ending != nullptr && ending->is_routine,
+                       .has_transaction = durable.open_transaction() != nullptr});
+  if (outcome == TurnOutcome::save || outcome == TurnOutcome::save_and_end) {
+    const auto step =
+        user_code("state()", [&] { save_durable(durable, outcome == TurnOutcome::save_and_end); });
     if (step == Step::given_up) return come_back_late();
-    if (step == Step::crashed) cell_->end_with(protocol::WorkerExit::crashed, why_);
-    saves = step == Step::done;
-    if (const auto bytes =
-            durable.saves.stored_size ? durable.saves.stored_size->take_change() : std::nullopt)
+    if (step == Step::crashed) {
+      cell_->end_with(protocol::WorkerExit::crashed, why_);
+      outcome = TurnOutcome::fail;
+    }
+    if (const auto bytes = durable.take_size_change())
       engine_.notify(protocol::event::EntityResized{cell_->serial(), *bytes});
   }
-  if (!ends && (saves || cell_->ending() == nullptr)) return std::nullopt;
-  const auto& loss = cell_->setup().host_loss;
-  const bool is_bystander = loss && !loss->is_suspect;
-  if (!is_bystander && (crashed ? !is_routine : !saves && cell_->ending() != ending)) {
+  if (outcome == TurnOutcome::nothing || outcome == TurnOutcome::save) return std::nullopt;
+  const bool has_deadline = durable.closed();
+  if (const auto& loss = cell_->setup().host_loss;
+      outcome == TurnOutcome::fail && (!loss || loss->is_suspect)) {
     const auto& why = cell_->ending()->why;
     durable.on_crash(culprit, why, {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why});
   }
-  if (saves ? durable.safe() || durable.given_up() : !durable.awaits_store()) return std::nullopt;
-  close(durable);
+  if (outcome == TurnOutcome::save_and_end ? durable.safe() || durable.given_up() : !durable.awaits_store())
+    return std::nullopt;
+  if (!durable.closed()) durable.close();
+  if (!has_deadline) arm_stop_deadline(*cell_);
   release_turn(cell_, std::move(used_));
   return TurnEnd::again;
 }
@@ -135,7 +140,7 @@ TurnEnd WorkerTurn::passivate() {
     if (cell_->durable() != nullptr) {  // what on_stop changes is kept, too
       const InPlace stopping("on_stop");
       cell_->run([this] { cell_->worker().on_stop(StopReason::passivation); });
-      cell_->durable()->saves.skip_pause();
+      cell_->durable()->skip_pause();
       cell_->save_record();
     }
     state = cell_->worker_class()->save(cell_->worker());
@@ -183,13 +188,14 @@ TurnEnd WorkerTurn::end_activation(Ending ending, bool call_on_stop) {
     ending.exit = protocol::WorkerExit::crashed;
   if (save_for_next_activation(ending) == Step::given_up) return come_back_late();
   auto& activity = *cell_->activity();
+  const bool was_closed = durable != nullptr && durable->closed();
   if (durable != nullptr) activity.undone = durable->undo();
   if (unhandled_) activity.undone.push_back(std::move(*unhandled_));
   // A durable worker's next activation finds its end in the record.
   if (durable == nullptr &&
       (ending.exit == protocol::WorkerExit::finished || ending.exit == protocol::WorkerExit::stop_self))
     activity.exit_if_given_up = ending.exit;
-  if (call_on_stop && cell_->begun.up && cell_->constructed() && (durable == nullptr || !durable->closed())) {
+  if (call_on_stop && cell_->begun.up && cell_->constructed() && !was_closed) {
     if (engine_.gate().closed()) {
       ending.why = "on_stop was skipped: this node does not know which children it may still run";
     } else {

@@ -81,7 +81,7 @@ bool WorkerTurn::give_back(protocol::PostedMessage& message, CallerReply* answer
   PH_CHECK(!unhandled_);
   if (answer != nullptr) answer->abandon();
   if (durable != nullptr)
-    durable->messages.keep_unhandled(std::move(message));
+    durable->keep_unhandled(std::move(message));
   else
     unhandled_ = std::make_unique<protocol::PostedMessage>(std::move(message));
   return true;

@@ -24,7 +24,7 @@ void WorkflowWorker::on_start(StartReason /*reason*/) {
   if (runtime::running_code.turn == nullptr || !cell().setup().entity)
     throw std::runtime_error("a workflow cannot be started as a child: send its input to TYPE/KEY");
   if (cell().durable() == nullptr) throw std::runtime_error("a workflow needs a store (option store)");
-  if (cell().durable()->saves.store().format() < 3)
+  if (cell().durable()->store_format() < 3)
     throw std::runtime_error(std::string("it is a workflow, and ") + store::kNeedsFormat3);
   recorder_.emplace(journal_, cell());
 }
@@ -47,11 +47,11 @@ void WorkflowWorker::advance() {
     journal_.status = WorkflowStatus::running;
   if (journal_.status == WorkflowStatus::running) execute();
   const bool is_kept_only = journal_.has_ended() || journal_.status == WorkflowStatus::pending;
-  if (const auto* run = cell().durable()->handlers.present(); run != nullptr && run->misfit)
+  if (const auto* run = cell().durable()->present_run(); run != nullptr && run->misfit)
     return set_reminders();
   if (is_empty() || (is_kept_only && *next_wake() <= now)) {
     ctx().stop_self();
-    return cell().durable()->transactions().keep_delayed_messages();
+    return cell().durable()->keep_delayed_messages();
   }
   set_reminders();
   if (!execution_ || attempts_under_way_ != 0 || !execution_->awaits_recreation()) return;
@@ -145,11 +145,10 @@ void WorkflowWorker::set_reminders() {
     ctx().remind_raw(kNextWake, *due, kWakeWorkflow, {});
   else
     ctx().forget_reminder(kNextWake);
-  auto& reminders = cell().durable()->reminders;
-  if (attempts_under_way_ == 0) return reminders.release(kRunIsOpen);
-  if (reminders.is_holding() || mutated(Mutation::forgets_open_runs)) return;
+  if (attempts_under_way_ == 0) return cell().durable()->release_reminder(kRunIsOpen);
+  if (mutated(Mutation::forgets_open_runs)) return;
   const auto due = (recorder_->now() + kRunFoundAfter).time_since_epoch().count();
-  reminders.hold({kRunIsOpen, static_cast<std::uint64_t>(due), std::string(kWakeWorkflow)});
+  cell().durable()->hold_reminder({kRunIsOpen, static_cast<std::uint64_t>(due), std::string(kWakeWorkflow)});
 }
 
 }  // namespace processhub::workflow

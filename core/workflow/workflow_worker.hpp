@@ -45,7 +45,7 @@ class WorkflowWorker final : public Worker {
   };
 
   runtime::WorkerCell& cell() const { return static_cast<runtime::WorkerCell&>(ctx()); }
-  runtime::HandlerRun& handler_run() const { return *cell().durable()->handlers.present(); }
+  runtime::HandlerRun& handler_run() const { return *cell().durable()->present_run(); }
   bool is_empty() const;
   Result<void> accept_input(Bytes input);
   Result<void> add_waiter(Delivery& delivery);

@@ -80,7 +80,7 @@ Json live_state(WorkerCell& cell, const Masks& masks) {
   out["state_from"] = "worker";
   std::vector<Reminder> reminders;
   if (auto* durable = cell.durable())
-    for (const auto& [name, one] : durable->reminders.book().all())
+    for (const auto& [name, one] : durable->all_reminders())
       if (reminders.size() < kMostListed) reminders.push_back({one.name, one.due, one.message});
   out["reminders"] = reminders_json(reminders);
   return out;

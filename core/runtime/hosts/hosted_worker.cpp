@@ -45,7 +45,7 @@ void HostedWorker::on_notice(std::uint64_t object) {
 
 /// Only the host knows whose work has ended. It keeps that of other handlers until the transaction is over.
 void HostedWorker::resume() {
-  const auto* transaction = cell_.durable() != nullptr ? cell_.durable()->handlers.transaction() : nullptr;
+  const auto* transaction = cell_.durable() != nullptr ? cell_.durable()->open_transaction() : nullptr;
   if (transaction == nullptr || !transaction->isolates) return step("resume");
   if (!std::exchange(has_deferred_resume_, true)) {
     auto later = std::make_unique<MailItem>();

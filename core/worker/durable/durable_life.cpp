@@ -51,6 +51,7 @@ DurableTransactions& DurableLife::transactions() {
 void DurableLife::claim(Duration patience) {
   if (saves.is_passive())
     return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Read::Answer& answer) {
+      if (!closed()) enter(DurablePhase::serving);
       for (const auto& row : answer.rows)
         if (row.uid == saves.claim.uid && row.record) follow(row.revision, *row.record);
     });
@@ -62,7 +63,6 @@ void DurableLife::claim(Duration patience) {
   auto& inbox = transactions().inbox;
   inbox.ring();
   inbox.begin_read();
-  is_claiming_ = true;
   saves.is_entity() ? saves.ask(store::Activate{saves.writer(), patience}, then)
                     : saves.ask(saves.claim, then);
   inbox.read_page();
@@ -82,8 +82,8 @@ void DurableLife::on_claimed(const store::Activate::Answer& answer) {
 }
 
 void DurableLife::on_claimed(const store::Claim::Answer& answer) {
-  is_claiming_ = false;
   if (answer.outcome != store::Outcome::done) return saves.refuse({answer.outcome, answer.latest});
+  if (!closed()) enter(DurablePhase::serving);
   saves.on_claimed(answer);
   if (!answer.record || mutated(Mutation::forgets_records)) return;
   auto record = decode_record(*answer.record);
@@ -109,7 +109,7 @@ std::shared_ptr<const Bytes> DurableLife::take_state() {
 // -- what it sends
 
 void DurableLife::hold_action(std::function<void()> send) {
-  if (saves.is_passive() || (is_over_ && output.must_wait())) return;
+  if (saves.is_passive() || (phase_ >= DurablePhase::failed && output.must_wait())) return;
   if (starting_) saves.change();
   handlers.note_other_work(limits_.running_handler());
   if (output.must_wait()) return output.hold(std::move(send));
@@ -146,13 +146,14 @@ void DurableLife::run(const std::function<void()>& code, const State& state) {
 bool DurableLife::full() const {
   constexpr std::size_t kMostHeld = 10'000;
   if (const auto* open = handlers.transaction()) return open->failure != nullptr;
-  return waits_for_save_ || (transactions_ && transactions_->holds_back()) || output.size() >= kMostHeld ||
-         messages.unsaved() >= kMostHeld || (messages.keys && messages.keys->is_reading()) ||
+  return phase_ == DurablePhase::awaiting_save || (transactions_ && transactions_->holds_back()) ||
+         output.size() >= kMostHeld || messages.unsaved() >= kMostHeld ||
+         (messages.keys && messages.keys->is_reading()) ||
          (!saves.has_record() && !saves.is_passive() && !saves.is_entity());
 }
 
 bool DurableLife::rest() {
-  if (!saves.is_under_way() || saves.has_changes() || closed_ || saves.reports_records ||
+  if (!saves.is_under_way() || saves.has_changes() || closed() || saves.reports_records ||
       saves.has_short_delays() || full())
     return false;
   if (handlers.any_undone() || (transactions_ && !transactions_->inbox.is_idle())) return false;
@@ -185,7 +186,7 @@ Bytes DurableLife::to_save(const State& state) {
 }
 
 void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
-  if (const auto due = next_save(); !due || (now < *due && !closed_)) return;
+  if (const auto due = next_save(); !due || (now < *due && !closed())) return;
   auto& memory = messages.memory;
   memory.expire(hub_time);
   const bool clears = ended_child_ && saves.is_entity();
@@ -211,7 +212,7 @@ void DurableLife::end_turn(const State& state, SteadyTime now, Time hub_time) {
 }
 
 void DurableLife::on_save_ended() {
-  if (saves.is_saved()) waits_for_save_ = false;
+  if (phase_ == DurablePhase::awaiting_save && saves.is_saved()) enter(DurablePhase::serving);
   messages.forget_saved();
   {
     const Turn released(nullptr);

@@ -1,6 +1,7 @@
 // DurableLife: one activation of a durable child or entity, between its worker and the store. It owns the
 // parts in this folder, and does what concerns several of them: loading and saving the record, the beginning
-// and end of a handler (durable_life_handlers.cpp), and a crash (durable_life_end.cpp).
+// and end of a handler (durable_life_handlers.cpp), and a crash (durable_life_end.cpp). Code outside this
+// folder uses it through DurableTurn.
 //
 // A passive activation claims and saves nothing: it follows the records of the active one, and sends only the
 // answers of reads. Turns of the worker only, unless marked.
@@ -22,6 +23,7 @@
 #include "core/worker/durable/handler_runs.hpp"
 #include "core/worker/durable/held_output.hpp"
 #include "core/worker/durable/saves.hpp"
+#include "core/worker/durable/turn_rules.hpp"
 
 namespace processhub::runtime {
 
@@ -36,6 +38,7 @@ class DurableLife {
     /// The number of the HandlerRun whose code the calling thread runs.
     std::uint64_t (*running_handler)() = nullptr;
     Duration key_retention{};
+    const WorkerClock* clock = nullptr;
   };
   /// `wake` gives the worker a turn; any thread calls it, also when the worker is gone. `limits` outlives
   /// this.
@@ -44,19 +47,6 @@ class DurableLife {
   DurableLife(const DurableLife&) = delete;
   DurableLife& operator=(const DurableLife&) = delete;
   ~DurableLife() { saves.tasks->resume(); }
-
-  Saves saves;
-  HeldOutput output{saves};
-  Deduplication messages;
-  DurableReminders reminders;
-  HandlerRuns handlers{};
-  /// Tells a receiver at once that it has a message. Set before the first turn.
-  std::function<void(const std::string& receiver)> ring{};
-  IdempotencyKeys& keys();
-  Duration key_retention() const { return limits_.key_retention; }
-  DurableTransactions& transactions();
-  /// Null: it has had no use for them.
-  DurableTransactions* existing_transactions() const { return transactions_.get(); }
 
   /// Around everything that runs on the worker's turn. It ends a rest.
   class Turn {
@@ -74,11 +64,6 @@ class DurableLife {
   static DurableLife* current() { return current_; }
 
   // -- its start
-  /// Claims the child in the store, or asks for the record that a passive one begins with; the worker is
-  /// woken by the answer. `patience`: see store::Activate.
-  void claim(Duration patience);
-  /// The answers that claim() has asked for are not all there. Only before the worker has started.
-  bool awaits_claim() const { return is_claiming_ || (transactions_ && transactions_->inbox.is_reading()); }
   /// Of a passive one. Records come in any order.
   void follow(std::uint64_t revision, const Bytes& record);
   /// Of a passive one: a record has come since take_state().
@@ -127,10 +112,9 @@ class DurableLife {
   // -- handlers
   /// False: it has to wait for the store, and the worker runs nothing until all is saved.
   bool may_begin(const HandlerRun& run, bool has_work_in_memory);
-  /// If this run fails, its worker's state is restored from a snapshot, because recreating the worker would
-  /// destroy other work.
+  /// Transaction::snapshot must be taken before the handler runs.
   bool needs_snapshot(const HandlerRun& run, bool has_work_in_memory) const;
-  /// HandlerRuns::on_returned() must follow.
+  /// DurableTurn::on_returned() must follow.
   void begin(HandlerRun& run);
   /// What its handler answers to, on any thread and after any time.
   std::shared_ptr<ReplySink> reply_of(const HandlerRun& run);
@@ -157,9 +141,9 @@ class DurableLife {
   bool rest();
 
   // -- its end
-  /// It handles nothing more. False: it was before.
-  bool close() { return !std::exchange(closed_, true); }
-  bool closed() const { return closed_; }
+  /// It handles nothing more.
+  void close() { enter(DurablePhase::closing); }
+  bool closed() const { return phase_ >= DurablePhase::closing; }
   /// Its worker ends the child. The next save says so: its node may die before the child is erased.
   void end_child();
   /// This activation has, or the one whose record it has found.
@@ -185,8 +169,27 @@ class DurableLife {
   /// What is not saved has not happened. Returns the messages that did it, to be handled again.
   std::vector<protocol::PostedMessage> undo();
 
- private:
+ protected:
   class RunReply;
+
+  Saves saves;
+  HeldOutput output{saves};
+  Deduplication messages;
+  DurableReminders reminders;
+  HandlerRuns handlers{};
+  /// Tells a receiver at once that it has a message. Set before the first turn.
+  std::function<void(const std::string& receiver)> ring{};
+  IdempotencyKeys& keys();
+  DurableTransactions& transactions();
+  /// Claims the child in the store, or asks for the record that a passive one begins with; the worker is
+  /// woken by the answer. `patience`: see store::Activate.
+  void claim(Duration patience);
+  void enter(DurablePhase next) {
+    PH_CHECK(may_follow(phase_, next));
+    phase_ = next;
+  }
+  OtherWork other_work(bool has_work_in_memory) const;
+
   /// What the previous activation left in the store.
   struct Left {
     bool readable = true;
@@ -209,13 +212,10 @@ class DurableLife {
   const Limits& limits_;
   std::atomic<bool> given_up_{false};
   const StartReason start_reason_;
-  bool is_claiming_ = false;  ///< while the inbox is read too, whose page may come first
-  bool closed_ = false;
+  DurablePhase phase_ = DurablePhase::claiming;
   bool ended_child_ = false;
-  bool is_over_ = false;                       ///< it has crashed or ended, so no handler ends any more
   bool is_undone_ = false;                     ///< its crash is only a failed attempt of a message
   bool starting_ = false;                      ///< its code runs without a message
-  bool waits_for_save_ = false;                ///< see may_begin()
   std::uint64_t first_progress_ = UINT64_MAX;  ///< the revision that covers its first handler
   std::uint64_t last_resumption_ = 0;  ///< the revision that covers the last code of a suspended handler
   std::uint64_t saved_state_ = 0;      ///< a hash of the state in the last save

@@ -19,7 +19,8 @@ void DurableLife::on_own_end() {
 
 /// If the state cannot be saved, all messages since the last save fail: they would cause that again.
 void DurableLife::on_crash(std::uint64_t culprit, const std::string& why, Error error) {
-  if (std::exchange(is_over_, true)) return;
+  if (phase_ == DurablePhase::failed) return;
+  enter(DurablePhase::failed);
   const auto* open = handlers.transaction();
   if (open != nullptr) culprit = open->run;
   const bool has_returned_error = open != nullptr && open->failure;
@@ -94,7 +95,7 @@ bool DurableLife::is_last(protocol::WorkerExit exit, StopReason reason) const {
 }
 
 std::vector<protocol::PostedMessage> DurableLife::undo() {
-  is_over_ = true;
+  enter(DurablePhase::ended);
   output.discard();
   auto unsaved = messages.take_unsaved([](const UnsavedMessage&) { return true; });
   if (failures_) std::ranges::move(failures_->finish(), std::back_inserter(unsaved));

@@ -47,26 +47,27 @@ std::shared_ptr<ReplySink> DurableLife::reply_of(const HandlerRun& run) {
   return std::make_shared<RunReply>(*this, run.number);
 }
 
-bool DurableLife::needs_snapshot(const HandlerRun& run, bool has_work_in_memory) const {
-  return run.is_transaction() && run.may_fail() &&
-         (handlers.any_suspended() || (run.is_marked() && has_work_in_memory));
+OtherWork DurableLife::other_work(bool has_work_in_memory) const {
+  return {!saves.is_saved(), handlers.any_suspended(), has_work_in_memory, last_resumption_ > saves.done(),
+          transactions_ && transactions_->inbox.goes_one_by_one()};
 }
 
-/// A transaction begins from a saved state if it sends something that no save covers: its requests, or the
-/// error of a call. It also does if undoing it would lose work that is not repeated from a message.
+bool DurableLife::needs_snapshot(const HandlerRun& run, bool has_work_in_memory) const {
+  const bool needs = undo_of(run, other_work(has_work_in_memory)) == Undo::from_snapshot;
+  // An undo in place discards all unsaved table entries and output, so none may belong to earlier messages.
+  PH_CHECK(!needs || safe() || mutated(Mutation::undoes_unsaved_neighbours));
+  return needs;
+}
+
 bool DurableLife::may_begin(const HandlerRun& run, bool has_work_in_memory) {
-  if (!run.is_transaction() || saves.is_saved()) return true;
-  const bool is_sent = run.way == HandlerRun::Way::sent;
-  const bool error_leaves = !is_sent || (run.reply_to && run.is_marked());
-  waits_for_save_ =
-      run.answers_later() ||
-      needs_snapshot(run, has_work_in_memory && !mutated(Mutation::undoes_unsaved_neighbours)) ||
-      (run.may_fail() && (error_leaves || last_resumption_ > saves.done())) ||
-      (is_sent && transactions_->inbox.goes_one_by_one());
-  return !waits_for_save_;
+  const bool may = may_begin_handler(run, other_work(has_work_in_memory));
+  if (!may) enter(DurablePhase::awaiting_save);
+  return may;
 }
 
 void DurableLife::begin(HandlerRun& run) {
+  PH_CHECK(phase_ == DurablePhase::serving);
+  if (run.is_transaction()) enter(DurablePhase::in_transaction);
   run.deadline = run.message->until;
   handlers.begin(run);
   if (run.is_from_store()) saves.change();
@@ -85,7 +86,7 @@ std::uint64_t DurableLife::resume(std::uint64_t number) {
 }
 
 void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
-  auto* const run = is_over_ ? nullptr : handlers.find(number);
+  auto* const run = phase_ >= DurablePhase::failed ? nullptr : handlers.find(number);
   auto* const transaction = handlers.is_transaction(number) ? handlers.transaction() : nullptr;
   if (run == nullptr || (transaction != nullptr && transaction->failure)) return;
   // Only a caller takes a dropped Reply for an error.
@@ -95,8 +96,9 @@ void DurableLife::end(std::uint64_t number, Result<Bytes>&& result) {
   if (is_error && !is_misfit && transaction != nullptr && run->is_undone_by(result.error()) &&
       !mutated(Mutation::commits_failed_transactions)) {
     transaction->failure = std::make_unique<const Error>(result.error());
-    return;
+    return closed() ? void() : enter(DurablePhase::undoing);
   }
+  if (transaction != nullptr && !closed()) enter(DurablePhase::serving);
   if (starting_) saves.change();
   if (is_misfit && std::exchange(run->key_use, std::nullopt)) messages.keys->cancel(run->key);
   if (run->way == HandlerRun::Way::call)
@@ -122,7 +124,8 @@ void DurableLife::end_sent(const HandlerRun& run, const Result<Bytes>& result) {
 /// Such a transaction has begun from a saved state, so all that is held is its own.
 void DurableLife::undo_transaction() {
   auto& transaction = *handlers.transaction();
-  PH_CHECK(transaction.failure && transaction.snapshot && !saves.is_under_way());
+  PH_CHECK(phase_ == DurablePhase::undoing && transaction.snapshot && !saves.is_under_way());
+  enter(DurablePhase::serving);
   auto& run = *handlers.find(transaction.run);
   const auto& error = *transaction.failure;
   reminders.book() = std::move(transaction.snapshot->reminders);

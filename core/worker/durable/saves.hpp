@@ -35,7 +35,7 @@ class Saves {
   bool is_passive() const { return is_passive_; }
   bool is_entity() const { return lease_ != 0; }
   store::Writer writer() const { return {claim.uid, claim.id, claim.generation, lease_}; }
-  const store::Store& store() const { return *store_; }
+  store::Store& store() const { return *store_; }
   /// `then` runs on a turn.
   template <class Request, class Then>
   void ask(Request&& request, Then then) {

@@ -22,8 +22,7 @@ void rebuild(WorkerCell& cell) {
   if (durable == nullptr || !has_mail || !cell.begun.up || !cell.constructed() || cell.stopping) return;
   const runtime::DurableLife::Turn turn(durable);
   if (!durable->safe() || cell.ending() != nullptr || !cell.free_to_freeze()) return;
-  const auto* transactions = durable->existing_transactions();
-  if (cell.worker_class()->has_table || (transactions != nullptr && !transactions->inbox.is_idle())) return;
+  if (cell.worker_class()->has_table || !durable->is_inbox_idle()) return;
   // A handle or an operation refers to the object.
   if (auto* link = cell.existing_link(); link != nullptr && link->weak_from_this().use_count() > 1) return;
   try {

@@ -167,14 +167,15 @@ std::string SimWorkers::wrong_view(const store::Referee& store) const {
     const auto* type = cell.setup().view;
     if (type == nullptr || cell.durable() == nullptr || !cell.constructed() || cell.setup().hosted) continue;
     const auto entity = store.all_entities().find(cell.id());
-    const auto child = store.rows().find(cell.durable()->saves.claim.uid);
+    const auto child = store.rows().find(cell.spec_record().uid);
     const auto bytes = child != store.rows().end()            ? child->second.record
                        : entity != store.all_entities().end() ? entity->second.record
                                                               : nullptr;
     const auto revision = child != store.rows().end() ? child->second.revision
                           : bytes                     ? entity->second.revision
                                                       : 0;
-    if (!bytes || cell.follows() || !cell.durable()->safe() || revision != cell.durable()->saves.done() ||
+    if (!bytes || cell.follows() || !cell.durable()->safe() ||
+        revision != cell.durable()->stored_revision() ||
         runtime::decode_record(*bytes).value().view_shape != type->shape())
       continue;
     const auto encoded = cell.worker_class()->view.encode(cell.worker());

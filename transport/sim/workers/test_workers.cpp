@@ -96,7 +96,7 @@ WorkerClass counter_class(std::function<Activation&(std::uint64_t serial)> log_o
 
 std::uint64_t Ledger::revision() const {
   const auto* durable = static_cast<runtime::CellContext&>(ctx()).durable();
-  return durable == nullptr ? 0 : durable->saves.done();
+  return durable == nullptr ? 0 : durable->stored_revision();
 }
 
 Result<Bytes> Ledger::handle(std::string_view message, std::string_view body) {

@@ -11,7 +11,7 @@ using processhub::runtime::TurnGate;
 
 const processhub::runtime::CellPtr kSomebody{};
 
-struct StandingClock final : processhub::runtime::WorkerClock {
+struct StandingClock final : processhub::WorkerClock {
   Time now() const override { return Time{2}; }
   processhub::SteadyTime steady_now() const override { return {}; }
   std::chrono::system_clock::time_point wall_now() const override { return {}; }
