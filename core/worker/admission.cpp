@@ -97,12 +97,12 @@ bool Admission::deliver(std::uint64_t serial, protocol::PostedMessage& message, 
     const CellPtr cell = *found;
     if (policy_ != Policy::drop_oldest) {
       shard.unlock();
-      engine_.discard(*cell, message, full_);
+      engine_.discard(cell->id(), message, full_);
       return true;
     }
     auto dropped = make_room(*cell, message);
     admit(shard, cell, message, left);
-    for (auto& oldest : dropped.take_messages()) engine_.discard(*cell, oldest, full_);
+    for (auto& oldest : dropped.take_messages()) engine_.discard(cell->id(), oldest, full_);
     return true;
   }
 }

@@ -2,16 +2,9 @@
 
 #include <exception>
 
-#include "core/worker/worker_engine.hpp"
+#include "core/worker/worker_cell.hpp"
 
 namespace processhub::runtime {
-namespace {
-
-void pass_on(EventPort& port, protocol::ReplyRef to, Result<Bytes>&& answer) {
-  if (to) port.call([&](WorkerEvents& events) { events.on_answer(to, std::move(answer)); });
-}
-
-}  // namespace
 
 void CallerReply::finish(Result<Bytes> answer) {
   if (done_.exchange(true, std::memory_order_acq_rel)) return;
@@ -27,16 +20,12 @@ void CallerReply::finish(Result<Bytes> answer) {
     timing_->end(*cell, *figures_, held, error);
   else if (figures_ != nullptr)
     rough_.end(*cell, *figures_, held, error);
-  pass_on(*port_, to_, std::move(answer));
+  if (to_) port_->call([&](WorkerEvents& events) { events.on_answer(to_, std::move(answer)); });
 }
 
 void CallerReply::on_held() {
   if (clock_ != nullptr)
     held_at_.store(timing_ ? clock_->now() : clock_->rough_now(), std::memory_order_relaxed);
-}
-
-void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer) {
-  pass_on(port, std::exchange(message.reply, {}), std::move(answer));
 }
 
 }  // namespace processhub::runtime

@@ -58,17 +58,4 @@ class CallerReply final : public OpenReply {
   std::atomic<Time> held_at_{};  ///< only durable workers set it, and they never reopen a reply
 };
 
-inline bool wants_answer(const protocol::PostedMessage& message) { return static_cast<bool>(message.reply); }
-
-/// Answers a message that no handler will see.
-void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer);
-
-inline bool is_stop(const protocol::PostedMessage& message) {
-  return message.kind() == MessageKind::stop && wants_answer(message);
-}
-
-inline bool is_doorbell(const protocol::PostedMessage& message) {
-  return message.kind() == MessageKind::doorbell && !wants_answer(message);
-}
-
 }  // namespace processhub::runtime

@@ -7,7 +7,6 @@
 #include "core/base/mutation.hpp"
 #include "core/worker/cell_link.hpp"
 #include "core/worker/exclusive_handlers.hpp"
-#include "core/worker/worker_engine.hpp"
 #include "core/worker/worker_hub.hpp"
 
 namespace processhub::runtime {
@@ -15,12 +14,12 @@ namespace processhub::runtime {
 namespace {
 
 /// The span lasts from now until the continuation runs.
-std::function<void(Result<Bytes>)> ending_span(WorkerEngine& engine, Span span,
+std::function<void(Result<Bytes>)> ending_span(WorkerServices& services, Span span,
                                                std::function<void(Result<Bytes>)> then) {
-  span.begin = engine.executor().now();
-  return [&engine, span = std::move(span), then = std::move(then)](Result<Bytes> answer) mutable {
-    span.end = engine.executor().now();
-    engine.options().spans->record(std::move(span));
+  span.begin = services.executor().now();
+  return [&services, span = std::move(span), then = std::move(then)](Result<Bytes> answer) mutable {
+    span.end = services.executor().now();
+    services.options().spans->record(std::move(span));
     then(std::move(answer));
   };
 }
@@ -37,14 +36,15 @@ CellContext::CellContext(SetupPtr setup, const protocol::effect::StartWorker& st
 
 CellContext::~CellContext() = default;
 
-NodeId CellContext::node() const { return engine().self(); }
-const std::string& CellContext::hub_id() const { return engine().hub_id(); }
-EventPort& CellContext::port() const { return engine().port(); }
-std::chrono::system_clock::time_point CellContext::now() const { return engine().executor().wall_now(); }
-SteadyTime CellContext::steady_now() const { return engine().executor().steady_now(); }
-void CellContext::arm(TimerId timer, SteadyTime due) const { engine().executor().arm({due, serial_, timer}); }
+NodeId CellContext::node() const { return services().self(); }
+const std::string& CellContext::hub_id() const { return services().hub_id(); }
+std::chrono::system_clock::time_point CellContext::now() const { return services().executor().wall_now(); }
+SteadyTime CellContext::steady_now() const { return services().executor().steady_now(); }
+void CellContext::arm(TimerId timer, SteadyTime due) const {
+  services().executor().arm({due, serial_, timer});
+}
 void CellContext::disarm(TimerId timer, SteadyTime due) const {
-  engine().executor().disarm({due, serial_, timer});
+  services().executor().disarm({due, serial_, timer});
 }
 
 HubAccess& CellContext::hub() {
@@ -53,8 +53,8 @@ HubAccess& CellContext::hub() {
 }
 
 void CellContext::unheard(const Error& error) {
-  engine().report(protocol::LogLevel::warn,
-                  describe() + ": a request failed, and its result was never checked: " + error.message);
+  services().report(protocol::LogLevel::warn,
+                    describe() + ": a request failed, and its result was never checked: " + error.message);
 }
 
 void CellContext::cast_raw(std::string_view to, std::string_view message, Bytes body) {
@@ -78,9 +78,9 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
   const bool needs_trace = !given && is_asked_to_freeze();
   const auto trace = marked ? with_new_mark(given) : needs_trace ? internal_trace() : given;
   // The mark replaces the handler's span as the parent of the call, so it has to be a span too.
-  if (marked && engine().options().spans && is_sampled(trace))
+  if (marked && services().options().spans && is_sampled(trace))
     then = ending_span(
-        engine(), {trace, given.span, Span::Kind::internal, "await " + std::string(message), {}, {}, id()},
+        services(), {trace, given.span, Span::Kind::internal, "await " + std::string(message), {}, {}, id()},
         std::move(then));
   const TraceScope scope(trace);
   const auto number = expect_answer(std::move(then));
@@ -93,12 +93,10 @@ void CellContext::call(std::string_view to, std::string_view message, Bytes body
   if (marked) exclusive->note_call(number, to, message, trace);
 }
 
-std::function<void(Result<Bytes>)> CellContext::answer_to(std::uint64_t continuation) const {
-  auto cell = engine().find(serial_);
-  if (!cell) return nullptr;
-  return [cell = std::move(cell), continuation](Result<Bytes> answer) {
-    cell->engine().enqueue(cell, CallAnswered{continuation, std::move(answer)});
-  };
+void CellContext::raise(WorkerConcerns::Kind kind, protocol::Concern concern) const {
+  concern.text = describe() + ": " + concern.text;
+  if (!given_up() && services().concerns().raise(kind, serial_, concern))
+    services().warn(concern.text + "; " + concern.advice);
 }
 
 void CellContext::publish_raw(std::string_view topic, std::string_view message, Bytes body,
@@ -213,7 +211,7 @@ void CellContext::subscribe(std::string_view pattern) {
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
   const bool warns =
-      setup().entity && engine().concerns().is_first_subscription(id().substr(0, id().find('/')));
+      setup().entity && services().concerns().is_first_subscription(id().substr(0, id().find('/')));
   with_node([&](WorkerEvents& node) {
     if (warns)
       node.on_report(
@@ -315,7 +313,8 @@ bool CellContext::drop_callbacks_of(std::uint64_t handler) {
 
 void CellContext::drop_callbacks() {
   if (!own_) return;
-  if (!own_->monitors.empty()) port().call([&](WorkerEvents& node) { node.watch().remove(serial_, 0); });
+  if (!own_->monitors.empty())
+    services().port().call([&](WorkerEvents& node) { node.watch().remove(serial_, 0); });
   for (const auto& [id, timer] : own_->timers) disarm(id, timer.due);
   own_.reset();
   if (mutated(Mutation::reuses_callback_numbers)) last_callback_ = 0;

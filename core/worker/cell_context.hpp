@@ -58,7 +58,7 @@ class CellContext : public WorkerContext {
   std::shared_ptr<processhub::detail::WorkerLink> link() override;
 
   // -- any thread
-  WorkerEngine& engine() const { return *setup_->engine; }
+  WorkerServices& services() const { return setup_->services; }
   CellSetup& setup() const { return *setup_; }
   std::uint64_t serial() const { return serial_; }
   const protocol::SpecRecord& spec_record() const { return *spec_; }
@@ -74,7 +74,7 @@ class CellContext : public WorkerContext {
   /// Calls use(WorkerEvents&), unless the worker was given up or the hub is gone.
   template <class Use>
   void with_node(Use&& use) const {
-    if (!given_up()) port().call(use);
+    if (!given_up()) services().port().call(use);
   }
   /// Everything that the worker sends passes here. Calls deliver(WorkerEvents&, args...) now or, for a
   /// durable worker, when its state has been saved. `kIsRequest`: see DurableLife::hold_request().
@@ -93,7 +93,11 @@ class CellContext : public WorkerContext {
   /// Keeps a continuation, which must run or be destroyed in this worker's turns. Returns its number.
   std::uint64_t expect_answer(std::function<void(Result<Bytes>)> then);
   /// A function that any thread may call, once, to run that continuation. Null: the worker has ended.
-  std::function<void(Result<Bytes>)> answer_to(std::uint64_t continuation) const;
+  std::function<void(Result<Bytes>)> answer_to(std::uint64_t continuation) const {
+    return services().answer_to(serial_, continuation);
+  }
+  /// Logs the concern once, and keeps it for `doctor`.
+  void raise(WorkerConcerns::Kind kind, protocol::Concern concern) const;
 
   // -- user code: each may throw whatever the user throws
   void run_timer(TimerId timer);
@@ -173,7 +177,6 @@ class CellContext : public WorkerContext {
   };
 
   void unheard(const Error& error) override;
-  EventPort& port() const;
   Own& own();
   Rare& rare();
   TimerId add_timer(std::chrono::milliseconds delay, std::chrono::milliseconds period,

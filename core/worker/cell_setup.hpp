@@ -11,8 +11,8 @@
 #include <utility>
 
 #include "core/api/views.hpp"
-#include "core/worker/executor.hpp"
 #include "core/worker/hosted_object.hpp"
+#include "core/worker/worker_services.hpp"
 #include "processhub/child.hpp"
 #include "processhub/worker.hpp"
 
@@ -42,13 +42,15 @@ struct Passivation {
 };
 
 struct CellSetup : CountsOwners<CellSetup> {
-  CellSetup(std::shared_ptr<WorkerEngine> of, const WorkerClass* type, const ChildSpec& kind, bool in_host)
+  CellSetup(std::shared_ptr<WorkerEngine> of, WorkerServices& shared, const WorkerClass* type,
+            const ChildSpec& kind, bool in_host)
       : has_inline_handlers(type != nullptr &&
                             std::ranges::any_of(type->handlers, &HandlerEntry::run_inline)),
         dedicated(kind.executor == Executor::dedicated && !in_host),
         hosted(in_host),
         entity(kind.entity),
         engine(std::move(of)),
+        services(shared),
         worker_class(type),
         passivation{kind.passivate_after.value_or(std::chrono::milliseconds(0))} {}
 
@@ -60,6 +62,7 @@ struct CellSetup : CountsOwners<CellSetup> {
   std::atomic<bool> has_thread{false};      ///< `executor_data` is set, and the thread runs
   std::atomic<bool> has_sent_ahead{false};  ///< its turn holds messages that its host may have begun
   const std::shared_ptr<WorkerEngine> engine;
+  WorkerServices& services;               ///< of that engine
   const WorkerClass* const worker_class;  ///< null: unknown type
   TypeFigures* figures = nullptr;         ///< set before its first turn; null: unknown type
   const ViewType* view = nullptr;         ///< set before its first turn; null: its class has none

@@ -99,4 +99,20 @@ class EventPort {
   std::condition_variable left_{};
 };
 
+inline bool wants_answer(const protocol::PostedMessage& message) { return static_cast<bool>(message.reply); }
+
+/// Answers a message that no handler will see.
+inline void answer_now(EventPort& port, protocol::PostedMessage& message, Result<Bytes> answer) {
+  if (const auto to = std::exchange(message.reply, {}))
+    port.call([&](WorkerEvents& events) { events.on_answer(to, std::move(answer)); });
+}
+
+inline bool is_stop(const protocol::PostedMessage& message) {
+  return message.kind() == MessageKind::stop && wants_answer(message);
+}
+
+inline bool is_doorbell(const protocol::PostedMessage& message) {
+  return message.kind() == MessageKind::doorbell && !wants_answer(message);
+}
+
 }  // namespace processhub::runtime

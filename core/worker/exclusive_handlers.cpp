@@ -27,7 +27,7 @@ class ExclusiveReply final : public ReplySink {
   void finish(Result<Bytes> answer) override {
     if (done_.exchange(true)) return;
     if (caller_) caller_->finish(std::move(answer));
-    cell_->engine().concerns().clear(WorkerConcerns::handler_blocks, cell_->serial());
+    cell_->services().concerns().clear(WorkerConcerns::handler_blocks, cell_->serial());
     end_exclusive(cell_);
   }
 
@@ -43,7 +43,7 @@ void ExclusiveHandlers::run(const HandlerEntry& handler, const protocol::PostedM
                             Delivery& delivery) {
   handler_ = &handler;
   mark_ = message.trace ? mark_of(*message.trace) : std::string();
-  began_ = cell_.engine().executor().steady_now();
+  began_ = cell_.services().executor().steady_now();
   first_round_ = round_ + 1;
   calls_.clear();
   passed_.clear();
@@ -61,7 +61,7 @@ void ExclusiveHandlers::note_call(std::uint64_t continuation, std::string_view t
 
 void ExclusiveHandlers::arm_check(SteadyTime due) {
   check_armed_ = true;
-  cell_.engine().executor().arm({due, cell_.serial(), kExclusiveCheck});
+  cell_.services().executor().arm({due, cell_.serial(), kExclusiveCheck});
 }
 
 void ExclusiveHandlers::forget_answered_calls() {
@@ -72,8 +72,8 @@ void ExclusiveHandlers::forget_answered_calls() {
 void ExclusiveHandlers::check() {
   check_armed_ = false;
   forget_answered_calls();
-  if (!is_open()) return cell_.engine().concerns().clear(WorkerConcerns::handler_blocks, cell_.serial());
-  const auto now = cell_.engine().executor().steady_now();
+  if (!is_open()) return cell_.services().concerns().clear(WorkerConcerns::handler_blocks, cell_.serial());
+  const auto now = cell_.services().executor().steady_now();
   const auto waited = now - began_;
   if (waited < kFirstProbe) return arm_check(began_ + kFirstProbe);
   const SteadyTime next = now + std::min<SteadyTime::duration>(waited, kSlowestProbes);
@@ -92,8 +92,8 @@ void ExclusiveHandlers::report_long_wait(SteadyTime::duration waited) {
   if (durable != nullptr) durable->end_isolation();
   const bool is_sent =
       transaction != nullptr && durable->find_run(transaction->run)->way == HandlerRun::Way::sent;
-  cell_.engine().raise(
-      WorkerConcerns::handler_blocks, cell_,
+  cell_.raise(
+      WorkerConcerns::handler_blocks,
       {"handler_blocks", false,
        std::string(handler_->transactional ? "the transactional" : "the exclusive") + " handler '" +
            handler_->name + "' has not answered for " + std::to_string(waited / std::chrono::seconds(1)) +
@@ -153,9 +153,9 @@ void ExclusiveHandlers::on_probe(std::string_view body) {
 void ExclusiveHandlers::refuse(MailItem& call, const std::string& cycle) {
   auto& message = std::get<protocol::PostedMessage>(call.work);
   const auto text = "call cycle with exclusive handlers: " + cycle;
-  cell_.engine().report(protocol::LogLevel::warn,
-                        cell_.describe() + " refuses '" + message.message + "': " + text);
-  cell_.engine().discard(cell_, message, {ErrorCode::would_block, text});
+  cell_.services().report(protocol::LogLevel::warn,
+                          cell_.describe() + " refuses '" + message.message + "': " + text);
+  cell_.services().discard(cell_.id(), message, {ErrorCode::would_block, text});
 }
 
 }  // namespace processhub::runtime

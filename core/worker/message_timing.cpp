@@ -1,6 +1,6 @@
 #include "core/worker/message_timing.hpp"
 
-#include "core/worker/worker_engine.hpp"
+#include "core/worker/cell_context.hpp"
 
 namespace processhub::runtime {
 
@@ -21,19 +21,19 @@ std::string_view code_of(const Error* error) { return error != nullptr ? to_stri
 void RoughTiming::end(const CellContext& worker, const MessageFigures& figures, Time held,
                       const Error* error) const {
   constexpr std::chrono::milliseconds kMoreThanOneTick{15};
-  auto& engine = worker.engine();
-  const auto now = engine.executor().rough_now();
+  auto& services = worker.services();
+  const auto now = services.executor().rough_now();
   if (now - (queued != Time() ? queued : began) < kMoreThanOneTick) return;
   const auto times = times_between(queued, began, held, now);
-  if (auto& slow = engine.slow_calls(); slow.would_keep(times, now))
+  if (auto& slow = services.slow_calls(); slow.would_keep(times, now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code_of(error))});
 }
 
-MessageTiming MessageTiming::begin(WorkerEngine& engine, Sampler& sampler, QueuedAt queued,
+MessageTiming MessageTiming::begin(WorkerServices& services, Sampler& sampler, QueuedAt queued,
                                    const Trace& trace) {
-  const auto now = sampler.note(engine.executor().now());
-  const bool is_exported = engine.options().spans && is_sampled(trace);
-  return {&engine,
+  const auto now = sampler.note(services.executor().now());
+  const bool is_exported = services.options().spans && is_sampled(trace);
+  return {&services,
           std::min(queued.time(), now),
           now,
           is_exported ? trace.next() : trace,
@@ -45,7 +45,7 @@ MessageTiming MessageTiming::begin(WorkerEngine& engine, Sampler& sampler, Queue
 void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time held,
                         const Error* error) const {
   constexpr std::chrono::milliseconds kLongestTick{10};
-  const auto now = engine->executor().now();
+  const auto now = services->executor().now();
   const auto handled = held != Time() ? held : now;
   auto times = times_between(queued, began, held, now);
   const auto waited = times.mailbox;
@@ -53,11 +53,11 @@ void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time
   figures.note(times);
   if (waited > kLongestTick) times.mailbox = waited;
   const auto code = code_of(error);
-  if (auto& slow = engine->slow_calls(); slow.would_keep(times, now))
+  if (auto& slow = services->slow_calls(); slow.would_keep(times, now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code),
                is_sampled(trace) ? trace : Trace()});
   if (!is_exported) return;
-  auto& spans = *engine->options().spans;
+  auto& spans = *services->options().spans;
   using Kind = Span::Kind;
   if (times.mailbox)
     spans.record({trace.next(), caller, Kind::internal, "mailbox", queued, began, worker.id()});
@@ -73,7 +73,7 @@ void MessageTiming::end_cast(const CellContext& worker, MessageFigures& figures,
   auto* const durable = worker.durable();
   if (!is_exported || error != nullptr || durable == nullptr || durable->is_passive())
     return end(worker, figures, {}, error);
-  durable->hold([timing = *this, &worker, &figures, held = engine->executor().now()] {
+  durable->hold([timing = *this, &worker, &figures, held = services->executor().now()] {
     timing.end(worker, figures, held, nullptr);
   });
 }

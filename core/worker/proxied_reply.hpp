@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "core/worker/worker_engine.hpp"
+#include "core/worker/cell_context.hpp"
 
 namespace processhub::runtime {
 
@@ -14,7 +14,7 @@ class ProxiedReply final : public ReplySink {
   /// For a handler that answers later. Coroutines and hosts answer in the worker's turns.
   [[gnu::noinline]] static void wrap(Delivery& delivery, const CellContext& worker,
                                      const HandlerEntry& handler) {
-    const auto& proxy = worker.engine().options().proxy;
+    const auto& proxy = worker.services().options().proxy;
     if (!proxy || !delivery.reply || worker.setup().hosted || handler.is_coroutine) return;
     delivery.reply = std::make_shared<ProxiedReply>(proxy, std::move(delivery.reply));
   }

@@ -385,7 +385,8 @@ void check_waiting_stop(const CellPtr& cell) {
   activity->is_interrupted = true;
   shard.unlock();
   for (auto& message : earlier.take_messages())
-    engine.discard(*cell, message, {ErrorCode::stopped, "the entity '" + cell->id() + "' was stopped", true});
+    engine.discard(cell->id(), message,
+                   {ErrorCode::stopped, "the entity '" + cell->id() + "' was stopped", true});
   engine.report(protocol::LogLevel::warn,
                 cell->describe() + ": a stop interrupts a handler that has not ended");
   engine.stop(cell->serial(), StopReason::restart);

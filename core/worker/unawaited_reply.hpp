@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "core/base/text/strings.hpp"
-#include "core/worker/worker_engine.hpp"
+#include "core/worker/worker_cell.hpp"
 
 namespace processhub::runtime {
 
@@ -18,10 +18,10 @@ namespace processhub::runtime {
                                          const std::string& message, const Error& error) {
   using enum HandlerRun::Way;
   if (error.answered && way != sent)
-    worker.engine().warn(worker.describe() + (way == cast ? ": the cast '" : ": the reminder's message '") +
-                         shortened(message) + "' has failed: " + storable_text(returned_error_text(error)));
+    worker.services().warn(worker.describe() + (way == cast ? ": the cast '" : ": the reminder's message '") +
+                           shortened(message) + "' has failed: " + storable_text(returned_error_text(error)));
   protocol::PostedMessage misfit{{message}};
-  if (!error.answered && way == cast) worker.engine().discard(worker, misfit, error);
+  if (!error.answered && way == cast) worker.services().discard(worker.id(), misfit, error);
 }
 
 class UnawaitedReply final : public ReplySink {

@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "core/worker/cell_link.hpp"
-#include "core/worker/worker_engine.hpp"
 
 namespace processhub::runtime {
 

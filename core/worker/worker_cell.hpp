@@ -66,6 +66,9 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
  public:
   WorkerCell(SetupPtr setup, const protocol::effect::StartWorker& start);
 
+  /// For the code that schedules workers. All other code uses services(). Any thread.
+  WorkerEngine& engine() const { return *setup().engine; }
+
   // -- turn
   void finish() override;
   void stop_self() override;

@@ -4,8 +4,6 @@
 #include <functional>
 #include <variant>
 
-#include "core/protocol/messaging/call_numbers.hpp"
-#include "core/worker/running_code.hpp"
 #include "core/worker/transitions.hpp"
 #include "core/worker/worker_object.hpp"
 
@@ -13,22 +11,7 @@ namespace processhub::runtime {
 
 WorkerEngine::WorkerEngine(const HubConfig& config, Options options, WorkerEvents& events,
                            std::unique_ptr<WorkerExecutor> executor)
-    : options_(std::move(options)),
-      hub_id_(config.hub_id),
-      limits_{config.max_message_size, std::max(1U, config.turn_batch),
-              config.inline_limit,     config.shutdown_timeout,
-              config.mailbox_limit,    config.blocking_threads,
-              config.blocking_queue},
-      executor_(std::move(executor)),
-      port_(events),
-      durable_limits_{config.max_state,
-                      options_.call_memory,
-                      {config.send_attempts, in_range(config.send_backoff),
-                       std::bind_front(&WorkerEngine::report_failed_send, this)},
-                      [] { return run_of(running_code.handler); },
-                      in_range(config.key_retention),
-                      executor_.get()},
-      admission_(*this, config) {}
+    : WorkerServices(config, std::move(options), events, std::move(executor)), admission_(*this, config) {}
 
 // -- start
 
@@ -64,8 +47,8 @@ SetupPtr WorkerEngine::setup_for(const protocol::effect::StartWorker& start, boo
                           (start.hosted || worker_class->needs_host) && worker_class->workflow_version == 0;
   const auto* proxy = wants_host ? executor_->hosted_class(*worker_class) : nullptr;
   const auto make = [&] {
-    SetupPtr setup(
-        new CellSetup(shared_from_this(), proxy != nullptr ? proxy : worker_class, kind, proxy != nullptr));
+    SetupPtr setup(new CellSetup(shared_from_this(), *this, proxy != nullptr ? proxy : worker_class, kind,
+                                 proxy != nullptr));
     if (worker_class != nullptr) setup->figures = &figures_.of(*worker_class);
     if (worker_class != nullptr && worker_class->view.encode != nullptr)
       setup->view = &views_.try_emplace(worker_class, worker_class->view).first->second;
@@ -224,50 +207,12 @@ void WorkerEngine::on_timer(const WorkerTimer& timer) {
   enqueue(cell, TimerFired{timer.id});
 }
 
-void WorkerEngine::discard(const CellContext& worker, protocol::PostedMessage& message, Error why) {
-  if (is_doorbell(message)) return;
-  if (why.code == ErrorCode::overloaded) counters_.mailbox_full(!wants_answer(message));
-  if (wants_answer(message))
-    return answer_now(port_, message, protocol::error_after_retry(message.number, std::move(why)));
-  counters_.dead_letter();
-  port_.call([&](WorkerEvents& node) { node.on_dead_letter(worker.id(), message.message, why.message); });
-}
-
-void WorkerEngine::report_failed_send(const store::Postpone& failed, const std::string& message) {
-  const std::string kind = failed.message.tag.starts_with(kReminderTag) ? "the reminder's" : "the sent";
-  const auto what = kind + " message '" + message + "' (tag " + failed.message.tag + ")";
-  const auto attempts = std::to_string(failed.attempts);
-  report(failed.dead ? protocol::LogLevel::error : protocol::LogLevel::warn,
-         "child '" + failed.id + "': " + what +
-             (failed.dead ? " is a dead letter after attempt " : " is retried after attempt ") + attempts +
-             ": " + failed.error);
-  if (!failed.dead) return;
-  counters_.dead_letter();
-  port_.call([&](WorkerEvents& node) { node.on_dead_letter(failed.id, message, failed.error); });
-}
-
-void WorkerEngine::report(protocol::LogLevel level, std::string text) {
-  port_.call([&](WorkerEvents& node) { node.on_report(level, std::move(text)); });
-}
-
-void WorkerEngine::warn(std::string text) {
-  constexpr std::uint64_t kMostPerSecond = 10;
-  {
-    const LockGuard lock(warnings_mutex_);
-    if (const auto now = executor_->now(); now - warnings_since_ >= std::chrono::seconds(1)) {
-      warnings_since_ = now;
-      warnings_ = 0;
-    }
-    if (++warnings_ > kMostPerSecond) return;
-    if (warnings_ == kMostPerSecond) text += " (further such warnings in this second are not logged)";
-  }
-  report(protocol::LogLevel::warn, std::move(text));
-}
-
-void WorkerEngine::raise(WorkerConcerns::Kind kind, const CellContext& worker, protocol::Concern concern) {
-  concern.text = worker.describe() + ": " + concern.text;
-  if (!worker.given_up() && concerns_.raise(kind, worker.serial(), concern))
-    warn(concern.text + "; " + concern.advice);
+std::function<void(Result<Bytes>)> WorkerEngine::answer_to(std::uint64_t serial, std::uint64_t continuation) {
+  auto cell = find(serial);
+  if (!cell) return nullptr;
+  return [cell = std::move(cell), continuation](Result<Bytes> answer) {
+    cell->engine().enqueue(cell, CallAnswered{continuation, std::move(answer)});
+  };
 }
 
 // -- the end
@@ -298,7 +243,7 @@ bool WorkerEngine::drop(const CellPtr& cell) {
   if (cell->state == CellState::running) return give_up(shard, *cell, "was still running an inline handler");
   shard.unlock();
   const Error stopped{ErrorCode::stopped, "the hub stopped"};
-  for (auto& message : remove_cell(*cell)) discard(*cell, message, stopped);
+  for (auto& message : remove_cell(*cell)) discard(cell->id(), message, stopped);
   cell->fail_open_calls({ErrorCode::unknown, "the hub stopped before the handler had answered"});
   cell->destroy();
   return true;

@@ -13,46 +13,14 @@
 #include <thread>
 #include <utility>
 
-#include "core/api/span.hpp"
-#include "core/protocol/tap.hpp"
 #include "core/worker/admission.hpp"
-#include "core/worker/blocking_jobs.hpp"
-#include "core/worker/figures/slow_calls.hpp"
-#include "core/worker/member_handlers.hpp"
-#include "core/worker/priority_proxy.hpp"
 #include "core/worker/turn_gate.hpp"
-#include "core/worker/worker_concerns.hpp"
-#include "core/worker/worker_counters.hpp"
+#include "core/worker/worker_services.hpp"
 
 namespace processhub::runtime {
 
-class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
+class WorkerEngine final : public WorkerServices, public std::enable_shared_from_this<WorkerEngine> {
  public:
-  struct Options {
-    NodeId self{};
-    /// Null: unknown type. The class must live as long as this function.
-    std::function<const WorkerClass*(const std::string& type)> find_class{};
-    std::shared_ptr<store::Store> store{};          ///< null: there are no durable children
-    std::shared_ptr<const CrashSite> crash_site{};  ///< null: crashes are not reported
-    protocol::TapSink* tap = nullptr;               ///< may be null; used only until close()
-    CallMemory::Limits call_memory{};
-    /// For the simulator: runs as the first part of every handler, and may throw as the handler would.
-    std::function<void(const WorkerCell&, const protocol::PostedMessage&)> before_handler{};
-    std::shared_ptr<SpanSink> spans{};       ///< null: none are recorded
-    std::shared_ptr<PriorityProxy> proxy{};  ///< may be null
-    bool recreates_workflows = false;        ///< for the test kit: the activation ends after each step
-  };
-  /// As the options of the same names say.
-  struct Limits {
-    std::uint64_t max_message_size = 0;
-    std::uint32_t turn_batch = 1;
-    Duration inline_limit{};
-    Duration shutdown_timeout{};
-    std::uint32_t mailbox_limit = 0;
-    std::uint32_t blocking_threads = 0;
-    std::uint32_t blocking_queue = 0;
-  };
-
   WorkerEngine(const HubConfig& config, Options options, WorkerEvents& events,
                std::unique_ptr<WorkerExecutor> executor);
 
@@ -89,9 +57,6 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void child_news(std::uint64_t serial, MonitorId monitor, ChildNews news);
   void on_timer(const WorkerTimer& timer);
   FigureTable& figures() { return figures_; }
-  WorkerConcerns& concerns() { return concerns_; }
-  const MemberHandlers& members() const { return members_; }
-  SlowCalls& slow_calls() { return slow_calls_; }
   /// What turns read, and the executor writes.
   struct Observation {
     std::atomic<Time> recent_time{};       ///< costs no clock reading, and may be 100 ms old
@@ -108,14 +73,6 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool drop_all();
 
   // -- for the rest of this folder, and for executors
-  NodeId self() const { return options_.self; }
-  const std::string& hub_id() const { return hub_id_; }
-  const Options& options() const { return options_; }
-  const Limits& limits() const { return limits_; }
-  const DurableLife::Limits& durable_limits() const { return durable_limits_; }
-  WorkerExecutor& executor() const { return *executor_; }
-  EventPort& port() { return port_; }
-  WorkerCounters& counters() { return counters_; }
   TurnGate& gate() { return gate_; }
   WorkerTable& table() { return table_; }
   const Admission& admission() const { return admission_; }
@@ -123,6 +80,7 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool on_loop_thread() const {
     return loop_thread_.load(std::memory_order_relaxed) == std::this_thread::get_id();
   }
+  std::function<void(Result<Bytes>)> answer_to(std::uint64_t serial, std::uint64_t continuation) override;
   CellPtr find(std::uint64_t serial) { return table_.find(serial); }
 
   /// Makes the cell `queued`, releases the lock, and schedules a turn.
@@ -135,22 +93,10 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   bool enqueue(const CellPtr& cell, InnerWork&& work);
   /// The same with the shard locked; it releases the lock if it schedules a turn.
   void enqueue(WorkerTable::Locked& shard, const CellPtr& cell, InnerWork&& work);
-  BlockingJobs& blocking_jobs() { return blocking_jobs_; }
-  void notify(protocol::Event&& event) {
-    port_.call([&](WorkerEvents& node) { node.on_event(std::move(event)); });
-  }
-  void report(protocol::LogLevel level, std::string text);
-  /// For what can happen with every message: at most ten a second are logged.
-  void warn(std::string text);
-  /// Logs it once, and keeps it for `doctor`.
-  void raise(WorkerConcerns::Kind kind, const CellContext& worker, protocol::Concern concern);
-  /// A message that no handler will see: its caller gets the error, or it is a dead letter.
-  void discard(const CellContext& worker, protocol::PostedMessage& message, Error why);
 
  private:
   SetupPtr setup_for(const protocol::effect::StartWorker& start, bool altered);
   void begin_altered(const CellPtr& cell, Result<ChildSpec> altered);
-  void report_failed_send(const store::Postpone& failed, const std::string& message);
   void first_turn(const CellPtr& cell);
   void on_store_answered(std::uint64_t serial);
   void reschedule(TurnGate::Cells cells) {
@@ -159,28 +105,14 @@ class WorkerEngine : public std::enable_shared_from_this<WorkerEngine> {
   void wake_waiting_senders();
   bool drop(const CellPtr& cell);
 
-  const Options options_;
-  const std::string hub_id_;
-  const Limits limits_;
-  const std::unique_ptr<WorkerExecutor> executor_;
-  EventPort port_;
-  const DurableLife::Limits durable_limits_;
   Observation observation_{};
-  WorkerCounters counters_{};
   FigureTable figures_{};
-  SlowCalls slow_calls_{};
   TurnGate gate_{*executor_};
   WorkerTable table_{};
   Admission admission_;
   HashMap<const WorkerClass*, SetupPtr> setups_{};  ///< loop thread; the shared setup of each class
   std::map<const WorkerClass*, ViewType> views_{};  ///< loop thread; turns read the values
   std::atomic<bool> closing_{false};
-  BlockingJobs blocking_jobs_{};
-  WorkerConcerns concerns_{};
-  MemberHandlers members_{};
-  Mutex warnings_mutex_{};
-  Time warnings_since_ PH_GUARDED_BY(warnings_mutex_){};
-  std::uint64_t warnings_ PH_GUARDED_BY(warnings_mutex_) = 0;
   std::atomic<std::thread::id> loop_thread_{};
 };
 

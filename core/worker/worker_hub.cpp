@@ -3,14 +3,12 @@
 #include <functional>
 #include <stdexcept>
 
-#include "core/worker/worker_engine.hpp"
-
 namespace processhub::runtime {
 
 /// Validated here too, so that a mistake is thrown at the worker even if the request waits for a save.
 void WorkerHub::dispatch(std::string name, Bytes body, Scope scope, int priority) {
   request::Any event = request::Dispatch{std::move(name), std::move(body), scope, priority};
-  if (const auto valid = request::validate(event, context_.engine().limits().max_message_size); !valid)
+  if (const auto valid = request::validate(event, context_.services().limits().max_message_size); !valid)
     throw std::invalid_argument(valid.error().message);
   context_.send(
       [](WorkerEvents& node, request::Any&& request) {

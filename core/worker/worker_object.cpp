@@ -10,7 +10,6 @@
 #include "core/base/mutation.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/worker/cell_link.hpp"
-#include "core/worker/worker_engine.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub {
@@ -95,7 +94,7 @@ void WorkerObject::start(StartReason reason) {
   // No audit finds the outdated row of a child.
   if (setup().view == nullptr || !durable_ || setup().entity || follows() || !recovered()) return;
   if (!durable_->has_outdated_view()) return;
-  if (const auto rebuilt = rebuild_view(); !rebuilt) engine().warn(rebuilt.error().message);
+  if (const auto rebuilt = rebuild_view(); !rebuilt) services().warn(rebuilt.error().message);
 }
 
 Result<void> WorkerObject::rebuild_view() try {
@@ -191,7 +190,7 @@ processhub::detail::TableStorage* WorkerObject::stored_tables() const {
 void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes body, SendOptions options) {
   auto envelope = envelope_of(message, std::move(body), options);
   if (const auto good = check_send(to, envelope); !good) throw std::invalid_argument(good.error().message);
-  const auto& store = engine().options().store;
+  const auto& store = services().options().store;
   if (!store) throw std::runtime_error(kSendNeedsStore);
   if (store->format() < 2) throw std::runtime_error(std::string("send: ") + store::kNeedsFormat2);
   const auto key = options.idempotency_key;
@@ -207,9 +206,9 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
     if (!key.empty()) sent.set_key({}, key, durable_->key_retention());
     return durable_->send_with_save(std::move(sent));
   }
-  const auto on_answer = [engine = engine().weak_from_this(), to = std::string(to),
-                          name = envelope.message](const Result<Bytes>& stored) {
-    const auto alive = stored ? nullptr : engine.lock();
+  const auto on_answer = [weak = std::weak_ptr(std::shared_ptr<WorkerServices>(setup().engine, &services())),
+                          to = std::string(to), name = envelope.message](const Result<Bytes>& stored) {
+    const auto alive = stored ? nullptr : weak.lock();
     if (!alive) return;
     alive->counters().dead_letter();
     alive->port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, stored.error().message); });
@@ -274,7 +273,7 @@ void WorkerObject::run_last(protocol::WorkerExit exit, std::optional<StopReason>
 }
 
 void WorkerObject::save_record() {
-  durable_->end_turn([this] { return record(); }, steady_now(), engine().executor().now());
+  durable_->end_turn([this] { return record(); }, steady_now(), services().executor().now());
   if (const auto save = durable_->next_save()) wake_by(*save);
   if (const auto wait = durable_->plan_stored_work()) wake_by(steady_now() + *wait);
 }
@@ -321,10 +320,10 @@ void WorkerObject::passivate(Bytes state) {
 void WorkerObject::drop_object() {
   const InPlace destroying({protocol::kInDestructor, nullptr});
   if (auto* link = existing_link(); link != nullptr && link->end()) {
-    engine().report(protocol::LogLevel::info,
-                    describe() +
-                        " has ended; its object is destroyed when its blocking functions and the "
-                        "awaitables of other libraries have returned");
+    services().report(protocol::LogLevel::info,
+                      describe() +
+                          " has ended; its object is destroyed when its blocking functions and the "
+                          "awaitables of other libraries have returned");
     const auto kept = link->shared<CellLink>();
     drop_callbacks();
     return kept->keep(std::move(worker_));

@@ -54,7 +54,7 @@ class TurnScope {
 
 [[gnu::cold]] void refuse_transaction(const WorkerCell& cell, protocol::PostedMessage& message) {
   cell.engine().discard(
-      cell, message,
+      cell.id(), message,
       {ErrorCode::refused, "the handler of '" + message.message + "' is transactional, and " +
                                cell.describe() + " is not durable"});
 }
@@ -80,7 +80,7 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
   auto& durable = *cell.durable();
   auto& call = std::get<protocol::PostedMessage>(item->work);
   if (durable.store_format() < 3)
-    return cell.engine().discard(cell, call, key_unsupported(store::kNeedsFormat3)), true;
+    return cell.engine().discard(cell.id(), call, key_unsupported(store::kNeedsFormat3)), true;
   if (!durable.must_look_up_key(call, cell.worker_class()->find(call.message))) return false;
   if (sheds(cell, call)) return true;
   put_back_item(cell, std::move(item));
@@ -321,7 +321,7 @@ bool WorkerTurn::is_for_raw_handler(protocol::PostedMessage& message) {
     return false;
   }
   if (cell_->worker_class()->raw != nullptr) return true;
-  engine_.discard(*cell_, message,
+  engine_.discard(cell_->id(), message,
                   {ErrorCode::no_such_message,
                    cell_->describe() + " has no handler for '" + shortened(message.message) + "'; it has: " +
                        listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name))});
@@ -336,7 +336,7 @@ bool WorkerTurn::handle(protocol::PostedMessage& message, const HandlerEntry* kn
   const bool is_call = !message.topic && wants_answer(message);
   if (cell_->durable() != nullptr) {
     if (message.kind() == MessageKind::answer)
-      return engine_.discard(*cell_, message, reserved_message(kAnswerMessage)), true;
+      return engine_.discard(cell_->id(), message, reserved_message(kAnswerMessage)), true;
     HandlerRun run{is_call ? HandlerRun::Way::call : HandlerRun::Way::cast, handler, &message};
     // Its sender did not know that the child is durable, or has chosen an instance.
     if (message.reply && (!message.number || message.number->of_a_life))

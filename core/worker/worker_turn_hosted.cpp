@@ -51,14 +51,14 @@ bool WorkerTurn::run_hosted(MailItem& first) {
   PH_CHECK(begun <= ahead.size() && (begun == 0 || !fine));
   if (mutated(Mutation::repeats_host_step)) begun = 0;
   for (; begun > 0; --begun)
-    engine_.discard(*cell_, std::get<protocol::PostedMessage>(ahead.pop_front()->work),
+    engine_.discard(cell_->id(), std::get<protocol::PostedMessage>(ahead.pop_front()->work),
                     {ErrorCode::worker_crashed, cell_->describe() + " crashed: " + why_});
   if (!cell_->given_up()) cell_->turn().put_back(std::exchange(ahead, {}));
   cell_->setup().has_sent_ahead = false;
   if (!cell_->given_up()) return fine;
   ahead.append(cell_->turn().unload_batch());  // it may have been given up just before they were put back
   for (auto& message : ahead.take_messages())
-    engine_.discard(*cell_, message,
+    engine_.discard(cell_->id(), message,
                     {ErrorCode::unknown, cell_->describe() + " was stopped in a long handler"});
   return fine;
 }

@@ -21,7 +21,7 @@ void report_dead_reminder(WorkerCell& cell, const HandlerRun& run) {
   cell.engine().report(protocol::LogLevel::error,
                        cell.describe() + ": " + *run.misfit +
                            (is_kept ? "" : "; it is dropped, because the store has format 1"));
-  if (!is_kept) cell.engine().discard(cell, *run.message, {ErrorCode::worker_crashed, *run.misfit});
+  if (!is_kept) cell.engine().discard(cell.id(), *run.message, {ErrorCode::worker_crashed, *run.misfit});
 }
 
 void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
@@ -29,11 +29,11 @@ void refuse_sent(WorkerCell& cell, const HandlerRun& run) {
   const bool waits = has_other_version(cell, message);
   cell.durable()->refuse(run, waits);
   if (!waits) return;
-  cell.engine().raise(WorkerConcerns::message_waits, cell,
-                      {"messages_need_upgrade", false,
-                       "the sent message '" + message +
-                           "' waits for a node that can handle it, and holds back the later ones",
-                       "finish the upgrade; hubctl messages shows why this node cannot"});
+  cell.raise(WorkerConcerns::message_waits,
+             {"messages_need_upgrade", false,
+              "the sent message '" + message +
+                  "' waits for a node that can handle it, and holds back the later ones",
+              "finish the upgrade; hubctl messages shows why this node cannot"});
 }
 
 /// Some version of the class has set the reminder, so one without a handler always waits.
@@ -44,10 +44,9 @@ void refuse_reminder(WorkerCell& cell, const HandlerRun& run) {
   const bool waits = run.handler == nullptr || has_other_version(cell, message);
   cell.durable()->refuse(run, waits);
   if (!waits) return cell.engine().warn(cell.describe() + ": " + what + " has failed: " + *run.misfit);
-  cell.engine().raise(
-      WorkerConcerns::reminder_waits, cell,
-      {"reminders_need_upgrade", false, what + " waits for a node that can handle it: " + *run.misfit,
-       "finish the upgrade; if the message was removed on purpose, call forget_reminder in on_start"});
+  cell.raise(WorkerConcerns::reminder_waits,
+             {"reminders_need_upgrade", false, what + " waits for a node that can handle it: " + *run.misfit,
+              "finish the upgrade; if the message was removed on purpose, call forget_reminder in on_start"});
 }
 
 }  // namespace

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "core/base/mutation.hpp"
-#include "core/worker/worker_engine.hpp"
 
 namespace processhub::workflow {
 
@@ -100,7 +99,7 @@ void Execution::on_paused() {
 }
 
 bool Execution::awaits_recreation() const {
-  return cell_.engine().options().recreates_workflows && recorder_.has_ended_step();
+  return cell_.services().options().recreates_workflows && recorder_.has_ended_step();
 }
 
 bool Execution::take(std::uint32_t position, detail::StepReader& reader) {
@@ -170,7 +169,7 @@ void Execution::record(detail::StepRequest& request) {
   if (request.kind == StepKind::send) recorder_.end_step(position_, Bytes());
   if (request.kind == StepKind::now) recorder_.end_step(position_, encode(cell_.now()));
   if (request.kind == StepKind::random)
-    recorder_.end_step(position_, encode(cell_.engine().executor().random_bits()));
+    recorder_.end_step(position_, encode(cell_.services().executor().random_bits()));
 }
 
 void Execution::watch(detail::StepRequest& request) {
@@ -265,7 +264,7 @@ void Execution::on_thrown(std::uint32_t position, const std::string& what) {
     step.due.reset();
   });
   // After an operator's retry it has as many attempts again.
-  const auto& rules = cell_.engine().durable_limits().inbox;
+  const auto& rules = cell_.services().durable_limits().inbox;
   const auto in_round = failures % std::max(rules.attempts, 1U);
   if (in_round != 0) return postpone(position, rules.pause_after(in_round));
   stop_at(position, fmt::format("it has thrown {} times: {}", failures, what));

@@ -8,7 +8,6 @@
 #include "core/api/error_text.hpp"
 #include "core/api/trace_mark.hpp"
 #include "core/base/hash.hpp"
-#include "core/worker/worker_engine.hpp"
 
 namespace processhub::workflow {
 
@@ -21,7 +20,7 @@ std::string_view to_string(StepKind kind) {
 
 /// The record has the input and the output, and needs room for the rest.
 Result<Bytes> Recorder::storable(const Result<Bytes>& result) const {
-  const auto most = std::min<std::uint64_t>(kMaxSentBody, cell_.engine().durable_limits().max_state / 4);
+  const auto most = std::min<std::uint64_t>(kMaxSentBody, cell_.services().durable_limits().max_state / 4);
   const auto size = result ? result->size() : result.error().message.size() + result.error().reason.size();
   if (size > most)
     return {ErrorCode::invalid, fmt::format("it has {} bytes, and the limit is {}", size, most)};
@@ -29,16 +28,16 @@ Result<Bytes> Recorder::storable(const Result<Bytes>& result) const {
 }
 
 void Recorder::start(Bytes input) {
-  auto& engine = cell_.engine();
+  auto& services = cell_.services();
   journal_.status = WorkflowStatus::running;
-  journal_.version = engine.members().lowest_workflow_version(*cell_.worker_class());
-  const auto first_half = engine.executor().random_bits();
-  journal_.run = fmt::format("{:016x}{:016x}", first_half, engine.executor().random_bits());
+  journal_.version = services.members().lowest_workflow_version(*cell_.worker_class());
+  const auto first_half = services.executor().random_bits();
+  journal_.run = fmt::format("{:016x}{:016x}", first_half, services.executor().random_bits());
   journal_.started = now();
   journal_.ended = {};
   journal_.input = {std::move(input)};
   auto trace = without_mark(present_trace());
-  if (!trace && engine.options().spans) trace = engine.options().spans->start_trace();
+  if (!trace && services.options().spans) trace = services.options().spans->start_trace();
   if (!is_sampled(trace)) return;
   journal_.traceparent = trace.str();
   journal_.tracestate = trace.state();
@@ -85,11 +84,11 @@ Trace Recorder::trace_of(std::uint32_t position) const {
 
 void Recorder::export_span(std::uint32_t position, std::string name, WallTime began,
                            const std::optional<StoredError>& error) const {
-  const auto& spans = cell_.engine().options().spans;
+  const auto& spans = cell_.services().options().spans;
   const auto trace = trace_of(position);
   if (!spans || !trace) return;
   const auto parent = position == 0 ? Trace::parse(journal_.traceparent).value().span : trace_of(0).span;
-  const auto end = cell_.engine().executor().now();
+  const auto end = cell_.services().executor().now();
   spans->record({trace, parent, Span::Kind::internal, std::move(name),
                  end - std::max(now() - began, Duration()), end, cell_.id(),
                  error ? std::string(to_string(error->code)) : std::string()});

@@ -6,7 +6,6 @@
 #include "core/api/idempotency.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/api/system_messages.hpp"
-#include "core/worker/worker_engine.hpp"
 #include "core/workflow/workflow_worker.hpp"
 
 namespace processhub::workflow {
@@ -112,7 +111,7 @@ Result<void> WorkflowWorker::accept_input(Bytes input) {
 Result<void> WorkflowWorker::add_waiter(Delivery& delivery) {
   auto& run = handler_run();
   if (run.way != Way::call && !run.reply_to) return {};
-  const auto now = cell().engine().executor().now();
+  const auto now = cell().services().executor().now();
   std::erase_if(callers_, [now](const Caller& one) {
     const bool is_gone = one.deadline != Time() && one.deadline <= now;
     if (is_gone) one.reply->finish({ErrorCode::timeout, "the workflow has not ended in time"});

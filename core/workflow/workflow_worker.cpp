@@ -5,7 +5,6 @@
 
 #include "core/api/system_messages.hpp"
 #include "core/base/mutation.hpp"
-#include "core/worker/worker_engine.hpp"
 
 namespace processhub::workflow {
 
@@ -85,7 +84,7 @@ void WorkflowWorker::block(Execution::Obstacle obstacle) {
   execution_.reset();
   auto why = storable_text(obstacle.why);
   if (!journal_.block || journal_.block->why != why)
-    cell().engine().warn("the workflow '" + ctx().id() + "' is blocked: " + why);
+    cell().services().warn("the workflow '" + ctx().id() + "' is blocked: " + why);
   journal_.status = WorkflowStatus::blocked;
   journal_.step = std::move(obstacle.step);
   journal_.block = {std::move(why),
@@ -109,7 +108,8 @@ void WorkflowWorker::start_runs() {
     const TraceScope scope(recorder_->trace_of(position));
     auto operation = ctx().blocking(attempt);
     if (operation.ready()) {  // the pool is full
-      execution_->postpone(position, 200ms + Duration(cell().engine().executor().random_bits() % 1'000'000));
+      execution_->postpone(position,
+                           200ms + Duration(cell().services().executor().random_bits() % 1'000'000));
       continue;
     }
     execution_->on_started(position);
