@@ -21,4 +21,15 @@ TEST_CASE("error text: a program without reasons reads the message unchanged, or
   CHECK(error_from_text(ErrorCode::timeout, "x:\x1f y", false).reason.empty());
 }
 
+TEST_CASE("error text: the final error of a workflow keeps its class") {
+  for (const auto& [error, expected] :
+       {std::pair(Error{ErrorCode::worker_crashed, "secret"}, ErrorClass::of_exception),
+        {{ErrorCode::stopped, "child 'c' failed: secret"}, ErrorClass::of_exception},
+        {{ErrorCode::timeout, "late"}, ErrorClass::of_delivery},
+        {Error::of("closed", "the till crashed: sorry", ErrorCode::system), ErrorClass::for_caller}}) {
+    CHECK(classify(error) == expected);
+    CHECK(classify(as_final(as_final(error))) == expected);
+  }
+}
+
 }  // namespace error_text_test
