@@ -77,6 +77,8 @@ class Counter : public ph::Worker {
     kInline ? h.template on<&Counter::add>(ph::run_inline) : h.template on<&Counter::add>();
   }
 
+  Total& state() { return total_; }
+
  private:
   Total add(const Add& add) {
     total_.value += add.by;
@@ -92,10 +94,12 @@ auto good(R result) {
   std::exit(1);
 }
 
-ph::Hub start(const std::string& name, double weight, const std::string& key_file = {}) {
+ph::Hub start(const std::string& name, double weight, const std::string& key_file = {},
+              const std::string& store = {}) {
   ph::HubConfig config{.hub_id = "costs", .name = name, .listen = "tcp://127.0.0.1:0", .weight = weight};
   config.security.secret_key_file = key_file;
   if (!key_file.empty()) config.pool_threads = 2;  // each idle thread spins
+  config.store = store;
   config.log_level = "warn";
   // Slow under valgrind, and it must not be taken for dead.
   config.suspect_after = config.stall_limit = config.probe_timeout = std::chrono::minutes(1);
@@ -109,6 +113,11 @@ ph::Hub start(const std::string& name, double weight, const std::string& key_fil
 
 void call_one_by_one(ph::Hub& hub, int count) {
   for (int i = 0; i < count; ++i) good(hub.call<Total>("c", Add{}).get());
+}
+
+void call_with_keys(ph::Hub& hub, int count) {
+  for (int i = 0; i < count; ++i)
+    good(hub.call<Total>("c", Add{}, {.idempotency_key = std::to_string(i)}).get());
 }
 
 constexpr int kInFlight = 100;
@@ -185,25 +194,28 @@ void read_sections(ph::Hub& /*hub*/, int count) {
 
 int main(int argc, char** argv) {
   const std::map<std::string_view, std::function<void(ph::Hub&, int)>> modes = {
-      {"call", call_one_by_one},    {"calls", call_many_at_once}, {"cast", cast},
-      {"client", call_as_a_client}, {"start", start_children},    {"section", read_sections},
-      {"spread", call_many_workers}};
+      {"call", call_one_by_one},     {"calls", call_many_at_once}, {"cast", cast},
+      {"client", call_as_a_client},  {"start", start_children},    {"section", read_sections},
+      {"spread", call_many_workers}, {"keyed", call_with_keys}};
   const std::string_view mode = argc == 4 ? argv[2] : "";
   if (!modes.contains(mode))
-    return std::fputs("call_costs local|remote call|calls|spread|cast|client|start|section COUNT\n", stderr),
+    return std::fputs("call_costs local|remote call|calls|spread|keyed|cast|client|start|section COUNT\n",
+                      stderr),
            2;
-  std::optional<ph::TemporaryDirectory> keys;
-  const auto key_file = mode == "spread" ? write_keys(keys.emplace()) : std::filesystem::path();
-  auto owner = start("owner", 1, key_file);
-  auto other = start("other", 0, key_file);  // children run there only if it is alone
+  std::optional<ph::TemporaryDirectory> folder;
+  const auto key_file = mode == "spread" ? write_keys(folder.emplace()) : std::filesystem::path();
+  const auto store = mode == "keyed" ? "sqlite:" + (folder.emplace() / "db") : "";
+  auto owner = start("owner", 1, key_file, store);
+  auto other = start("other", 0, key_file, store);  // children run there only if it is alone
   if (const auto met = other.join(owner.endpoint()).get(); !met)
     return std::fprintf(stderr, "%s\n", met.error().c_str()), 1;
-  keys.reset();  // _Exit runs no destructors
-  good(owner.ensure_child({.id = "c", .type = "counter"}).get());
+  if (store.empty()) folder.reset();
+  good(owner.ensure_child({.id = "c", .type = "counter", .durable = !store.empty()}).get());
   auto& hub = std::string_view(argv[1]) == "local" ? owner : other;
   good(hub.call<Total>("c", Add{0}).get());
   modes.at(mode)(hub, std::atoi(argv[3]));
   std::printf("%llu\n", static_cast<unsigned long long>(allocations.load()));
   std::fflush(stdout);
-  std::_Exit(0);  // a node that ends is dialled again by the others, for as long as they take to end
+  folder.reset();  // _Exit runs no destructors
+  std::_Exit(0);   // a node that ends is dialled again by the others, for as long as they take to end
 }
