@@ -324,6 +324,10 @@ bool Supervisor::over_intensity(LocalChild& child) {
 }
 
 void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
+  // A transaction can also fail without an exception, by awaiting after finish(). A worker that has not taken
+  // the passive role yet has crashed as the active one.
+  if (!down.undone && (down.has_thrown || !down.in_retry))
+    events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   end_demotion(child);
   if (down.undone) {
     ++child.restarts;
@@ -331,8 +335,6 @@ void Supervisor::on_crash(LocalChild& child, const event::WorkerDown& down) {
     return launch(child, StartReason::restart);
   }
   if (!down.is_bystander) ++ctx_.stats.worker_crashes;
-  // A transaction can also fail without an exception, by awaiting after finish().
-  if (down.has_thrown || !down.in_retry) events_.on_crashed(child, down.exit != WorkerExit::start_failed);
   const auto& id = child.spec->spec.id;
   if (child.spec->spec.kind->restart == Restart::temporary) {
     ctx_.note(LogPart::children, LogLevel::warn, "crashed and is temporary: removed (" + down.why + ")", id);
