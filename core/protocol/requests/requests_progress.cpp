@@ -55,8 +55,8 @@ void Requests::on_starting_changed(Op& op, std::size_t item, const Child& child)
   const auto runs = [this](const Entry& e) {
     return e.state == InstanceState::running && membership_.is_up(e.node);
   };
+  if (child.spec && durables_.is_withdrawing(child.uid)) return;
   if (const auto failure = op.start.failures.find(item); failure != op.start.failures.end()) {
-    if (child.spec && durables_.is_withdrawing(child.uid)) return;
     if (!child.spec || child.value->failed)
       return op.item_done(item, Error{ErrorCode::start_failed, failure->second});
     if (!durables_.on() && child.value->version == 0) return;  // another node is withdrawing it

@@ -173,6 +173,12 @@ std::optional<Finding> audit_full_stop(const History& history, const std::vector
     for (const auto& action : history.actions)
       if (action.step->is("metadata") && action.worker == static_cast<int>(worker) && !action.has_succeeded())
         is.metadata = was.metadata;
+    // Store outage: if all nodes die before an unconfirmed stop has reached the store, the child runs again.
+    const auto is_unconfirmed_stop = [&](const Action& stop) {
+      return stop.step->is("stop") && stop.worker == static_cast<int>(worker) && stop.error &&
+             stop.error->code == ErrorCode::node_down;
+    };
+    if (!was.exists && std::ranges::any_of(history.actions, is_unconfirmed_stop)) continue;
     const auto stored = [](const Remainder& left) {
       return std::tie(left.child, left.segments, left.table, left.view, left.metadata);
     };
