@@ -8,7 +8,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/store/snapshots.hpp"
 #include "core/store/store.hpp"
 
 namespace processhub::store {

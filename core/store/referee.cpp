@@ -1,8 +1,6 @@
 #include "core/store/referee.hpp"
 
 #include <algorithm>
-#include <tuple>
-#include <utility>
 
 #include "core/base/check.hpp"
 

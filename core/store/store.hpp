@@ -198,9 +198,13 @@ inline void stamp(Request& request, std::uint64_t batch) {
       request);
 }
 
-inline bool is_about_notes(const Request& request) {
-  return std::holds_alternative<ReadNotes>(request) || std::holds_alternative<PutNote>(request);
+template <class R, class... Kinds>
+concept IsOneOf = (std::is_same_v<R, Kinds> || ...);
+template <class... Kinds>
+bool is_one_of(const Request& request) {
+  return (std::holds_alternative<Kinds>(request) || ...);
 }
+inline bool is_about_notes(const Request& request) { return is_one_of<ReadNotes, PutNote>(request); }
 
 /// From a backend to the queue: another session has locked the row. Later writes of the batch for the same
 /// child are not carried out either.

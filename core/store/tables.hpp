@@ -47,6 +47,16 @@ struct DueMessage {
   auto operator<=>(const DueMessage&) const = default;
 };
 
+/// A message from a row of either database. `text` and `number` read the column at an index; 4 is the body.
+Message message_of_columns(const auto& text, const auto& number, Bytes body) {
+  Message message{text(0), number(1), text(2), text(3), std::move(body), number(5), number(6)};
+  message.attempts = static_cast<std::uint32_t>(number(7));
+  message.retry_at = number(8);
+  message.error = text(9);
+  message.origin = text(10);
+  return message;
+}
+
 /// Collects a page of messages or entries.
 class PageLimit {
  public:

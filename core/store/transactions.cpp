@@ -164,10 +164,8 @@ ReadEntries::Answer Transactions::on(const ReadEntries& read) {
   if (by.is_entity() ? !held_row(by) : !child || child->generation != by.generation)
     return {.outcome = Outcome::outdated};
   PageLimit page(kEntriesPage);
-  ReadEntries::Answer answer;
-  answer.entries = tables_.entries({tables_.entry_set_of(by.id, by.is_entity()), read.table, read.key}, page);
-  answer.more = page.more();
-  return answer;
+  const auto set = tables_.entry_set_of(by.id, by.is_entity());
+  return {.entries = tables_.entries({set, read.table, read.key}, page), .more = page.more()};
 }
 
 ListEntries::Answer Transactions::on(const ListEntries& list) {
@@ -228,10 +226,8 @@ DeliverDue::Answer Transactions::on(const DeliverDue& deliver) {
 
 ReadInbox::Answer Transactions::on(const ReadInbox& read) {
   PageLimit page(kInboxPage);
-  ReadInbox::Answer answer{.now = now_};
-  answer.messages = tables_.messages(Box::waiting, read.id, 0, true, page);
-  answer.more = page.more();
-  return answer;
+  return {
+      .messages = tables_.messages(Box::waiting, read.id, 0, true, page), .more = page.more(), .now = now_};
 }
 
 Send::Answer Transactions::on(const Send& send) {

@@ -54,9 +54,7 @@ class Transactions {
   ListViews::Answer page_of_views(const Read& read) {
     if (!has_format_3()) return {};
     PageLimit page(read.most);
-    ListViews::Answer answer{.views = tables_.views(read, page)};
-    answer.more = page.more();
-    return answer;
+    return {.views = tables_.views(read, page), .more = page.more()};
   }
 
   void expire_leases(const std::vector<NodeId>& vouched);

@@ -15,9 +15,7 @@ ReadKeys::Answer Transactions::on(const ReadKeys& read) {
 ListKeys::Answer Transactions::on(const ListKeys& list) {
   if (!has_format_3()) return {};
   PageLimit page(list.most);
-  ListKeys::Answer answer{.keys = tables_.keys(list.after, page)};
-  answer.more = page.more();
-  return answer;
+  return {.keys = tables_.keys(list.after, page), .more = page.more()};
 }
 
 KeyUse Transactions::check_key(const Message& message) {

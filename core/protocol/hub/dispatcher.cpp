@@ -21,6 +21,42 @@ void restart_entity(Parts& hub, const event::RestartChild& e) {
                         });
 }
 
+using store::IsOneOf;
+
+/// Gives an answer of the store to the part that has asked for it.
+template <class R>
+void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
+  if constexpr (IsOneOf<R, store::Look, store::Claim, store::Erase, store::Edit, store::Renew>) {
+    hub.durables.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::KeepLease, store::ReadRevision>) {
+    hub.activations.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays,
+                               store::DeliverDue>) {
+    hub.store_poll.on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Expire>) {
+    hub.store_poll.expiry().on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Purge>) {
+    hub.store_poll.on_purged(answer);
+  } else if constexpr (IsOneOf<R, store::Read>) {
+    hub.followers.on_read(request, answer);
+  } else if constexpr (IsOneOf<R, store::ReadNotes>) {
+    hub.quarantine.on_read(answer.notes);
+  } else if constexpr (IsOneOf<R, store::PutNote>) {
+    hub.quorum.on_stored(request, answer);
+  } else if constexpr (IsOneOf<R, store::Query>) {
+    hub.calls.queries().on(request, answer);
+  } else if constexpr (IsOneOf<R, store::Release>) {
+    if (answer.has_messages) hub.calls.ring(request.by.id);
+  } else if constexpr (IsOneOf<R, store::Send>) {
+    hub.calls.on_stored(request, answer);
+    if (answer.outcome != store::Outcome::done) return;
+    if (request.message->delay == 0 || hub.durables.format() < 3) hub.calls.ring(request.message->receiver);
+    hub.store_poll.delayed().on_stored(*request.message);
+  } else {
+    PH_CHECK((IsOneOf<R, store::KeepTombstone>));  // only workers and tools make the other requests
+  }
+}
+
 }  // namespace
 
 void Dispatcher::handle_now(Event& event) {
@@ -89,47 +125,6 @@ void Dispatcher::on(event::RestartChild& e) {
     return hub_.requests.on(std::move(e));
   hub_.restarts.add(child->uid, e.token, child->durable());
 }
-
-namespace {
-
-template <class R, class... Kinds>
-concept IsOneOf = (std::is_same_v<R, Kinds> || ...);
-
-/// Gives an answer of the store to the part that has asked for it.
-template <class R>
-void route_answer(Parts& hub, const R& request, store::AnswerTo<R>& answer) {
-  if constexpr (IsOneOf<R, store::Look, store::Claim, store::Erase, store::Edit, store::Renew>) {
-    hub.durables.on(request, answer);
-  } else if constexpr (IsOneOf<R, store::KeepLease, store::ReadRevision>) {
-    hub.activations.on(request, answer);
-  } else if constexpr (IsOneOf<R, store::FindReceivers, store::FindDue, store::MarkStrays,
-                               store::DeliverDue>) {
-    hub.store_poll.on(request, answer);
-  } else if constexpr (IsOneOf<R, store::Expire>) {
-    hub.store_poll.expiry().on(request, answer);
-  } else if constexpr (IsOneOf<R, store::Purge>) {
-    hub.store_poll.on_purged(answer);
-  } else if constexpr (IsOneOf<R, store::Read>) {
-    hub.followers.on_read(request, answer);
-  } else if constexpr (IsOneOf<R, store::ReadNotes>) {
-    hub.quarantine.on_read(answer.notes);
-  } else if constexpr (IsOneOf<R, store::PutNote>) {
-    hub.quorum.on_stored(request, answer);
-  } else if constexpr (IsOneOf<R, store::Query>) {
-    hub.calls.queries().on(request, answer);
-  } else if constexpr (IsOneOf<R, store::Release>) {
-    if (answer.has_messages) hub.calls.ring(request.by.id);
-  } else if constexpr (IsOneOf<R, store::Send>) {
-    hub.calls.on_stored(request, answer);
-    if (answer.outcome != store::Outcome::done) return;
-    if (request.message->delay == 0 || hub.durables.format() < 3) hub.calls.ring(request.message->receiver);
-    hub.store_poll.delayed().on_stored(*request.message);
-  } else {
-    PH_CHECK((IsOneOf<R, store::KeepTombstone>));  // only workers and tools make the other requests
-  }
-}
-
-}  // namespace
 
 void Dispatcher::on(event::StoreAnswered& e) {
   std::visit([&]<class R>(const R& request) { route_answer(hub_, request, store::answer_to<R>(e.answer)); },

@@ -66,7 +66,7 @@ template <class... All>
 struct KindList {
   using Lists = std::tuple<Placed<All>...>;
   template <class R>
-  static constexpr bool kHas = (std::is_same_v<R, All> || ...);
+  static constexpr bool kHas = IsOneOf<R, All...>;
 };
 using BatchedKinds =
     KindList<Commit, Postpone, Release, Activate, Send, ReadInbox, ReadEntries, ReadRevision, ReadKeys>;
@@ -403,28 +403,15 @@ void queue_batched(Connection& db, std::uint32_t format, const Tasks& tasks) {
 KeyRow key_in(const Rows& rows, int row, int column, std::string receiver, KeyName name) {
   const auto outcome = static_cast<ErrorCode>(rows.number(row, column + 1));
   const auto answer = rows.bytes(row, column + 2);
-  return {std::move(receiver),
-          false,
-          {std::move(name), rows.number(row, column), 0, outcome, answer ? *answer : Bytes()},
-          rows.number(row, column + 3)};
+  Key key{std::move(name), rows.number(row, column), 0, outcome, answer ? *answer : Bytes()};
+  return {std::move(receiver), false, std::move(key), rows.number(row, column + 3)};
 }
 
 Message message_in(const Rows& rows, int row, int column) {
   const auto text = [&](int at) { return std::string(rows.text(row, column + at)); };
   const auto number = [&](int at) { return rows.number(row, column + at); };
   const auto body = rows.bytes(row, column + 4);
-  return {text(0),
-          number(1),
-          text(2),
-          text(3),
-          body ? *body : Bytes(),
-          number(5),
-          number(6),
-          static_cast<std::uint32_t>(number(7)),
-          number(8),
-          text(9),
-          nullptr,
-          text(10)};
+  return message_of_columns(text, number, body ? *body : Bytes());
 }
 
 }  // namespace processhub::store

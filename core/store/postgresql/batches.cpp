@@ -1,22 +1,10 @@
 #include "core/store/postgresql/batches.hpp"
 
 #include <algorithm>
-#include <initializer_list>
-#include <utility>
 
 #include "core/store/row_text.hpp"
 
 namespace processhub::store {
-
-namespace {
-
-std::vector<std::string> taken(std::initializer_list<BinaryList*> lists) {
-  std::vector<std::string> values;
-  for (auto* list : lists) values.push_back(list->take());
-  return values;
-}
-
-}  // namespace
 
 PlainSaves::PlainSaves(const Tasks& batch) {
   const auto is_reset = [](const Task& task) { return std::holds_alternative<Reset>(*task.request); };
@@ -50,7 +38,8 @@ std::vector<std::string> PlainSaves::values() const {
     restarts.add(std::uint64_t{one.save->generation.restarts});
     revisions.add(one.save->revision);
   }
-  auto values = taken({&uids, &records, &epochs, &restarts, &revisions});
+  std::vector<std::string> values;
+  for (auto* list : {&uids, &records, &epochs, &restarts, &revisions}) values.push_back(list->take());
   const auto node = saves_.front().save->generation.node;
   values.emplace_back(node.name());
   values.push_back(binary_number(node.incarnation()));
@@ -60,19 +49,8 @@ std::vector<std::string> PlainSaves::values() const {
 void Cases::add(std::string_view kind, const Uid& uid, std::string_view id,
                 const std::shared_ptr<const Bytes>& text, const Generation& generation,
                 std::uint64_t revision) {
-  kinds_.add(kind);
-  uids_.add(uid.origin ? uid.str() : std::string());
-  ids_.add(id);
-  texts_.add(text);
-  epochs_.add(generation.epoch);
-  restarts_.add(std::uint64_t{generation.restarts});
-  nodes_.add(generation.node.name());
-  incarnations_.add(generation.node.incarnation());
-  revisions_.add(revision);
-}
-
-std::vector<std::string> Cases::take() {
-  return taken({&kinds_, &uids_, &ids_, &texts_, &epochs_, &restarts_, &nodes_, &incarnations_, &revisions_});
+  rows_.add(kind, uid.origin ? uid.str() : std::string(), id, text, generation.epoch, generation.restarts,
+            generation.node.name(), generation.node.incarnation(), revision);
 }
 
 }  // namespace processhub::store

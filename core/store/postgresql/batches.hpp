@@ -52,16 +52,15 @@ class Cases {
     add("reset", r.uid, is_text(r.id) ? r.id : std::string(), nullptr, {r.epoch, 0, {}}, partition_of(r.id));
   }
   /// Once.
-  std::vector<std::string> take();
+  std::vector<std::string> take() { return binary_values(rows_); }
 
  private:
   void add(std::string_view kind, const Uid& uid, std::string_view id,
            const std::shared_ptr<const Bytes>& text, const Generation& generation = {},
            std::uint64_t revision = 0);
 
-  BinaryList kinds_{BinaryList::text}, uids_{BinaryList::text}, ids_{BinaryList::text},
-      texts_{BinaryList::bytea}, epochs_{BinaryList::int8}, restarts_{BinaryList::int8},
-      nodes_{BinaryList::text}, incarnations_{BinaryList::int8}, revisions_{BinaryList::int8};
+  BinaryRows rows_{BinaryList::text, BinaryList::text, BinaryList::text, BinaryList::bytea, BinaryList::int8,
+                   BinaryList::int8, BinaryList::text, BinaryList::int8, BinaryList::int8};
 };
 
 }  // namespace processhub::store

@@ -62,19 +62,16 @@ WHERE a.datname = current_database() AND l.relation IN (to_regclass('processhub_
 ORDER BY pid LIMIT 3
 )";
 
-template <class R, class... Kinds>
-constexpr bool kIsOneOf = (std::is_same_v<R, Kinds> || ...);
-
 /// The uids and ids whose rows it writes.
 std::vector<std::string> written_by(const Request& request) {
   std::vector<std::string> names;
   std::visit(
       [&names]<class R>(const R& one) {
-        if constexpr (kIsOneOf<R, Commit, Activate, Release>) {
+        if constexpr (IsOneOf<R, Commit, Activate, Release>) {
           names.push_back(one.by.id);
           if (!one.by.is_entity()) names.push_back(one.by.uid.str());
         }
-        if constexpr (kIsOneOf<R, Claim, Erase, Reset, Postpone>) names.push_back(one.id);
+        if constexpr (IsOneOf<R, Claim, Erase, Reset, Postpone>) names.push_back(one.id);
         if constexpr (requires { one.uid; })
           if (one.uid) names.push_back(one.uid.str());
         if constexpr (requires { one.heir; }) names.push_back(one.heir.str());

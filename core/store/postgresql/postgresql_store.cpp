@@ -72,17 +72,13 @@ class PostgresqlReader final : public Reader {
   std::uint32_t format_ = 0;
 };
 
-template <class... Kinds>
-bool is_task_of(const Task& task) {
-  return (std::holds_alternative<Kinds>(*task.request) || ...);
-}
 bool is_judged(const Task& task) {
   if (const auto* erase = std::get_if<Erase>(task.request)) return !erase->only_if_unsaved;
   if (const auto* edit = std::get_if<Edit>(task.request)) return spec_version(*edit->spec) == 0;
-  return is_task_of<Claim, Save, Reset>(task);
+  return is_one_of<Claim, Save, Reset>(*task.request);
 }
 /// What it sends depends on what the server answers first.
-bool takes_steps(const Task& task) { return is_task_of<ReadNotes, PutNote, Import, Upgrade>(task); }
+bool takes_steps(const Task& task) { return is_one_of<ReadNotes, PutNote, Import, Upgrade>(*task.request); }
 
 Error refusal_for(const std::exception& e) {
   const bool away = dynamic_cast<const ServerAway*>(&e) != nullptr;
@@ -173,7 +169,7 @@ class PostgresqlBackend final : public Backend {
   bool must_read_format() const {
     return format_ < kLatestFormat && std::ranges::any_of(tasks_, [this](const Task& task) {
              return format_ < 2 ? needs_format_2(*task.request)
-                                : is_task_of<ListMessages, Resolve, Import>(task);
+                                : is_one_of<ListMessages, Resolve, Import>(*task.request);
            });
   }
 
@@ -249,8 +245,9 @@ class PostgresqlBackend final : public Backend {
         const auto& task = judged.at(said.number(row, 0) - 1);
         const auto outcome = static_cast<Outcome>(said.number(row, 1));
         const auto latest = outcome == Outcome::outdated ? said.generation(row, 2) : Generation();
-        *task.answer = is_task_of<Save, Reset>(task) ? Answer(Verdict{outcome, latest}) : Status{outcome};
-        if (is_task_of<Claim>(task))
+        *task.answer =
+            is_one_of<Save, Reset>(*task.request) ? Answer(Verdict{outcome, latest}) : Status{outcome};
+        if (is_one_of<Claim>(*task.request))
           *task.answer = Claim::Answer{outcome, latest, said.number(row, 6), said.bytes(row, 7)};
       }
       std::erase_if(tasks_, is_judged);

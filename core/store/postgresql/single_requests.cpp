@@ -1,11 +1,11 @@
 #include "core/store/postgresql/single_requests.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <string>
 #include <utility>
 
 #include "core/api/sending.hpp"
+#include "core/api/wall_clock.hpp"
 #include "core/base/check.hpp"
 #include "core/base/hex.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
@@ -27,11 +27,6 @@ std::string within_page(const std::string& column, const std::string& order) {
 }
 
 std::uint64_t part_or_first(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
-
-std::uint64_t wall_clock_of_node() {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
-}
 
 std::vector<std::string> ids_in(const Rows& rows) {
   std::vector<std::string> ids(static_cast<std::size_t>(rows.count()));
@@ -289,8 +284,8 @@ void single(const Statements<FindDue>& out, const FindDue& find) {
   constexpr const char* kSql = R"sql(
 SELECT id, due FROM processhub_entities WHERE due <= $1 AND (due, id) > ($2, $3) AND substr($4, part + 1, 1) = '1'
 ORDER BY due, id LIMIT $5)sql";
-  const auto values = binary_values(wall_clock_of_node() + kWakeAhead, find.after_due, find.after,
-                                    *find.partitions, find.most);
+  const auto values =
+      binary_values(wall_clock_us() + kWakeAhead, find.after_due, find.after, *find.partitions, find.most);
   out.add(kSql, values, [&find](const Rows& rows, auto& answer) {
     answer.ids = ids_in(rows);
     if (rows.count() != 0) answer.last_due = rows.number(rows.count() - 1, 1);
@@ -300,7 +295,7 @@ ORDER BY due, id LIMIT $5)sql";
 
 void single(const Statements<Purge>& out, const Purge& purge) {
   auto values = binary_values(purge.tombstone_age, purge.age, kPurgeSlice, kEntriesPage);
-  if (out.format >= 3) values.push_back(binary_number(wall_clock_of_node()));
+  if (out.format >= 3) values.push_back(binary_number(wall_clock_us()));
   out.db.always_await_standby();
   out.add("SELECT * FROM processhub_purge($1, $2, $3, $4 /*3 , $5 */)", values,
           [](const Rows& rows, auto& answer) {
@@ -325,7 +320,7 @@ void single(const Statements<Expire>& out, const Expire& expire) {
   if (out.format < 3) return;
   const auto& range = expire.range;
   out.add("SELECT * FROM processhub_expire($1, $2, $3, $4, $5)",
-          binary_values(range.low(), range.high(), range.most, expire.age, wall_clock_of_node()),
+          binary_values(range.low(), range.high(), range.most, expire.age, wall_clock_us()),
           [&range](const Rows& rows, auto& answer) {
             answer.next = next_range(range, rows);
             answer.cleared = rows.number(0, 2);
@@ -453,7 +448,7 @@ void queue_single(Connection& db, std::uint32_t format, const Task& task) {
 
 void TotalsReader::queue(Connection& db, std::uint32_t format, Look::Answer& answer) {
   constexpr std::uint64_t kRowsOfAPoll = 1'000;  // on average
-  auto values = binary_values(kMostCounted, wall_clock_of_node(), kWakeAhead);
+  auto values = binary_values(kMostCounted, wall_clock_us(), kWakeAhead);
   if (format >= 3) values.push_back(binary_number(affordable_rows_ += kRowsOfAPoll));
   db.queue(format >= 3 ? kTotalsOfFormat3 : kTotalsOfFormat2, values, [this, &answer](const Rows& rows) {
     if (!rows.text(0, 2).empty()) {

@@ -21,11 +21,6 @@ const std::string* id_of_activation(const Request& request) {
       request);
 }
 
-template <class... Kinds>
-bool is_one_of(const Request& request) {
-  return (std::holds_alternative<Kinds>(request) || ...);
-}
-
 bool changes_feed(const Request& request) {
   return is_one_of<Claim, Erase, Edit, Reset, Renew, Import>(request);
 }

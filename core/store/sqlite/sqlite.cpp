@@ -27,8 +27,7 @@ void Sqlite::run(const char* sql) {
 }
 
 std::int64_t Sqlite::number(const char* sql) {
-  Statement statement(*this, sql);
-  return statement.step() ? static_cast<std::int64_t>(statement.number(0)) : 0;
+  return static_cast<std::int64_t>(Statement(*this, sql).only_number());
 }
 
 Statement::Statement(Sqlite& db, const char* sql) : db_(db) {

@@ -6,6 +6,7 @@
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -62,17 +63,19 @@ class Statement {
     while (step()) {
     }
   }
-  /// Whether there is a row.
-  bool exists() {
-    const bool found = step();
+  /// What `read` makes of the first row, if there is one.
+  auto first(auto read) {
+    auto found = step() ? std::optional(read(*this)) : std::nullopt;
     reset();
     return found;
   }
+  /// Whether there is a row.
+  bool exists() {
+    return first([](const Statement&) { return true; }).has_value();
+  }
   /// The first column of the first row; 0 if there is none.
   std::uint64_t only_number() {
-    const auto value = step() ? number(0) : 0;
-    reset();
-    return value;
+    return first([](const Statement& row) { return row.number(0); }).value_or(0);
   }
   std::uint64_t number(int column) const {
     return static_cast<std::uint64_t>(sqlite3_column_int64(statement_.get(), column));

@@ -10,14 +10,9 @@ namespace {
 #define PH_SELECT_KEYS "SELECT receiver, kind, caller, key, request_hash, outcome, answer, expires FROM keys "
 
 KeyRow key_in(const Statement& row) {
-  return {std::string(row.text(0)),
-          row.number(1) != 0,
-          {{std::string(row.text(2)), Bytes(row.text(3))},
-           row.number(4),
-           0,
-           static_cast<ErrorCode>(row.number(5)),
-           Bytes(row.text(6))},
-          row.number(7)};
+  KeyName name{std::string(row.text(2)), Bytes(row.text(3))};
+  Key key{std::move(name), row.number(4), 0, static_cast<ErrorCode>(row.number(5)), Bytes(row.text(6))};
+  return {std::string(row.text(0)), row.number(1) != 0, std::move(key), row.number(7)};
 }
 
 std::vector<View> views_in(Statement& row, PageLimit& page) {
@@ -44,11 +39,9 @@ std::string sql_of(const FindViews::Condition& condition, int parameter) {
 }  // namespace
 
 std::optional<KeyRow> SqliteTables::key(const std::string& receiver, bool of_send, const KeyName& name) {
-  auto& row = sql(PH_SELECT_KEYS "WHERE part = ? AND receiver = ? AND kind = ? AND caller = ? AND key = ?",
-                  part(receiver), receiver, flag(of_send), name.caller, Blob{name.key});
-  auto found = row.step() ? std::optional(key_in(row)) : std::nullopt;
-  row.reset();
-  return found;
+  return sql(PH_SELECT_KEYS "WHERE part = ? AND receiver = ? AND kind = ? AND caller = ? AND key = ?",
+             part(receiver), receiver, flag(of_send), name.caller, Blob{name.key})
+      .first([](const Statement& row) { return key_in(row); });
 }
 
 void SqliteTables::put_key(const std::string& receiver, bool of_send, const Key& key, std::uint64_t expires) {

@@ -1,21 +1,15 @@
 #include "core/store/sqlite/sqlite_rules.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <map>
 
+#include "core/api/wall_clock.hpp"
 #include "core/store/sqlite/schema.hpp"
 #include "core/store/sqlite/store_file.hpp"
 
 namespace processhub::store {
 
 namespace {
-
-std::uint64_t calendar() {
-  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(
-                                        std::chrono::system_clock::now().time_since_epoch())
-                                        .count());
-}
 
 std::shared_ptr<const Bytes> bytes_of(std::string_view text) { return std::make_shared<const Bytes>(text); }
 
@@ -39,7 +33,7 @@ void SqliteRules::begin() {
   const auto format = db_.number("PRAGMA user_version");
   refuse_later_format(format);
   format_ = static_cast<std::uint32_t>(format);
-  now_ = calendar();
+  now_ = wall_clock_us();
   last_change_ = sql("SELECT max(changed) FROM children").only_number();
 }
 
@@ -60,7 +54,7 @@ void SqliteRules::upgrade() {
   reset_statements();  // no table can be dropped while a statement is reading
   raise_format(db_, format_, kLatestFormat);
   format_ = kLatestFormat;
-  now_ = calendar();  // a large store takes longer than a lease lasts
+  now_ = wall_clock_us();  // a large store takes longer than a lease lasts
 }
 
 std::optional<ChildRow> SqliteRules::child(const Uid& uid) {
@@ -163,9 +157,7 @@ std::optional<Tables::ChildHead> SqliteRules::child_head(const Uid& uid) {
   auto& row =
       sql("SELECT revision, epoch, restarts, node, incarnation FROM children WHERE uid = ? AND erased = 0",
           uid_texts_.of(uid));
-  auto head = row.step() ? std::optional(ChildHead{generation_in(row, 1), row.number(0)}) : std::nullopt;
-  row.reset();
-  return head;
+  return row.first([](const Statement& head) { return ChildHead{generation_in(head, 1), head.number(0)}; });
 }
 
 void SqliteRules::save_child(const Uid& uid, std::uint64_t revision,

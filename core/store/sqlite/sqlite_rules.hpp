@@ -13,7 +13,7 @@ namespace processhub::store {
 
 class SqliteRules final : public SqliteTables {
  public:
-  explicit SqliteRules(Sqlite& db) : SqliteTables(db), db_(db) {}
+  using SqliteTables::SqliteTables;
 
   /// First in each transaction. Throws for a later format: another node may have changed the file.
   void begin();
@@ -43,7 +43,6 @@ class SqliteRules final : public SqliteTables {
   Notes notes(const std::string& prefix) override;
   void put_note(const std::string& name, const std::string& value) override;
 
-  Sqlite& db_;
   std::uint32_t format_ = 1;
   std::uint64_t now_ = 0;     ///< of this transaction
   std::uint64_t behind_ = 0;  ///< how far this clock is behind the times in the table of nodes

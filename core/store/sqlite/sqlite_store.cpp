@@ -43,9 +43,7 @@ bool may_lie_in_request(const std::exception& e) {
   return code == SQLITE_TOOBIG || code == SQLITE_CONSTRAINT || code == SQLITE_CORRUPT;
 }
 
-bool has_upgrade(const std::vector<Request>& batch) {
-  return std::ranges::any_of(batch, [](const Request& one) { return std::holds_alternative<Upgrade>(one); });
-}
+bool has_upgrade(const std::vector<Request>& batch) { return std::ranges::any_of(batch, is_one_of<Upgrade>); }
 
 /// A reader of a write-ahead log holds up no writer, and needs no lock.
 class SqliteSnapshot final : public Snapshot {

@@ -43,18 +43,8 @@ EntityRow entity_in(const Statement& row, bool with_record) {
 }
 
 Message message_in(const Statement& row) {
-  return {std::string(row.text(0)),
-          row.number(1),
-          std::string(row.text(2)),
-          std::string(row.text(3)),
-          Bytes(row.text(4)),
-          row.number(5),
-          row.number(6),
-          static_cast<std::uint32_t>(row.number(7)),
-          row.number(8),
-          std::string(row.text(9)),
-          nullptr,
-          std::string(row.text(10))};
+  return message_of_columns([&](int at) { return std::string(row.text(at)); },
+                            [&](int at) { return row.number(at); }, Bytes(row.text(4)));
 }
 
 }  // namespace
@@ -115,9 +105,7 @@ std::optional<EntityRow> SqliteTables::entity(const std::string& id, bool with_r
   auto& row = sql(with_record ? "SELECT " PH_ENTITY_COLUMNS ", record FROM entities WHERE id = ?"
                               : "SELECT " PH_ENTITY_COLUMNS " FROM entities WHERE id = ?",
                   id);
-  auto found = row.step() ? std::optional(entity_in(row, with_record)) : std::nullopt;
-  row.reset();
-  return found;
+  return row.first([&](const Statement& found) { return entity_in(found, with_record); });
 }
 
 void SqliteTables::put_entity(const EntityRow& row) {
@@ -206,10 +194,9 @@ bool SqliteTables::has_message(const std::string& receiver, const TakenMessage& 
 }
 
 std::optional<Message> SqliteTables::find_message(Box box, const std::string& tag) {
-  auto& row = sql(PH_SELECT_MESSAGES(box, " WHERE tag = ?"), tag);
-  auto found = row.step() ? std::optional(message_in(row)) : std::nullopt;
-  row.reset();
-  return found;
+  return sql(PH_SELECT_MESSAGES(box, " WHERE tag = ?"), tag).first([](const Statement& row) {
+    return message_in(row);
+  });
 }
 
 void SqliteTables::put_message(Box box, const Message& m) {
@@ -248,10 +235,9 @@ std::optional<Tables::Place> SqliteTables::next_receiver(const Place& after, boo
                   : sql("SELECT part, receiver FROM messages WHERE (part, receiver, number) > (?, ?, ?) "
                         "ORDER BY part, receiver, number LIMIT 1",
                         std::uint64_t{after.first}, after.second, kLastNumber);
-  std::optional<Place> found;
-  if (row.step()) found.emplace(static_cast<std::uint32_t>(row.number(0)), row.text(1));
-  row.reset();
-  return found;
+  return row.first([](const Statement& found) {
+    return Place(static_cast<std::uint32_t>(found.number(0)), found.text(1));
+  });
 }
 
 /// In format 2, the span of the numbers settles most cases without counting.
@@ -276,10 +262,8 @@ std::pair<std::uint64_t, std::uint64_t> SqliteTables::count_messages(Box box) {
             sql(PH_ON_BOX(box, "SELECT sent FROM ", " ORDER BY rowid LIMIT 1")).only_number()};
   auto& row = sql(PH_ON_BOX(box, "SELECT count(*), min(sent) FROM (SELECT sent FROM ", " LIMIT ?)"),
                   std::uint64_t{kMostCounted});
-  row.step();
-  const std::pair counted(row.number(0), row.number(1));
-  row.reset();
-  return counted;
+  return row.first([](const Statement& found) { return std::pair(found.number(0), found.number(1)); })
+      .value();
 }
 
 std::vector<DueMessage> SqliteTables::due_messages(const std::string& partitions, std::uint64_t until,
@@ -365,10 +349,9 @@ std::optional<EntrySet> SqliteTables::next_entry_set(std::uint64_t from) {
       sql("SELECT number, owner, of_entity FROM entry_sets WHERE number >= ? AND +owner IS NOT NULL "
           "ORDER BY number LIMIT 1",
           from);
-  std::optional<EntrySet> found;
-  if (row.step()) found = {row.number(0), std::string(row.text(1)), row.number(2) != 0};
-  row.reset();
-  return found;
+  return row.first([](const Statement& set) {
+    return EntrySet{set.number(0), std::string(set.text(1)), set.number(2) != 0};
+  });
 }
 
 void SqliteTables::add_entry_set(const EntrySet& set) {

@@ -84,6 +84,8 @@ class SqliteTables : public Tables {
     return statements_.try_emplace(text, db_, text).first->second.with(args...);
   }
 
+  Sqlite& db_;
+
  private:
   using Counters = std::array<std::uint64_t, kCounters>;
   /// As it was read, and as it is now.
@@ -92,7 +94,6 @@ class SqliteTables : public Tables {
 
   static std::uint64_t part(const std::string& id) { return id.empty() ? 0 : partition_of(id); }
 
-  Sqlite& db_;
   std::map<const char*, Statement> statements_{};
   Cached<Counters> counters_{};
   Cached<Leases> leases_{};
