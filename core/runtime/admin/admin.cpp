@@ -3,11 +3,11 @@
 #include <algorithm>
 #include <chrono>
 #include <exception>
-#include <map>
 #include <memory>
 #include <utility>
 
 #include "core/api/system_messages.hpp"
+#include "core/api/wall_clock.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"
@@ -39,23 +39,15 @@ void lookup(AdminAsked& r) {
   r.ok(r.with_spec(*child));
 }
 
-/// An incarnation is the time at which its node started, in microseconds.
-std::chrono::milliseconds uptime_of(NodeId node) {
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  const auto up = now - std::chrono::microseconds(node.incarnation());
-  return std::max(std::chrono::duration_cast<std::chrono::milliseconds>(up), std::chrono::milliseconds(0));
-}
-
 void status(AdminAsked& r) {
   r.args.done();
   const auto status = r.hub.status();
   auto out = to_json(status);
   out["version"] = PROCESSHUB_VERSION;
-  out["uptime_ms"] = uptime_of(status.node).count();
-  out["time_us"] = std::chrono::duration_cast<std::chrono::microseconds>(
-                       std::chrono::system_clock::now().time_since_epoch())
-                       .count();
+  const auto now = wall_clock_us();
+  // An incarnation is the time at which its node started, in microseconds.
+  out["uptime_ms"] = (now - std::min(now, status.node.incarnation())) / 1'000;
+  out["time_us"] = now;
   out["members"] = r.hub.nodes(true, false).size();
   r.ok(out);
 }
@@ -267,12 +259,6 @@ void records(AdminAsked& r) {
   read_records(r.hub, after, most, r.answer);
 }
 
-void stored_record(AdminAsked& r) {
-  const auto id = r.args.text("id");
-  r.args.done();
-  describe_record(r.hub.store(), id, r.answer);
-}
-
 Json records_of(AdminArgs& args) {
   auto children = args.take("children");
   args.done();
@@ -286,12 +272,6 @@ void import(AdminAsked& r) { import_records(r.hub.store(), records_of(r.args), r
 void check_import(AdminAsked& r) {
   const bool lenient = r.args.flag_or("unknown_fields", false);
   r.ok(first_mistake(r.hub, records_of(r.args), lenient));
-}
-
-void reset(AdminAsked& r) {
-  const auto id = r.args.text("id");
-  r.args.done();
-  reset_record(r.hub.store(), id, r.answer);
 }
 
 struct Verb {
@@ -330,10 +310,10 @@ constexpr Verb kWrittenVerbs[] = {{"nodes", nodes, Deed::look_around},
                                   {"inspect-state", insight::inspect_state, Deed::look_inside},
                                   {"lock", lock},
                                   {"records", records, Deed::look_inside},
-                                  {"stored", stored_record, Deed::look},
+                                  {"stored", stored::describe_record, Deed::look},
                                   {"import", import},
                                   {"check-import", check_import, Deed::look_inside},
-                                  {"reset", reset},
+                                  {"reset", stored::reset_record},
                                   {"entities", stored::entities, Deed::look},
                                   {"messages", stored::messages, Deed::look_around},
                                   {"resolve-message", stored::resolve_message},
@@ -404,10 +384,6 @@ AdminResult too_long_answer(std::string_view verb) {
 
 void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
                   std::function<void(AdminResult)> answer) {
-  const auto refuse = [&](const std::string& why) {
-    const Error error{ErrorCode::invalid, why};
-    answer(error_reply(error));
-  };
   if (!query.who) return answer(error_reply({ErrorCode::refused, "the sender is not identified"}));
   try {
     static const protocol::Report kNone{};
@@ -420,7 +396,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
     hub.staged_import().expire(boot_now());
     if (const auto no = refusal(*query.who, asked)) {
       hub.note_refused(*query.who, *no);
-      return answer({static_cast<std::uint8_t>(no->code), bytes_of(to_json(*no))});
+      return answer(error_reply(*no));
     }
     if (const Error late{ErrorCode::timeout, "the request arrived after its deadline; nothing was done"};
         is_change(asked.deed) && boot_now() > query.deadline)
@@ -439,7 +415,7 @@ void handle_admin(AdminHub& hub, const protocol::effect::AdminQuery& query,
                        query.entity_types};
     known.run(request);
   } catch (const std::exception& e) {  // BadRequest, or strings in the registry that are no JSON
-    refuse(e.what());
+    answer(error_reply({ErrorCode::invalid, e.what()}));
   }
 }
 

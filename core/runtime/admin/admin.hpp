@@ -128,7 +128,6 @@
 #include <chrono>
 #include <cstdint>
 #include <functional>
-#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -136,7 +135,6 @@
 #include "core/api/entity_declarations.hpp"
 #include "core/api/hub_port.hpp"
 #include "core/protocol/effect.hpp"
-#include "core/protocol/event.hpp"
 #include "core/protocol/report.hpp"
 #include "core/runtime/admin/admin_rights.hpp"
 #include "core/runtime/admin/staged_import.hpp"

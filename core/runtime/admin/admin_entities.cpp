@@ -1,6 +1,5 @@
 // The verbs for what a store keeps from format 2 on: entities and sent messages. And those for the format
 // itself.
-#include <algorithm>
 #include <atomic>
 #include <memory>
 #include <utility>
@@ -48,35 +47,34 @@ struct MessagesShown {
 /// A page never names a receiver that is out of reach, not even as the position of the next page.
 void list_messages(const AdminHub& hub, const store::ListMessages& list, const Rights& rights,
                    MessagesShown shown, const AnswerAdmin& to) {
-  ask_store(
-      *hub.store(), list, to, [=, &hub](const store::ListMessages::Answer& read, const AnswerAdmin& answer) {
-        Json out{{"messages", Json::array()}, {"now_us", read.now}};
-        for (const auto& message : read.messages) {
-          if (!rights.reaches(message.receiver)) continue;
-          if (message.delay != 0 && !list.dead && !shown.delayed && hub.store()->format() >= 3) continue;
-          auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
-                                                        {"to", message.receiver},
-                                                        {"number", message.number},
-                                                        {"message", message.name},
-                                                        {"sent_us", message.sent},
-                                                        {"attempts", message.attempts},
-                                                        {"error", message.error}});
-          if (message.delay != 0) one["due_us"] = message.sent + message.delay;
-          if (shown.contents)
-            show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
-              if (const auto* type = hub.worker_class_of(message.receiver))
-                mask_body(body, hub.masked(), *type, message.name);
-              else if (const auto* types = hub.worker_types())
-                mask_body_of_any_class(body, hub.masked(), *types, message.name);
-              else
-                mask_body_of_any_class(body, hub.masked(), WorkerTypes(), message.name);
-            });
-          if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
-        }
-        if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
-        const auto& last = read.messages.back();
-        list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, shown, answer);
-      });
+  ask_store(*hub.store(), list, to, [=, &hub](const auto& read, const AnswerAdmin& answer) {
+    Json out{{"messages", Json::array()}, {"now_us", read.now}};
+    for (const auto& message : read.messages) {
+      if (!rights.reaches(message.receiver)) continue;
+      if (message.delay != 0 && !list.dead && !shown.delayed && hub.store()->format() >= 3) continue;
+      auto& one = out["messages"].emplace_back(Json{{"tag", message.tag},
+                                                    {"to", message.receiver},
+                                                    {"number", message.number},
+                                                    {"message", message.name},
+                                                    {"sent_us", message.sent},
+                                                    {"attempts", message.attempts},
+                                                    {"error", message.error}});
+      if (message.delay != 0) one["due_us"] = message.sent + message.delay;
+      if (shown.contents)
+        show_contents(one, line_of_message(hub, message, false), "body", hub.masked(), [&](Json& body) {
+          if (const auto* type = hub.worker_class_of(message.receiver))
+            mask_body(body, hub.masked(), *type, message.name);
+          else if (const auto* types = hub.worker_types())
+            mask_body_of_any_class(body, hub.masked(), *types, message.name);
+          else
+            mask_body_of_any_class(body, hub.masked(), WorkerTypes(), message.name);
+        });
+      if (read.more) out["next"] = {{"after", message.receiver}, {"after_number", message.number}};
+    }
+    if (!read.more || out.contains("next")) return answer({0, bytes_of(out)});
+    const auto& last = read.messages.back();
+    list_messages(hub, {list.dead, last.receiver, last.number, list.most}, rights, shown, answer);
+  });
 }
 
 /// The receivers are a list of their own, because rights and the audit log go by the argument `ids`.
@@ -236,16 +234,15 @@ void stored::resolve_message(AdminAsked& r) {
   r.args.done();
   for (const auto& text : {resolve.tag, resolve.receiver})
     if (storable_text(text) != text) r.args.refuse("tag", "must be as hubctl messages shows it");
-  ask_store(r, resolve,
-            [&hub = r.hub, resolve](const store::Resolve::Answer& said, const AnswerAdmin& answer) {
-              if (said.outcome != store::Outcome::done)
-                return answer(error_reply(
-                    {ErrorCode::no_such_child,
-                     "no message has the tag '" + resolve.tag + "'" +
-                         (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
-              static_cast<void>(hub.cast_raw(said.receiver, kDoorbell, Bytes(kInboxEdited), nullptr));
-              answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.receiver}})});
-            });
+  ask_store(r, resolve, [&hub = r.hub, resolve](const auto& said, const AnswerAdmin& answer) {
+    if (said.outcome != store::Outcome::done)
+      return answer(error_reply(
+          {ErrorCode::no_such_child,
+           "no message has the tag '" + resolve.tag + "'" +
+               (resolve.receiver.empty() ? "" : " and the receiver '" + resolve.receiver + "'")}));
+    static_cast<void>(hub.cast_raw(said.receiver, kDoorbell, Bytes(kInboxEdited), nullptr));
+    answer({0, bytes_of(Json{{"tag", resolve.tag}, {"to", said.receiver}})});
+  });
 }
 
 void stored::retry_messages(AdminAsked& r) { resolve_messages(r, true); }
@@ -263,9 +260,8 @@ void stored::reset_entity(AdminAsked& r) {
   std::vector<NodeId> members;
   for (const auto& node : r.hub.nodes(true, false)) members.push_back(node.id);
   const auto reset = std::make_shared<EntityReset>(*r.hub.store(), id, members, r.answer);
-  ask_store(
-      r, store::KeepLease{reset->node(), 0, {}, members},
-      [reset](const store::KeepLease::Answer& lease, const AnswerAdmin&) { reset->on_lease(lease.lease); });
+  ask_store(r, store::KeepLease{reset->node(), 0, {}, members},
+            [reset](const auto& lease, const AnswerAdmin&) { reset->on_lease(lease.lease); });
 }
 
 void stored::upgrade(AdminAsked& r) {

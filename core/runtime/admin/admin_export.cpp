@@ -1,6 +1,5 @@
 // The verb `snapshot`: all that the store has, as the lines of an export. The store keeps the snapshot
 // between two pages, and the client keeps the position.
-#include <algorithm>
 #include <utility>
 
 #include "core/base/hex.hpp"

@@ -3,7 +3,6 @@
 #include <algorithm>
 
 #include "core/api/schemas.hpp"
-#include "core/api/sending.hpp"
 #include "core/base/hex.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/executors/thread_executor.hpp"

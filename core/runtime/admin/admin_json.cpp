@@ -1,7 +1,5 @@
 #include "core/runtime/admin/admin_json.hpp"
 
-#include <algorithm>
-#include <array>
 #include <limits>
 #include <utility>
 
@@ -96,13 +94,6 @@ Json to_json(const Error& error) {
               {"error", shortened(error.message, kLongestError)}};
   if (!error.reason.empty()) out["reason"] = shortened(error.reason, kLongestError);
   return out;
-}
-
-Error first_cause(const std::vector<Error>& errors) {
-  if (errors.empty()) return {ErrorCode::unknown, "failed"};
-  const auto cause = std::find_if(errors.begin(), errors.end(),
-                                  [](const Error& e) { return e.code != ErrorCode::rolled_back; });
-  return cause == errors.end() ? errors.front() : *cause;
 }
 
 Json to_json(const HubStatus& status) {

@@ -8,10 +8,8 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/api/msgpack_json.hpp"
-#include "processhub/child.hpp"
 #include "processhub/hub.hpp"
 
 namespace processhub::runtime {
@@ -48,9 +46,6 @@ class AdminArgs {
 };
 
 Json to_json(const Error& error);
-/// Of a start or stop that failed in part: the first failure, or if there is one, the first that is a cause
-/// (what was rolled back was undone because of another).
-Error first_cause(const std::vector<Error>& errors);
 Json to_json(const HubStatus& status);
 std::string hex16(std::uint64_t value);
 

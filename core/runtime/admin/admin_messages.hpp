@@ -123,7 +123,8 @@ struct Message<ChildStopped> {
 /// A start or stop that failed in part repeats the first cause at its top.
 template <class Outcome>
 std::optional<Error> cause_of(const Outcome& outcome) {
-  return outcome ? std::nullopt : std::optional(first_cause(outcome.errors()));
+  if (outcome) return std::nullopt;
+  return outcome.errors().empty() ? Error{ErrorCode::unknown, "failed"} : outcome.error();
 }
 
 template <>

@@ -1,4 +1,3 @@
-#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <optional>
@@ -38,9 +37,11 @@ bool lacks_store(const store::Store* store, const AnswerAdmin& answer) {
   return true;
 }
 
-void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
-  if (lacks_store(store, answer)) return;
-  store->ask(store::Read{id, 1}, [answer, id](const store::Read::Answer& read) {
+void stored::describe_record(AdminAsked& r) {
+  const auto id = r.args.text("id");
+  r.args.done();
+  if (lacks_store(r.hub.store(), r.answer)) return;
+  r.hub.store()->ask(store::Read{id, 1}, [answer = r.answer, id](const store::Read::Answer& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(error_reply({ErrorCode::no_such_child, "the store has no child '" + id + "'"}));
     const auto& row = read.rows.front();
@@ -113,9 +114,12 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
   }
 }
 
-void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer) {
-  if (lacks_store(store, answer)) return;
-  store->ask(store::Read{id, 1}, [store, answer, id,
+void stored::reset_record(AdminAsked& r) {
+  const auto id = r.args.text("id");
+  r.args.done();
+  auto* store = r.hub.store();
+  if (lacks_store(store, r.answer)) return;
+  store->ask(store::Read{id, 1}, [store, answer = r.answer, id,
                                   deadline = RequestDeadline::current()](const store::Read::Answer& read) {
     if (read.rows.empty() || read.rows.front().id != id)
       return answer(end_of_reset({id}, {.outcome = store::Outcome::unknown}));

@@ -13,42 +13,40 @@ std::int64_t in_ms(Duration time) {
   return std::max<std::int64_t>(0, std::chrono::duration_cast<std::chrono::milliseconds>(time).count());
 }
 
-Json peers_json(const std::vector<protocol::PeerInfo>& peers) {
+Json json_list(const auto& items, auto json_of_item) {
   Json out = Json::array();
-  for (const auto& peer : peers) {
-    out.push_back({{"name", std::string(peer.id.name())},
-                   {"incarnation", peer.id.incarnation()},
-                   {"state", peer.state},
-                   {"agrees", peer.agrees},
-                   {"current", peer.current},
-                   {"silent_ms", in_ms(peer.silent)},
-                   {"table_digest", hex16(peer.table_digest)},
-                   {"spec_digest", hex16(peer.spec_digest)},
-                   {"publisher", peer.publisher}});
-  }
+  for (const auto& item : items) out.push_back(json_of_item(item));
   return out;
 }
 
-Json links_json(const std::vector<protocol::LinkInfo>& links) {
-  Json out = Json::array();
-  for (const auto& link : links) {
-    out.push_back({{"peer", std::string(link.peer.name())},
-                   {"incarnation", link.peer.incarnation()},
-                   {"endpoint", link.endpoint},
-                   {"link", link.link},
-                   {"session", link.session},
-                   {"refused", link.refused},
-                   {"relayed", link.relayed},
-                   {"down_ms", in_ms(link.without_session)},
-                   {"queued_control", link.queued_control},
-                   {"queued_data", link.queued_data},
-                   {"resends", link.resends},
-                   {"sent_control", link.sent_control},
-                   {"sent_data", link.sent_data},
-                   {"received_control", link.received_control},
-                   {"received_data", link.received_data}});
-  }
-  return out;
+Json peer_json(const protocol::PeerInfo& peer) {
+  return {{"name", std::string(peer.id.name())},
+          {"incarnation", peer.id.incarnation()},
+          {"state", peer.state},
+          {"agrees", peer.agrees},
+          {"current", peer.current},
+          {"silent_ms", in_ms(peer.silent)},
+          {"table_digest", hex16(peer.table_digest)},
+          {"spec_digest", hex16(peer.spec_digest)},
+          {"publisher", peer.publisher}};
+}
+
+Json link_json(const protocol::LinkInfo& link) {
+  return {{"peer", std::string(link.peer.name())},
+          {"incarnation", link.peer.incarnation()},
+          {"endpoint", link.endpoint},
+          {"link", link.link},
+          {"session", link.session},
+          {"refused", link.refused},
+          {"relayed", link.relayed},
+          {"down_ms", in_ms(link.without_session)},
+          {"queued_control", link.queued_control},
+          {"queued_data", link.queued_data},
+          {"resends", link.resends},
+          {"sent_control", link.sent_control},
+          {"sent_data", link.sent_data},
+          {"received_control", link.received_control},
+          {"received_data", link.received_data}};
 }
 
 Json entities_json(const protocol::EntityReport& entities) {
@@ -62,22 +60,16 @@ Json entities_json(const protocol::EntityReport& entities) {
   return out;
 }
 
-Json concerns_json(const std::vector<protocol::Concern>& concerns) {
-  Json out = Json::array();
-  for (const auto& one : concerns)
-    out.push_back({{"check", one.check},
-                   {"severity", one.critical ? "critical" : "warning"},
-                   {"text", one.text},
-                   {"advice", one.advice}});
-  return out;
+Json concern_json(const protocol::Concern& one) {
+  return {{"check", one.check},
+          {"severity", one.critical ? "critical" : "warning"},
+          {"text", one.text},
+          {"advice", one.advice}};
 }
 
-Json candidates_json(const std::vector<protocol::CandidateInfo>& candidates) {
-  Json out = Json::array();
-  for (const auto& one : candidates) {
-    out.push_back({{"node", one.node}, {"why", one.why}, {"unable", one.unable}});
-    if (one.score) out.back()["score"] = *one.score;
-  }
+Json candidate_json(const protocol::CandidateInfo& one) {
+  Json out{{"node", one.node}, {"why", one.why}, {"unable", one.unable}};
+  if (one.score) out["score"] = *one.score;
   return out;
 }
 
@@ -98,34 +90,30 @@ const char* kind_text(ConnectionInfo::Kind kind) {
 }  // namespace
 
 Json to_json(const std::vector<ConnectionInfo>& connections) {
-  Json out = Json::array();
-  for (const auto& one : connections) {
-    out.push_back({{"kind", kind_text(one.kind)},
-                   {"link", one.link},
-                   {"endpoint", one.endpoint},
-                   {"up", one.up},
-                   {"connected", one.connected},
-                   {"retried", one.retried},
-                   {"lost", one.lost},
-                   {"failed", one.failed},
-                   {"problem", one.problem},
-                   {"problem_ms", one.problem_age.count()},
-                   {"unread", one.unread},
-                   {"confirmed", one.confirmed}});
-  }
-  return out;
+  return json_list(connections, [](const auto& one) {
+    return Json{{"kind", kind_text(one.kind)},
+                {"link", one.link},
+                {"endpoint", one.endpoint},
+                {"up", one.up},
+                {"connected", one.connected},
+                {"retried", one.retried},
+                {"lost", one.lost},
+                {"failed", one.failed},
+                {"problem", one.problem},
+                {"problem_ms", one.problem_age.count()},
+                {"unread", one.unread},
+                {"confirmed", one.confirmed}};
+  });
 }
 
 Json to_json(const std::vector<protocol::MoveInfo>& moves) {
-  Json out = Json::array();
-  for (const auto& move : moves) {
-    out.push_back({{"id", move.id},
-                   {"from", std::string(move.from.name())},
-                   {"to", std::string(move.to.name())},
-                   {"phase", move.phase},
-                   {"age_ms", in_ms(move.age)}});
-  }
-  return out;
+  return json_list(moves, [](const auto& move) {
+    return Json{{"id", move.id},
+                {"from", std::string(move.from.name())},
+                {"to", std::string(move.to.name())},
+                {"phase", move.phase},
+                {"age_ms", in_ms(move.age)}};
+  });
 }
 
 Json to_json(const protocol::MoveTotals& totals) {
@@ -151,26 +139,19 @@ Json to_json(const protocol::Report& report) {
     if (!mark.holds_child()) crash["type"] = mark.isolated_type;
   }
   const auto& troubled = report.troubled;
-  Json locks = Json::array();
-  for (const auto& lock : report.locks) {
-    locks.push_back({{"holder", lock.holder},
-                     {"reason", lock.reason},
-                     {"level", lock.level},
-                     {"discard", lock.discard},
-                     {"age_ms", in_ms(lock.age)},
-                     {"token", lock.token}});
-  }
-  Json waiting = Json::array();
-  for (const auto& wait : report.waiting) {
-    waiting.push_back(
-        {{"priority", wait.priority}, {"count", wait.count}, {"oldest_ms", in_ms(wait.oldest)}});
-  }
+  auto locks = json_list(report.locks, [](const auto& lock) {
+    return Json{{"holder", lock.holder},   {"reason", lock.reason},     {"level", lock.level},
+                {"discard", lock.discard}, {"age_ms", in_ms(lock.age)}, {"token", lock.token}};
+  });
+  auto waiting = json_list(report.waiting, [](const auto& wait) {
+    return Json{{"priority", wait.priority}, {"count", wait.count}, {"oldest_ms", in_ms(wait.oldest)}};
+  });
   return {{"level", report.level},
           {"locks", std::move(locks)},
           {"waiting", std::move(waiting)},
           {"moves", to_json(report.moves)},
-          {"peers", peers_json(report.peers)},
-          {"links", links_json(report.links)},
+          {"peers", json_list(report.peers, peer_json)},
+          {"links", json_list(report.links, link_json)},
           {"view_digest", hex16(report.view_digest)},
           {"spec_digest", hex16(report.spec_digest)},
           {"table_digest", hex16(report.table_digest)},
@@ -188,7 +169,7 @@ Json to_json(const protocol::Report& report) {
           {"children_unmade",
            {{"count", troubled.unmade.count}, {"one", troubled.unmade.one}, {"type", troubled.lacks}}},
           {"entities", entities_json(report.entities)},
-          {"concerns", concerns_json(report.concerns)},
+          {"concerns", json_list(report.concerns, concern_json)},
           {"isolated_types", std::move(isolated)},
           {"native_crashes", std::move(crashes)},
           {"file_changes",
@@ -208,7 +189,7 @@ Json to_json(const protocol::ChildReport& child) {
               {"first", child.first},
               {"owners", child.owners},
               {"distribution", child.distribution},
-              {"candidates", candidates_json(child.candidates)},
+              {"candidates", json_list(child.candidates, candidate_json)},
               {"wish", child.wish},
               {"epoch", child.epoch},
               {"failure", child.failure},
@@ -239,15 +220,14 @@ Json to_json(const Metrics& metrics) {
 }
 
 Json to_json(const Journal::Read& read) {
-  Json entries = Json::array();
-  for (const auto& entry : read.entries) {
-    entries.push_back({{"number", entry.number},
-                       {"time_us", entry.time_us},
-                       {"part", std::string(to_string(entry.part))},
-                       {"level", std::string(to_string(entry.level))},
-                       {"text", entry.text},
-                       {"children", entry.ids}});
-  }
+  auto entries = json_list(read.entries, [](const auto& entry) {
+    return Json{{"number", entry.number},
+                {"time_us", entry.time_us},
+                {"part", std::string(to_string(entry.part))},
+                {"level", std::string(to_string(entry.level))},
+                {"text", entry.text},
+                {"children", entry.ids}};
+  });
   return {{"events", std::move(entries)}, {"missed", read.missed}, {"last", read.last}};
 }
 

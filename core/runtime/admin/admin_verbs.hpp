@@ -114,8 +114,11 @@ Json troubles_of_workers(const AdminHub& hub);
 
 namespace processhub::runtime::stored {
 
-// The verbs of admin.hpp for entities, sent messages, and the store as a whole.
+// The verbs of admin.hpp for records, entities, sent messages, and the store as a whole.
 
+/// Which revision of a child's record is there, since when and by whom.
+void describe_record(AdminAsked& r);
+void reset_record(AdminAsked& r);
 void entities(AdminAsked& r);
 void messages(AdminAsked& r);
 void resolve_message(AdminAsked& r);
@@ -132,15 +135,13 @@ void import_all(AdminAsked& r);
 
 namespace processhub::runtime {
 
-// What tools ask of the store: to read the records of durable children, to put some there, and to take one
-// away. Each answers once, on a thread of the store. `store` may be null.
+// What tools ask of the store: to read the records of durable children, and to put some there.
+// Each answers once, on a thread of the store. `store` may be null.
 
 using AnswerAdmin = std::function<void(AdminResult)>;
 
 /// True: it has answered with an error.
 bool lacks_store(const store::Store* store, const AnswerAdmin& answer);
-/// Which revision of its record is there, since when and by whom.
-void describe_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
 /// Of the living children behind an id; empty: from the first on.
 void read_records(const AdminHub& hub, const std::string& after, std::uint32_t most,
                   const AnswerAdmin& answer);
@@ -150,7 +151,6 @@ void import_records(store::Store* store, const Json& records, const AnswerAdmin&
 /// {"index", "error", "of_class"?} of the first record that cannot be imported as it is; null if all can.
 /// `lenient`: a field that the class does not know is never taken for a misspelling.
 Json first_mistake(const AdminHub& hub, const Json& records, bool lenient);
-void reset_record(store::Store* store, const std::string& id, const AnswerAdmin& answer);
 
 /// While it lives, the changes that this thread asks of its hub are on behalf of a client,
 /// and are not begun after that client has stopped waiting.

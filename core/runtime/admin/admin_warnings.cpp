@@ -1,7 +1,6 @@
 // The verb `warnings`: what is surprising about a send or a stop that a client is about to make.
 #include <set>
 
-#include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_messages.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 

@@ -1,13 +1,13 @@
 #include "core/runtime/admin/export_lines.hpp"
 
 #include <algorithm>
-#include <chrono>
 #include <memory>
 #include <optional>
 #include <utility>
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/sending.hpp"
+#include "core/api/wall_clock.hpp"
 #include "core/base/hex.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/children/stored_spec.hpp"
@@ -236,11 +236,7 @@ Json line_of_key(const store::KeyRow& row) {
   return out;
 }
 
-NodeId new_import_origin() {
-  const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  return NodeId::of(protocol::kImportOrigin, static_cast<std::uint64_t>(now.count()));
-}
+NodeId new_import_origin() { return NodeId::of(protocol::kImportOrigin, wall_clock_us()); }
 
 store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size_t index) {
   if (line.contains(kAllInHex)) {

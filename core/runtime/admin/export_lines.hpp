@@ -5,7 +5,6 @@
 
 #include <cstddef>
 #include <exception>
-#include <string>
 
 #include "core/runtime/admin/admin.hpp"
 #include "core/runtime/admin/admin_json.hpp"
