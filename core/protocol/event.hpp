@@ -21,7 +21,6 @@
 #include "processhub/strategy/load.hpp"
 #include "processhub/time.hpp"
 #include "processhub/topic.hpp"
-#include "processhub/trace.hpp"
 #include "processhub/transport.hpp"
 #include "processhub/worker.hpp"
 

@@ -1,7 +1,4 @@
 #include "core/protocol/tap.hpp"
-#include "processhub/message.hpp"
-
-#include <variant>
 
 namespace processhub::protocol {
 

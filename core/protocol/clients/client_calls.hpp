@@ -14,9 +14,7 @@
 #include "core/protocol/messaging/call_limits.hpp"
 #include "core/protocol/messaging/token_table.hpp"
 #include "core/protocol/wire/call_batches.hpp"
-#include "processhub/payload.hpp"
 #include "processhub/time.hpp"
-#include "processhub/trace.hpp"
 
 namespace processhub::protocol {
 

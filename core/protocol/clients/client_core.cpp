@@ -4,9 +4,7 @@
 #include <utility>
 
 #include "core/api/error_text.hpp"
-#include "core/api/views.hpp"
 #include "core/base/hash.hpp"
-#include "core/protocol/wire/topic_messages.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::protocol {

@@ -1,7 +1,6 @@
 #include "core/protocol/clients/client_session.hpp"
 
 #include <utility>
-#include <variant>
 
 namespace processhub::protocol {
 

@@ -4,10 +4,8 @@
 // (core/worker/durable).
 #pragma once
 
-#include <algorithm>
 #include <cstdint>
 #include <map>
-#include <memory>
 #include <optional>
 #include <set>
 #include <string>

@@ -1,7 +1,6 @@
 #include "core/protocol/durable/followers.hpp"
 
 #include <utility>
-#include <vector>
 
 #include "core/base/mutation.hpp"
 #include "core/protocol/links/batches.hpp"

@@ -5,7 +5,6 @@
 
 #include "core/api/sending.hpp"
 #include "core/base/check.hpp"
-#include "processhub/message.hpp"
 
 namespace processhub::protocol {
 

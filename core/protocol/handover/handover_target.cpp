@@ -1,5 +1,4 @@
 // Handover at the target of a move, and where the state of an instance that lost is merged.
-#include <algorithm>
 #include <utility>
 
 #include "core/base/check.hpp"

@@ -1,7 +1,5 @@
 #include "core/protocol/hub/child_wiring.hpp"
 
-#include <algorithm>
-
 namespace processhub::protocol {
 
 void ChildWiring::on_peer_complete(NodeId) {

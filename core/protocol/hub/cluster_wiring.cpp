@@ -2,7 +2,6 @@
 
 #include <algorithm>
 
-#include "core/base/hash.hpp"
 #include "core/protocol/cluster_options.hpp"
 #include "core/protocol/hub/reports.hpp"
 

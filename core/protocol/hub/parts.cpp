@@ -1,7 +1,5 @@
 #include "core/protocol/hub/parts.hpp"
 
-#include <algorithm>
-
 #include "core/protocol/cluster_options.hpp"
 #include "core/protocol/registry/shared_pools.hpp"
 

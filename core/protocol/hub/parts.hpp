@@ -2,10 +2,6 @@
 // and reports upwards through ClusterEvents or ChildEvents. Loop thread.
 #pragma once
 
-#include <memory>
-#include <string>
-#include <vector>
-
 #include "core/protocol/children/quarantine.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
@@ -35,7 +31,6 @@
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/gossip.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
-#include "core/protocol/report.hpp"
 #include "core/protocol/requests/declarations.hpp"
 #include "core/protocol/requests/families.hpp"
 #include "core/protocol/requests/requests.hpp"

@@ -1,7 +1,6 @@
 #include "core/protocol/links/client_links.hpp"
 
 #include <algorithm>
-#include <array>
 #include <string_view>
 
 #include "core/api/system_messages.hpp"

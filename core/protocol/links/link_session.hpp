@@ -18,7 +18,6 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <optional>
 
 #include "core/base/containers.hpp"
 #include "core/protocol/links/lane_queue.hpp"

@@ -3,8 +3,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "core/api/sending.hpp"
-
 namespace processhub::protocol {
 
 namespace {

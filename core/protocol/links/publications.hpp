@@ -3,15 +3,11 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
-#include <optional>
 #include <set>
-#include <string_view>
 
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/node_map.hpp"
-#include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {

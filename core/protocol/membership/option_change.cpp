@@ -1,7 +1,6 @@
 #include "core/protocol/membership/option_change.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/hash.hpp"
 #include "core/protocol/cluster_options.hpp"

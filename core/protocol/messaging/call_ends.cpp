@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "core/api/sending.hpp"
 #include "core/protocol/messaging/call_shapes.hpp"
 
 namespace processhub::protocol {

@@ -2,7 +2,6 @@
 // replays.
 #include <utility>
 
-#include "core/api/topic_position.hpp"
 #include "core/protocol/messaging/call_router.hpp"
 #include "processhub/message.hpp"
 

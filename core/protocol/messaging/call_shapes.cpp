@@ -24,17 +24,9 @@ PostedMessage posted(CallRequest&& request, Time until) {
 }
 
 CallReply reply_of(Token token, Result<Bytes>&& answer) {
-  CallReply reply;
-  reply.token = token;
-  if (answer) {
-    reply.body = std::move(*answer);
-  } else {
-    const auto& error = answer.error();
-    reply.code = error.code;
-    reply.body = error_text(error);
-    reply.answered = error.answered;
-  }
-  return reply;
+  if (answer) return {.token = token, .body = std::move(*answer)};
+  const auto& error = answer.error();
+  return {.token = token, .code = error.code, .body = error_text(error), .answered = error.answered};
 }
 
 Result<Bytes> answer_of(CallReply&& reply) {

@@ -1,11 +1,9 @@
 #include "core/protocol/messaging/find_page.hpp"
 
-#include <algorithm>
 #include <set>
 #include <utility>
 
 #include "core/api/sending.hpp"
-#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 

@@ -4,7 +4,6 @@
 #include <chrono>
 #include <memory>
 
-#include "core/api/sending.hpp"
 #include "core/api/store_overload.hpp"
 #include "core/api/views.hpp"
 #include "core/base/mutation.hpp"

@@ -22,8 +22,7 @@ void Sends::store(const CallRequest& request, Time until) {
   if (!envelope || !number || request.origin != ctx_.self() ||
       number->number > std::numeric_limits<std::int64_t>::max())
     return ends_.fail(request, ErrorCode::invalid, "send: the request is malformed");
-  if (const auto good = check_send(request.id, *envelope); !good)
-    return ends_.fail(request, good.error().code, good.error().message);
+  if (const auto good = check_send(request.id, *envelope); !good) return ends_.fail(request, good.error());
   if (kind_of_message(envelope->message) != MessageKind::user)
     return ends_.fail(request, reserved_message(envelope->message));
   if (open_.size() >= kMostOpenSends || bytes_ >= kMostOpenSendBytes)

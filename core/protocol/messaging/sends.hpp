@@ -16,7 +16,6 @@ class Sends {
  public:
   Sends(Context& context, CallEnds& ends) : ctx_(context), ends_(ends) {}
 
-  /// `keyed`: the envelope in the request's body, if the send has a key.
   void store(const CallRequest& request, Time until);
   /// A client's question whether its earlier messages have arrived. True: it has to wait, and is taken.
   bool holds_flush(CallRequest& flush, Time until);

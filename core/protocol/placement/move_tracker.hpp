@@ -10,7 +10,6 @@
 #include <utility>
 #include <vector>
 
-#include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/links/links.hpp"
 #include "core/protocol/registry/registry.hpp"

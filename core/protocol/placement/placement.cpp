@@ -1,9 +1,6 @@
 #include "core/protocol/placement/placement.hpp"
 
 #include <algorithm>
-#include <utility>
-
-#include "core/base/mutation.hpp"
 
 namespace processhub::protocol {
 

@@ -6,7 +6,6 @@
 #include <string>
 #include <vector>
 
-#include "core/base/containers.hpp"
 #include "core/protocol/children/supervisor.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/handover/handover.hpp"
@@ -23,8 +22,6 @@
 #include "core/protocol/quorum/quorum.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync.hpp"
-#include "core/protocol/report.hpp"
-#include "processhub/strategy_catalog.hpp"
 
 namespace processhub::protocol {
 

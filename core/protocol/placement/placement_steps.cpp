@@ -1,6 +1,5 @@
 // What Placement does: each child's next step, and what needs other nodes for it.
 #include <algorithm>
-#include <set>
 #include <utility>
 
 #include "core/base/mutation.hpp"

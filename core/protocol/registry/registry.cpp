@@ -4,7 +4,6 @@
 #include <tuple>
 
 #include "core/base/check.hpp"
-#include "core/base/hash.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::protocol {

@@ -1,7 +1,6 @@
 #include "core/protocol/requests/families.hpp"
 
 #include <algorithm>
-#include <utility>
 
 #include "core/base/mutation.hpp"
 #include "core/protocol/children/stored_spec.hpp"

@@ -1,11 +1,9 @@
 #include "core/protocol/topics/topics.hpp"
 
 #include <algorithm>
-#include <functional>
 #include <memory>
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "processhub/message.hpp"
 

@@ -22,7 +22,6 @@
 #include "core/protocol/topics/topic_backlog.hpp"
 #include "core/protocol/topics/topic_log.hpp"
 #include "core/protocol/topics/topic_tree.hpp"
-#include "processhub/topic.hpp"
 
 namespace processhub::protocol {
 

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <cstdint>
-#include <map>
 #include <memory>
 #include <optional>
 #include <string>
@@ -26,7 +25,6 @@
 #include "processhub/child.hpp"
 #include "processhub/ids.hpp"
 #include "processhub/time.hpp"
-#include "processhub/trace.hpp"
 
 namespace processhub::protocol {
 

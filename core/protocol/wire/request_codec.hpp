@@ -5,7 +5,6 @@
 
 #include <optional>
 #include <string_view>
-#include <utility>
 
 #include "core/api/requests.hpp"
 #include "core/protocol/wire/codec.hpp"

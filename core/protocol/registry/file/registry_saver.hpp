@@ -6,7 +6,6 @@
 #include <cstdint>
 #include <optional>
 #include <utility>
-#include <vector>
 
 #include "core/base/containers.hpp"
 #include "core/protocol/context.hpp"

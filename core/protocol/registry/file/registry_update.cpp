@@ -1,7 +1,5 @@
 #include "core/protocol/registry/file/registry_update.hpp"
 
-#include <utility>
-
 namespace processhub::protocol {
 
 namespace {

@@ -1,6 +1,5 @@
 #include "core/protocol/registry/sync/gossip.hpp"
 
-#include <algorithm>
 #include <map>
 
 namespace processhub::protocol {
