@@ -57,11 +57,7 @@ bool is_own_message(const WorkerCell& cell, const protocol::PostedMessage& messa
 
 void reverse(MailQueue& queue) {
   MailQueue reversed;
-  while (auto item = queue.pop_front()) {
-    MailQueue one;
-    one.push_back(std::move(item));
-    reversed.prepend(std::move(one));
-  }
+  while (auto item = queue.pop_front()) reversed.prepend(MailQueue(std::move(item)));
   queue = std::move(reversed);
 }
 

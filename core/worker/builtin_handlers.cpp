@@ -27,9 +27,8 @@ const HandlerEntry* builtin_handler(const WorkerCell& cell, const protocol::Post
   static const auto& rebuild =
       *new HandlerEntry{.name = std::string(kRebuildView), .invoke = &handle_rebuild, .reads = true};
   if (cell.setup().entity && is_stop(message)) return &stop;
-  return cell.durable() != nullptr && message.kind() == MessageKind::rebuild_view && wants_answer(message)
-             ? &rebuild
-             : nullptr;
+  if (cell.durable() == nullptr || !wants_answer(message)) return nullptr;
+  return message.kind() == MessageKind::rebuild_view ? &rebuild : nullptr;
 }
 
 }  // namespace processhub::runtime

@@ -36,17 +36,6 @@ CellContext::CellContext(SetupPtr setup, const protocol::effect::StartWorker& st
 
 CellContext::~CellContext() = default;
 
-NodeId CellContext::node() const { return services().self(); }
-const std::string& CellContext::hub_id() const { return services().hub_id(); }
-std::chrono::system_clock::time_point CellContext::now() const { return services().executor().wall_now(); }
-SteadyTime CellContext::steady_now() const { return services().executor().steady_now(); }
-void CellContext::arm(TimerId timer, SteadyTime due) const {
-  services().executor().arm({due, serial_, timer});
-}
-void CellContext::disarm(TimerId timer, SteadyTime due) const {
-  services().executor().disarm({due, serial_, timer});
-}
-
 HubAccess& CellContext::hub() {
   if (!own().hub) own().hub = std::make_unique<WorkerHub>(*this);
   return *own().hub;

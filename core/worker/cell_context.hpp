@@ -29,12 +29,12 @@ class CellContext : public WorkerContext {
 
   // -- WorkerContext
   const std::string& id() const override { return spec_->spec.id; }
-  NodeId node() const override;
+  NodeId node() const override { return services().self(); }
   Generation generation() const override { return {epoch_, restarts_, node()}; }
   Role role() const override { return role_; }
-  const std::string& hub_id() const override;
+  const std::string& hub_id() const override { return services().hub_id(); }
   const Metadata& metadata() const override { return spec().metadata; }
-  std::chrono::system_clock::time_point now() const override;
+  std::chrono::system_clock::time_point now() const override { return services().executor().wall_now(); }
   const TopicMessage* topic() const override {
     return own_ && own_->topic_handler == running_code.handler ? own_->topic.get() : nullptr;
   }
@@ -137,9 +137,9 @@ class CellContext : public WorkerContext {
   bool has_callbacks() const;
   /// Timers, continuations and monitors end with the object.
   void drop_callbacks();
-  SteadyTime steady_now() const;
-  void arm(TimerId timer, SteadyTime due) const;
-  void disarm(TimerId timer, SteadyTime due) const;
+  SteadyTime steady_now() const { return services().executor().steady_now(); }
+  void arm(TimerId timer, SteadyTime due) const { services().executor().arm({due, serial_, timer}); }
+  void disarm(TimerId timer, SteadyTime due) const { services().executor().disarm({due, serial_, timer}); }
 
  private:
   struct Timer {
@@ -199,5 +199,11 @@ class CellContext : public WorkerContext {
   Role role_;
   std::atomic<bool> given_up_{false};  // written under the lock of TurnState
 };
+
+/// For the library's own casts, which wait for no save.
+inline void cast_at_once(const CellContext& from, std::string_view to, std::string_view name, Bytes&& body) {
+  const DurableLife::Turn not_held(nullptr);
+  from.with_node([&](WorkerEvents& node) { node.cast_from_worker(to, name, std::move(body), {}); });
+}
 
 }  // namespace processhub::runtime

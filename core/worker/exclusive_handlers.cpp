@@ -119,14 +119,10 @@ void ExclusiveHandlers::send_probes(CycleProbe probe) {
     if (call.to == cell_.id()) continue;
     probe.message = call.message;
     probe.mark = mark;
-    if (cell_.durable() == nullptr || cell_.durable()->open_transaction() == nullptr) {
+    if (cell_.durable() == nullptr || cell_.durable()->open_transaction() == nullptr)
       cell_.cast_raw(call.to, kCycleProbe, encode(probe));
-    } else {  // its calls have not waited for a save either
-      const DurableLife::Turn not_held(nullptr);
-      cell_.with_node([&, &to = call.to](WorkerEvents& node) {
-        node.cast_from_worker(to, kCycleProbe, encode(probe), {});
-      });
-    }
+    else  // its calls have not waited for a save either
+      cast_at_once(cell_, call.to, kCycleProbe, encode(probe));
   }
 }
 

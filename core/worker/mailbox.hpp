@@ -87,6 +87,7 @@ inline std::uint32_t weight_of(const protocol::PostedMessage& message) {
 class MailQueue {
  public:
   MailQueue() = default;
+  explicit MailQueue(std::unique_ptr<MailItem> item) { push_back(std::move(item)); }
   MailQueue(MailQueue&& other) noexcept { swap(other); }
   MailQueue& operator=(MailQueue&& other) noexcept {
     if (this != &other) {

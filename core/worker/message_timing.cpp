@@ -29,23 +29,10 @@ void RoughTiming::end(const CellContext& worker, const MessageFigures& figures, 
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code_of(error))});
 }
 
-MessageTiming MessageTiming::begin(WorkerServices& services, Sampler& sampler, QueuedAt queued,
-                                   const Trace& trace) {
-  const auto now = sampler.note(services.executor().now());
-  const bool is_exported = services.options().spans && is_sampled(trace);
-  return {&services,
-          std::min(queued.time(), now),
-          now,
-          is_exported ? trace.next() : trace,
-          trace.span,
-          is_exported,
-          queued.is_sampled};
-}
-
 void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time held,
                         const Error* error) const {
   constexpr std::chrono::milliseconds kLongestTick{10};
-  const auto now = services->executor().now();
+  const auto now = worker.services().executor().now();
   const auto handled = held != Time() ? held : now;
   auto times = times_between(queued, began, held, now);
   const auto waited = times.mailbox;
@@ -53,11 +40,11 @@ void MessageTiming::end(const CellContext& worker, MessageFigures& figures, Time
   figures.note(times);
   if (waited > kLongestTick) times.mailbox = waited;
   const auto code = code_of(error);
-  if (auto& slow = services->slow_calls(); slow.would_keep(times, now))
+  if (auto& slow = worker.services().slow_calls(); slow.would_keep(times, now))
     slow.note({now, worker.id(), figures.type, figures.message, times, std::string(code),
                is_sampled(trace) ? trace : Trace()});
   if (!is_exported) return;
-  auto& spans = *services->options().spans;
+  auto& spans = *worker.services().options().spans;
   using Kind = Span::Kind;
   if (times.mailbox)
     spans.record({trace.next(), caller, Kind::internal, "mailbox", queued, began, worker.id()});
@@ -73,7 +60,7 @@ void MessageTiming::end_cast(const CellContext& worker, MessageFigures& figures,
   auto* const durable = worker.durable();
   if (!is_exported || error != nullptr || durable == nullptr || durable->is_passive())
     return end(worker, figures, {}, error);
-  durable->hold([timing = *this, &worker, &figures, held = services->executor().now()] {
+  durable->hold([timing = *this, &worker, &figures, held = worker.services().executor().now()] {
     timing.end(worker, figures, held, nullptr);
   });
 }

@@ -10,7 +10,6 @@
 namespace processhub::runtime {
 
 class CellContext;
-class WorkerServices;
 
 /// When a message has entered its mailbox.
 struct QueuedAt {
@@ -30,16 +29,12 @@ struct RoughTiming {
 };
 
 struct MessageTiming {
-  /// `trace`: as the message has brought it.
-  static MessageTiming begin(WorkerServices& services, Sampler& sampler, QueuedAt queued, const Trace& trace);
-
   /// Any thread. `held`: when its outcome began to wait for the store; zero if it did not. `error` may be
   /// null.
   void end(const CellContext& worker, MessageFigures& figures, Time held, const Error* error) const;
   /// The same for a message without a caller, when its handler has returned. On the worker's turn.
   void end_cast(const CellContext& worker, MessageFigures& figures, const Error* error) const;
 
-  WorkerServices* services = nullptr;
   Time queued{};
   Time began{};
   Trace trace{};  ///< for the handler: with a span of its own if it is exported

@@ -20,10 +20,10 @@ Outcome outcome_of(Result<Outcome> result, const char* what) {
   return out;
 }
 
-template <class T, class Ask>
-Asked<T> ask(WorkerContext& context, Ask ask) {
+template <class T, class Verb, class... Args>
+Asked<T> ask(WorkerContext& context, Verb verb, Args... args) {
   const auto state = std::make_shared<detail::AskedState<T>>(context);
-  ask(context.hub(), [state](Result<T> result) { state->finish(std::move(result)); });
+  (context.hub().*verb)(std::move(args)..., [state](Result<T> result) { state->finish(std::move(result)); });
   return Asked<T>(state);
 }
 
@@ -51,44 +51,32 @@ Asked<StopResult> WorkerContext::stop_by(StopBy by, std::vector<std::string> val
 
 Asked<void> WorkerContext::migrate(std::string_view id, std::string_view node,
                                    std::chrono::milliseconds timeout) {
-  return ask<void>(*this, [&](HubAccess& hub, auto then) {
-    hub.migrate(std::string(id), std::string(node), timeout, std::move(then));
-  });
+  return ask<void>(*this, &HubAccess::migrate, std::string(id), std::string(node), timeout);
 }
 
 Asked<void> WorkerContext::update_all_metadata(std::string_view id, Metadata metadata) {
-  return ask<void>(*this, [&](HubAccess& hub, auto then) {
-    hub.update_metadata(std::string(id), std::move(metadata), std::move(then));
-  });
+  return ask<void>(*this, &HubAccess::update_metadata, std::string(id), std::move(metadata));
 }
 
 Asked<void> WorkerContext::restart_child(std::string_view id) {
-  return ask<void>(*this,
-                   [&](HubAccess& hub, auto then) { hub.restart_child(std::string(id), std::move(then)); });
+  return ask<void>(*this, &HubAccess::restart_child, std::string(id));
 }
 
 Asked<void> WorkerContext::join(std::string_view endpoint, std::chrono::milliseconds timeout) {
-  return ask<void>(
-      *this, [&](HubAccess& hub, auto then) { hub.join(std::string(endpoint), timeout, std::move(then)); });
+  return ask<void>(*this, &HubAccess::join, std::string(endpoint), timeout);
 }
 
 Asked<void> WorkerContext::forget(std::string_view node) {
-  return ask<void>(*this, [&](HubAccess& hub, auto then) { hub.forget(std::string(node), std::move(then)); });
+  return ask<void>(*this, &HubAccess::forget, std::string(node));
 }
 
-Asked<void> WorkerContext::reset_cluster_size() {
-  return ask<void>(*this, [](HubAccess& hub, auto then) { hub.reset_cluster_size(std::move(then)); });
-}
+Asked<void> WorkerContext::reset_cluster_size() { return ask<void>(*this, &HubAccess::reset_cluster_size); }
 
 Asked<std::uint64_t> WorkerContext::lock(std::string_view reason, int level, WhileLocked below) {
-  return ask<std::uint64_t>(*this, [&](HubAccess& hub, auto then) {
-    hub.lock(std::string(reason), level, below, std::move(then));
-  });
+  return ask<std::uint64_t>(*this, &HubAccess::lock, std::string(reason), level, below);
 }
 
-Asked<void> WorkerContext::unlock(std::uint64_t token) {
-  return ask<void>(*this, [&](HubAccess& hub, auto then) { hub.unlock(token, std::move(then)); });
-}
+Asked<void> WorkerContext::unlock(std::uint64_t token) { return ask<void>(*this, &HubAccess::unlock, token); }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): who monitors keeps it
 MonitorId WorkerContext::monitor_children(std::function<void(const ChildNews&)>) {

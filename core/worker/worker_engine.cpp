@@ -24,7 +24,7 @@ void WorkerEngine::start(const protocol::effect::StartWorker& start) {
     auto wake = [engine = weak_from_this(), serial = start.serial] {
       if (const auto alive = engine.lock()) alive->on_store_answered(serial);
     };
-    cell->make_durable(options_.store, start, std::move(wake), durable_limits_);
+    cell->make_durable(start, std::move(wake));
   }
   {
     const auto shard = table_.lock(start.serial);

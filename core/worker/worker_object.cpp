@@ -115,23 +115,19 @@ void WorkerObject::merge(const Bytes& state, std::uint64_t revision) {
   if (worker_class()->merge) worker_class()->merge(*worker_, state);
 }
 
-void WorkerObject::make_durable(std::shared_ptr<store::Store> store,
-                                const protocol::effect::StartWorker& start, std::function<void()> wake,
-                                const DurableLife::Limits& limits) {
+void WorkerObject::make_durable(const protocol::effect::StartWorker& start, std::function<void()> wake) {
   DurableTurn::Ports ports{std::move(wake)};
   ports.report = [this](protocol::event::Saved saved) {
     with_node([&](WorkerEvents& node) { node.on_event(std::move(saved)); });
   };
-  ports.ring = [this](const std::string& receiver) {
-    const DurableLife::Turn not_held(nullptr);
-    with_node([&](WorkerEvents& node) { node.cast_from_worker(receiver, kDoorbell, {}, {}); });
-  };
+  ports.ring = [this](const std::string& receiver) { cast_at_once(*this, receiver, kDoorbell, {}); };
   const auto encode_view = [this] {
     const InPlace viewing("view()");
     return worker_class()->view.encode(*worker_);
   };
   if (setup().view != nullptr) ports.view = {worker_class()->type, setup().view, encode_view};
-  durable_ = std::make_unique<DurableTurn>(start, std::move(store), std::move(ports), limits);
+  durable_ = std::make_unique<DurableTurn>(start, services().options().store, std::move(ports),
+                                           services().durable_limits());
 }
 
 bool WorkerObject::when_saved(const std::function<void()>& then) {
@@ -208,10 +204,8 @@ void WorkerObject::send_raw(std::string_view to, std::string_view message, Bytes
   }
   const auto on_answer = [weak = std::weak_ptr(std::shared_ptr<WorkerServices>(setup().engine, &services())),
                           to = std::string(to), name = envelope.message](const Result<Bytes>& stored) {
-    const auto alive = stored ? nullptr : weak.lock();
-    if (!alive) return;
-    alive->counters().dead_letter();
-    alive->port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, stored.error().message); });
+    if (const auto alive = stored ? nullptr : weak.lock())
+      alive->dead_letter(to, name, stored.error().message);
   };
   with_node([&](WorkerEvents& node) {
     node.call_from_worker(to, kSendMessage, encode(envelope),

@@ -66,8 +66,7 @@ class WorkerObject : public CellContext {
   void stop_awaiting_spawned();
 
   // -- a durable worker
-  void make_durable(std::shared_ptr<store::Store> store, const protocol::effect::StartWorker& start,
-                    std::function<void()> wake, const DurableLife::Limits& limits);
+  void make_durable(const protocol::effect::StartWorker& start, std::function<void()> wake);
   bool recovered() const override { return durable_ && durable_->recovered(); }
   std::string call_id() const override {
     return durable_ && !is_anonymous(running_code.handler) ? durable_->call_id() : std::string();

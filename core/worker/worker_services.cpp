@@ -27,8 +27,7 @@ void WorkerServices::discard(const std::string& receiver, protocol::PostedMessag
   if (why.code == ErrorCode::overloaded) counters_.mailbox_full(!wants_answer(message));
   if (wants_answer(message))
     return answer_now(port_, message, protocol::error_after_retry(message.number, std::move(why)));
-  counters_.dead_letter();
-  port_.call([&](WorkerEvents& node) { node.on_dead_letter(receiver, message.message, why.message); });
+  dead_letter(receiver, message.message, why.message);
 }
 
 void WorkerServices::report_failed_send(const store::Postpone& failed, const std::string& message) {
@@ -39,9 +38,7 @@ void WorkerServices::report_failed_send(const store::Postpone& failed, const std
          "child '" + failed.id + "': " + what +
              (failed.dead ? " is a dead letter after attempt " : " is retried after attempt ") + attempts +
              ": " + failed.error);
-  if (!failed.dead) return;
-  counters_.dead_letter();
-  port_.call([&](WorkerEvents& node) { node.on_dead_letter(failed.id, message, failed.error); });
+  if (failed.dead) dead_letter(failed.id, message, failed.error);
 }
 
 void WorkerServices::report(protocol::LogLevel level, std::string text) {

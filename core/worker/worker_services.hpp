@@ -65,6 +65,10 @@ class WorkerServices {
   void warn(std::string text);
   /// A message that no handler will see: its caller gets the error, or it is a dead letter.
   void discard(const std::string& receiver, protocol::PostedMessage& message, Error why);
+  void dead_letter(std::string_view receiver, std::string_view message, std::string_view why) {
+    counters_.dead_letter();
+    port_.call([&](WorkerEvents& node) { node.on_dead_letter(receiver, message, why); });
+  }
   /// See CellContext::answer_to().
   virtual std::function<void(Result<Bytes>)> answer_to(std::uint64_t serial, std::uint64_t continuation) = 0;
 

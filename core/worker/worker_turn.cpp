@@ -68,12 +68,6 @@ bool sheds(WorkerCell& cell, protocol::PostedMessage& call) {
   return !admitted;
 }
 
-void put_back_item(WorkerCell& cell, std::unique_ptr<MailItem> item) {
-  MailQueue first;
-  first.push_back(std::move(item));
-  cell.turn().put_back(std::move(first));
-}
-
 /// Of a call with a key. True: it is refused, or waits until the store has looked up its key and those of the
 /// calls behind it.
 bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
@@ -83,7 +77,7 @@ bool awaits_key(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
     return cell.engine().discard(cell.id(), call, key_unsupported(store::kNeedsFormat3)), true;
   if (!durable.must_look_up_key(call, cell.worker_class()->find(call.message))) return false;
   if (sheds(cell, call)) return true;
-  put_back_item(cell, std::move(item));
+  cell.turn().put_back(MailQueue(std::move(item)));
   std::vector<KeyPtr> keys;
   cell.turn().collect_keys(IdempotencyKeys::kMostRead, keys);
   durable.look_up_keys(keys);
@@ -98,7 +92,7 @@ bool must_wait(WorkerCell& cell, std::unique_ptr<MailItem>& item) {
     if (message->key && awaits_key(cell, item)) return true;
     const auto* handler = durable.is_saved() ? nullptr : cell.worker_class()->find(message->message);
     if (handler == nullptr || !handler->transactional || cell.may_begin({.handler = handler})) return false;
-    put_back_item(cell, std::move(item));
+    cell.turn().put_back(MailQueue(std::move(item)));
     return true;
   }
   const auto* fired = std::get_if<TimerFired>(&item->work);
@@ -170,7 +164,7 @@ TurnEnd WorkerTurn::run_steps() {
   if (!cell_->begun.up && !cell_->stopping) {
     if (awaits_host(cell_)) return TurnEnd::again;
     began_ = true;
-    const auto step = cell_->constructed() ? begin_worker() : start_worker();
+    const auto step = start_worker();
     if (step == Step::given_up) return come_back_late();
     if (step == Step::crashed) return end_activation({protocol::WorkerExit::start_failed, why_}, false);
     if (!cell_->begun.up && park_prepared(*cell_)) return TurnEnd::again;
@@ -189,15 +183,14 @@ TurnEnd WorkerTurn::run_steps() {
   return finish_turn();
 }
 
+/// A worker that was prepared has its object already.
 WorkerTurn::Step WorkerTurn::start_worker() {
-  const auto step = user_code("the constructor", [this] { cell_->construct(); });
-  return step == Step::done && !cell_->begun.only_prepared ? begin_worker() : step;
-}
-
-WorkerTurn::Step WorkerTurn::begin_worker() {
+  if (!cell_->constructed()) {
+    const auto step = user_code("the constructor", [this] { cell_->construct(); });
+    if (step != Step::done || cell_->begun.only_prepared) return step;
+  }
   const auto step = user_code("on_start", [this] { cell_->start(cell_->start_reason()); });
-  if (step != Step::done) return step;
-  mark_up(*cell_);
+  if (step == Step::done) mark_up(*cell_);
   return step;
 }
 

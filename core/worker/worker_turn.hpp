@@ -59,7 +59,6 @@ class WorkerTurn {
 
   TurnEnd run_steps();
   Step start_worker();
-  Step begin_worker();
   std::optional<bool> may_move();
   TurnEnd freeze();
   TurnEnd passivate();

@@ -15,11 +15,6 @@ bool has_deferred_work(WorkerCell& cell) {
          !cell.durable()->full();
 }
 
-/// False: it ends when its handler returns.
-bool ends_with_answer(const HandlerRun& run) {
-  return run.way == HandlerRun::Way::call || run.is_transaction() || run.answers_later();
-}
-
 /// Its state has been restored.
 void undo_in_place(WorkerCell& cell, const Transaction& open) {
   const bool had_callbacks = cell.drop_callbacks_of(open.run);
@@ -126,16 +121,13 @@ bool WorkerTurn::run_handler(HandlerRun& run) {
   }
   durable.begin(run);
   running_code.handler = run.number;
-  const bool answers = ends_with_answer(run);
-  Delivery delivery{message.message,
-                    message.body,
-                    message.named_reply,
-                    answers ? durable.reply_of(run) : nullptr,
-                    {},
-                    !caller && !run.reply_to};
+  const bool answers = run.ends_with_answer();
+  Delivery delivery{message.message, message.body, message.named_reply, nullptr};
+  delivery.outcome_only = !caller && !run.reply_to;
+  if (answers) delivery.reply = durable.reply_of(run);
   if (!caller && run.handler != nullptr && answers)
     delivery.reply =
-        std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, durable.reply_of(run));
+        std::make_shared<UnawaitedReply>(cell_, run.way, *run.handler, measured, std::move(delivery.reply));
   if (message.topic) cell_->set_topic(message.topic);
   const auto* place = run.way == HandlerRun::Way::reminder ? "a reminder" : "a handler";
   const bool fine = invoke(place, message, run.handler, delivery, run.is_transaction(), [&] {

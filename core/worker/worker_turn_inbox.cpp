@@ -6,11 +6,6 @@ namespace processhub::runtime {
 
 namespace {
 
-std::string no_handler_text(const WorkerClass& type) {
-  return "the class has no handler for it; it has: " +
-         listed(type.handlers, std::mem_fn(&HandlerEntry::name));
-}
-
 bool has_other_version(const WorkerCell& cell, const std::string& message) {
   const auto& engine = cell.engine();
   return engine.members().has_other_version(*cell.worker_class(), message, engine.executor().now());
@@ -96,7 +91,8 @@ WorkerTurn::Step WorkerTurn::run_reminders(DurableTurn& durable) {
 
 WorkerTurn::Step WorkerTurn::run_stored(HandlerRun& run) {
   if (run.handler == nullptr && cell_->worker_class()->raw == nullptr) {
-    run.misfit = no_handler_text(*cell_->worker_class());
+    run.misfit = "the class has no handler for it; it has: " +
+                 listed(cell_->worker_class()->handlers, std::mem_fn(&HandlerEntry::name));
     return Step::done;
   }
   ++handled_;

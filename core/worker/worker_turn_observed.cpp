@@ -1,4 +1,5 @@
 // What a turn notes about a message for whoever watches: its caller, its times, and the tap.
+#include <algorithm>
 #include <utility>
 
 #include "core/api/trace_mark.hpp"
@@ -30,7 +31,11 @@ void WorkerTurn::note_handled(const protocol::PostedMessage& message) {
 }
 
 MessageTiming WorkerTurn::begin_timing(Sampler& sampler, const protocol::PostedMessage& message) {
-  return MessageTiming::begin(engine_, sampler, queued_, trace_in_handler(message));
+  const auto trace = trace_in_handler(message);
+  const auto now = sampler.note(engine_.executor().now());
+  const auto queued = std::min(queued_.time(), now);
+  const bool is_exported = engine_.options().spans && is_sampled(trace);
+  return {queued, now, is_exported ? trace.next() : trace, trace.span, is_exported, queued_.is_sampled};
 }
 
 /// UnawaitedReply ends the timing of a handler that answers later.

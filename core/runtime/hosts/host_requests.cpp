@@ -102,8 +102,7 @@ void HostedWorker::Requests::refuse_oversize(Frame& start, const std::string& ov
   } else if (kind == "cast" || kind == "broadcast") {
     const auto to = start.text();
     const auto name = start.text();
-    cell_.engine().counters().dead_letter();
-    cell_.engine().port().call([&](WorkerEvents& node) { node.on_dead_letter(to, name, error.message); });
+    cell_.services().dead_letter(to, name, error.message);
   } else if (kind.starts_with("send") || kind == "remind" || kind == "publish" || kind == "submit") {
     host::append_frame(worker_.session_->connection().out(), "result", host::error_of(Result<void>(error)));
   } else if (kind == "refuse" && delivery_ != nullptr) {

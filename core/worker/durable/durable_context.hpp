@@ -44,9 +44,7 @@ class DurableContext : public DurableLife {
     if (!is_passive() && admit_effect()) reminders.forget(name);
   }
   /// See DurableReminders::hold().
-  void hold_reminder(Reminder reminder) {
-    if (!reminders.is_holding()) reminders.hold(std::move(reminder));
-  }
+  void hold_reminder(Reminder reminder) { reminders.hold(std::move(reminder)); }
   void release_reminder(const std::string& name) { reminders.release(name); }
   const Reminders& all_reminders() { return reminders.book().all(); }
 

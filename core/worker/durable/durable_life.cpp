@@ -46,28 +46,6 @@ DurableTransactions& DurableLife::transactions() {
   return *transactions_;
 }
 
-/// The first answer may give the worker a turn on another thread, so nothing is changed after it is asked
-/// for.
-void DurableLife::claim(Duration patience) {
-  if (saves.is_passive())
-    return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Read::Answer& answer) {
-      if (!closed()) enter(DurablePhase::serving);
-      for (const auto& row : answer.rows)
-        if (row.uid == saves.claim.uid && row.record) follow(row.revision, *row.record);
-    });
-  const auto then = [this](const auto& answer) { on_claimed(answer); };
-  // Calls that keep recreating a child must not starve its inbox.
-  const bool reads_inbox =
-      saves.is_entity() || (start_reason_ == StartReason::restart && saves.store().format() >= 2);
-  if (!reads_inbox) return saves.ask(saves.claim, then);
-  auto& inbox = transactions().inbox;
-  inbox.ring();
-  inbox.begin_read();
-  saves.is_entity() ? saves.ask(store::Activate{saves.writer(), patience}, then)
-                    : saves.ask(saves.claim, then);
-  inbox.read_page();
-}
-
 void DurableLife::follow(std::uint64_t revision, const Bytes& record) {
   if (!saves.follow(revision)) return;
   auto decoded = decode_record(record);

@@ -105,9 +105,6 @@ class DurableLife {
   bool admit_effect();
   /// Adds the message to the next save, and rings its receiver afterwards.
   void send_with_save(store::Message message, std::optional<ReplyAddress> reply_to = {});
-  void send_answer(const ReplyAddress& to, const Result<Bytes>& answer) {
-    send_with_save(answer_message(to, answer));
-  }
 
   // -- handlers
   /// False: it has to wait for the store, and the worker runs nothing until all is saved.
@@ -123,8 +120,6 @@ class DurableLife {
   std::uint64_t resume(std::uint64_t number);
   /// Of the handler whose code runs; empty: there is none.
   std::string call_id();
-  /// The worker's state has been restored from the snapshot of the failed transaction. Undoes the rest.
-  void undo_transaction();
 
   // -- the end of a turn
   /// Saves what has changed, if next_save() has come.
@@ -181,9 +176,6 @@ class DurableLife {
   std::function<void(const std::string& receiver)> ring{};
   IdempotencyKeys& keys();
   DurableTransactions& transactions();
-  /// Claims the child in the store, or asks for the record that a passive one begins with; the worker is
-  /// woken by the answer. `patience`: see store::Activate.
-  void claim(Duration patience);
   void enter(DurablePhase next) {
     PH_CHECK(may_follow(phase_, next));
     phase_ = next;

@@ -118,26 +118,7 @@ void DurableLife::end_sent(const HandlerRun& run, const Result<Bytes>& result) {
   if (!result && run.is_of_workflow() && !run.reply_to)
     return transactions_->inbox.give_up(returned_error_text(result.error()));
   transactions_->inbox.take();
-  if (run.reply_to) send_answer(*run.reply_to, result);
-}
-
-/// Such a transaction has begun from a saved state, so all that is held is its own.
-void DurableLife::undo_transaction() {
-  auto& transaction = *handlers.transaction();
-  PH_CHECK(phase_ == DurablePhase::undoing && transaction.snapshot && !saves.is_under_way());
-  enter(DurablePhase::serving);
-  auto& run = *handlers.find(transaction.run);
-  const auto& error = *transaction.failure;
-  reminders.book() = std::move(transaction.snapshot->reminders);
-  output.discard();
-  if (transactions_) transactions_->discard_sent();
-  if (run.way == HandlerRun::Way::call) messages.answer(run, error);
-  if (run.way == HandlerRun::Way::sent)
-    run.reply_to&& error.answered ? end_sent(run, error)
-                                  : transactions_->inbox.fail(returned_error_text(error));
-  if (run.way == HandlerRun::Way::reminder)
-    reminders.book().fail(run.reminder, saves.now, returned_error_text(error));
-  handlers.end_undone(run);
+  if (run.reply_to) send_with_save(answer_message(*run.reply_to, result));
 }
 
 bool DurableLife::in_waiting_transaction() const {

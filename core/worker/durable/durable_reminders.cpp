@@ -43,7 +43,7 @@ void DurableReminders::forget(const std::string& name) {
 }
 
 void DurableReminders::hold(Reminder reminder) {
-  PH_CHECK(!held_);
+  if (held_) return;
   held_ = {reminder.due, reminder.name};
   book_.set(std::move(reminder));
   book_.begin(*held_);

@@ -33,7 +33,6 @@ class DurableReminders {
   void hold(Reminder reminder);
   /// Forgets it, also if an earlier activation has held it.
   void release(const std::string& name);
-  bool is_holding() const { return held_.has_value(); }
   std::string call_id_of(const ReminderBook::Key& key) const;
 
   void begin(HandlerRun& run);

@@ -34,14 +34,13 @@ void DurableTransactions::read_tables() {
 
 void DurableTransactions::read_entries(std::uint32_t table, Bytes key) {
   is_loading_ = true;
-  saves_.ask(store::ReadEntries{saves_.writer(), table, std::move(key)},
-             [this](const store::ReadEntries::Answer& answer) {
-               is_loading_ = false;
-               if (answer.outcome != store::Outcome::done) return saves_.refuse({answer.outcome});
-               tables.add_page(answer.entries);
-               if (saves_.stored_size) saves_.stored_size->on_entries(answer.entries);
-               if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
-             });
+  saves_.ask(store::ReadEntries{saves_.writer(), table, std::move(key)}, [this](const auto& answer) {
+    is_loading_ = false;
+    if (answer.outcome != store::Outcome::done) return saves_.refuse({answer.outcome});
+    tables.add_page(answer.entries);
+    if (saves_.stored_size) saves_.stored_size->on_entries(answer.entries);
+    if (answer.more) read_entries(answer.entries.back().table, answer.entries.back().key);
+  });
 }
 
 store::Message DurableTransactions::stamp(store::Message message, std::optional<ReplyAddress> reply_to) {
@@ -75,8 +74,6 @@ bool DurableTransactions::holds_back() const {
   constexpr std::uint64_t kMostSentBytes = 16U << 20;
   return is_loading_ || changes_.sent.size() >= kMostSent || sent_bytes_ >= kMostSentBytes;
 }
-
-void DurableTransactions::begin_save() { tables.begin_save(changes_); }
 
 std::optional<std::uint32_t> DurableTransactions::end_save(bool clears) {
   tables.end_save(clears);

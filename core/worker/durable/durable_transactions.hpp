@@ -50,7 +50,7 @@ class DurableTransactions {
   /// The worker must take no more mail for now.
   bool holds_back() const;
 
-  void begin_save();
+  void begin_save() { tables.begin_save(changes_); }
   void save_keys(std::vector<store::Key> keys) { changes_.keys = std::move(keys); }
   /// Takes the result of StoredView::encode().
   void save_view(const std::optional<Bytes>& encoded) {

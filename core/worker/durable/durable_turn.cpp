@@ -19,6 +19,29 @@ std::uint64_t DurableTurn::wall_clock() const {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(today.count(), 0));
 }
 
+/// The first answer may give the worker a turn on another thread, so nothing is changed after it is asked
+/// for.
+void DurableTurn::start() {
+  if (saves.is_passive())
+    return saves.ask(store::Read{saves.claim.id, 1}, [this](const store::Read::Answer& answer) {
+      if (!closed()) enter(DurablePhase::serving);
+      for (const auto& row : answer.rows)
+        if (row.uid == saves.claim.uid && row.record) follow(row.revision, *row.record);
+    });
+  const auto then = [this](const auto& answer) { on_claimed(answer); };
+  // Calls that keep recreating a child must not starve its inbox.
+  const bool reads_inbox =
+      saves.is_entity() || (start_reason_ == StartReason::restart && saves.store().format() >= 2);
+  if (!reads_inbox) return saves.ask(saves.claim, then);
+  auto& inbox = transactions().inbox;
+  inbox.ring();
+  inbox.begin_read();
+  const auto patience = cause_ ? cause_->patience : store::kEndlessPatience;
+  saves.is_entity() ? saves.ask(store::Activate{saves.writer(), patience}, then)
+                    : saves.ask(saves.claim, then);
+  inbox.read_page();
+}
+
 DurableTurn::Opening DurableTurn::open(bool is_up, const std::atomic<bool>& is_stopping,
                                        const WorkerClass* type) {
   saves.now = wall_clock();
@@ -94,9 +117,24 @@ bool DurableTurn::prepare_restore() {
   return !transactions().is_loading();
 }
 
+/// Such a transaction has begun from a saved state, so all that is held is its own.
 void DurableTurn::undo_in_place(bool leaves_coroutines) {
-  must_be_recreated_ = must_be_recreated_ || leaves_coroutines || !handlers.transaction()->is_marked;
-  undo_transaction();
+  auto& transaction = *handlers.transaction();
+  PH_CHECK(phase_ == DurablePhase::undoing && transaction.snapshot && !saves.is_under_way());
+  enter(DurablePhase::serving);
+  must_be_recreated_ = must_be_recreated_ || leaves_coroutines || !transaction.is_marked;
+  auto& run = *handlers.find(transaction.run);
+  const auto& error = *transaction.failure;
+  reminders.book() = std::move(transaction.snapshot->reminders);
+  output.discard();
+  if (transactions_) transactions_->discard_sent();
+  if (run.way == HandlerRun::Way::call) messages.answer(run, error);
+  if (run.way == HandlerRun::Way::sent)
+    run.reply_to&& error.answered ? end_sent(run, error)
+                                  : transactions_->inbox.fail(returned_error_text(error));
+  if (run.way == HandlerRun::Way::reminder)
+    reminders.book().fail(run.reminder, saves.now, returned_error_text(error));
+  handlers.end_undone(run);
 }
 
 bool DurableTurn::is_due_for_recreation(bool has_work_in_memory) const {

@@ -33,7 +33,8 @@ class DurableTurn final : public DurableContext {
     needless,      ///< a doorbell has activated an entity that has no state and no message
     only_retries,  ///< a retry has activated an entity without a state, and must not begin a new one
   };
-  void start() { claim(cause_ ? cause_->patience : store::kEndlessPatience); }
+  /// Claims the child in the store, or reads the record for a passive instance. The answer wakes the worker.
+  void start();
   /// Takes the store's answers first. `type` is null if it is unknown.
   Opening open(bool is_up, const std::atomic<bool>& is_stopping, const WorkerClass* type);
   /// Nothing: the message needs a worker.

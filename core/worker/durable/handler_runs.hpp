@@ -53,6 +53,8 @@ struct HandlerRun {
   bool is_marked() const { return handler != nullptr && handler->transactional; }
   bool is_transaction() const { return way == Way::sent || is_marked(); }
   bool answers_later() const { return handler != nullptr && handler->answers_later; }
+  /// False: the run ends when its handler returns.
+  bool ends_with_answer() const { return way == Way::call || is_transaction() || answers_later(); }
   bool may_fail() const { return handler == nullptr || !handler->never_fails; }
   bool is_from_store() const { return way == Way::sent || way == Way::reminder; }
 };

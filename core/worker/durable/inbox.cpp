@@ -27,8 +27,7 @@ bool Inbox::begin_read() {
 }
 
 void Inbox::read_page() {
-  saves_.ask(store::ReadInbox{saves_.claim.id},
-             [this](const store::ReadInbox::Answer& answer) { on_page(answer); });
+  saves_.ask(store::ReadInbox{saves_.claim.id}, [this](const auto& answer) { on_page(answer); });
 }
 
 void Inbox::on_page(const store::ReadInbox::Answer& answer) {
