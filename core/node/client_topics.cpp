@@ -15,8 +15,7 @@ SubscriptionId ClientTopics::add(std::string pattern, ClientTopics::Handler hand
   const LockGuard lock(mutex_);
   const auto id = ++last_subscription_;
   if (++patterns_[pattern] == 1) changed_patterns_.insert(pattern);
-  subscriptions_[id] = {std::move(pattern), std::make_shared<const ClientTopics::Handler>(std::move(handler)),
-                        0};
+  subscriptions_[id] = {std::move(pattern), std::make_shared<const Handler>(std::move(handler)), 0};
   return id;
 }
 
@@ -53,18 +52,9 @@ protocol::SubscribeArgs ClientTopics::patterns(bool changes) {
 }
 
 void ClientTopics::deliver(protocol::TopicNews news, CallbackRunner& callbacks) {
-  auto message = std::make_shared<TopicMessage>();
-  message->missed = news.missed;
-  message->topic = std::move(news.topic);
-  message->message = std::move(news.message);
-  message->body = std::move(news.body);
-  message->publisher = news.publisher;
-  message->number = news.number;
-  message->reliable = news.reliable;
-  post_to_handlers(message, callbacks);
-}
-
-void ClientTopics::post_to_handlers(const std::shared_ptr<TopicMessage>& message, CallbackRunner& callbacks) {
+  const auto message = std::make_shared<TopicMessage>(
+      TopicMessage{std::move(news.topic), std::move(news.message), std::move(news.body), news.publisher,
+                   news.number, news.missed, news.reliable});
   struct Wanted {
     SubscriptionId id = 0;
     std::uint64_t dropped = 0;

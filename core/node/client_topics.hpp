@@ -37,7 +37,6 @@ class ClientTopics {
     std::uint64_t dropped = 0;  ///< since the last publication that its handler got
   };
 
-  void post_to_handlers(const std::shared_ptr<TopicMessage>& message, CallbackRunner& callbacks);
   /// Null: the subscription has ended.
   std::shared_ptr<const Handler> handler_of(SubscriptionId id) const;
 

@@ -24,20 +24,16 @@ class HeldAnswer {
   HeldAnswer(const HeldAnswer&) = delete;
   HeldAnswer& operator=(const HeldAnswer&) = delete;
   ~HeldAnswer() {
-    if (!taken_)
+    if (!std::holds_alternative<std::monostate>(answer_))
       OpenAnswers::end(
           callbacks_, std::move(answer_),
           {ErrorCode::stopped, "the durable worker that made this request ended before its state was saved"});
   }
-  Answer take() {
-    taken_ = true;
-    return std::move(answer_);
-  }
+  Answer take() { return std::exchange(answer_, std::monostate()); }
 
  private:
   CallbackRunner& callbacks_;
   Answer answer_;
-  bool taken_ = false;
 };
 
 Error overloaded(const HubConfig& config) {

@@ -100,9 +100,7 @@ Result<void> Hub::Impl::make_http_parts(const HubConfig& config) {
   return {};
 }
 
-Hub::Impl::~Impl() { stop_everything(); }
-
-void Hub::Impl::stop_everything() {
+Hub::Impl::~Impl() {
   if (gateway_) gateway_->close({});
   for (auto& node : nodes_) node->stop(StopWorkers::at_once);
   hooks_.stop();

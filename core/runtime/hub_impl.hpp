@@ -104,7 +104,6 @@ class Hub::Impl final : public runtime::AdminHub {
   Result<void> replace_node(std::string name, std::string endpoint);
   Result<void> leave(runtime::HubNode& node);
   Result<void> may_join(const std::string& endpoint, std::chrono::milliseconds timeout) const;
-  void stop_everything();
   /// Not from threads that the caller would wait for, nor where there are none of ours.
   Result<void> check_may_wait(std::string_view what) const;
 

@@ -108,17 +108,16 @@ HubNode::HubNode(HubConfig config, NodeId id, const Shared& shared, Network netw
       core_(identity(network.told), config_, std::move(strategies)),
       transport_(std::move(network.transport)),
       loop_(world()),
-      host_(config_,
-            {id_,
-             [types = shared_.types](const std::string& type) { return types->find(type).get(); },
-             storage_.children,
-             crash_site_,
-             &tap_,
-             {},
-             {},
-             shared_.spans,
-             proxy_},
-            *this) {
+      host_(
+          config_,
+          {.self = id_,
+           .find_class = [types = shared_.types](const std::string& type) { return types->find(type).get(); },
+           .store = storage_.children,
+           .crash_site = crash_site_,
+           .tap = &tap_,
+           .spans = shared_.spans,
+           .proxy = proxy_},
+          *this) {
   node_.workers = &host_.engine();
   node_.proxy = proxy_.get();
   if (const auto& writer = storage_.registry.writer)
@@ -143,18 +142,12 @@ void HubNode::log_start(const BoundAddresses& bound, const BoundAddresses& told)
 }
 
 protocol::Identity HubNode::identity(const BoundAddresses& advertised) const {
-  const auto store_id = store() != nullptr ? store()->id() : std::string();
-  const auto entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
-  protocol::Identity identity{id_,
-                              advertised.router,
-                              advertised.publisher,
-                              random_number(),
-                              protocol::offers_of(*shared_.types, entities, store_id),
-                              store_id,
-                              {},
-                              shared_.parts.make_strategies,
-                              storage_.notes_at_start,
-                              entities};
+  protocol::Identity identity{id_, advertised.router, advertised.publisher, random_number()};
+  if (store() != nullptr) identity.store = store()->id();
+  identity.entities = declared_entities(*shared_.types, config_).value();  // checked by Hub::Impl
+  identity.types = protocol::offers_of(*shared_.types, identity.entities, identity.store);
+  identity.make_strategies = shared_.parts.make_strategies;
+  identity.notes = storage_.notes_at_start;
   identity.views = view_types_of(*shared_.types);
   identity.registry = storage_.registry.content;
   if (store() != nullptr) identity.store_admits = std::bind_front(&store::Store::admit, store());

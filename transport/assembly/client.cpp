@@ -35,6 +35,10 @@ std::chrono::milliseconds bounded(std::chrono::milliseconds time) {
 
 Time deadline_in(std::chrono::milliseconds time) { return boot_now() + bounded(time); }
 
+ClientRequest admin_request(std::string_view verb, Bytes args, Time deadline, CallAnswer answer) {
+  return {ClientRequest::Kind::admin, {}, {std::string(verb), std::move(args)}, deadline, std::move(answer)};
+}
+
 }  // namespace
 
 class Client::Impl {
@@ -49,20 +53,12 @@ class Client::Impl {
 
   void request(std::string_view verb, Bytes arguments, Time deadline,
                std::shared_ptr<detail::CallSink> answered) {
-    engine_.ask({ClientRequest::Kind::admin,
-                 {},
-                 {std::string(verb), std::move(arguments)},
-                 deadline,
-                 std::move(answered)});
+    engine_.ask(admin_request(verb, std::move(arguments), deadline, std::move(answered)));
   }
 
   /// Nobody waits for the answer.
   Result<void> tell(std::string_view verb, Bytes arguments) {
-    return engine_.tell({ClientRequest::Kind::admin,
-                         {},
-                         {std::string(verb), std::move(arguments)},
-                         deadline_in(kPatience),
-                         nullptr});
+    return engine_.tell(admin_request(verb, std::move(arguments), deadline_in(kPatience), nullptr));
   }
 
   template <class T>

@@ -144,11 +144,8 @@ class HttpGateway final : public runtime::Gateway, private RequestHandler {
     if (exchange->method != "POST") return wrong_method("POST");
     const auto check = [&](const Principal& who) {
       using enum MessageVerb;
-      return authorize(who,
-                       message->verb == "call"   ? call
-                       : message->verb == "cast" ? cast
-                                                 : send,
-                       message->id, message->message);
+      const auto verb = message->verb == "call" ? call : message->verb == "cast" ? cast : send;
+      return authorize(who, verb, message->id, message->message);
     };
     if (auto refused = access_.authorize(*exchange, message->verb, check)) return refused;
     deliver(hub_, json_, redactor_, concerns_, *message, exchange);

@@ -28,15 +28,9 @@ Responder::Responder(const Hub::Impl& hub, Redactor& redactor, std::string_view 
   if (!is_sampled(trace_)) return;
   spans_ = hub.spans();
   const std::string method(exchange_->method);
-  span_ = Span{trace_,
-               parent,
-               Span::Kind::server,
-               method + " /v1/" + std::string(verb),
-               boot_now(),
-               {},
-               shortened(id),
-               {},
-               {{"http.request.method", method}, {"url.path", shortened(exchange_->path)}}};
+  span_ = Span{trace_, parent, Span::Kind::server, method + " /v1/" + std::string(verb), boot_now()};
+  span_->child = shortened(id);
+  span_->attributes = {{"http.request.method", method}, {"url.path", shortened(exchange_->path)}};
 }
 
 bool Responder::finish(Result<Bytes>& answer, bool /*may_run_callbacks*/) {

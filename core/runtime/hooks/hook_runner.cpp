@@ -32,25 +32,19 @@ void HookRunner::emit(HookEvent event) {
 
 void HookRunner::dead_letter(std::string_view id, std::string_view message, std::string_view why) {
   const auto now = boot_now();
-  std::optional<hook::DeadLetter> told;
-  std::optional<std::string> line;
-  {
-    const LockGuard lock(dead_mutex_);
-    told = dead_letters_.note(now, id, message, why);
-    line = dead_letters_.line(now);
-  }
+  UniqueLock lock(dead_mutex_);
+  auto told = dead_letters_.note(now, id, message, why);
+  const auto line = dead_letters_.line(now);
+  lock.unlock();
   pass_on(std::move(told), line);
 }
 
 /// The end of a flood, which no later letter tells of.
 void HookRunner::tell_dead_letters(Time now) {
-  std::optional<hook::DeadLetter> told;
-  std::optional<std::string> line;
-  {
-    const LockGuard lock(dead_mutex_);
-    told = dead_letters_.due(now);
-    line = dead_letters_.line(now);
-  }
+  UniqueLock lock(dead_mutex_);
+  auto told = dead_letters_.due(now);
+  const auto line = dead_letters_.line(now);
+  lock.unlock();
   pass_on(std::move(told), line);
 }
 

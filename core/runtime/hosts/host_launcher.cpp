@@ -17,7 +17,6 @@ std::chrono::milliseconds growing_pause(std::chrono::milliseconds unit, std::uin
 Result<std::unique_ptr<HostConnection>> HostLauncher::advance(bool is_readable) {
   if (!starting_) {
     if (system_.now() < next_start_) return std::unique_ptr<HostConnection>();
-    started_at_ = system_.now();
     auto started = HostConnection::start(system_, command_, config_);
     if (!started) return fail(started.error());
     starting_ = std::move(*started);

@@ -31,7 +31,6 @@ class HostLauncher {
   const HostCommand command_;
   const HubConfig& config_;
   std::unique_ptr<HostConnection> starting_{};
-  SteadyTime started_at_{};
   SteadyTime ready_at_{};
   SteadyTime next_start_{};
   std::uint32_t failed_starts_ = 0;       ///< in a row

@@ -1,17 +1,13 @@
 // The transport of a hub without a network: it can be waited on and woken, and nothing ever arrives.
 #pragma once
 
+#include "core/runtime/operate/signals.hpp"
 #include "processhub/transport.hpp"
 
 namespace processhub::runtime {
 
 class NoNetwork final : public Transport {
  public:
-  NoNetwork();
-  ~NoNetwork() override;
-  NoNetwork(const NoNetwork&) = delete;
-  NoNetwork& operator=(const NoNetwork&) = delete;
-
   Result<BoundAddresses> bind(const std::string&, const std::string&) override { return BoundAddresses{}; }
   void connect(LinkId, const std::string&) override {}
   void disconnect(LinkId) override {}
@@ -21,11 +17,11 @@ class NoNetwork final : public Transport {
   SendStatus reply(RouteId, std::string_view) override { return SendStatus::unroutable; }
   SendStatus publish(std::string_view) override { return SendStatus::ok; }
   bool poll(std::chrono::microseconds timeout, TransportEvents& events, int budget) override;
-  void wake() override;
+  void wake() override { bell_.ring(); }
   void close() override {}
 
  private:
-  int event_fd_;
+  Bell bell_{};
 };
 
 }  // namespace processhub::runtime

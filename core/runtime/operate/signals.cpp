@@ -142,11 +142,9 @@ SignalsOfTheProgram::~SignalsOfTheProgram() { ::pthread_sigmask(SIG_SETMASK, &be
 
 Bell::Bell() : fd_(checked(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), "eventfd")) {}
 
-Bell::~Bell() { ::close(fd_); }
-
 void Bell::ring() {
   const std::uint64_t one = 1;
-  [[maybe_unused]] const auto put = ::write(fd_, &one, sizeof one);
+  [[maybe_unused]] const auto put = ::write(fd(), &one, sizeof one);
 }
 
 bool is_termination_pending() {

@@ -4,6 +4,8 @@
 
 #include <csignal>
 
+#include "core/base/unique_fd.hpp"
+
 namespace processhub::runtime {
 
 /// What the threads of a hub block. Async-signal-safe.
@@ -38,14 +40,11 @@ class SignalsOfTheProgram {
 class Bell {
  public:
   Bell();
-  ~Bell();
-  Bell(const Bell&) = delete;
-  Bell& operator=(const Bell&) = delete;
   void ring();  ///< any thread
-  int fd() const { return fd_; }
+  int fd() const { return fd_.get(); }
 
  private:
-  int fd_;
+  const UniqueFd fd_;
 };
 
 /// True if SIGTERM or SIGINT has arrived, and is blocked. It stays pending.

@@ -86,7 +86,6 @@ class SimNetwork {
   void heal(HostId from, HostId to);
   void heal_all();
   bool is_cut(HostId from, HostId to) const { return cuts_.contains({from, to}); }
-  const CompactSet<std::pair<HostId, HostId>>& cuts() const { return cuts_; }
   /// Breaks every connection between the two; both reconnect.
   void reset_between(HostId a, HostId b);
   /// Everything from one to the other takes this much longer; zero clears it.

@@ -59,15 +59,10 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
 }
 
 protocol::Identity SimNode::identity() {
-  protocol::Identity identity{id_,
-                              config_.listen,
-                              config_.pub_listen,
-                              rng_.next(),
-                              {},
-                              store_ ? store_->id() : std::string(),
-                              services_.pools,
-                              {},
-                              read_notes()};
+  protocol::Identity identity{id_, config_.listen, config_.pub_listen, rng_.next()};
+  if (store_) identity.store = store_->id();
+  identity.pools = services_.pools;
+  identity.notes = read_notes();
   if (const auto* types = user_types()) offer_types(*types, config_, identity);
   identity.started_at = services_.scheduler.now();
   if (store_) identity.store_admits = std::bind_front(&SimStore::admit, store_.get());

@@ -41,6 +41,7 @@ class Cluster::Impl : private sim::ClusterObserver {
   /// `done` gets the answered operation, or null if its node ended first.
   using Done = std::function<void(const sim::Operation* answered)>;
   void expect(const sim::Operation& operation, Done done);
+  Result<void> await(Cluster& owner, const char* what, std::string_view name, const sim::Operation& op);
 
   std::shared_ptr<sim::UserClasses> classes;
   sim::SimCluster cluster;

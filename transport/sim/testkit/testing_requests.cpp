@@ -78,38 +78,34 @@ Result<StopResult> Cluster::stop(std::string_view node, std::vector<std::string>
   return pending.ready() ? pending.result() : Result<StopResult>(unanswered("stop", node));
 }
 
+Result<void> Cluster::Impl::await(Cluster& owner, const char* what, std::string_view name,
+                                  const Operation& op) {
+  Pending<bool> pending;
+  expect(op, into(pending.answer_, done));
+  const Duration limit = op.timeout != Duration() ? op.timeout : sim::SafetyChecks::kUntimedLimit;
+  owner.wait([&pending] { return pending.ready(); }, limit);
+  return pending.ready() ? without_value(pending.result()) : owner.unanswered(what, name);
+}
+
 Result<void> Cluster::update_metadata(std::string_view node, const std::string& id, Metadata metadata) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  Pending<bool> pending;
-  impl_->expect(impl_->cluster.metadata(node, id, std::move(metadata)), into(pending.answer_, done));
-  wait([&pending] { return pending.ready(); }, sim::SafetyChecks::kUntimedLimit);
-  return pending.ready() ? without_value(pending.result()) : unanswered("update_metadata", node);
+  return impl_->await(*this, "update_metadata", node, impl_->cluster.metadata(node, id, std::move(metadata)));
 }
 
 Result<void> Cluster::restart_child(std::string_view node, const std::string& id) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  Pending<bool> pending;
-  impl_->expect(impl_->cluster.restart_child(node, id), into(pending.answer_, done));
-  wait([&pending] { return pending.ready(); }, sim::SafetyChecks::kUntimedLimit);
-  return pending.ready() ? without_value(pending.result()) : unanswered("restart_child", node);
+  return impl_->await(*this, "restart_child", node, impl_->cluster.restart_child(node, id));
 }
 
 Result<void> Cluster::migrate(std::string_view node, const std::string& id, const std::string& target) {
   if (auto why = impl_->cannot_ask(node)) return *why;
-  Pending<bool> pending;
-  const auto& operation = impl_->cluster.migrate(node, id, target);
-  impl_->expect(operation, into(pending.answer_, done));
-  wait([&pending] { return pending.ready(); }, std::chrono::milliseconds(10'000));
-  return pending.ready() ? without_value(pending.result()) : unanswered("migrate", node);
+  return impl_->await(*this, "migrate", node, impl_->cluster.migrate(node, id, target));
 }
 
 Result<void> Cluster::join(std::string_view node, std::string_view other) {
   if (auto why = impl_->cannot_ask(node)) return *why;
   impl_->node(other);
-  Pending<bool> pending;
-  impl_->expect(impl_->cluster.join(node, other), into(pending.answer_, done));
-  wait([&pending] { return pending.ready(); }, std::chrono::milliseconds(10'000));
-  return pending.ready() ? without_value(pending.result()) : unanswered("join", node);
+  return impl_->await(*this, "join", node, impl_->cluster.join(node, other));
 }
 
 Pending<bool> Cluster::begin_leave(std::string_view node) {

@@ -156,9 +156,8 @@ void SimWorkers::each(const std::function<void(const Activation&, bool)>& visit)
 }
 
 Worker* SimWorkers::instance(std::uint64_t serial) const {
-  const auto found = workers_.find(serial);
-  return found != workers_.end() && found->second.cell->constructed() ? &found->second.cell->worker()
-                                                                      : nullptr;
+  const auto* entry = find(serial);
+  return entry != nullptr && entry->cell->constructed() ? &entry->cell->worker() : nullptr;
 }
 
 std::string SimWorkers::wrong_view(const store::Referee& store) const {
