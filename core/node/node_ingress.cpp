@@ -4,7 +4,6 @@
 #include <string>
 #include <utility>
 
-#include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
 #include "core/node/batch_writers.hpp"
 #include "core/node/open_answers.hpp"

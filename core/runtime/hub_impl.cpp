@@ -7,7 +7,6 @@
 #include "core/api/requests.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/host_name.hpp"
-#include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_verbs.hpp"
 #include "core/runtime/hosts/os/host_command.hpp"
 #include "core/runtime/identity.hpp"

@@ -1,6 +1,5 @@
 #include "core/worker/builtin_handlers.hpp"
 
-#include "core/api/views.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub::runtime {

@@ -3,11 +3,9 @@
 #pragma once
 
 #include <atomic>
-#include <memory>
 #include <optional>
 #include <utility>
 
-#include "core/api/sending.hpp"
 #include "core/protocol/event.hpp"
 #include "core/worker/durable/open_reply.hpp"
 #include "core/worker/event_port.hpp"

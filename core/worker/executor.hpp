@@ -4,7 +4,6 @@
 #pragma once
 
 #include <atomic>
-#include <chrono>
 #include <compare>
 #include <cstdint>
 #include <functional>

@@ -1,6 +1,5 @@
 #include "core/worker/worker_engine.hpp"
 
-#include <algorithm>
 #include <functional>
 #include <variant>
 

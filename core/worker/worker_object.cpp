@@ -1,6 +1,5 @@
 #include "core/worker/worker_object.hpp"
 
-#include <algorithm>
 #include <stdexcept>
 #include <string>
 #include <string_view>
@@ -8,7 +7,6 @@
 
 #include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
-#include "core/base/text/strings.hpp"
 #include "core/worker/cell_link.hpp"
 #include "processhub/message.hpp"
 

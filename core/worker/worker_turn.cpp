@@ -12,7 +12,6 @@
 #include "core/worker/transitions.hpp"
 #include "core/worker/unawaited_reply.hpp"
 #include "processhub/future.hpp"
-#include "processhub/message.hpp"
 #include "processhub/trace.hpp"
 
 namespace processhub {

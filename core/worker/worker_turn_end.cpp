@@ -1,7 +1,6 @@
 // How a turn ends: with a save, a freeze, a passivation, the end of the activation, or just its release.
 #include <string>
 #include <utility>
-#include <vector>
 
 #include "core/worker/transitions.hpp"
 #include "core/worker/worker_turn.hpp"

@@ -8,7 +8,6 @@
 #include "core/base/mutex.hpp"
 #include "core/runtime/admin/admin_json.hpp"
 #include "core/runtime/identity.hpp"
-#include "processhub/message.hpp"
 
 namespace processhub::assembly {
 

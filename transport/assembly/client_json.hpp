@@ -1,9 +1,6 @@
 // Requests of a Client and their answers, as admin verbs want them (core/runtime/admin/admin.hpp).
 #pragma once
 
-#include <cstddef>
-#include <functional>
-#include <memory>
 #include <string_view>
 #include <utility>
 #include <vector>

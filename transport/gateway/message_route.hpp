@@ -1,7 +1,6 @@
 // The routes /v1/call, /v1/cast and /v1/send: a JSON request becomes a message, and its outcome a response.
 #pragma once
 
-#include <cstdint>
 #include <string_view>
 
 #include "core/runtime/hub_impl.hpp"

@@ -1,7 +1,6 @@
 #include "transport/http/daemon.hpp"
 
 #include <cstdlib>
-#include <cstring>
 #include <exception>
 #include <utility>
 #include <vector>

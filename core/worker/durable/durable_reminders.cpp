@@ -2,7 +2,6 @@
 
 #include <fmt/format.h>
 
-#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 
 namespace processhub::runtime {

@@ -7,7 +7,6 @@
 #include <optional>
 #include <string>
 #include <string_view>
-#include <vector>
 
 #include "core/worker/durable/handler_runs.hpp"
 #include "core/worker/durable/reminder_book.hpp"

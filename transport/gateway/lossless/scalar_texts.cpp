@@ -4,8 +4,6 @@
 #include <absl/time/time.h>
 #include <fmt/format.h>
 
-#include <algorithm>
-
 namespace processhub::gateway {
 
 namespace {

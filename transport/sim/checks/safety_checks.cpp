@@ -6,7 +6,6 @@
 #include <fmt/ranges.h>
 
 #include "transport/sim/checks/host_checks.hpp"
-#include "transport/sim/engine/trace.hpp"
 
 namespace processhub::sim {
 

@@ -1,7 +1,5 @@
 // Frames as text: what travels, message by message, with every field.
-#include <optional>
 #include <type_traits>
-#include <variant>
 
 #include <fmt/format.h>
 

@@ -1,6 +1,5 @@
 // The user's side of the simulated cluster: every operation becomes an event at a node and is remembered with
 // its answer.
-#include <algorithm>
 
 #include "transport/sim/engine/sim_cluster.hpp"
 

@@ -1,9 +1,5 @@
 #include "transport/sim/node/next_version.hpp"
 
-#include <memory>
-#include <utility>
-#include <variant>
-
 #include "core/protocol/wire/frame.hpp"
 #include "core/protocol/wire/messages.hpp"
 

@@ -1,9 +1,7 @@
 #include "transport/sim/node/sim_client.hpp"
 
 #include <algorithm>
-#include <memory>
 #include <utility>
-#include <variant>
 
 #include "processhub/message.hpp"
 

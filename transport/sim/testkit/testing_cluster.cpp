@@ -1,7 +1,5 @@
 // testing::Cluster: nodes, network, time and verdicts.
-#include <algorithm>
 #include <ostream>
-#include <stdexcept>
 #include <utility>
 
 #include <fmt/format.h>

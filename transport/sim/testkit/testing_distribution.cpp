@@ -1,8 +1,6 @@
 // testing::check_distribution: what every distribution must do, whoever wrote it.
 #include <algorithm>
 #include <memory>
-#include <optional>
-#include <span>
 #include <string>
 #include <utility>
 #include <vector>

@@ -1,6 +1,5 @@
 #include "transport/sim/testkit/testing_impl.hpp"
 
-#include <algorithm>
 #include <sstream>
 #include <stdexcept>
 #include <utility>

@@ -1,6 +1,5 @@
 // What strategies of the other kinds must do, whoever wrote them. (testing_distribution.cpp has the first
 // kind.)
-#include <algorithm>
 #include <string>
 #include <vector>
 

@@ -2,7 +2,6 @@
 
 #include <zmq.h>
 
-#include <algorithm>
 #include <array>
 #include <iterator>
 #include <string>

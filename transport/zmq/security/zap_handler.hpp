@@ -11,7 +11,6 @@
 #include <string>
 #include <string_view>
 #include <thread>
-#include <utility>
 #include <zmq.hpp>
 
 #include "core/api/rights.hpp"
