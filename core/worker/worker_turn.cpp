@@ -240,6 +240,8 @@ WorkerTurn::Step WorkerTurn::run_batch() {
   for (; may_go_on(items_); ++items_) {
     auto item = cell_->next_item();
     if (!item && !cell_->given_up() && take_more_mail(*cell_, used_)) {
+      // Another thread has just answered for the handler, whose transaction ends only in the next turn.
+      if (was_exclusive_ && !cell_->activity()->is_exclusive()) break;
       const auto deadline = engine_.gate().deadline();
       // They may have come after it was moved to the past.
       if (std::exchange(deadline_, deadline) != deadline && !engine_.gate().may_run()) break;
