@@ -147,7 +147,7 @@ struct Query {
   std::function<Bytes(Snapshot&)> run{};
   struct Answer {
     Outcome outcome = Outcome::done;
-    Result<Bytes> page = Bytes();
+    Result<Bytes> page = Error{ErrorCode::system, "the store has not run the query"};
   };
 };
 

@@ -21,7 +21,8 @@ struct OnlyPatterns {
 };
 
 bool is_too_old(const ClientSession& session, const ChildMessage& message) {
-  return !session.takes_keys_and_queries() && (message.key || message.kind() == MessageKind::find);
+  return !session.takes_keys_and_queries() &&
+         (message.key || message.kind() == MessageKind::keyed || message.kind() == MessageKind::find);
 }
 }  // namespace
 
