@@ -1,4 +1,4 @@
-// The one clock of the runtime: CLOCK_BOOTTIME, which goes on while the machine is suspended. Any thread.
+// Clocks. The runtime's own is CLOCK_BOOTTIME, which goes on while the machine is suspended. Any thread.
 #pragma once
 
 #include <ctime>
@@ -22,6 +22,12 @@ inline Time coarse_monotonic_now() {
   timespec now{};
   ::clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
   return Time(now.tv_sec * 1'000'000 + now.tv_nsec / 1'000);
+}
+
+/// In the unit of stored times and of incarnations.
+inline std::uint64_t wall_clock_us() {
+  const auto now = std::chrono::system_clock::now().time_since_epoch();
+  return static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
 }
 
 /// The clocks that workers see. In the simulator they are virtual.

@@ -5,6 +5,7 @@
 #include <functional>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "core/protocol/messaging/direct_calls.hpp"
 #include "core/runtime/calls/traced_call.hpp"
 #include "core/runtime/crash/crash_handler.hpp"
@@ -20,9 +21,7 @@ namespace {
 /// Boot time in µs, and never the same twice in one program.
 std::uint64_t new_incarnation() {
   static std::atomic<std::uint64_t> last{0};
-  const auto wall = std::chrono::duration_cast<std::chrono::microseconds>(
-      std::chrono::system_clock::now().time_since_epoch());
-  const auto now = static_cast<std::uint64_t>(wall.count());
+  const auto now = wall_clock_us();
   auto seen = last.load();
   while (!last.compare_exchange_weak(seen, std::max(seen + 1, now))) {
   }

@@ -98,7 +98,7 @@ FEW_FILES = [('xxhash', 3), ('spdlog/', 3), ('absl/', 3)]
 # Calls that would make the deterministic core depend on more than its events and its own random generator.
 DETERMINISTIC = ['core/protocol/', 'strategies/']
 BANS = [
-    (r'\b\w*_clock\s*::\s*now\b', 'reads a clock; time comes in with the event'),
+    (r'\b\w*_clock\s*::\s*now\b|\bwall_clock_us\b', 'reads a clock; time comes in with the event'),
     (r'\b(clock_gettime|gettimeofday|timespec_get)\s*\(|\bstd::time\s*\(', 'reads a clock; time comes in with the event'),
     (r'\b(sleep_for|sleep_until|usleep|nanosleep)\b|(?<![\w.>])sleep\s*\(', 'sleeps; arm a timer'),
     (r'\bstd::(thread|jthread|async|this_thread)\b|#include <thread>', 'uses threads; the core has none'),
@@ -115,7 +115,7 @@ BANS = [
 # The simulator runs these folders in virtual time.
 WITHOUT_THREADS = ['core/worker/', 'core/workflow/', 'core/node/']
 THREAD_BANS = [
-    (r'\b\w*_clock\s*::\s*now\b|\bboot_now\b', 'reads a clock; ask the executor'),
+    (r'\b\w*_clock\s*::\s*now\b|\b(boot_now|wall_clock_us)\b', 'reads a clock; ask the executor'),
     (r'\bstd::(j?thread\b(?!::id)|async\b)|\bsleep_(for|until)\b',
      'uses threads; leave that to the executor'),
 ]

@@ -7,7 +7,6 @@
 #include <utility>
 
 #include "core/api/system_messages.hpp"
-#include "core/api/wall_clock.hpp"
 #include "core/base/clock.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/runtime/admin/admin_json.hpp"

@@ -7,7 +7,7 @@
 
 #include "core/api/entity_declarations.hpp"
 #include "core/api/sending.hpp"
-#include "core/api/wall_clock.hpp"
+#include "core/base/clock.hpp"
 #include "core/base/hex.hpp"
 #include "core/base/text/strings.hpp"
 #include "core/protocol/children/stored_spec.hpp"

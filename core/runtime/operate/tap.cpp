@@ -5,6 +5,7 @@
 #include <chrono>
 #include <utility>
 
+#include "core/base/clock.hpp"
 #include "processhub/topic.hpp"
 
 namespace processhub::runtime {
@@ -13,11 +14,7 @@ namespace {
 
 constexpr std::array<std::string_view, 4> kUsers = {"call", "cast", "reply", "topic"};
 
-std::int64_t wall_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
+std::int64_t wall_us() { return static_cast<std::int64_t>(wall_clock_us()); }
 
 Tap::Entry entry_of(const protocol::Tapped& what) {
   Tap::Entry out;

@@ -5,8 +5,8 @@
 #include <utility>
 
 #include "core/api/sending.hpp"
-#include "core/api/wall_clock.hpp"
 #include "core/base/check.hpp"
+#include "core/base/clock.hpp"
 #include "core/base/hex.hpp"
 #include "core/store/postgresql/batched_requests.hpp"
 #include "core/store/postgresql/batches.hpp"

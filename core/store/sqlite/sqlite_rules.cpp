@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <map>
 
-#include "core/api/wall_clock.hpp"
+#include "core/base/clock.hpp"
 #include "core/store/sqlite/schema.hpp"
 #include "core/store/sqlite/store_file.hpp"
 

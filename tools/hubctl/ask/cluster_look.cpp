@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <map>
 #include <thread>
+#include "core/base/clock.hpp"
 
 namespace processhub::hubctl {
 
@@ -82,11 +83,7 @@ void take_members_out(ClusterLook& look) {
 
 }  // namespace
 
-std::int64_t wall_us() {
-  return std::chrono::duration_cast<std::chrono::microseconds>(
-             std::chrono::system_clock::now().time_since_epoch())
-      .count();
-}
+std::int64_t wall_us() { return static_cast<std::int64_t>(wall_clock_us()); }
 
 const Json& NodeLook::answer(std::size_t index) const {
   static const Json kNone = Json::object();
