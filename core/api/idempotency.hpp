@@ -36,7 +36,7 @@ inline KeyPtr make_key(std::string_view key, std::string_view caller = {}) {
 /// The key of a call that has reached its worker.
 struct CallKey {
   KeyPtr name{};
-std::uint64_t request = 0;  ///< request_hash()
+  std::uint64_t request = 0;  ///< request_hash()
 };
 
 /// What a receiver has made of a key.
