@@ -46,7 +46,7 @@ struct ChildRules {
     const auto row = tables.child(erase.uid);
     if (row && row->erased) return {};
     if (row && erase.only_if_unsaved && row->revision != 0) return {Outcome::outdated};
-    if (row) clear_later_tables(row->id);
+    if (row && !erase.only_if_unsaved) clear_later_tables(row->id);
     write_tombstone(row.value_or(ChildRow{{erase.uid, erase.id, erase.spec}}));
     return {};
   }

@@ -65,7 +65,9 @@ struct Erase {
   Uid uid{};
   std::string id{};
   std::shared_ptr<const Bytes> spec{};
-  bool only_if_unsaved = false;  ///< a child that has ever saved stays, and the outcome is `outdated`
+  /// For a failed start. A child that has ever saved stays, and the outcome is `outdated`. Delayed messages
+  /// stay in any case.
+  bool only_if_unsaved = false;
   using Answer = Status;
 };
 

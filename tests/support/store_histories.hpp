@@ -86,8 +86,11 @@ inline void check_conditional_erasure(const Ask& ask) {
   CHECK(ask(Erase{uid(1), "saved", bytes("spec"), true}).outcome == Outcome::outdated);
   CHECK(text(ask(claim(1, "saved", gen(2))).record) == "one");
   ask(claim(2, "claimed", gen(1)));
+  const auto delayed = std::make_shared<const Message>(Message{"claimed", 0, "tag", "name", {}, kRetention});
+  const bool is_stored = ask(Send{1, 1, 0, delayed, 9}).outcome == Outcome::done;  // not in format 1
   for (int copy = 0; copy < 2; ++copy)
     CHECK(ask(Erase{uid(2), "claimed", bytes("spec"), true}).outcome == Outcome::done);
+  CHECK(ask(ListMessages{.most = 9}).messages.size() == (is_stored ? 1 : 0));
   CHECK(ask(Save{uid(2), gen(1), 1, bytes("one")}).outcome == Outcome::erased);
   CHECK(ask(Erase{uid(3), "unknown", bytes("spec"), true}).outcome == Outcome::done);
   CHECK(ask(claim(3, "unknown", gen(1))).outcome == Outcome::erased);

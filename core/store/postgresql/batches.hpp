@@ -46,7 +46,10 @@ class Cases {
  public:
   void add(const Claim& c) { add("claim", c.uid, c.id, c.spec, c.generation, partition_of(c.id)); }
   void add(const Save& s) { add("save", s.uid, {}, s.record, s.generation, s.revision); }
-  void add(const Erase& e) { add("erase", e.uid, e.id, e.spec, {}, partition_of(e.id)); }
+  /// The judge deletes the delayed messages in the given partition, and kPartitions has none.
+  void add(const Erase& e) {
+    add("erase", e.uid, e.id, e.spec, {}, e.only_if_unsaved ? kPartitions : partition_of(e.id));
+  }
   void add(const Edit& e) { add("edit", e.uid, {}, e.spec); }
   void add(const Reset& r) {
     add("reset", r.uid, is_text(r.id) ? r.id : std::string(), nullptr, {r.epoch, 0, {}}, partition_of(r.id));
