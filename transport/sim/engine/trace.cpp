@@ -228,18 +228,11 @@ struct EventText {
       return out;
     }
     const auto* poll = get_if<store::Look::Answer>(&e.answer);
-    const auto* read = get_if<store::Read::Answer>(&e.answer);
-    const auto* due = get_if<store::FindDue::Answer>(&e.answer);
-    return fmt::format("store answers {}: {} rows, up to {}", name_of(e.request),
-                       poll != nullptr   ? poll->rows.size()
-                       : read != nullptr ? read->rows.size()
-                                         : 0,
-                       poll != nullptr  ? poll->upto
-                       : due != nullptr ? due->last_due
-                                        : 0);
+    if (poll == nullptr) return fmt::format("store answers {}", name_of(e.request));
+    return fmt::format("store answers look: {} rows, up to {}", poll->rows.size(), poll->upto);
   }
   std::string operator()(const event::Saved& e) {
-    return fmt::format("store answers {}: 0 rows, up to 0", e.record ? "save" : "commit");
+    return fmt::format("{} saved revision {}", e.uid.str(), e.revision);
   }
   std::string operator()(const event::AdminAnswered& e) {
     return fmt::format("admin answer {}/{} code {}", e.client, e.request, e.code);
