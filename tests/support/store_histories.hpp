@@ -42,6 +42,9 @@ class Histories {
       if (what >= 10 && what <= 12 && n == 1) batch.emplace_back(Reset{id, uid(n), g.epoch});
       if (what > 12) batch.emplace_back(Save{uid(n), g, 1 + below(5), bytes(std::to_string(random_()))});
     }
+    // Changes of different children have no order in the feed, and PostgreSQL numbers edits after claims.
+    std::ranges::stable_partition(batch,
+                                  [](const Request& one) { return !std::holds_alternative<Edit>(one); });
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(8) == 0)
       batch.emplace_back(Renew{uid(n), uid(n + children_), bytes("renewed")});
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(4) == 0)

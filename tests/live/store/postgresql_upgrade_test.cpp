@@ -70,7 +70,7 @@ TEST_CASE("postgresql: the store of each release is upgraded as a whole or not a
     const auto where = restore_release(server, format);
     StoreUser first(where + kAsNode);
     const auto before = stored_contents(first);
-    REQUIRE(before.starts_with("till"));
+    REQUIRE(before.find(" till ") != std::string::npos);
     CHECK(first.ask(store::Upgrade{}).outcome == Outcome::unknown);  // its role owns nothing
     interrupt_upgrade(server, where);
     StoreUser node(where + kAsNode, "b");
