@@ -43,8 +43,8 @@ class Histories {
       if (what > 12) batch.emplace_back(Save{uid(n), g, 1 + below(5), bytes(std::to_string(random_()))});
     }
     // Changes of different children have no order in the feed, and PostgreSQL numbers edits after claims.
-    std::ranges::stable_partition(batch,
-                                  [](const Request& one) { return !std::holds_alternative<Edit>(one); });
+    std::stable_partition(batch.begin(), batch.end(),
+                          [](const Request& one) { return !std::holds_alternative<Edit>(one); });
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(8) == 0)
       batch.emplace_back(Renew{uid(n), uid(n + children_), bytes("renewed")});
     if (const auto n = 1 + below(static_cast<unsigned>(children_)); below(4) == 0)
