@@ -2,10 +2,17 @@
 
 #include <algorithm>
 
-#include "core/api/sending.hpp"
 #include "processhub/message.hpp"
 
 namespace processhub {
+
+namespace {
+/// The first field of a SendEnvelope, so that its body is not copied.
+struct SentName {
+  std::string message{};
+  PROCESSHUB_FIELDS(message)
+};
+}  // namespace
 
 static_assert(std::ranges::all_of(kSystemMessages,
                                   [](const auto& one) { return &traits_of(one.kind) == &one; }));
@@ -22,7 +29,7 @@ std::optional<Error> authorize(const Principal& who, MessageVerb verb, std::stri
     // A query is restricted to the ids that its caller reaches.
     if (system.kind == MessageKind::find) return refusal(who, *system.right, system.action);
     if (system.kind != MessageKind::send) return refusal(who, *system.right, system.action, ids);
-    const auto sent = decode<SendEnvelope>(body);
+    const auto sent = decode<SentName>(body);
     if (!sent) return Error{ErrorCode::invalid, "send: the request is malformed"};
     return authorize(who, MessageVerb::send, to, sent->message);
   }

@@ -22,25 +22,6 @@ std::optional<Error> refusal_of_call(const Principal& who, const CallRequest& ca
   return authorize(who, verb, id, call.message, call.body);
 }
 
-/// A subscription that cannot be decoded is refused where it is used.
-std::optional<Error> refusal_of_request(const Principal& who, const AdminRequest& request) {
-  // Spares most publications a second decoding.
-  if (who.rights.listed.empty() && request.args.find("ph.") == Bytes::npos) return std::nullopt;
-  if (request.verb == "subscribe") {
-    if (auto no = refusal(who, Right::subscribe, request.verb)) return no;
-    if (const auto args = decode<SubscribeArgs>(request.args))
-      for (const auto& pattern : args->patterns)
-        if (auto no = topic_refusal(who, Right::subscribe, request.verb, pattern)) return no;
-    return std::nullopt;
-  }
-  if (request.verb == "publish") {
-    const auto args = decode<PublishArgs>(request.args);
-    return args ? authorize(who, MessageVerb::publish, args->topic, args->message) : args.error();
-  }
-  const auto args = decode<BroadcastArgs>(request.args);
-  return args ? authorize(who, MessageVerb::broadcast, args->tag, args->message) : args.error();
-}
-
 /// Replaces what a client has said of itself. CallRouter refuses a body that cannot be decoded.
 void identify_caller(CallRequest& call, const Principal& who, const HubConfig& config) {
   if (call.key && call.key->caller != who.key_scope()) call.key = make_key(call.key->key, who.key_scope());
@@ -152,7 +133,7 @@ void ClientLinks::on_part(std::uint64_t key, Client& client, const Part& part) {
   } else {
     auto& request = get<AdminRequest>(*message);
     client.calls = client.calls || carries_message(request);
-    if (may_send(client, request)) events_.on_client_request(key, client.who, std::move(request));
+    events_.on_client_request(key, client.who, std::move(request));
   }
 }
 
@@ -165,23 +146,28 @@ bool ClientLinks::may_send(Client& client, const CallRequest& call) {
   return false;
 }
 
-/// Messages to whoever has a tag or a subscription. All other requests are checked where their arguments are
-/// read.
-bool ClientLinks::may_send(Client& client, const AdminRequest& request) {
-  if (!carries_message(request) && request.verb != "subscribe") return true;
-  const auto no = refusal_of_request(*client.who, request);
-  if (!no) return true;
-  note_refused(client, *no);
-  client.session.send(Lane::control, reply_to(request, *no));
-  return false;
+Result<void> ClientLinks::authorize(std::uint64_t key, MessageVerb verb, std::string_view to,
+                                    std::string_view message) {
+  auto& client = clients_.at(key);
+  const auto no = processhub::authorize(*client.who, verb, to, message);
+  return no ? note_refused(client, *no) : Result<void>();
 }
 
-void ClientLinks::note_refused(Client& client, const Error& why) {
+Result<void> ClientLinks::authorize_subscription(std::uint64_t key, std::span<const std::string> patterns) {
+  auto& client = clients_.at(key);
+  auto no = refusal(*client.who, Right::subscribe, "subscribe");
+  for (const auto& pattern : patterns)
+    if (!no) no = topic_refusal(*client.who, Right::subscribe, "subscribe", pattern);
+  return no ? note_refused(client, *no) : Result<void>();
+}
+
+const Error& ClientLinks::note_refused(Client& client, const Error& why) {
   const auto n = ++client.refused;
   if ((n & (n - 1)) == 0)
     ctx_.log(LogPart::clients, LogLevel::warn,
              "refused a message of " + client.who->str() + ": " + why.message + " (" + std::to_string(n) +
                  " so far)");
+  return why;
 }
 
 void ClientLinks::tick() {

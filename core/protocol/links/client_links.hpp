@@ -39,6 +39,9 @@ class ClientLinks {
   /// Of a client that has not gone: who it is, and the same as the extension of its calls.
   const CallerPtr& caller_of(std::uint64_t client) const { return clients_.at(client).caller; }
   std::string_view extension_of(std::uint64_t client) const { return clients_.at(client).extension; }
+  /// The rights for a request whose arguments its receiver has decoded. A refusal is logged.
+  Result<void> authorize(std::uint64_t key, MessageVerb verb, std::string_view to, std::string_view message);
+  Result<void> authorize_subscription(std::uint64_t key, std::span<const std::string> patterns);
   /// When its hello was answered; now, if it has gone.
   Time greeted(std::uint64_t client) const;
 
@@ -85,8 +88,7 @@ class ClientLinks {
   bool make_room(const Hello& newcomer);
   void refuse_one_too_many(RouteId route, const Hello& hello);
   bool may_send(Client& client, const CallRequest& call);
-  bool may_send(Client& client, const AdminRequest& request);
-  void note_refused(Client& client, const Error& why);
+  const Error& note_refused(Client& client, const Error& why);
 
   Context& ctx_;
   LinkEvents& events_;

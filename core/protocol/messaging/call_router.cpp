@@ -389,8 +389,10 @@ bool CallRouter::on_client(std::uint64_t client, const AdminRequest& request) {
   const bool everyone = request.verb == "broadcast-all";
   if (!everyone && request.verb != "broadcast") return false;
   auto args = decode<BroadcastArgs>(request.args);
-  links_.clients().send(client, reply_to(request, args ? Result<void>() : args.error()));
-  if (args)
+  const auto may = args ? links_.clients().authorize(client, MessageVerb::broadcast, args->tag, args->message)
+                        : args.error();
+  links_.clients().send(client, reply_to(request, may));
+  if (may)
     on(event::Broadcast{std::move(args->tag), std::move(args->message), std::move(args->body), everyone,
                         links_.clients().caller_of(client)});
   return true;

@@ -241,7 +241,7 @@ constexpr std::size_t kCatchUpSlice = 8'192;    // messages of the logs that one
 bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
   const bool subscribe = request.verb == "subscribe";
   if (!subscribe && request.verb != "publish") return false;
-  const auto done = subscribe ? on_client_subscribe(client, request) : on_client_publish(request);
+  const auto done = subscribe ? on_client_subscribe(client, request) : on_client_publish(client, request);
   auto reply = reply_to(request, done);
   if (subscribe && done) reply.body = encode_named(Subscribed{true});
   links_.clients().send(client, reply);
@@ -251,6 +251,7 @@ bool Topics::on_client(std::uint64_t client, AdminRequest& request) {
 Result<void> Topics::on_client_subscribe(std::uint64_t client, AdminRequest& request) {
   const auto args = decode<SubscribeArgs>(request.args);
   if (!args) return args.error();
+  if (auto may = links_.clients().authorize_subscription(client, args->patterns); !may) return may;
   for (const auto& pattern : args->patterns)
     if (auto good = check_topic_pattern(pattern); !good) return good;
   const bool resumes = !args->ages.empty();
@@ -274,9 +275,11 @@ Result<void> Topics::on_client_subscribe(std::uint64_t client, AdminRequest& req
   return {};
 }
 
-Result<void> Topics::on_client_publish(AdminRequest& request) {
+Result<void> Topics::on_client_publish(std::uint64_t client, AdminRequest& request) {
   auto args = decode<PublishArgs>(request.args);
   if (!args) return args.error();
+  if (auto may = links_.clients().authorize(client, MessageVerb::publish, args->topic, args->message); !may)
+    return may;
   return publish({std::move(args->topic), std::move(args->message), std::move(args->body), args->reliable});
 }
 

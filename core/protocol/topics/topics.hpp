@@ -119,7 +119,7 @@ class Topics {
   };
 
   Result<void> publish(event::PublishTopic&& publish);
-  Result<void> on_client_publish(AdminRequest& request);
+  Result<void> on_client_publish(std::uint64_t client, AdminRequest& request);
   Result<void> on_client_subscribe(std::uint64_t client, AdminRequest& request);
   void catch_up();
   void send_to_client(std::uint64_t client, const NumberedTopic& told);

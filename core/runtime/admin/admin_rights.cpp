@@ -59,11 +59,15 @@ Right right_for(Deed deed) {
 
 std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
   const auto right = right_for(asked.deed);
-  const auto argument = [&](const char* key) { return asked.args.contains(key) ? asked.args[key] : Json(); };
-  if (asked.deed == Deed::send && argument("id").is_string() && argument("message").is_string())
-    return authorize(who, asked.verb == "call" ? MessageVerb::call : MessageVerb::cast,
-                     argument("id").get<std::string>(), argument("message").get<std::string>(),
-                     bytes_of(argument("body")));
+  const auto text = [&](const char* key) {
+    return asked.args.contains(key) ? asked.args[key].get_ptr<const std::string*>() : nullptr;
+  };
+  // These verbs answer all other system messages with `invalid`.
+  if (const auto* name = text("message"); asked.deed == Deed::send && name != nullptr &&
+                                          text("id") != nullptr &&
+                                          kind_of_message(*name) <= MessageKind::send)
+    return authorize(who, asked.verb == "call" ? MessageVerb::call : MessageVerb::cast, *text("id"), *name,
+                     *name == kSendMessage ? bytes_of(asked.args.value("body", Json())) : Bytes());
   // Keys with `read` or `call` had this verb before there was a right for it.
   if (asked.verb == "entities" &&
       std::ranges::count(who.rights.listed, Right::subscribe) == std::ssize(who.rights.listed))

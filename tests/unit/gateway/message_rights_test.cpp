@@ -25,8 +25,11 @@ void check_entry_points(const Port& port, Client& client, const std::string& rig
   const auto was_refused = [](const auto& result) {
     return !result && result.error().code == ErrorCode::refused;
   };
+  const auto admin_answer = [&](const std::string& verb, const Json& arguments) {
+    return client.ask(verb, bytes_of(arguments), kPatience).get().value().code;
+  };
   const auto admin_refuses = [&](const std::string& verb, const Json& arguments) {
-    return client.ask(verb, bytes_of(arguments), kPatience).get().value().code == ErrorCode::refused;
+    return admin_answer(verb, arguments) == ErrorCode::refused;
   };
   CHECK(was_refused(
             client.call_raw("shop/1", message, {}, {.timeout = kPatience, .idempotency_key = key}, false)
@@ -34,8 +37,13 @@ void check_entry_points(const Port& port, Client& client, const std::string& rig
   CHECK(was_refused(
             client.send_raw("shop/2", message, {}, {.timeout = kPatience, .idempotency_key = key}).get()) ==
         is_refused("send"));
-  for (const auto* verb : {"call", "cast"})
-    CHECK(admin_refuses(verb, {{"id", "shop/1"}, {"message", message}}) == is_refused(verb));
+  for (const auto* verb : {"call", "cast"}) {
+    const auto code = admin_answer(verb, {{"id", "shop/1"}, {"message", message}});
+    if (message.starts_with("ph."))
+      CHECK((code == (right == "call" ? ErrorCode::invalid : ErrorCode::refused)));
+    else
+      CHECK((code == ErrorCode::refused) == is_refused(verb));
+  }
   for (const auto* verb : {"publish", "broadcast"})
     CHECK(admin_refuses(verb, {"news", message, ""}) == is_refused(verb));
   CHECK(admin_refuses("entities", {{"prefix", "shop/"}}) == (right == "subscribe"));

@@ -169,9 +169,8 @@ TEST_CASE("admin: stop takes exactly one of ids, prefix and tag") {
 TEST_CASE("admin: call and cast refuse the messages that have rights of their own") {
   FakeHub hub;
   for (const auto* verb : {"call", "cast"})
-    for (const auto* message : {"ph.stop", "ph.find", "ph.view"})
-      CHECK(ask(hub, verb, {{"id", "c1"}, {"message", message}}).body.at("code") ==
-            (verb == std::string("call") ? "invalid" : "refused"));
+    for (const auto* message : {"ph.stop", "ph.keyed", "ph.find", "ph.view"})
+      CHECK(ask(hub, verb, {{"id", "c1"}, {"message", message}}).body.at("code") == "invalid");
 }
 
 TEST_CASE("admin: call turns JSON into msgpack and asks for field names, errors carry their code") {
