@@ -5,6 +5,7 @@
 #include <array>
 #include <bit>
 
+#include "core/api/sending.hpp"
 #include "core/base/hash.hpp"
 #include "processhub/message.hpp"
 
@@ -61,6 +62,10 @@ std::uint64_t hash_of_body(std::string_view body) try {
 Result<void> check_idempotency_key(std::string_view key) {
   if (!key.empty() && key.size() <= kMaxIdempotencyKey) return {};
   return {ErrorCode::invalid, "an idempotency key has 1 to 255 bytes, not " + std::to_string(key.size())};
+}
+
+bool is_well_formed(const KeyName* key, MessageKind kind) {
+  return key != nullptr && kind <= MessageKind::send && storable_text(key->caller) == key->caller;
 }
 
 std::uint64_t request_hash(std::string_view message, std::string_view body) {

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "core/api/system_messages.hpp"
 #include "core/base/counted.hpp"
 #include "processhub/payload.hpp"
 #include "processhub/result.hpp"
@@ -48,6 +49,8 @@ struct KeyCounts {
 };
 
 Result<void> check_idempotency_key(std::string_view key);
+/// False: no client of this library sends such a request.
+bool is_well_formed(const KeyName* key, MessageKind kind);
 
 /// Part of the store format; it has 63 bits. The order of the entries of a map does not count, because JSON
 /// objects and hash maps have none.

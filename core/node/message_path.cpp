@@ -1,13 +1,12 @@
 #include "core/node/message_path.hpp"
 
-#include "core/api/sending.hpp"
 #include "core/base/mutation.hpp"
 
 namespace processhub::runtime {
 
 bool OutgoingMessage::has_usable_key() const {
-  return kind_of_message(message) == MessageKind::user && check_idempotency_key(key->key) &&
-         storable_text(key->caller) == key->caller;
+  const auto kind = kind_of_message(message);
+  return kind == MessageKind::user && is_well_formed(key.get(), kind) && check_idempotency_key(key->key);
 }
 
 MessagePath choose_path(const OutgoingMessage& message, PathFacts facts) {

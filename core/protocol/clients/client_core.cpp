@@ -121,6 +121,7 @@ void ClientCore::send(LinkId id, Link& link, ClientRequest request) {
     return fail(std::move(request), fits.error());
   // That node may know nothing of numbers, and would hand it to any child.
   if (request.lost && !link.session.has_store()) return give_up(request, *request.lost);
+  open_envelope(request.content);  // a program may have written it, with call_raw
   if (is_too_old(link.session, request.content))
     return give_up(request, refusal_by_older_node(link.session.node(), request.content.key != nullptr));
   const auto number = ++last_number_;

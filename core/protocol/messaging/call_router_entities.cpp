@@ -36,8 +36,7 @@ Result<void> CallRouter::check_knows_keys_and_views(NodeId node, const CallReque
 }
 
 Result<void> CallRouter::check_key(const CallRequest& request) {
-  if (!request.key || storable_text(request.key->caller) != request.key->caller ||
-      (request.kind() != MessageKind::user && request.kind() != MessageKind::send))
+  if (!is_well_formed(request.key.get(), request.kind()))
     return {ErrorCode::invalid, "the request with an idempotency key is malformed"};
   if (auto knows = check_knows_keys_and_views(request.origin, request); !knows) return knows;
   if (request.token == 0 || request.to || !request.number)
