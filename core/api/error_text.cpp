@@ -13,6 +13,15 @@ constexpr std::string_view kEndOfReason = ":\x1f ";
 
 /// Only callers that send idempotency keys get these, so no older version sees them.
 bool is_library_reason(std::string_view reason) { return reason == kKeyReused || reason == kKeyUnsupported; }
+
+/// Inverts as_final(). `invalid` for an error that was written for the caller.
+ErrorCode code_before_final(const Error& error) {
+  if (error.reason.empty()) return error.code;
+  for (int number = 1; error.code == ErrorCode::invalid && number <= static_cast<int>(ErrorCode::discarded);
+       ++number)
+    if (const auto code = static_cast<ErrorCode>(number); error.reason == to_string(code)) return code;
+  return ErrorCode::invalid;
+}
 }  // namespace
 
 /// A message that contains the separator itself gets an empty reason in front.
@@ -31,23 +40,19 @@ Error error_from_text(ErrorCode code, std::string text, bool answered) {
   return {code, text.substr(end + kEndOfReason.size()), answered, text.substr(0, end)};
 }
 
-ErrorClass classify(const Error& error) {
+bool may_quote_exception(const Error& error) {
   using enum ErrorCode;
-  auto code = error.reason.empty() ? error.code : invalid;
-  for (const auto original : {worker_crashed, start_failed, system, stopped, timeout, unknown, node_down})
-    if (error.code == invalid && error.reason == to_string(original)) code = original;
-  if (code == invalid) return ErrorClass::for_caller;
+  const auto code = code_before_final(error);
+  if (code == invalid) return false;
   // A failed child answers `stopped` with its last crash, and the error of a retry can quote an earlier
   // error.
   const bool quotes_crash = error.message.find("' failed: ") != std::string::npos ||
                             error.message.find(" crashed: ") != std::string::npos;
-  return quotes_crash || code == worker_crashed || code == start_failed || code == system
-             ? ErrorClass::of_exception
-             : ErrorClass::of_delivery;
+  return quotes_crash || code == worker_crashed || code == start_failed || code == system;
 }
 
 Error as_final(const Error& error) {
-  if (!error.reason.empty() || classify(error) == ErrorClass::for_caller) return error;
+  if (!error.reason.empty() || error.code == ErrorCode::invalid) return error;
   return Error::of(std::string(to_string(error.code)), error.message);
 }
 

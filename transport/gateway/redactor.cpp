@@ -11,7 +11,7 @@
 namespace processhub::gateway {
 
 Error Redactor::shown_to(const PrincipalPtr& who, Error error) {
-  if (who && !who->rights.has(Right::operate) && classify(error) == ErrorClass::of_exception)
+  if (who && !who->rights.has(Right::operate) && may_quote_exception(error))
     error.message = "the cause is in the node's log, under the reference " +
                     log_once(shortened(error.message, kLongestError));
   return error;

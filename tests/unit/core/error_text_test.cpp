@@ -21,14 +21,17 @@ TEST_CASE("error text: a program without reasons reads the message unchanged, or
   CHECK(error_from_text(ErrorCode::timeout, "x:\x1f y", false).reason.empty());
 }
 
-TEST_CASE("error text: the final error of a workflow keeps its class") {
-  for (const auto& [error, expected] :
-       {std::pair(Error{ErrorCode::worker_crashed, "secret"}, ErrorClass::of_exception),
-        {{ErrorCode::stopped, "child 'c' failed: secret"}, ErrorClass::of_exception},
-        {{ErrorCode::timeout, "late"}, ErrorClass::of_delivery},
-        {Error::of("closed", "the till crashed: sorry", ErrorCode::system), ErrorClass::for_caller}}) {
-    CHECK(classify(error) == expected);
-    CHECK(classify(as_final(as_final(error))) == expected);
+TEST_CASE("error text: the final error of a workflow quotes an exception exactly if its cause does") {
+  for (int number = 2; number <= static_cast<int>(ErrorCode::discarded); ++number) {
+    const auto code = static_cast<ErrorCode>(number);
+    const bool is_exception =
+        code == ErrorCode::worker_crashed || code == ErrorCode::start_failed || code == ErrorCode::system;
+    for (const auto& [error, expected] : {std::pair(Error{code, "secret"}, is_exception),
+                                          {{code, "child 'c' failed: secret"}, true},
+                                          {Error::of("closed", "the till crashed: sorry", code), false}}) {
+      CHECK(may_quote_exception(error) == expected);
+      CHECK(may_quote_exception(as_final(as_final(error))) == expected);
+    }
   }
 }
 
