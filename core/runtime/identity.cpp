@@ -2,9 +2,10 @@
 
 #include <unistd.h>
 
-#include <chrono>
 #include <random>
 #include <string>
+
+#include "core/base/clock.hpp"
 
 namespace processhub::runtime {
 
@@ -14,11 +15,9 @@ std::uint64_t random_number() {
 }
 
 NodeId fresh_client(std::string_view program) {
-  const auto since_epoch = std::chrono::system_clock::now().time_since_epoch();
-  const auto incarnation = std::chrono::duration_cast<std::chrono::microseconds>(since_epoch).count();
   const auto name = std::string(program) + "-" + std::to_string(::getpid()) + "-" +
                     std::to_string(random_number() % 1'000'000);
-  return NodeId::of(name, static_cast<std::uint64_t>(incarnation));
+  return NodeId::of(name, wall_clock_us());
 }
 
 }  // namespace processhub::runtime

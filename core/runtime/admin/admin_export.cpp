@@ -44,51 +44,68 @@ store::Request request_after(const ExportPosition& at, std::uint32_t most) {
   return store::ListMessages{at.part == ExportPart::dead_letters, at.id, at.number, most};
 }
 
-/// Appends the lines of a page, and returns the position after them.
-ExportPosition add_lines(Json& lines, const AdminHub& hub, const auto& read, ExportPosition at) {
-  auto checksum = at.checksum;
-  if constexpr (requires { read.rows; })
-    for (const auto& row : read.rows) {
-      if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
-      at.id = row.id;
-    }
-  if constexpr (requires { read.messages; })
+/// Collects the lines of one page, and moves the position past them.
+struct ExportPage {
+  const AdminHub& hub;
+  Json& lines;
+  ExportPosition at;
+  bool has_more = false;
+
+  void operator()(const store::Read::Answer& read) { add_rows(read); }
+  void operator()(const store::ListEntities::Answer& read) { add_rows(read); }
+  void operator()(const store::ListMessages::Answer& read) {
     for (const auto& message : read.messages) {
       lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
-      at = {at.part, message.receiver, message.number};
+      at.id = message.receiver;
+      at.number = message.number;
     }
-  if constexpr (requires { read.entry_sets; })
+    has_more = read.more;
+  }
+  void operator()(const store::ListEntries::Answer& read) {
     for (auto entry = read.entries.begin(); const auto& set : read.entry_sets) {
       for (const auto end = entry + set.entries; entry != end; ++entry) {
         lines.push_back(line_of_entry(set, *entry));
-        at = {at.part, {}, set.number, entry->table, entry->key};
+        std::tie(at.number, at.table, at.key) = std::tie(set.number, entry->table, entry->key);
       }
     }
-  if constexpr (requires { read.views; })
+    has_more = read.more;
+  }
+  void operator()(const store::ListViews::Answer& read) {
     for (const auto& view : read.views) {
       if (auto line = line_of_view(view); !line.is_null())
         lines.push_back(std::move(line));
       else
-        ++checksum.sum;  // so an import notices that a row is missing
+        ++at.checksum.sum;  // so an import notices that a row is missing
       at.id = view.id;
     }
-  if constexpr (requires { read.keys; })
+    has_more = read.more;
+  }
+  void operator()(const store::ListKeys::Answer& read) {
     for (const auto& row : read.keys) {
       lines.push_back(line_of_key(row));
-      at = {.part = at.part,
-            .id = row.receiver,
-            .key = row.key.name.key,
-            .of_send = row.of_send,
-            .caller = row.key.name.caller};
+      std::tie(at.id, at.key, at.of_send, at.caller) =
+          std::tie(row.receiver, row.key.name.key, row.of_send, row.key.name.caller);
     }
-  for (const auto& line : lines) checksum.add(line);
-  at.checksum = checksum;
-  if constexpr (requires { read.more; })
-    if (read.more) return at;
-  if (!lines.empty()) return at;  // so the last page is empty
-  if (at.part == ExportPart::views && checksum.has_views) lines.push_back(checksum.line());
-  return {.part = static_cast<ExportPart>(static_cast<int>(at.part) + 1), .checksum = checksum};
-}
+    has_more = read.more;
+  }
+  /// A store of an older format answers with a status: it has no such part.
+  void operator()(const auto& /*status*/) {}
+
+  void add_rows(const auto& read) {
+    for (const auto& row : read.rows) {
+      if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
+      at.id = row.id;
+    }
+    has_more = read.more;
+  }
+  /// The last page of each part is empty.
+  ExportPosition next() {
+    for (const auto& line : lines) at.checksum.add(line);
+    if (has_more || !lines.empty()) return at;
+    if (at.part == ExportPart::views && at.checksum.has_views) lines.push_back(at.checksum.line());
+    return {.part = static_cast<ExportPart>(static_cast<int>(at.part) + 1), .checksum = at.checksum};
+  }
+};
 
 }  // namespace
 
@@ -107,8 +124,9 @@ void stored::snapshot(AdminAsked& r) {
   const auto read = store->read_snapshot(number, request_after(*at, opens ? 1 : most));
   if (!read) return r.fail(read.error());
   Json out{{"snapshot", number}, {"lines", Json::array()}};
-  const auto add_page = [&](const auto& page) { return add_lines(out["lines"], r.hub, page, *at); };
-  const auto next = opens ? *at : visit(add_page, *read);
+  ExportPage page{r.hub, out["lines"], *at};
+  if (!opens) visit(page, *read);
+  const auto next = opens ? *at : page.next();
   if (next.part == ExportPart::end) return store->end_snapshot(number), r.ok(out);
   append_hex((out["after"] = "").get_ref<std::string&>(), encode(next));
   r.ok(out);

@@ -5,9 +5,9 @@
 #include <execinfo.h>
 #include <link.h>
 
-#include <chrono>
 #include <span>
 
+#include "core/base/clock.hpp"
 #include "core/base/text/shown_text.hpp"
 #include "core/protocol/wire/crash_mark.hpp"
 
@@ -73,8 +73,7 @@ void CrashNote::describe_signal(int signal, const siginfo_t& info) {
 void CrashNote::describe_exit(int status) { cause.add("exit(").add_number(status).add(")"); }
 
 void CrashNote::blame(const RunningCode& code) {
-  const auto now = std::chrono::system_clock::now().time_since_epoch();
-  time_us = static_cast<std::uint64_t>(std::chrono::duration_cast<std::chrono::microseconds>(now).count());
+  time_us = wall_clock_us();
   time.add_number(time_us);
   place.add(code.place.name);
   fingerprint_value = protocol::spec_fingerprint(*code.child->spec.kind);
