@@ -80,7 +80,7 @@ bool WorkerCell::free_to_freeze() {
                                                                             : turn().owes_answers();
   };
   // A passive replica's requests are dropped, so no answer comes.
-  const bool free = (follows() || !expects_answers()) && merges_waiting.load() == 0 &&
+  const bool free = (follows() || !expects_answers()) && changes_waiting.load() == 0 &&
                     !activity_->is_exclusive() && !owes_answers();
   auto* link = existing_link();
   if (link == nullptr) return free;

@@ -157,7 +157,7 @@ class WorkerCell final : public WorkerObject, public Pooled<WorkerCell> {
   std::atomic<bool> stopping{false};
   std::atomic<std::uint32_t> handled{0};  ///< messages; only the turn writes it; wraps
   FreezeOrder freeze{};
-  std::atomic<std::uint16_t> merges_waiting{0};
+  std::atomic<std::uint16_t> changes_waiting{0};  ///< merges and changes of role, which precede a freeze
 
   // -- shard lock
   CellState state = CellState::queued;

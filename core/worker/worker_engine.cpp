@@ -108,14 +108,16 @@ void WorkerEngine::stop(std::uint64_t serial, StopReason reason, protocol::effec
 }
 
 void WorkerEngine::set_role(const protocol::effect::SetRole& change) {
-  if (const auto cell = find(change.serial))
-    enqueue(cell, RoleChange{change.generation.epoch, change.role, change.tell});
+  const auto cell = find(change.serial);
+  if (!cell) return;
+  ++cell->changes_waiting;
+  enqueue(cell, RoleChange{change.generation.epoch, change.role, change.tell});
 }
 
 void WorkerEngine::merge(const protocol::effect::MergeState& merge) {
   const auto cell = find(merge.serial);
   if (!cell) return;
-  ++cell->merges_waiting;
+  ++cell->changes_waiting;
   enqueue(cell, StateToMerge{merge.state, merge.revision});
 }
 

@@ -288,13 +288,14 @@ bool WorkerTurn::run_inner_work(MailItem& item) {
     return guarded({"a continuation"}, [&] { cell_->run_continuation(*answered); });
   }
   if (const auto* change = std::get_if<RoleChange>(&item.work)) {
+    --cell_->changes_waiting;
     if (!guarded({"on_role"}, [&] { cell_->take_role(*change); })) return false;
     engine_.notify(protocol::event::RoleTaken{cell_->serial(), change->role});
     return true;
   }
   if (const auto* merge = std::get_if<StateToMerge>(&item.work)) {
     const bool merged = guarded({"merge_state"}, [&] { cell_->merge(*merge->state, merge->revision); });
-    --cell_->merges_waiting;
+    --cell_->changes_waiting;
     return merged;
   }
   if (const auto* news = std::get_if<MonitorNews>(&item.work))
