@@ -184,6 +184,9 @@ void Quorum::check() {
   if (ctx_.now >= ctx_.began + hold()) vote_.allow_inherited_vote();
   if (!decided_) save_votes();
   time_the_lost();
+  // All counted nodes have left gracefully before they admitted this one, so there is no other side.
+  if (plan_.admits && seats_.formed() && seats_.names().empty())
+    for (const auto name : present()) seats_.set(name, true);
   decide();
   const bool same = alike();
   const bool changed = same && (plan_.by_vote ? advance_roll() : change_seats());
