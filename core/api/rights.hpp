@@ -43,6 +43,7 @@ struct Rights {
   std::vector<std::string> topics{};     ///< patterns; empty: all topics if it reaches every child, else none
 
   bool has(Right right) const;
+  bool only_subscribes() const { return listed == std::vector{Right::subscribe}; }
   bool reaches_all() const { return ids.empty() && whole_ids.empty(); }
   bool reaches(std::string_view id) const;
   bool may_send(std::string_view message) const;

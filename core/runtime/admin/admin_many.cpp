@@ -18,6 +18,7 @@ ListFilter page_of(AdminAsked& r) {
   filter.after = r.args.text_or("after", {});
   filter.limit = r.args.count("limit").value_or(0);
   filter.reach.ids = r.who.rights.ids;
+  filter.skips_entities = r.who.rights.only_subscribes();
   return filter;
 }
 
@@ -91,6 +92,7 @@ void tree(AdminAsked& r) {
   const auto path = field_of<std::vector<std::string>>(r.args, "path");
   ListFilter top{.parent = r.args.text_or("parent", {}), .limit = r.args.count("limit").value_or(0)};
   top.reach.ids = r.who.rights.ids;
+  top.skips_entities = r.who.rights.only_subscribes();
   r.args.done();
   const auto source = [&](const ListFilter& filter) { return r.hub.list_some(filter, Scope::global); };
   r.answer({0, packed(tree_page(source, top, path))});

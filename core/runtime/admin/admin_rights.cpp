@@ -68,10 +68,9 @@ std::optional<Error> refusal(const Principal& who, const AskedDeed& asked) {
                                           kind_of_message(*name) <= MessageKind::send)
     return authorize(who, asked.verb == "call" ? MessageVerb::call : MessageVerb::cast, *text("id"), *name,
                      *name == kSendMessage ? bytes_of(asked.args.value("body", Json())) : Bytes());
-  // Keys with `read` or `call` had this verb before there was a right for it.
-  if (asked.verb == "entities" &&
-      std::ranges::count(who.rights.listed, Right::subscribe) == std::ssize(who.rights.listed))
-    if (auto no = refusal(who, Right::query, asked.verb)) return no;
+  constexpr std::array<std::string_view, 6> kListIds{"entities", "messages", "dump", "events", "hot", "slow"};
+  if (who.rights.only_subscribes() && std::ranges::count(kListIds, asked.verb) != 0)
+    return Error{ErrorCode::refused, std::string(asked.verb) + " lists entities, and needs the right 'read'"};
   if (who.rights.reaches_all() || asked.deed == Deed::look_around) return refusal(who, right, asked.verb);
   return refusal(who, right, asked.verb, ids_in(asked, true));
 }
