@@ -110,13 +110,14 @@ void SqliteRules::set_generation(const Uid& uid, const Generation& generation, s
       .run();
 }
 
-/// Each claim, reset and erasure changes `changed`. A restored store reuses its values, so the uid is
-/// compared too.
+/// A restored store reuses its rowids, so the uid is compared too.
 bool SqliteRules::save_at_bookmark(const Save& save) {
-  sql("UPDATE children SET revision = ?1, record = ?2, saved = ?3 WHERE rowid = ?4 AND +changed = ?5 AND "
-      "+uid = ?6 AND revision <= ?1",
-      save.revision, Blob{*save.record}, now_, save.bookmark.row, save.bookmark.change,
-      uid_texts_.of(save.uid))
+  const auto& [epoch, restarts, node] = save.generation;
+  sql("UPDATE children SET revision = ?1, record = ?2, saved = ?3 WHERE rowid = ?4 AND +uid = ?5 AND NOT "
+      "+erased "
+      "AND revision <= ?1 AND (epoch, restarts, node, incarnation) = (?6, ?7, ?8, ?9)",
+      save.revision, Blob{*save.record}, now_, save.bookmark.row, uid_texts_.of(save.uid), epoch,
+      std::uint64_t{restarts}, node.name(), node.incarnation())
       .run();
   return db_.changed() == 1;
 }

@@ -7,8 +7,8 @@
 #include <string>
 #include <variant>
 
+#include "core/store/spec_version.hpp"
 #include "core/store/sqlite/sqlite_rules.hpp"
-#include "core/store/sqlite/store_file.hpp"
 #include "tests/support/store_histories.hpp"
 #include "tests/support/temporary_directory.hpp"
 
@@ -159,9 +159,12 @@ class CountedStore {
   }
 
   void use_children() {
-    count("claim", claim(1, "ada", gen(1)));
+    const auto bookmark = count("claim", claim(1, "ada", gen(1))).bookmark;
     count("save a child", Save{uid(1), gen(1), 1, bytes("record")});
     count("edit", Edit{uid(1), bytes("spec")});
+    count("save at a bookmark", Save{uid(1), gen(1), 2, bytes("record"), bookmark});
+    count("edit metadata", Edit{uid(1), bytes(with_spec_version("spec", 1))});
+    count("save after that", Save{uid(1), gen(1), 3, bytes("record"), bookmark});
     count("reset", Reset{"ada", uid(1), 1});
     count("renew a child", Renew{uid(1), uid(2), bytes("spec")});
     count("erase", Erase{uid(2), "ada", bytes("spec")});
@@ -234,6 +237,8 @@ TEST_CASE("sqlite costs: no operation costs more in a store of ten times the siz
     const bool has_grown = grows(cost, large.costs.at(name));
     CHECK_MESSAGE(!has_grown, figures);
   }
+  CHECK(small.costs.at("save after that").statements == small.costs.at("save at a bookmark").statements);
+  CHECK(small.costs.at("save after that").statements < small.costs.at("save a child").statements);
   CHECK(small.kinds.size() == std::variant_size_v<Request> - 3);  // all but Import, Upgrade and Query
 }
 
