@@ -20,6 +20,8 @@ LIMITS = {
     # To 1,000 pooled workers, with CURVE.
     ("remote", "spread"): (2.4, 11_500, 0.6),
     ("remote", "cast"): (0.5, 2_900, 1),
+    # To a durable child on SQLite: a lookup of the key, and a save.
+    ("remote", "keyed"): (46, 280_000, 140),
     # A call, with connections to five nodes. To look at every socket for each would be 200 system calls.
     ("local", "client"): (40, 66_000, 120),
     ("local", "start"): (12, 48_000, 3),

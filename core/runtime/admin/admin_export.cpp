@@ -49,28 +49,25 @@ struct ExportPage {
   const AdminHub& hub;
   Json& lines;
   ExportPosition at;
-  bool has_more = false;
 
-  void operator()(const store::Read::Answer& read) { add_rows(read); }
-  void operator()(const store::ListEntities::Answer& read) { add_rows(read); }
-  void operator()(const store::ListMessages::Answer& read) {
+  void add(const store::Read::Answer& read) { add_rows(read); }
+  void add(const store::ListEntities::Answer& read) { add_rows(read); }
+  void add(const store::ListMessages::Answer& read) {
     for (const auto& message : read.messages) {
       lines.push_back(line_of_message(hub, message, at.part == ExportPart::dead_letters));
       at.id = message.receiver;
       at.number = message.number;
     }
-    has_more = read.more;
   }
-  void operator()(const store::ListEntries::Answer& read) {
+  void add(const store::ListEntries::Answer& read) {
     for (auto entry = read.entries.begin(); const auto& set : read.entry_sets) {
       for (const auto end = entry + set.entries; entry != end; ++entry) {
         lines.push_back(line_of_entry(set, *entry));
         std::tie(at.number, at.table, at.key) = std::tie(set.number, entry->table, entry->key);
       }
     }
-    has_more = read.more;
   }
-  void operator()(const store::ListViews::Answer& read) {
+  void add(const store::ListViews::Answer& read) {
     for (const auto& view : read.views) {
       if (auto line = line_of_view(view); !line.is_null())
         lines.push_back(std::move(line));
@@ -78,28 +75,22 @@ struct ExportPage {
         ++at.checksum.sum;  // so an import notices that a row is missing
       at.id = view.id;
     }
-    has_more = read.more;
   }
-  void operator()(const store::ListKeys::Answer& read) {
+  void add(const store::ListKeys::Answer& read) {
     for (const auto& row : read.keys) {
       lines.push_back(line_of_key(row));
       std::tie(at.id, at.key, at.of_send, at.caller) =
           std::tie(row.receiver, row.key.name.key, row.of_send, row.key.name.caller);
     }
-    has_more = read.more;
   }
-  /// A store of an older format answers with a status: it has no such part.
-  void operator()(const auto& /*status*/) {}
-
   void add_rows(const auto& read) {
     for (const auto& row : read.rows) {
       if (auto line = line_of_row(hub, row); !line.is_null()) lines.push_back(std::move(line));
       at.id = row.id;
     }
-    has_more = read.more;
   }
   /// The last page of each part is empty.
-  ExportPosition next() {
+  ExportPosition next(bool has_more) {
     for (const auto& line : lines) at.checksum.add(line);
     if (has_more || !lines.empty()) return at;
     if (at.part == ExportPart::views && at.checksum.has_views) lines.push_back(at.checksum.line());
@@ -125,8 +116,11 @@ void stored::snapshot(AdminAsked& r) {
   if (!read) return r.fail(read.error());
   Json out{{"snapshot", number}, {"lines", Json::array()}};
   ExportPage page{r.hub, out["lines"], *at};
-  if (!opens) visit(page, *read);
-  const auto next = opens ? *at : page.next();
+  const auto add_page = [&](const auto& answer) {
+    if constexpr (requires { page.add(answer); }) return page.add(answer), page.next(answer.more);
+    return page.next(false);  // a store of an older format has no such part
+  };
+  const auto next = opens ? *at : visit(add_page, *read);
   if (next.part == ExportPart::end) return store->end_snapshot(number), r.ok(out);
   append_hex((out["after"] = "").get_ref<std::string&>(), encode(next));
   r.ok(out);
