@@ -4,6 +4,7 @@
 
 #include "tools/hub-sim/arguments.hpp"
 #include "tools/hub-sim/programs/simulation.hpp"
+#include "tools/hub-sim/programs/world.hpp"
 
 namespace processhub::hub_sim {
 
@@ -17,6 +18,8 @@ Program chosen_program(const Arguments& arguments) {
   const auto& path = arguments.plan.empty() ? arguments.shrink_plan : arguments.plan;
   auto program = Program::parse(read_file(path));
   if (!program) throw std::invalid_argument(path + ": " + program.error().message);
+  if (const auto config = programs::config_of(*program); !config)
+    throw std::invalid_argument(path + ": " + config.error().message);
   return std::move(*program);
 }
 
@@ -50,12 +53,14 @@ sim::SwarmResult run_program(std::uint64_t seed, const sim::SwarmOptions& /*swar
 
 bool run_one_program(const Arguments& arguments) {
   auto program = chosen_program(arguments);
-  if (arguments.shrink || !arguments.shrink_plan.empty())
-    if (const auto first = programs::simulate_in_child(program))
-      program = programs::shrink(program, [&](const Program& smaller) {
-        const auto finding = programs::simulate_in_child(smaller);
-        return finding && finding->rule == first->rule;
-      });
+  if (arguments.shrink || !arguments.shrink_plan.empty()) {
+    const auto first = programs::simulate_in_child(program);
+    if (!first) throw std::invalid_argument("the program breaks no rule, so there is nothing to shrink");
+    program = programs::shrink(program, [&](const Program& smaller) {
+      const auto finding = programs::simulate_in_child(smaller);
+      return finding && finding->rule == first->rule;
+    });
+  }
   return replay_program(program, arguments.runner);
 }
 

@@ -4,6 +4,7 @@
 
 #include "core/api/store_id.hpp"
 #include "core/base/check.hpp"
+#include "core/base/mutation.hpp"
 #include "core/protocol/children/stored_spec.hpp"
 
 namespace processhub::protocol {
@@ -126,7 +127,7 @@ bool Durables::look_for(const std::string& id) {
 }
 
 bool Durables::has_polled_since(Time time) {
-  if (!on() || polled_at_ >= time) return true;
+  if (!on() || polled_at_ >= time || mutated(Mutation::answers_stops_early)) return true;
   if (asked_at_ == kNever) next_.look = ctx_.now;
   return is_silent() && read_ && !membership_.misses_a_member();
 }
@@ -199,7 +200,7 @@ bool Durables::erases_first(LocalChild& child) {
   if (!on() || !child.saves() || child.is_entity()) return false;
   if (!std::exchange(child.is_erased, true) && unanswered_.erasures.insert(child.uid).second)
     erase({child.uid, child.spec->spec.id, stored_spec(*child.spec)});
-  return is_erasing(child.uid) && !is_silent();
+  return is_erasing(child.uid) && !is_silent() && !mutated(Mutation::answers_stops_early);
 }
 
 void Durables::withdraw(const Child& child) {

@@ -139,7 +139,7 @@ class RealWorld final : public World {
   // -- nodes and connections
 
   static HubConfig config_for(const Program& program, const std::string& store) {
-    auto config = config_of(program);
+    auto config = config_of(program).value();
     // Nodes keep trying the port of a seed that has left. With a loopback address for each process, no hub of
     // a parallel test can get that port.
     const auto pid = ::getpid();

@@ -225,7 +225,7 @@ class Player {
 
 }  // namespace
 
-HubConfig config_of(const Program& program) {
+Result<HubConfig> config_of(const Program& program) {
   std::map<std::string, std::string> sections{
       {"", "send_backoff = 20ms\ndeadlock_recovery_timeout = 1s\nstore_wait = 3s\n"}};
   for (const auto& [key, value] : program.root.part("config").options) {
@@ -243,9 +243,14 @@ HubConfig config_of(const Program& program) {
   std::string text;
   for (const auto& [section, lines] : sections)
     text.append(section.empty() ? "" : fmt::format("[{}]\n", section)).append(lines);
-  auto config = HubConfig::from_text(text).value();
-  config.mailbox_limit = program.root.part("faults").number("mailbox_limit", 100'000);
-  config.mailbox_policy = program.root.part("faults").text("mailbox_policy", "reject");
+  auto config = HubConfig::from_text(text);
+  if (!config) {
+    const auto& why = config.error().message;  // its line is that of the generated text
+    return {ErrorCode::invalid,
+            fmt::format("line {}: {}", program.root.part("config").line, why.substr(why.find(' ') + 1))};
+  }
+  config->mailbox_limit = program.root.part("faults").number("mailbox_limit", 100'000);
+  config->mailbox_policy = program.root.part("faults").text("mailbox_policy", "reject");
   return config;
 }
 

@@ -22,7 +22,7 @@ class ProgramWorld final : public programs::World {
       : recorder_(recorder),
         kit_({.seed = static_cast<std::uint64_t>(recorder.program.root.part("cluster").number("seed")),
               .types = types_of(recorder),
-              .config = config_of(recorder.program),
+              .config = config_of(recorder.program).value(),
               .faults = "hosts=true",
               .trace_lines = 0}) {
     set_faults(recorder.program.root.part("cluster"));

@@ -37,7 +37,7 @@ class World {
 };
 
 /// Of every node.
-HubConfig config_of(const Program& program);
+Result<HubConfig> config_of(const Program& program);
 
 /// Plays the recorder's program, audits it, stops all nodes, and audits it again.
 std::optional<Finding> play(Recorder& recorder, World& world);

@@ -128,7 +128,9 @@ void SimWorkers::copy_for_later(const protocol::effect::Post& post) {
   const auto& number = post.message.number;
   const auto chance = site_.faults.store.late_copy;
   if (chance == 0 || !number || number->of_a_life || !post.message.reply || !site_.rng.chance(chance)) return;
-  if (workers_.at(post.serial).cell->durable() == nullptr) return;
+  const auto& cell = *workers_.at(post.serial).cell;
+  // A call that an entity's full mailbox refuses is not retried, so it has no other attempt.
+  if (cell.durable() == nullptr || (cell.setup().entity && site_.config.mailbox_limit < 100)) return;
   protocol::event::Undelivered copy{0, post.child, post.message};
   copy.message.reply.token = protocol::Token{1} << 50U;
   executor_->tasks().after(site_.rng.between(Duration(0), std::chrono::seconds(10)),

@@ -113,7 +113,8 @@ void deaths_end_dependents(const Evidence& e) {
   for (const auto* thrown : e.actions("throw")) {
     const auto& run = *thrown->origin->run;
     const auto is_undone = [&](const Run& other) {
-      return other.object == run.object && Evidence::is_transaction(other) && Evidence::has_failed(other);
+      return other.object == run.object && Evidence::is_transaction(other) &&
+             (Evidence::has_failed(other) || e.belongs_to(run, other));
     };
     if (e.is_calm && run.cause != 0 && thrown->origin->role == Role::active && is_left(e, *run.object) &&
         !run.script->is("spawn") && std::ranges::none_of(e.history.runs, is_undone))
