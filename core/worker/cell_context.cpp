@@ -199,8 +199,8 @@ void CellContext::subscribe(std::string_view pattern) {
   if (durable_) durable_->has_subscribed = true;
   if (const auto good = check_topic_pattern(pattern); !good)
     throw std::invalid_argument(good.error().message);
-  const bool warns =
-      setup().entity && services().concerns().is_first_subscription(id().substr(0, id().find('/')));
+  const bool warns = setup().entity &&
+                     services().concerns().is_first_warning("subscribes " + id().substr(0, id().find('/')));
   with_node([&](WorkerEvents& node) {
     if (warns)
       node.on_report(

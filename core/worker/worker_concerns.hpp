@@ -33,10 +33,10 @@ class WorkerConcerns {
   void clear(std::uint64_t serial) {
     for (const auto kind : {handler_blocks, message_waits, reminder_waits}) clear(kind, serial);
   }
-  /// An entity of this type subscribes. A node warns about that once.
-  bool is_first_subscription(const std::string& type) {
+  /// A node gives some warnings only once for each type. `topic` names the warning and the type.
+  bool is_first_warning(const std::string& topic) {
     const LockGuard lock(mutex_);
-    return subscribing_types_.insert(type).second;
+    return warned_.insert(topic).second;
   }
   /// One of each kind.
   std::vector<protocol::Concern> list() const {
@@ -52,7 +52,7 @@ class WorkerConcerns {
  private:
   mutable Mutex mutex_{};
   std::array<std::map<std::uint64_t, protocol::Concern>, kKinds> by_kind_ PH_GUARDED_BY(mutex_){};
-  std::set<std::string> subscribing_types_ PH_GUARDED_BY(mutex_){};
+  std::set<std::string> warned_ PH_GUARDED_BY(mutex_){};
   std::atomic<std::size_t> count_{0};
 };
 

@@ -56,6 +56,15 @@ std::unique_ptr<Worker> make_worker(const ChildSpec& spec, const WorkerClass* wo
 
 namespace processhub::runtime {
 
+namespace {
+bool is_read_by_position(processhub::detail::ShapeOf of, std::string_view stored) {
+  using processhub::detail::Shape;
+  const auto shape = of != nullptr ? of() : Shape();
+  return shape.kind == Shape::Kind::record && !declares_former_state(shape) && stored.size() > 1 &&
+         !processhub::detail::StateAccess::has_names(of, stored);
+}
+}  // namespace
+
 void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_refused) {
   PH_CHECK(!worker_);
   const InPlace constructing("the constructor");
@@ -68,12 +77,17 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   }
   attach(*worker_, this);
   state_refused = durable_ != nullptr;
-  if (!state && durable_) state = durable_->take_state();
+  const bool is_stored = !state && durable_;
+  if (is_stored) state = durable_->take_state();
   state_refused = false;
   // A passive instance has no entries. With a table it exists only for a moment, before it takes over.
   if (!state || !worker_class()->load || (follows() && worker_class()->has_table)) return;
   state_refused = true;
   const InPlace loading("load_state");
+  const processhub::detail::StateDoubts doubts([this](std::string_view name, const std::string& text) {
+    if (services().concerns().is_first_warning("loads " + worker_class()->type + ' ' + std::string(name)))
+      services().warn(describe() + ": " + text);
+  });
   {
     const processhub::detail::UsesTableStorage tables(stored_tables());
     worker_class()->load(*worker_, *state);
@@ -81,9 +95,13 @@ void WorkerObject::construct(std::shared_ptr<const Bytes> state, bool& state_ref
   if (stored_tables() != nullptr) durable_->on_tables_loaded();
   state_refused = false;
   // Saved at once, while the class still has the fields that the arrays in the record stand for.
-  if (durable_ && worker_class()->check_state &&
-      processhub::detail::StateAccess::gains_names(*state, record()))
-    durable_->note_change();
+  if (!durable_ || !worker_class()->check_state) return;
+  if (processhub::detail::StateAccess::gains_names(*state, record())) durable_->note_change();
+  if (is_stored && is_read_by_position(worker_class()->state_shape, *state))
+    doubts.report(
+        {},
+        "its stored state is a list, whose elements are loaded into the fields in their order; if the "
+        "whole list belongs in one field, declare ph_bare_value");
 }
 
 void WorkerObject::start(StartReason reason) {

@@ -153,6 +153,10 @@ void Execution::record(detail::StepRequest& request) {
   if (request.kind == StepKind::receive && std::ranges::none_of(definition_.signals, is_awaited))
     return stop({fmt::format("the signal '{}' is not listed in workflow<Class, Signals...>", request.message),
                  std::string(request.name), true});
+  for (const auto& type : request.incomplete_types)
+    if (cell_.services().concerns().is_first_warning("omits " + std::string(type.name)))
+      cell_.services().warn("the step '" + std::string(request.name) + "' of '" + id() +
+                            "': " + warning_about(type));
   const TraceScope scope(recorder_.trace_of(position_));
   if (request.kind == StepKind::send)
     cell_.send_raw(request.to, request.message, std::move(request.body), {});

@@ -127,13 +127,6 @@ PROCESSHUB_API void meet_unknown(std::string_view name, std::string_view known, 
 /// The names at the end of an array that encode_labelled has written; null for any other array.
 PROCESSHUB_API const msgpack::object_array* labels_of(const msgpack::object& array);
 
-/// `names`: "a, b, c".
-constexpr bool has_field(std::string_view names, std::string_view name) {
-  while (!names.empty() && field_name(names, 0) != name)
-    names.remove_prefix(std::min(names.find(','), names.size() - 1) + 1);
-  return !names.empty();
-}
-
 /// False: ph_renamed has an `is` that names no field.
 template <class T>
 constexpr bool renames_fields() {

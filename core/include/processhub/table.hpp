@@ -14,6 +14,7 @@
 #include <tuple>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 #include "processhub/detail/restore.hpp"
 #include "processhub/detail/table_storage.hpp"
@@ -93,7 +94,7 @@ class Table {
   }
 
   /// The newer fields go with a stored table. They also stay where it was, as they do with a std::map: it may
-  /// be cleared or replaced, and get the same keys again.
+  /// be cleared or replaced, and get the same keys again before the next save.
   void take_over(Table& other) noexcept {
     entries_.swap(other.entries_);
     changed_.swap(other.changed_);
@@ -105,14 +106,17 @@ class Table {
     if (place_.number != 0) changed_.insert(entry->first);
   }
   static Bytes encode_value(const V& value) {
-    const detail::UsesTableStorage for_inner_tables(nullptr, true);
+    const detail::UsesTableStorage for_inner_tables(nullptr, detail::TableForm::named);
     return encode_named(value);
   }
 
   /// Returns its number.
   std::uint32_t save(detail::TableStorage& storage) const {
     const bool is_new = place_.number == 0;
-    if (!storage.meet(is_new ? !empty() : !changed_.empty()) || (is_new && empty())) return place_.number;
+    if (!storage.meet(is_new ? !empty() : !changed_.empty())) return place_.number;
+    if (newer_ && (newer_->empty() || (is_new && empty()))) newer_ = nullptr;
+    if (is_new && empty()) return place_.number;
+    if (newer_.use_count() > 1) newer_ = std::make_shared<detail::NewerEntries>(*newer_);
     const auto write = [&](Bytes key, std::optional<Bytes> value) {
       if (newer_) return newer_->write(storage, place_.number, std::move(key), std::move(value));
       storage.write(place_.number, std::move(key), std::move(value));
@@ -125,10 +129,26 @@ class Table {
         if (now) write(std::move(*now), encode_value(entry->second));
       }
     } else {
-      for (const auto& entry : entries_) write(encode(entry.first), encode_value(entry.second));
+      std::set<Bytes> keys;
+      for (const auto& entry : entries_) {
+        write(encode(entry.first), encode_value(entry.second));
+        if (newer_) keys.insert(encode(entry.first));
+      }
+      if (newer_) newer_->keep_only(keys);
     }
     changed_.clear();
     return place_.number;
+  }
+
+  void pack_with_newer_fields(auto& out) const {
+    std::vector<detail::NewerEntries::Stored> rows;
+    for (const auto& entry : entries_)
+      for (auto& row : newer_->rows_of(encode(entry.first), encode_value(entry.second)))
+        rows.push_back(std::move(row));
+    out.pack_map(static_cast<std::uint32_t>(rows.size()));
+    for (const auto& row : rows)
+      for (const Bytes* encoded : {&row.key, &*row.value})
+        out.pack_str_body(encoded->data(), static_cast<std::uint32_t>(encoded->size()));
   }
 
   /// False: no save would ever replace or erase this row.
@@ -147,7 +167,7 @@ class Table {
   }
 
   void load(detail::TableStorage& storage, std::uint32_t number) {
-    auto newer = std::make_shared<detail::NewerEntries>();
+    auto newer = std::make_shared<detail::NewerEntries>(&detail::shape_of<V>);
     bool must_be_rewritten = false;
     place_ = storage.read(number, [&](std::string_view stored_key, std::string_view stored_value) {
       auto key = decode_state<K>(stored_key);
@@ -162,7 +182,7 @@ class Table {
 
   /// The field was a std::map when it was stored.
   void load(const msgpack::object_map& map) {
-    auto newer = std::make_shared<detail::NewerEntries>();
+    auto newer = std::make_shared<detail::NewerEntries>(&detail::shape_of<V>);
     for (const auto& pair : map) {
       std::pair<K, V> entry{};
       pair.key.convert(entry.first);
@@ -173,8 +193,8 @@ class Table {
   }
 
   Map entries_{};
-  std::shared_ptr<const detail::NewerEntries> newer_{};  ///< null: it was not loaded from a store
   // A save encodes a const state.
+  mutable std::shared_ptr<detail::NewerEntries> newer_{};  ///< null: it was not loaded from a store
   mutable std::set<K, std::less<>> changed_{};
   mutable detail::TableStorage::Place place_{};
 };
@@ -189,7 +209,11 @@ struct Form<Table<K, V>> {
   static void put(auto& out, const Table<K, V>& table) {
     auto* storage = current_table_storage();
     if constexpr (std::is_same_v<decltype(out), NamedPacker&>)
-      if (is_in_table_entry()) return pack_container<Naming::everywhere>(out, table.entries_);
+      if (current_table_form() == TableForm::named)
+        return pack_container<Naming::everywhere>(out, table.entries_);
+    if (storage == nullptr && current_table_form() == TableForm::complete && table.newer_ &&
+        !table.newer_->empty())
+      return table.pack_with_newer_fields(out);
     if (storage == nullptr) return static_cast<void>(out.pack(table.entries_));
     const UsesTableStorage for_inner_tables(nullptr);
     out.pack_array(2).pack(kTableLabel).pack(table.save(*storage));

@@ -15,7 +15,7 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/detail/restore.hpp"
+#include "processhub/detail/state_access.hpp"
 #include "processhub/entity.hpp"
 #include "processhub/handlers.hpp"
 #include "processhub/worker_context.hpp"
@@ -59,19 +59,6 @@ struct ArgsCheck {
   Result<void> (*check)(std::string_view) = nullptr;
   ShapeOf shape = nullptr;
   Result<void> operator()(const Bytes& args) const { return args.empty() ? Result<void>() : check(args); }
-};
-
-/// What an older class does not know of a state stays with the worker, and goes back into what it saves: new,
-/// old and new again loses nothing.
-struct StateAccess {
-  /// `came` was loaded; `understood` is the same state as this class writes it.
-  PROCESSHUB_API static void loaded(Worker& worker, std::string_view came, Bytes understood,
-                                    std::unique_ptr<const Bytes> borrowed = {});
-  PROCESSHUB_API static Bytes complete(const Worker& worker, Bytes saved);
-  /// It is a map, as structs are when their fields have names.
-  PROCESSHUB_API static bool has_names(std::string_view state);
-  /// Some struct that is an array in `stored` has its names in `now`.
-  PROCESSHUB_API static bool gains_names(std::string_view stored, std::string_view now);
 };
 
 /// Members of a worker class that are looked for.
@@ -258,12 +245,6 @@ class PROCESSHUB_API WorkerTypes {
       static_assert(merges, "merge_state() takes what state() returns: void merge_state(const State&)");
     }
   }
-  template <class State>
-  static State read_state(std::string_view bytes) {
-    auto state = decode_state<State>(bytes);
-    if (!state) throw std::invalid_argument(state.error().message);
-    return std::move(*state);
-  }
   template <class W>
   static void set_state(WorkerClass& c, [[maybe_unused]] detail::IncompleteTypes& incomplete) {
     check_state<W>();
@@ -280,32 +261,17 @@ class PROCESSHUB_API WorkerTypes {
       incomplete.inspect<State>();
       c.has_table = detail::contains_table<State>();
       c.state_shape = &detail::shape_of<State>;
-      c.save = [](Worker& w) { return detail::StateAccess::complete(w, encode(static_cast<W&>(w).state())); };
-      c.record = [](Worker& w) {
-        return detail::StateAccess::complete(w, encode_named(static_cast<W&>(w).state()));
-      };
-      c.load = [](Worker& w, std::string_view s) {
-        auto& state = static_cast<W&>(w).state();
-        auto kept = detail::borrows_bytes<State, false>() ? std::make_unique<const Bytes>(s) : nullptr;
-        state = read_state<State>(kept ? *kept : s);
-        const bool named = detail::StateAccess::has_names(s);
-        detail::StateAccess::loaded(w, s, named ? encode_named(state) : encode(state), std::move(kept));
-      };
-      if constexpr (!detail::borrows_bytes<State, false>())
-        c.restore = [](Worker& w, std::string_view s) {
-          auto earlier = read_state<State>(s);
-          detail::restore(static_cast<W&>(w).state(), earlier);
-        };
+      using Typed = detail::TypedState<W, State>;
+      c.save = &Typed::save;
+      c.record = &Typed::record;
+      c.load = &Typed::load;
+      c.check_state = &Typed::check;
+      if constexpr (!detail::borrows_bytes<State, false>()) c.restore = &Typed::restore;
       if (detail::omits_members<State>())
         c.restore = [](Worker&, std::string_view) {
           throw std::runtime_error("only on_start can rebuild omitted members");
         };
-      c.check_state = [](std::string_view s, detail::UnknownName unknown) {
-        const detail::ReadsState reading(unknown);
-        return detail::check_as<State>(s);
-      };
-      if constexpr (requires(W & w, const State& other) { w.merge_state(other); })
-        c.merge = [](Worker& w, std::string_view s) { static_cast<W&>(w).merge_state(read_state<State>(s)); };
+      if constexpr (requires(W & w, const State& other) { w.merge_state(other); }) c.merge = &Typed::merge;
     }
   }
   template <class Args>

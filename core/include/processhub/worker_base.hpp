@@ -27,6 +27,7 @@ struct StateAccess;
 struct NewerState {
   Bytes all{};
   Bytes understood{};
+  bool is_named = false;
   std::unique_ptr<const Bytes> borrowed{};  ///< what string_views in the state point into
 };
 }  // namespace detail
@@ -70,7 +71,7 @@ class PROCESSHUB_API Worker {
   }
   WorkerContext* context_ = nullptr;
   std::unique_ptr<detail::TaskSet> tasks_{};  // made for the first
-  std::unique_ptr<const detail::NewerState> newer_{};
+  std::unique_ptr<detail::NewerState> newer_{};
 };
 
 }  // namespace processhub

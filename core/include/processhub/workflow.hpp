@@ -113,8 +113,12 @@ class Steps {
       else
         return detail::stored_result(detail::run_with_key(*shared, key));
     };
-    using Yielded = Result<typename detail::ValueOf<Returned>::Type>;
-    Step<Yielded> step(log_, {.kind = Kind::run, .name = name, .work = encoded});
+    using Value = typename detail::ValueOf<Returned>::Type;
+    using Yielded = Result<Value>;
+    Step<Yielded> step(log_, {.kind = Kind::run,
+                              .name = name,
+                              .work = encoded,
+                              .incomplete_types = detail::incomplete_types_in<Value>()});
     // A closure that holds a reference has no standard layout.
     if constexpr (std::is_class_v<Work> && std::is_trivially_copyable_v<Work> &&
                   !std::is_standard_layout_v<Work>)
@@ -126,12 +130,12 @@ class Steps {
   template <class R = detail::DeducedAnswer, class M>
   [[nodiscard]] Step<Result<detail::AnswerTo<R, M>>> call(std::string_view name, std::string_view to,
                                                           M&& message) {
-    return {log_, with_message(Kind::call, name, to, std::forward<M>(message))};
+    return {log_, with_message<detail::AnswerTo<R, M>>(Kind::call, name, to, std::forward<M>(message))};
   }
   /// The same without an answer. It need not be awaited.
   template <class M>
   Step<void> send(std::string_view name, std::string_view to, M&& message) {
-    return {log_, with_message(Kind::send, name, to, std::forward<M>(message))};
+    return {log_, with_message<void>(Kind::send, name, to, std::forward<M>(message))};
   }
   /// Its end is fixed when it is first reached. An error: the workflow is cancelled.
   [[nodiscard]] Step<Result<void>> sleep(std::string_view name, std::chrono::milliseconds duration) {
@@ -164,14 +168,19 @@ class Steps {
  private:
   using Kind = detail::StepKind;
 
-  template <class M>
+  template <class Answer, class M>
   static detail::StepRequest with_message(Kind kind, std::string_view name, std::string_view to,
                                           M&& message) {
     static_assert(detail::kMayBeAwaitedUnnamed<M>,
                   "g++ 12 destroys temporaries like this one twice inside co_await: give the message a name, "
                   "`const Take take{...}; co_await steps.call(name, to, take)`");
     using Message = std::remove_cvref_t<M>;
-    return {kind, name, to, message_name<Message>(), detail::encode_labelled<Message>(message)};
+    return {.kind = kind,
+            .name = name,
+            .to = to,
+            .message = message_name<Message>(),
+            .body = detail::encode_labelled<Message>(message),
+            .incomplete_types = detail::incomplete_types_in<Message, Answer>()};
   }
 
   detail::StepLog& log_;

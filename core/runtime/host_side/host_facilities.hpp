@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <set>
 #include <string>
 
 #include "core/runtime/host_side/blocking_watch.hpp"
@@ -27,6 +28,7 @@ struct HostFacilities {
   HostPlatform& platform;
   const std::string hub_id;
   const NodeId self;
+  std::set<std::string_view> warned_structs{};  ///< whose stored fields look renamed
   const std::uint32_t mailbox_limit;
   const std::uint32_t blocking_threads;
   const std::uint32_t blocking_queue;

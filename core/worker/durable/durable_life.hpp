@@ -206,6 +206,7 @@ class DurableLife {
   const StartReason start_reason_;
   DurablePhase phase_ = DurablePhase::claiming;
   bool ended_child_ = false;
+  bool had_stored_state_ = false;              ///< when it ended the child
   bool is_undone_ = false;                     ///< its crash is only a failed attempt of a message
   bool starting_ = false;                      ///< its code runs without a message
   std::uint64_t first_progress_ = UINT64_MAX;  ///< the revision that covers its first handler

@@ -8,6 +8,7 @@
 namespace processhub::runtime {
 
 void DurableLife::end_child() {
+  had_stored_state_ = recovered() || saves.has_saved();
   ended_child_ = true;
   saves.change();
 }

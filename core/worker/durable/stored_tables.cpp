@@ -12,17 +12,17 @@ namespace processhub {
 namespace runtime {
 /// Exported, because the test kit has a copy of this library.
 PROCESSHUB_API inline constinit thread_local processhub::detail::TableStorage* table_storage = nullptr;
-PROCESSHUB_API inline constinit thread_local bool in_table_entry = false;
+PROCESSHUB_API inline constinit thread_local processhub::detail::TableForm table_form{};
 }  // namespace runtime
 
 detail::TableStorage* detail::current_table_storage() { return runtime::table_storage; }
-bool detail::is_in_table_entry() { return runtime::in_table_entry; }
-detail::UsesTableStorage::UsesTableStorage(TableStorage* storage, bool in_entry)
+detail::TableForm detail::current_table_form() { return runtime::table_form; }
+detail::UsesTableStorage::UsesTableStorage(TableStorage* storage, TableForm form)
     : outer_(std::exchange(runtime::table_storage, storage)),
-      outer_in_entry_(std::exchange(runtime::in_table_entry, in_entry)) {}
+      outer_form_(std::exchange(runtime::table_form, form)) {}
 detail::UsesTableStorage::~UsesTableStorage() {
   runtime::table_storage = outer_;
-  runtime::in_table_entry = outer_in_entry_;
+  runtime::table_form = outer_form_;
 }
 
 namespace runtime {

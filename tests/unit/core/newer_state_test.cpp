@@ -4,14 +4,12 @@
 #include <cstdint>
 #include <functional>
 #include <map>
-#include <memory>
 #include <optional>
 #include <string>
 #include <unordered_set>
 #include <vector>
 
-#include "processhub/message.hpp"
-#include "processhub/worker.hpp"
+#include "tests/support/state_keeper.hpp"
 
 namespace newer_state_test {
 
@@ -52,29 +50,11 @@ struct State {
 };
 }  // namespace v2
 
-template <class State>
-class Keeper : public Worker {
- public:
-  static void handlers(Handlers<Keeper>&) {}
-  State& state() { return state_; }
-
- private:
-  State state_{};
-};
-
-std::shared_ptr<const WorkerClass> old_class() {
-  WorkerTypes types;
-  types.add<Keeper<v1::State>>("keeper");
-  return types.find("keeper");
-}
-
 /// What the new class finds when the old one had it for a while.
 v2::State back_from_old(const v2::State& state, const std::function<void(v1::State&)>& work) {
-  const auto old = old_class();
-  const auto worker = old->make({});
-  old->load(*worker, encode(state));
-  work(static_cast<Keeper<v1::State>&>(*worker).state());
-  const auto back = decode<v2::State>(old->save(*worker));
+  test::Kept<v1::State> old(encode(state));
+  work(old.state());
+  const auto back = decode<v2::State>(old.handed_over());
   REQUIRE(back);
   return *back;
 }
@@ -125,23 +105,20 @@ TEST_CASE("elements of a list keep what is theirs when others come and go") {
         }) == Items{milk, rice, new_salt});
   // Some are gone and one is another: whose gift it was nobody can say, and none is made up.
   CHECK(items([&](auto& l) { l = {{"milk", 9}}; }) == Items{{"milk", 9, ""}});
+  CHECK(items([&](auto& l) { l[1] = salt; }) == Items{tea, new_salt, rice});
   CHECK(items([](auto& l) { l.clear(); }).empty());
 }
 
 TEST_CASE("a state with names is read, too, whatever else it names") {
-  const auto old = old_class();
-  const auto worker = old->make({});
-  old->load(*worker, encode_named(full));
-  static_cast<Keeper<v1::State>&>(*worker).state().best.count = 10;
-  const auto back = decode<v2::State>(old->save(*worker));
+  test::Kept<v1::State> old(encode_named(full));
+  old.state().best.count = 10;
+  const auto back = decode<v2::State>(old.handed_over());
   REQUIRE(back);
   CHECK(back->best.count == 10);
 }
 
 TEST_CASE("a state that does not fit is an error that says where") {
-  const auto old = old_class();
-  const auto worker = old->make({});
-  CHECK_THROWS_WITH(old->load(*worker, encode(std::vector<int>{1})),
+  CHECK_THROWS_WITH(test::Kept<v1::State>(encode(std::vector<int>{1})),
                     "payload does not fit State: best: expected an array or a map of fields");
 }
 

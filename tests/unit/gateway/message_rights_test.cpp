@@ -48,7 +48,7 @@ void check_entry_points(const Port& port, Client& client, const std::string& rig
     CHECK(admin_refuses(verb, {"news", message, ""}) == is_refused(verb));
   CHECK(admin_refuses("entities", {{"prefix", "shop/"}}) == (right == "subscribe"));
   CHECK(admin_refuses("messages", Json::object()) == (right == "subscribe"));
-  if (right == "subscribe") CHECK(client.list().get().value().empty());
+  if (right == "subscribe") CHECK(client.list().get().value().size() == 1);  // the child, and no entity
   Headers headers{"Authorization: Bearer 0123456789abcdef0123"};
   if (!key.empty()) headers.push_back("Idempotency-Key: " + key);
   for (const auto* verb : {"call", "cast", "send"}) {
@@ -69,7 +69,7 @@ TEST_CASE("rights: all entry points agree for each kind of message" * doctest::s
       c.listen = "tcp://127.0.0.1:0";
       c.security = {.secret_key_file = nodes / "k.key", .allow_dir = users / ""};
     };
-    const Port port(secure, "[k]\ntoken = 0123456789abcdef0123\nrights = " + right);
+    Port port(secure, "[k]\ntoken = 0123456789abcdef0123\nrights = " + right);
     (void)port.hub->call_raw("shop/0", "get", {}, {.timeout = kPatience}).get();
     REQUIRE(port.hub->lookup("shop/0"));
     auto client = Client::connect({{port.hub->endpoint()},

@@ -50,9 +50,12 @@ void SimNode::boot(std::uint64_t incarnation, Duration clock_offset) {
   driver_ = std::make_unique<SimDriver>(
       site(), std::move(core),
       std::make_unique<SimTransport>(services_.network, host_, loop_, services_.speaks_next_version));
-  workers_ = std::make_unique<SimWorkers>(
-      WorkerSite{services_.scheduler, workers_rng, services_.faults, config_, id_, services_.log,
-                 driver_->ingress(), [this] { return clock_.now(); }, &views_, store_, services_.classes});
+  const auto report = [this](protocol::LogLevel level, std::string text) {
+    services_.observer.on_effect(*this, protocol::effect::Log{LogPart::workers, level, std::move(text)});
+  };
+  workers_ = std::make_unique<SimWorkers>(WorkerSite{
+      services_.scheduler, workers_rng, services_.faults, config_, id_, services_.log, driver_->ingress(),
+      [this] { return clock_.now(); }, &views_, store_, services_.classes, report});
   services_.observer.on_life(*this);
   driver_->start(*workers_);
   loop_.wake();

@@ -91,6 +91,7 @@ class SimNode final {
     return services_.classes != nullptr ? &services_.classes->of(name_) : nullptr;
   }
   const HubConfig& config() const { return config_; }
+  bool has_store() const { return services_.store != nullptr; }
   /// Where it keeps crash marks and votes: its `crash_file`, else the store. Null: nowhere.
   SharedStore* notes() const { return (crash_file_ ? crash_file_ : services_.store).get(); }
   /// Null: it has none.

@@ -58,6 +58,7 @@ struct WorkerSite {
   const NodeReader* reader = nullptr;     ///< outlives them
   std::shared_ptr<store::Store> store{};  ///< null: the cluster has none
   const UserClasses* classes = nullptr;   ///< null: those of test_workers.hpp
+  std::function<void(protocol::LogLevel, std::string)> report{};
 };
 
 class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort {
@@ -114,7 +115,9 @@ class SimWorkers final : private runtime::WorkerRelay, private runtime::HubPort 
   runtime::HubPort& hub() override { return *this; }
   runtime::ChildWatch& watch() override { return watch_; }
   void on_dead_letter(std::string_view, std::string_view, std::string_view) override {}
-  void on_report(protocol::LogLevel, std::string) override {}
+  void on_report(protocol::LogLevel level, std::string text) override {
+    if (site_.report) site_.report(level, std::move(text));
+  }
 
   // -- HubPort
   Result<void> submit(request::Any request, runtime::Answer answer) override;

@@ -4,6 +4,7 @@
 
 #include <cstddef>
 #include <set>
+#include <string>
 #include <string_view>
 #include <type_traits>
 #include <utility>
@@ -105,6 +106,18 @@ class IncompleteTypes {
   std::vector<IncompleteType> found_{};
   bool omits_on_purpose_ = false;
 };
+
+template <class... T>
+const std::vector<IncompleteType>& incomplete_types_in() {
+  static const auto found = [] {
+    IncompleteTypes types;
+    (types.inspect<T>(), ...);
+    return types.take();
+  }();
+  return found;
+}
+
+PROCESSHUB_API std::string warning_about(const IncompleteType& type);
 
 /// T contains, at any depth, a struct with a member that is not saved.
 template <class T>

@@ -2,6 +2,7 @@
 // enum values in JSON come from it.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <chrono>
 #include <cstddef>
@@ -150,7 +151,28 @@ struct Shape {
   std::uint8_t width = 0;                      ///< of a number, in bytes
   std::int64_t nanoseconds = 0;                ///< the unit of a duration or time
   void (*defaults)(DefaultValues&) = nullptr;  ///< of a record
+
+  // What a record says about its stored versions.
+  std::string_view bare_value{};  ///< ph_bare_value
+  std::string_view dropped{};     ///< ph_dropped
 };
+
+/// `names`: "a, b, c".
+constexpr bool has_field(std::string_view names, std::string_view name) {
+  while (!names.empty() && field_name(names, 0) != name)
+    names.remove_prefix(std::min(names.find(','), names.size() - 1) + 1);
+  return !names.empty();
+}
+
+template <class T>
+Shape with_stored_versions(Shape record) {
+  if constexpr (requires { T::ph_bare_value; }) {
+    static_assert(has_field(field_names<T>(), T::ph_bare_value), "ph_bare_value must be the name of a field");
+    record.bare_value = T::ph_bare_value;
+  }
+  if constexpr (requires { T::ph_dropped; }) record.dropped = T::ph_dropped;
+  return record;
+}
 
 template <class T>
 Shape shape_of();
@@ -219,12 +241,12 @@ Shape shape_of() {
     else
       return {};
   } else if constexpr (HasFields<T>) {
-    return {.kind = Kind::record,
-            .parts = shapes_of(FieldTypes<T>()),
-            .name = raw_type_name<T>(),
-            .fields = field_names<T>(),
-            .names = kRenames<T>,
-            .defaults = &report_defaults<T>};
+    return with_stored_versions<T>({.kind = Kind::record,
+                                    .parts = shapes_of(FieldTypes<T>()),
+                                    .name = raw_type_name<T>(),
+                                    .fields = field_names<T>(),
+                                    .names = kRenames<T>,
+                                    .defaults = &report_defaults<T>});
   } else if constexpr (kIsRemoved<T>) {
     return {Kind::removed};
   } else if constexpr (std::is_same_v<T, bool>) {

@@ -7,9 +7,11 @@
 #include <cstdint>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 #include <string_view>
 
+#include "processhub/detail/omitted_members.hpp"
 #include "processhub/send_answer.hpp"
 
 namespace processhub::detail {
@@ -28,6 +30,7 @@ struct StepRequest {
   Bytes body{};
   std::optional<std::chrono::milliseconds> delay{};
   StepWork work{};
+  std::span<const IncompleteType> incomplete_types{};  ///< in its message and result
 };
 
 class StepReader {

@@ -6,9 +6,11 @@
 #include <functional>
 #include <map>
 #include <optional>
+#include <set>
 #include <string_view>
 #include <vector>
 
+#include "processhub/detail/shape.hpp"
 #include "processhub/export.hpp"
 #include "processhub/payload.hpp"
 
@@ -35,10 +37,13 @@ class TableStorage {
 };
 
 /// What the stored entries of one table have beyond their class: the fields of a newer version. Keys and
-/// values that are not called stored are as this class encodes them. It does not change after the table is
-/// loaded.
+/// values that are not called stored are as this class encodes them.
 class PROCESSHUB_API NewerEntries {
  public:
+  struct Stored {
+    Bytes key{};
+    std::optional<Bytes> value{};
+  };
   struct Row {
     std::string_view stored_key{};
     std::string_view stored_value{};
@@ -46,42 +51,49 @@ class PROCESSHUB_API NewerEntries {
     Bytes value{};
   };
 
+  explicit NewerEntries(ShapeOf value) : shape_(value) {}
+  bool empty() const { return entries_.empty(); }
   /// The first row of an entry. False: it will be written under another key than the stored one.
   bool add(Row row);
   /// A further row of the entry that has this key and value so far. True: its key has newer fields, which
   /// tell it apart, and it is the entry's row now. False: it is a duplicate.
   bool add_equivalent(Row row, const Bytes& key, Bytes value);
-  /// Writes all rows of the entry, with their newer fields; without a value it erases them.
-  void write(TableStorage& storage, std::uint32_t table, Bytes key, std::optional<Bytes> value) const;
+  /// All rows of the entry, with their newer fields; without a value, the rows to erase.
+  std::vector<Stored> rows_of(Bytes key, std::optional<Bytes> value) const;
+  /// Writes those rows. An entry that is erased and put again later is another one.
+  void write(TableStorage& storage, std::uint32_t table, Bytes key, std::optional<Bytes> value);
+  void keep_only(const std::set<Bytes>& keys);
 
  private:
-  struct Stored {
-    Bytes key{};
-    Bytes value{};
-  };
   struct Entry {
     std::vector<Stored> rows{};
     Bytes understood{};  ///< of the value in the last row
   };
+  ShapeOf shape_;
   std::map<Bytes, Entry> entries_{};
 };
 
 /// Null: a table is encoded as a map.
 PROCESSHUB_API TableStorage* current_table_storage();
-/// That map is part of another table's entry, and so has field names like all that is stored.
-PROCESSHUB_API bool is_in_table_entry();
+/// Of that map.
+enum class TableForm : std::uint8_t {
+  plain,
+  named,     ///< it is part of another table's entry, and so has field names like all that is stored
+  complete,  ///< for the next object of its worker, with the fields that the class does not know
+};
+PROCESSHUB_API TableForm current_table_form();
 
 /// Sets both for the calling thread, while this object lives.
 class PROCESSHUB_API UsesTableStorage {
  public:
-  explicit UsesTableStorage(TableStorage* storage, bool in_entry = false);
+  explicit UsesTableStorage(TableStorage* storage, TableForm form = TableForm::plain);
   UsesTableStorage(const UsesTableStorage&) = delete;
   UsesTableStorage& operator=(const UsesTableStorage&) = delete;
   ~UsesTableStorage();
 
  private:
   TableStorage* outer_;
-  bool outer_in_entry_;
+  TableForm outer_form_;
 };
 
 }  // namespace processhub::detail

@@ -11,24 +11,13 @@
 #include <utility>
 #include <vector>
 
-#include "processhub/detail/table_storage.hpp"
-#include "processhub/message.hpp"
-#include "processhub/worker.hpp"
+#include "core/api/state/element_identity.hpp"
+#include "core/api/state/field_review.hpp"
+#include "processhub/detail/state_access.hpp"
 
 namespace processhub {
+namespace state {
 namespace {
-
-using Object = msgpack::object;
-struct Sink {
-  Bytes out{};
-  void write(const char* data, std::size_t size) { out.append(data, size); }
-};
-
-Bytes text_of(const Object& object) {
-  Sink sink;
-  msgpack::pack(sink, object);
-  return std::move(sink.out);
-}
 
 bool both_are(msgpack::type::object_type type, const Object& a, const Object& b) {
   return a.type == type && b.type == type;
@@ -85,8 +74,8 @@ struct MatchedPairs {
   struct OfKey {
     Pairs came{};
     Pairs understood{};
-    bool is_older = false;  ///< the key came with fewer fields
-    std::size_t used = 0;
+    bool is_older = false;      ///< the key came with fewer fields
+    std::vector<Object> now{};  ///< the values
   };
   std::map<Bytes, OfKey> known{};
   Pairs unknown{};  ///< fields of a struct
@@ -195,113 +184,115 @@ bool is_part(const Object& understood, const Object& came) {
           texts_of(understood.via.array) == texts_of(came.via.array));
 }
 
+/// Its two forms agree in all that both have. Either class may have fields that the other lacks.
+bool is_same_element(const Object& understood, const Object& came) {
+  if (understood.type != msgpack::type::MAP || came.type != msgpack::type::MAP)
+    return is_part(understood, came);
+  return std::ranges::all_of(match_pairs(came, understood).known, [](const auto& key) {
+    const auto& pairs = key.second;
+    return pairs.came.empty() || is_same_element(pairs.understood.back()->val, pairs.came.back()->val);
+  });
+}
+
 /// Three versions of one value: as it `came`, what of that was `understood`, and what it is `now`. A struct
 /// of which more came than was understood has fields that the class does not know; they are added to `now`.
 class Completion {
  public:
-  void value(const Object& came, const Object& understood, const Object& now) {
+  /// `is_same`: it is known to be the same value, whatever its `id` says.
+  void value(const Object& came, const Object& understood, const Object& now, ShapeOf of,
+             bool is_same = false) {
     if (now == understood) return add(came);
-    if (came == understood) return add(now);
-    if (are(msgpack::type::ARRAY, came, understood, now)) return array(came, understood, now);
-    if (are(msgpack::type::MAP, came, understood, now)) return map(came, understood, now);
-    add(now);
+    if (came == understood || came.type != now.type || understood.type != now.type) return add(now);
+    const auto shape = value_shape(of);
+    if (is_replaced(understood, now, shape) && !(is_same && shape.kind == Shape::Kind::record))
+      return add(now);
+    if (now.type == msgpack::type::MAP) return map(came, understood, now, shape);
+    if (now.type != msgpack::type::ARRAY) return add(now);
+    // Without a shape, only further fields show that an array is a struct.
+    const bool may_be_list =
+        shape.kind == Shape::Kind::any && came.via.array.size == understood.via.array.size;
+    if (shape.kind == Shape::Kind::list || may_be_list)
+      return list(came.via.array, understood.via.array, now.via.array,
+                  shape_of_element(shape, now.via.array, 0));
+    fields(came.via.array, understood.via.array, now.via.array, shape);
   }
   Bytes take() { return std::move(sink_.out); }
 
  private:
-  static constexpr std::uint32_t kNone = UINT32_MAX;
+  using Array = msgpack::object_array;
+  /// Of a map. Without `understood`, it is written as it is.
+  struct Pair {
+    msgpack::object_kv written{};
+    const Object* understood = nullptr;
+    Object now{};
+  };
 
-  static bool are(msgpack::type::object_type type, const Object& a, const Object& b, const Object& c) {
-    return a.type == type && b.type == type && c.type == type;
-  }
   void add(const Object& object) { out_.pack(object); }
 
-  void array(const Object& came, const Object& understood, const Object& now) {
-    const auto all = came.via.array.size;
-    const auto known = understood.via.array.size;
-    const auto size = now.via.array.size;
-    if (all < known || (all > known && size != known)) return add(now);
-    out_.pack_array(size + (all - known));
-    if (all == known) return elements(came, understood, now);
-    for (std::uint32_t i = 0; i < size; ++i)
-      value(came.via.array.ptr[i], understood.via.array.ptr[i], now.via.array.ptr[i]);
-    for (auto i = known; i < all; ++i) add(came.via.array.ptr[i]);
+  void fields(const Array& came, const Array& understood, const Array& now, const Shape& shape) {
+    const auto common = now.size == understood.size ? std::min(came.size, now.size) : 0;
+    const auto size = now.size == understood.size ? std::max(came.size, now.size) : now.size;
+    out_.pack_array(size);
+    for (std::uint32_t i = 0; i < common; ++i)
+      value(came.ptr[i], understood.ptr[i], now.ptr[i], shape_of_element(shape, now, i));
+    for (auto i = common; i < size; ++i) add(i < now.size ? now.ptr[i] : came.ptr[i]);
   }
 
-  /// A list, or a struct of which all is known.
-  void elements(const Object& came, const Object& understood, const Object& now) {
-    const auto from = origins(understood, now);
-    for (std::uint32_t i = 0; i < now.via.array.size; ++i) {
+  /// A set may have merged elements, or have another order than it came in.
+  void list(const Array& came, const Array& understood, const Array& now, ShapeOf element) {
+    const auto from =
+        came.size == understood.size
+            ? origins({came.ptr, came.size}, {understood.ptr, understood.size}, {now.ptr, now.size}, element)
+            : std::vector(now.size, kNewElement);
+    out_.pack_array(now.size);
+    for (std::uint32_t i = 0; i < now.size; ++i) {
       const auto at = from[i];
-      const bool is_known = at != kNone && is_part(understood.via.array.ptr[at], came.via.array.ptr[at]);
-      if (is_known)
-        value(came.via.array.ptr[at], understood.via.array.ptr[at], now.via.array.ptr[i]);
+      if (at != kNewElement && is_same_element(understood.ptr[at], came.ptr[at]))
+        value(came.ptr[at], understood.ptr[at], now.ptr[i], element);
       else
-        add(now.via.array.ptr[i]);
+        add(now.ptr[i]);
     }
   }
 
-  /// Which element each one was. One that is as it was is found wherever it is now. One that is not was the
-  /// one in its place, unless some have gone: then nobody can say, and nothing is made up.
-  static std::vector<std::uint32_t> origins(const Object& before, const Object& now) {
-    const auto& old = before.via.array;
-    const auto& list = now.via.array;
-    std::vector<std::uint32_t> from(list.size, kNone);
-    std::vector<bool> found(old.size, false);
-    for (std::uint32_t i = 0; i < std::min(old.size, list.size); ++i) {
-      if (!(list.ptr[i] == old.ptr[i])) continue;
-      from[i] = i;
-      found[i] = true;
+  /// The values of one key of a multimap are like a list.
+  static void add_pairs(const Object& key, const MatchedPairs::OfKey& of_key, ShapeOf shape,
+                        std::vector<Pair>& pairs) {
+    const auto hidden = of_key.came.size() - std::min(of_key.came.size(), of_key.understood.size());
+    std::vector from(of_key.now.size(), kNewElement);
+    if (!of_key.understood.empty() && of_key.came.size() >= of_key.understood.size()) {
+      std::vector<Object> came;
+      std::vector<Object> understood;
+      for (std::size_t i = 0; i < hidden; ++i) pairs.push_back({*of_key.came[i]});
+      for (auto i = hidden; i < of_key.came.size(); ++i) came.push_back(of_key.came[i]->val);
+      for (const auto* pair : of_key.understood) understood.push_back(pair->val);
+      from = understood.size() == 1 && from.size() == 1 ? std::vector{0U}
+                                                        : origins(came, understood, of_key.now, shape);
     }
-    std::multimap<Bytes, std::uint32_t> moved;
-    for (std::uint32_t i = 0; i < old.size; ++i)
-      if (!found[i]) moved.emplace(text_of(old.ptr[i]), i);
-    std::uint32_t strange = 0;
-    for (std::uint32_t i = 0; i < list.size; ++i) {
-      if (from[i] != kNone) continue;
-      const auto match = moved.empty() ? moved.end() : moved.find(text_of(list.ptr[i]));
-      if (match == moved.end()) {
-        ++strange;
-        continue;
-      }
-      from[i] = match->second;
-      found[match->second] = true;
-      moved.erase(match);
+    for (std::size_t i = 0; i < from.size(); ++i) {
+      const auto* was = from[i] != kNewElement ? of_key.came[hidden + from[i]] : nullptr;
+      if (was == nullptr) pairs.push_back({{key, of_key.now[i]}});
+      if (was != nullptr)
+        pairs.push_back(
+            {{of_key.is_older ? key : was->key, was->val}, &of_key.understood[from[i]]->val, of_key.now[i]});
     }
-    if (moved.size() > strange) return from;
-    for (std::uint32_t i = 0; i < std::min(old.size, list.size); ++i)
-      if (from[i] == kNone && !found[i]) from[i] = i;
-    return from;
   }
 
   /// Of a map of the user's each key was understood; of a struct with names perhaps not.
-  void map(const Object& came, const Object& understood, const Object& now) {
-    struct Pair {
-      msgpack::object_kv written{};
-      const Object* understood = nullptr;  ///< null: it is written as it is
-      const Object* now = nullptr;
-    };
+  void map(const Object& came, const Object& understood, const Object& now, const Shape& shape) {
     auto matched = match_pairs(came, understood);
-    std::vector<Pair> pairs;
+    std::vector<std::pair<const Object*, const MatchedPairs::OfKey*>> keys;
     for (const auto& pair : now.via.map) {
-      auto& key = matched.known[text_of(pair.key)];
-      if (key.used >= key.understood.size() || key.came.size() < key.understood.size()) {
-        pairs.push_back({pair});
-        continue;
-      }
-      const auto hidden = key.came.size() - key.understood.size();
-      for (std::size_t i = 0; key.used == 0 && i < hidden; ++i) pairs.push_back({*key.came[i]});
-      const auto& was = *key.came[hidden + key.used];
-      pairs.push_back(
-          {{key.is_older ? pair.key : was.key, was.val}, &key.understood[key.used]->val, &pair.val});
-      ++key.used;
+      auto& of_key = matched.known[text_of(pair.key)];
+      if (of_key.now.empty()) keys.emplace_back(&pair.key, &of_key);
+      of_key.now.push_back(pair.val);
     }
+    std::vector<Pair> pairs;
+    for (const auto& [key, of_key] : keys) add_pairs(*key, *of_key, shape_at_key(shape, *key), pairs);
     for (const auto* pair : matched.unknown) pairs.push_back({*pair});
     out_.pack_map(static_cast<std::uint32_t>(pairs.size()));
-    for (const auto& pair : pairs) {
-      add(pair.written.key);
-      pair.understood != nullptr ? value(pair.written.val, *pair.understood, *pair.now)
-                                 : add(pair.written.val);
+    for (const auto& [written, was, is] : pairs) {
+      add(written.key);
+      was != nullptr ? value(written.val, *was, is, shape_at_key(shape, written.key)) : add(written.val);
     }
   }
 
@@ -309,75 +300,115 @@ class Completion {
   msgpack::packer<Sink> out_{sink_};
 };
 
-Bytes completed(const Bytes& all, const Bytes& understood, Bytes saved) {
+Bytes completed(const Bytes& all, const Bytes& understood, const Bytes& saved, ShapeOf shape, bool is_root) {
   if (saved == understood) return all;
   if (all == understood) return saved;
   const detail::Unpacked came(all);
   const detail::Unpacked known(understood);
   const detail::Unpacked now(saved);
   Completion completion;
-  completion.value(came.get(), known.get(), now.get());
+  completion.value(came.get(), known.get(), now.get(), shape, is_root);
   return completion.take();
 }
 
-}  // namespace
+Bytes with_all_fields(std::string_view stored, std::string_view understood, ShapeOf shape) {
+  auto all = reviewed(stored, shape);
+  return with_names(all, understood).value_or(std::move(all));
+}
 
-void detail::StateAccess::loaded(Worker& worker, std::string_view came, Bytes understood,
+/// Of the first struct in it. Nothing: it has none.
+std::optional<bool> is_named(const Object& value, ShapeOf of) {
+  const auto shape = value_shape(of);
+  if (value.is_nil() || shape.parts.empty()) return std::nullopt;
+  if (shape.kind == Shape::Kind::record) return value.type == msgpack::type::MAP;
+  for (std::uint32_t i = 0; value.type == msgpack::type::MAP && i < value.via.map.size; ++i)
+    if (const auto named = is_named(value.via.map.ptr[i].val, shape_at_key(shape, {}))) return named;
+  for (std::uint32_t i = 0; value.type == msgpack::type::ARRAY && i < value.via.array.size; ++i)
+    if (const auto named = is_named(value.via.array.ptr[i], shape_of_element(shape, value.via.array, i)))
+      return named;
+  return std::nullopt;
+}
+
+}  // namespace
+}  // namespace state
+
+void detail::StateAccess::loaded(Worker& worker, ShapeOf shape, std::string_view came, Bytes understood,
                                  std::unique_ptr<const Bytes> borrowed) {
   worker.newer_ = nullptr;
   if (came == understood && !borrowed) return;
-  auto all = with_names(came, understood).value_or(Bytes(came));
+  auto all = state::with_all_fields(came, understood, shape);
   if (all == understood && !borrowed) return;
-  worker.newer_ = std::make_unique<const NewerState>(
-      NewerState{std::move(all), std::move(understood), std::move(borrowed)});
+  worker.newer_ = std::make_unique<NewerState>(
+      NewerState{std::move(all), std::move(understood), has_names(shape, came), std::move(borrowed)});
 }
 
 bool detail::StateAccess::gains_names(std::string_view stored, std::string_view now) {
-  return stored != now && with_names(stored, now).has_value();
+  return stored != now && state::with_names(stored, now).has_value();
 }
 
-bool detail::StateAccess::has_names(std::string_view state) {
-  if (state.empty()) return false;
-  const auto tag = static_cast<unsigned char>(state.front());
-  return (tag & 0xf0U) == 0x80U || tag == 0xdeU || tag == 0xdfU;
+bool detail::StateAccess::has_names(ShapeOf shape, std::string_view stored) {
+  const auto tag = stored.empty() ? 0U : static_cast<unsigned char>(stored.front());
+  const bool is_map = (tag & 0xf0U) == 0x80U || tag == 0xdeU || tag == 0xdfU;
+  const auto root = state::value_shape(shape);
+  if (root.kind == Shape::Kind::record || root.parts.empty()) return is_map;
+  return state::is_named(Unpacked(stored).get(), shape).value_or(is_map);
 }
 
-Bytes detail::StateAccess::complete(const Worker& worker, Bytes saved) {
-  if (!worker.newer_) return saved;
-  return completed(worker.newer_->all, worker.newer_->understood, std::move(saved));
+Bytes detail::StateAccess::complete(Worker& worker, ShapeOf shape, Bytes saved, bool is_named) {
+  auto* newer = worker.newer_.get();
+  if (newer == nullptr || newer->is_named != is_named) return saved;
+  newer->all = state::completed(newer->all, newer->understood, saved, shape, true);
+  newer->understood = std::move(saved);
+  return newer->all;
 }
 
 bool detail::NewerEntries::add(Row row) {
   const bool is_same_key = row.stored_key == row.key;
   if (is_same_key && row.stored_value == row.value) return true;
-  const bool is_newer_key = has_newer_fields(row.stored_key, row.key);
-  auto all = with_names(row.stored_value, row.value).value_or(Bytes(row.stored_value));
+  const bool is_newer_key = state::has_newer_fields(row.stored_key, row.key);
+  auto all = state::with_all_fields(row.stored_value, row.value, shape_);
   // An entry of an older class has nothing to keep, and would take three times its memory.
-  if (is_newer_key || !is_part(Unpacked(all).get(), Unpacked(row.value).get()))
+  if (is_newer_key || !state::is_part(Unpacked(all).get(), Unpacked(row.value).get()))
     entries_[row.key] = {{{is_newer_key ? Bytes(row.stored_key) : row.key, std::move(all)}},
                          std::move(row.value)};
   return is_same_key || is_newer_key;
 }
 
 bool detail::NewerEntries::add_equivalent(Row row, const Bytes& key, Bytes value) {
-  if (!has_newer_fields(row.stored_key, row.key)) return false;
+  if (!state::has_newer_fields(row.stored_key, row.key)) return false;
   auto& entry = entries_[key];
   if (entry.rows.empty()) entry.rows.push_back({key, std::move(value)});
-  entry.rows.push_back(
-      {Bytes(row.stored_key), with_names(row.stored_value, row.value).value_or(Bytes(row.stored_value))});
+  entry.rows.push_back({Bytes(row.stored_key), state::with_all_fields(row.stored_value, row.value, shape_)});
   entry.understood = std::move(row.value);
   return true;
 }
 
+std::vector<detail::NewerEntries::Stored> detail::NewerEntries::rows_of(Bytes key,
+                                                                        std::optional<Bytes> value) const {
+  const auto found = entries_.find(key);
+  if (found == entries_.end()) return {{std::move(key), std::move(value)}};
+  auto rows = found->second.rows;
+  if (value)
+    rows.back().value = state::completed(*rows.back().value, found->second.understood, *value, shape_, false);
+  for (auto& row : rows)
+    if (!value) row.value.reset();
+  return rows;
+}
+
 void detail::NewerEntries::write(TableStorage& storage, std::uint32_t table, Bytes key,
-                                 std::optional<Bytes> value) const {
+                                 std::optional<Bytes> value) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return storage.write(table, std::move(key), std::move(value));
-  const auto& [rows, understood] = found->second;
-  for (std::size_t i = 0; i + 1 < rows.size(); ++i)
-    storage.write(table, rows[i].key, value ? std::optional(rows[i].value) : std::nullopt);
-  if (value) value = completed(rows.back().value, understood, std::move(*value));
-  storage.write(table, rows.back().key, std::move(value));
+  auto rows = rows_of(std::move(key), value);
+  for (const auto& row : rows) storage.write(table, row.key, row.value);
+  if (value)
+    found->second = {std::move(rows), std::move(*value)};
+  else
+    entries_.erase(found);
+}
+
+void detail::NewerEntries::keep_only(const std::set<Bytes>& keys) {
+  std::erase_if(entries_, [&](const auto& entry) { return !keys.contains(entry.first); });
 }
 
 }  // namespace processhub
