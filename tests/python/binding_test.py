@@ -2,7 +2,7 @@
 
 import enum
 import unittest
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, make_dataclass
 from datetime import datetime, timezone
 from typing import Any, Literal, NewType, Optional
 
@@ -10,7 +10,7 @@ from msgpack import packb
 
 import support  # noqa: F401
 import processhub
-from processhub.binding import Misfit, Readers
+from processhub.binding import MessageReaders, Misfit, Readers
 from processhub.encoding import decode, encoder
 from processhub.testing import Node
 
@@ -33,6 +33,18 @@ class Item:
 
 def order(self, count: int, item: Optional[Item] = None, *, note: str = ''):
     pass
+
+
+class UnionTest(unittest.TestCase):
+    def test_a_message_that_fits_two_classes_equally_is_refused(self):
+        deposit, withdrawal = (make_dataclass(name, [('cents', int)]) for name in ('Deposit', 'Withdrawal'))
+        transfer = make_dataclass('Transfer', [('cents', int), ('to', str)])
+        for hint, value in ((deposit | withdrawal, {'cents': 3}), (deposit | withdrawal | None, [3]),
+                            (list[deposit] | list[withdrawal], [[3]])):
+            with self.assertRaisesRegex(Misfit, 'fits both Deposit and Withdrawal'):
+                MessageReaders().of(hint)(value)
+        read = MessageReaders().of(deposit | transfer | str)
+        self.assertEqual([read([3]), read([3, 'ada']), read('x')], [deposit(3), transfer(3, 'ada'), 'x'])
 
 
 class BindingTest(unittest.TestCase):

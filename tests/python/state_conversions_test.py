@@ -72,7 +72,7 @@ class ConversionTest(unittest.TestCase):
 
     def test_unknown_fields_survive(self):
         keeper = Keeper(Refund)
-        keeper.load(packb({'note': 1}))
+        keeper.load(packb({'status': 'open', 'note': 1}))
         self.assertEqual(unpackb(keeper.save()), {'status': 'open', 'note': 1})
 
     def test_post_init_may_restore_the_type(self):

@@ -112,11 +112,13 @@ class UnknownFieldsTest(unittest.TestCase):
 
     def test_in_sets_keys_and_unions(self):
         def hint(cls):
-            return tuple[set[cls], dict[cls, int], list[Refund | cls]]
+            return NamedTuple('All', [('members', set[cls]), ('counts', dict[cls, int]),
+                                      ('events', list[Refund | cls])])
 
         lines = [NewLine(sku, 1, sku.upper()) for sku in 'abcdefgh']
         keeper = Keeper(hint(Line))
-        members, counts, events = keeper.load(saved(hint(NewLine), ({*lines}, {lines[0]: 1}, lines[:2])))
+        newer = hint(NewLine)
+        members, counts, events = keeper.load(saved(newer, newer({*lines}, {lines[0]: 1}, lines[:2])))
         members.remove(Line('a'))
         counts[Line('a')] += 1
         events[:] = Refund('a'), Line('b', 2)
@@ -133,3 +135,32 @@ class UnknownFieldsTest(unittest.TestCase):
         self.assertEqual(Keeper(Order).load(packb({'lines': [{'sku': 'a'}]})), Order([Line('a', 1)]))
         self.assertRaisesRegex(ValueError, r'cannot load state.lines\[0\].sku: is missing',
                                Keeper(Order).load, packb({'lines': [{}]}))
+
+
+class ChangedClassTest(unittest.TestCase):
+    def test_a_state_with_none_of_the_fields_is_refused(self):
+        for stored in {'opera': 5}, 5, 'text':
+            self.assertRaisesRegex(ValueError, 'declare ph_bare_value', Keeper(Order).load, packb(stored))
+        self.assertEqual(Keeper(Order).load(packb({})), Order())
+
+    def test_a_bare_value_is_loaded_into_its_field_once(self):
+        for hint, value in (int, 5), (dict[str, int], {'opera': 5, 'visits': 1}), (list[int], [1, 2]):
+            cls = make_dataclass('State', [('value', hint), ('visits', int, 0)],
+                                 namespace={'ph_bare_value': 'value'})
+            keeper = Keeper(cls)
+            keeper.load(packb(value)).visits = 2
+            self.assertEqual(Keeper(cls).load(keeper.save()), cls(value, 2))
+
+    def test_dropped_fields_are_not_saved_again(self):
+        for dropped, stored in ('*', {'opera': 5}), ('a, b', {'total': 7, 'a': 1, 'b': 2}):
+            keeper = Keeper(make_dataclass('State', [('total', int, 7)], namespace={'ph_dropped': dropped}))
+            keeper.load(packb(stored))
+            self.assertEqual(unpackb(keeper.save()), {'total': 7})
+
+    def test_fields_that_look_renamed_cause_one_warning(self):
+        keeper = Keeper(Order)
+        keeper.load(packb({'lines': [line('a', note='A')], 'by_name': {}, 'paid': 0}))
+        self.assertEqual(keeper.type.warnings, [])
+        keeper.load(packb({'lines': [{'sku': sku, 'amount': 2} for sku in 'ab']}))
+        self.assertEqual(len(keeper.type.warnings), 1)
+        self.assertIn("unknown field 'amount' and lacks 'count'", keeper.type.warnings[0])

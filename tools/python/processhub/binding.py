@@ -4,6 +4,7 @@ Hints are compiled once into readers. A reader returns the value as the hint des
 """
 
 import collections.abc
+import contextlib
 import dataclasses
 import enum
 import inspect
@@ -40,6 +41,10 @@ class Misfit(ValueError):
 
     def __str__(self) -> str:
         return f"field '{self.path.removeprefix('.')}': {self.why}" if self.path else self.why
+
+
+class Ambiguous(Misfit):
+    """No other alternative of an outer union may take the value instead."""
 
 
 def hints_of(owner: Any) -> dict[str, Any]:
@@ -254,9 +259,49 @@ def _first_that_fits(hints: list[Any], readers: list[Reader]) -> Reader:
         for reader in readers:
             try:
                 return reader(value)
+            except Ambiguous:
+                raise
             except Misfit:
                 continue
         raise _expected(names, value)
+
+    return read
+
+
+def _named_classes(value: Any) -> list[type]:
+    """Those of the records and enums in it, which a message does not carry."""
+    if isinstance(value, enum.Enum) or is_record(type(value)):
+        return [type(value)]
+    if isinstance(value, dict):
+        value = [*value, *value.values()]
+    is_container = isinstance(value, (list, tuple, set, frozenset, collections.deque))
+    return [cls for part in value for cls in _named_classes(part)] if is_container else []
+
+
+def _distance(value: Any, result: Any) -> int:
+    """How many fields the record has more or fewer than were sent."""
+    if not is_record(type(result)):
+        return 0
+    fields = result._fields if isinstance(result, tuple) else dataclasses.fields(result)
+    return abs(len(fields) - len(_by_label(value) or value))
+
+
+def _only_one_that_fits(first: Reader, readers: list[Reader]) -> Reader:
+    """Refuses a value that two classes fit equally well, because the sender may have meant either."""
+    def read(value: Any) -> Any:
+        result = first(value)
+        if not _named_classes(result):
+            return result
+        fits = {tuple(_named_classes(result)): result}
+        for reader in readers:
+            with contextlib.suppress(Misfit, TypeError):  # TypeError: the constructor needs an InitVar
+                if classes := tuple(_named_classes(other := reader(value))):
+                    fits.setdefault(classes, other)
+        best, *others = sorted(fits.values(), key=lambda one: _distance(value, one))
+        if others and _distance(value, others[0]) == _distance(value, best):
+            names = ' and '.join(_named_classes(one)[0].__name__ for one in (best, others[0]))
+            raise Ambiguous(f'the value fits both {names}; give each class a Literal field, or other values')
+        return best
 
     return read
 
@@ -376,8 +421,11 @@ class Readers:
         hints = [one for one in arguments if one is not NoneType]
         if len(hints) == 1:
             return _optional(self.of(hints[0]))
-        reader = _first_that_fits(hints, [self.of(one) for one in hints])
+        reader = self._of_alternatives(hints, [self.of(one) for one in hints])
         return reader if len(hints) == len(arguments) else _optional(reader)
+
+    def _of_alternatives(self, hints: list[Any], readers: list[Reader]) -> Reader:
+        return _first_that_fits(hints, readers)
 
     def _of_class(self, cls: Any) -> Reader:
         members = dataclasses.fields(cls) if dataclasses.is_dataclass(cls) else ()
@@ -401,3 +449,12 @@ class Readers:
             self._classes.clear()  # other readers may refer to the incomplete one
             raise
         return read
+
+
+class MessageReaders(Readers):
+    """A message has no tags, unlike a state."""
+
+    def _of_alternatives(self, hints: list[Any], readers: list[Reader]) -> Reader:
+        first = super()._of_alternatives(hints, readers)
+        others = [reader for hint, reader in zip(hints, readers) if hint not in _SCALARS]
+        return _only_one_that_fits(first, others) if len(others) > 1 else first

@@ -2,7 +2,7 @@
 
 import dataclasses
 from collections import deque
-from typing import Any, Collection
+from typing import Any, Callable, Collection
 
 from processhub.binding import is_named_tuple
 from processhub.custom_types import is_array_class
@@ -91,26 +91,32 @@ class Snapshot:
         return self._state
 
 
-def _assign_elements(live: Collection[Any], wanted: Collection[Any], reused: set[int]) -> list[Any]:
-    return [*(assign(old, new, reused) for old, new in zip(live, wanted)), *list(wanted)[len(live):]]
-
-
-def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
+def assign(live: Any, wanted: Any, reused: set[int], results: dict[int, Any] | None = None) -> Any:
     """Returns a value equal to `wanted`, which reuses the containers of `live` by key, index and field.
-    `reused` collects their ids: a container that is in two places can take only one value."""
+    `reused` collects their ids: a container that is in two places can take only one value. `results` gets
+    what stands for each part of `wanted`, by the part's id."""
     if type(live) in _SCALARS or id(live) in reused:
         return wanted
     reused.add(id(live))
+    results = {} if results is None else results
+    results[id(wanted)] = _assign_parts(live, wanted, lambda old, new: assign(old, new, reused, results))
+    return results[id(wanted)]
+
+
+def _assign_parts(live: Any, wanted: Any, assign_part: Callable[[Any, Any], Any]) -> Any:
+    def elements() -> list[Any]:
+        return [*map(assign_part, live, wanted), *list(wanted)[len(live):]]
+
     content: Any
     if isinstance(live, dict) and isinstance(wanted, dict):
-        content = {key: assign(live.get(key), value, reused) for key, value in wanted.items()}
+        content = {key: assign_part(live.get(key), value) for key, value in wanted.items()}
     elif isinstance(live, (list, tuple)) and isinstance(wanted, (list, tuple)):
-        content = _assign_elements(live, wanted, reused)
+        content = elements()
         if isinstance(live, tuple) or isinstance(wanted, tuple):
             cls: Any = type(wanted)
             return cls._make(content) if is_named_tuple(cls) else cls(content)
     elif isinstance(live, deque) and isinstance(wanted, deque) and live.maxlen == wanted.maxlen:
-        content = _assign_elements(live, wanted, reused)
+        content = elements()
     elif type(live) is type(wanted) and is_array_class(type(live)) and _fits_array(live, wanted):
         content = wanted
     elif isinstance(live, set) and isinstance(wanted, set):
@@ -121,7 +127,7 @@ def assign(live: Any, wanted: Any, reused: set[int]) -> Any:
         fields = _fields(live)
         if unsaved := sorted(_attributes(live).keys() - fields.keys()):
             raise ValueError(f'{type(live).__name__}.{unsaved[0]} is not saved, so the worker is recreated')
-        content = {name: assign(fields[name], value, reused) for name, value in _fields(wanted).items()}
+        content = {name: assign_part(fields[name], value) for name, value in _fields(wanted).items()}
     else:
         return wanted
     _refill(live, content)

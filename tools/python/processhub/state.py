@@ -12,6 +12,8 @@ from processhub.restoring import Snapshot, assign
 from processhub.state_codecs import StateCodecs, allows_none
 from processhub.state_conversions import ConvertingCodecs, changes
 from processhub.state_forms import PACK_ERRORS, PLAIN, Converted, conversions, pack, packers
+from processhub.state_records import UnknownFields
+from processhub.state_versions import RootClass
 from processhub.unknown_fields import complete
 
 # msgpack writes 511 levels. Reading a level takes more frames than writing it, and what was saved must load.
@@ -35,6 +37,7 @@ class StateType:
     def __init__(self, class_name: str, annotation: Any) -> None:
         self.warnings: list[str] = []
         self._warned: set[Any] = set()
+        self._root_classes: dict[Any, RootClass] = {}
         self.class_name, self.codecs = class_name, StateCodecs(self.warn, {})
         self.converting = ConvertingCodecs(self.warn, self.codecs.unknown)
         self.has_converted = self.has_warned_of_no_state = False
@@ -44,6 +47,11 @@ class StateType:
                                                               self.converting.of(annotation))
         except TypeError as error:
             raise TypeError(f"field 'state': {error}") from None
+
+    def root_class(self, cls: Any) -> RootClass:
+        if cls not in self._root_classes:
+            self._root_classes[cls] = RootClass(cls)
+        return self._root_classes[cls]
 
     def warn(self, text: str, kind: Any = None) -> None:
         if (kind or text) not in self._warned:
@@ -63,7 +71,9 @@ class State:
         self._codec, self._converting = shared.annotated or (shared.codecs.of_initial(self._initial),
                                                              shared.converting.of_initial(self._initial))
         self._unknown = shared.codecs.unknown
+        self._root = shared.root_class(self._codec.cls)
         self._newer: tuple[Any, Any] | None = None  # the last form, with and without unknown fields
+        self._loaded: UnknownFields = {}  # the objects that had them
 
     def encode(self, worker: Any, is_durable: bool = False) -> bytes:
         """Raises ValueError for a state that could not be loaded."""
@@ -79,7 +89,9 @@ class State:
                 data = self._convert(state, misfit)
             if self._newer:
                 known = decode(data)
-                full = complete(*self._newer, known)
+                self._unknown.clear()
+                self._unknown.update(self._loaded)
+                full = complete(*self._newer, decode(self._pack_loaded(state)), is_root=True)
                 self._newer, data = (full, known), pack(full)
             return data
         except Misfit as misfit:
@@ -119,7 +131,7 @@ class State:
             shared.has_warned_of_no_state = True
             shared.warnings.append(f'the class {shared.class_name} is durable but has no self.state, so none '
                                    'of its attributes are saved; if that is intended, set self.state = None')
-        self._newer = None
+        self._newer, self._loaded = None, {}
         return NIL
 
     def _pack(self, form: Any) -> bytes:
@@ -145,27 +157,33 @@ class State:
         return self._read(data)[0]
 
     @_more_frames()
-    def _read(self, data: bytes) -> tuple[Any, tuple[Any, Any] | None]:
+    def _read(self, data: bytes) -> tuple[Any, tuple[Any, Any] | None, UnknownFields]:
         try:
             state = self._read_value(data)
             if not self._unknown:
-                return state, None
-            full = self._pack_loaded(state)
+                return state, None, {}
+            full, loaded = self._pack_loaded(state), dict(self._unknown)
             self._unknown.clear()
             known = self._pack_loaded(state)
-            return state, None if full == known else (decode(full), decode(known))
+            return (state, None, {}) if full == known else (state, (decode(full), decode(known)), loaded)
         except Misfit as misfit:
             raise ValueError(f'cannot load state{misfit.path}: {misfit.why}') from None
         finally:
             self._unknown.clear()
 
     def _read_value(self, data: bytes) -> Any:
+        form = self._root.fit(decode(data))
         try:
-            return self._codec.read(decode(data))
-        except (Misfit, TypeError):  # TypeError: a key is not hashable
-            with contextlib.suppress(Misfit):  # release 0.2 ignored some hints
-                return self._converting.read(decode(data))
-            raise
+            state = self._codec.read(form)
+        except (Misfit, TypeError) as error:  # TypeError: a key is not hashable
+            try:
+                state = self._converting.read(self._root.fit(decode(data)))  # release 0.2 ignored some hints
+            except Misfit:
+                if not isinstance(form, (list, tuple)):
+                    self._root.check(form, None)
+                raise error from None
+        self._root.check(form, state)
+        return state
 
     def _pack_loaded(self, state: Any) -> bytes:
         try:
@@ -174,7 +192,7 @@ class State:
             return pack(self._converting.write(state), unhinted=True)
 
     def load(self, worker: Any, data: bytes) -> None:
-        state, self._newer = self._read(data)
+        state, self._newer, self._loaded = self._read(data)
         initial = getattr(worker, 'state', None)
         if isinstance(initial, dict) and type(initial) is not dict and type(state) is dict:
             initial.clear()  # a defaultdict or Counter keeps its class
@@ -189,8 +207,11 @@ class State:
             _set_state(worker, snapshot.roll_back())
             if self.encode(worker) == data:
                 return
-        stored, self._newer = self._read(data)
-        _set_state(worker, assign(getattr(worker, 'state', None), stored, set()))
+        stored, self._newer, loaded = self._read(data)
+        reused: dict[int, Any] = {}
+        _set_state(worker, assign(getattr(worker, 'state', None), stored, set(), reused))
+        kept = [(reused.get(key, one), fields) for key, (one, fields) in loaded.items()]
+        self._loaded = {id(one): (one, fields) for one, fields in kept}
 
 
 def _set_state(worker: Any, state: Any) -> None:

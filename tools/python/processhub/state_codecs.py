@@ -207,7 +207,7 @@ def _or_longer_list(codec: StateCodec, length: int) -> StateCodec:
 class StateCodecs:
     """The compiled hints of one worker type. For one thread. Raises TypeError for an unsupported hint."""
 
-    def __init__(self, warn: Callable[[str], None], unknown: UnknownFields) -> None:
+    def __init__(self, warn: Callable[..., None], unknown: UnknownFields) -> None:
         self._warn, self.unknown = warn, unknown
         self._records: dict[type, Record] = {}
         self._classes: dict[type, StateCodec] = {}

@@ -10,6 +10,7 @@ from typing import Any, Callable, Iterator
 from processhub.binding import Misfit, _by_label, _expected, _quote, fields_of, is_named_tuple
 from processhub.encoding import decode
 from processhub.state_forms import PLAIN, TAG, StateCodec, pack, tagged
+from processhub.state_versions import dropped_fields
 
 # By the id of a loaded object: the object, which keeps the id in use, and the stored fields that its class
 # does not have. Readers add entries, and writers append these fields.
@@ -19,7 +20,7 @@ UnknownFields = dict[int, tuple[Any, dict[Any, Any]]]
 class Record:
     """The writer and reader of exactly one class."""
 
-    def __init__(self, cls: Any, unknown: UnknownFields, warn: Callable[[str], None]) -> None:
+    def __init__(self, cls: Any, unknown: UnknownFields, warn: Callable[..., None]) -> None:
         self.cls, self._unknown, self._warn = cls, unknown, warn
         self.hints, self._required = fields_of(cls)
         self._names, self._are_fields = tuple(self.hints), frozenset(self.hints).issuperset
@@ -30,6 +31,7 @@ class Record:
         # __post_init__ may set other attributes, and sets them again in a loaded object.
         self._checks_attributes = cls.__dictoffset__ and not (self._has_post_init and self.can_construct)
         self._has_reported_constructor = False
+        self._skipped = dropped_fields(cls) | {TAG}
         self._hinted: dict[str, StateCodec] = {}
         self._writers: list[tuple[str, Callable[[Any], Any]]] = []
 
@@ -85,9 +87,18 @@ class Record:
         else:
             result = self._construct(values)
         if len(values) < len(stored):
-            if unknown := {key: item for key, item in stored.items() if key not in values and key != TAG}:
+            unknown = {key: stored[key] for key in stored if key not in values and key not in self._skipped}
+            if unknown:
                 self._unknown[id(result)] = result, unknown
+                self._report_renaming(next(iter(unknown)), values)
         return result
+
+    def _report_renaming(self, unknown: Any, values: dict[str, Any]) -> None:
+        missing = [name for name in self._names if name not in values]
+        if missing:
+            self._warn(f"a stored {self.cls.__name__} has the unknown field {_quote(unknown)} and lacks "
+                       f"'{missing[0]}', which starts from its default; if the field was renamed, keep both "
+                       'and copy it in on_start, or else name it in ph_dropped', (self.cls, 'renamed'))
 
     def _read_field(self, name: str, form: Any) -> Any:
         try:

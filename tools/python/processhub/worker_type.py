@@ -3,7 +3,7 @@
 import inspect
 from typing import Any, Callable, Iterable
 
-from processhub.binding import Fields, Misfit, Readers, hints_of
+from processhub.binding import Fields, Misfit, MessageReaders, hints_of
 from processhub.decorators import HANDLER_MARK, TRANSACTIONAL_MARK, TYPE_MARK, VIEW_MARK, HandlerOptions
 from processhub.encoding import encoder
 from processhub.schemas import schemas_of
@@ -18,7 +18,7 @@ def _is_coroutine(function: Any) -> bool:
     return inspect.iscoroutinefunction(function) or inspect.iscoroutinefunction(inspect.unwrap(function))
 
 
-def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fields:
+def _fields_of(readers: MessageReaders, method: Callable[..., Any], where: str) -> Fields:
     try:
         return readers.of_parameters(method)
     except (TypeError, NameError) as error:
@@ -28,7 +28,7 @@ def _fields_of(readers: Readers, method: Callable[..., Any], where: str) -> Fiel
 class Handler:
     """One handler of a class, with its compiled parameters."""
 
-    def __init__(self, cls: type, attribute: str, options: HandlerOptions, readers: Readers) -> None:
+    def __init__(self, cls: type, attribute: str, options: HandlerOptions, readers: MessageReaders) -> None:
         where = f'{cls.__name__}.{attribute}'
         self.name, self.reads, self.exclusive = options.name or attribute, options.reads, options.exclusive
         for one, other in CONTRADICTIONS:
@@ -53,7 +53,7 @@ class WorkerType:
         if TYPE_MARK not in vars(cls):
             raise TypeError(f'{cls.__name__} needs the decorator @processhub.worker("name")')
         self.name: str = getattr(cls, TYPE_MARK)
-        self._class, readers = cls, Readers()
+        self._class, readers = cls, MessageReaders()
         self.handlers = self._find_handlers(readers)
         self.has_may_move = hasattr(cls, 'may_move')
         constructor = getattr(cls, '__init__')
@@ -65,7 +65,7 @@ class WorkerType:
         self.state = StateType(cls.__name__, self._find_state_annotation())
         self.view = self._find_view()
 
-    def _find_handlers(self, readers: Readers) -> dict[str, Handler]:
+    def _find_handlers(self, readers: MessageReaders) -> dict[str, Handler]:
         # An override without the decorator keeps the options of the method that it overrides.
         marked = {attribute: getattr(value, HANDLER_MARK) for base in reversed(self._class.__mro__)
                   for attribute, value in vars(base).items() if hasattr(value, HANDLER_MARK)}
