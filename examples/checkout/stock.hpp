@@ -18,18 +18,24 @@ struct Restock {
   PROCESSHUB_FIELDS(count)
 };
 
+struct Shelf {
+  std::int64_t left = 0;
+  static constexpr std::string_view ph_bare_value = "left";  // an earlier state was only this number
+  PROCESSHUB_FIELDS(left)
+};
+
 class Stock : public ph::Worker {
  public:
   static void handlers(ph::Handlers<Stock>& h) { h.on<&Stock::reserve>().on<&Stock::restock>(); }
-  std::int64_t& state() { return left_; }
+  Shelf& state() { return shelf_; }
 
  private:
   ph::Result<void> reserve(const Reserve& /*message*/) {
-    if (left_ == 0) return ph::Error::of("sold_out", "there is none left");
-    --left_;
+    if (shelf_.left == 0) return ph::Error::of("sold_out", "there is none left");
+    --shelf_.left;
     return {};
   }
-  std::int64_t restock(const Restock& message) { return left_ += message.count; }
+  std::int64_t restock(const Restock& message) { return shelf_.left += message.count; }
 
-  std::int64_t left_ = 0;
+  Shelf shelf_{};
 };

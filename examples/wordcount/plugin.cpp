@@ -78,14 +78,19 @@ class Words : public ph::Worker {
   }
 
   /// What a move takes along. A crash loses it: compare `Slice`.
-  Counts& state() { return counts_; }
+  struct State {
+    Counts counts{};
+    static constexpr std::string_view ph_bare_value = "counts";  // an earlier state was only this map
+    PROCESSHUB_FIELDS(counts)
+  };
+  State& state() { return state_; }
 
  private:
-  CountOf word(const Word& message) { return {++counts_[message.text]}; }
-  TopWords top(const Top& message) { return top_of(counts_, message.n); }
-  const Counts& counts(const GetCounts&) { return counts_; }
+  CountOf word(const Word& message) { return {++state_.counts[message.text]}; }
+  TopWords top(const Top& message) { return top_of(state_.counts, message.n); }
+  const Counts& counts(const GetCounts&) { return state_.counts; }
 
-  Counts counts_{};
+  State state_{};
 };
 
 struct MergeArgs {
