@@ -373,6 +373,7 @@ struct Contents {
     std::shared_ptr<const Bytes> record{};  ///< of a child it may be null
     std::uint64_t next_reminder = 0;
     std::vector<TableEntry> entries{};
+    std::uint64_t saved = 0;  ///< of an entity, because its expiry counts from then; 0: now
   };
   std::uint64_t name = 0;  ///< random, so that a retry is recognized
   std::vector<Owner> owners{};

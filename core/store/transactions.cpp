@@ -135,13 +135,14 @@ Commit::Answer Transactions::on(const Commit& commit) {
   return {};
 }
 
-void Transactions::save_entity(EntityRow row, std::uint64_t revision, const Changes& changes) {
+void Transactions::save_entity(EntityRow row, std::uint64_t revision, const Changes& changes,
+                               std::uint64_t saved) {
   PH_CHECK(revision == row.revision + 1);
   if (const bool was_empty = row.empty_since != 0; was_empty != changes.empty)
     was_empty ? ++tables_.counter(Counter::entities) : --tables_.counter(Counter::entities);
   row.revision = revision;
   row.record = changes.record;
-  row.saved = now_;
+  row.saved = saved != 0 ? std::min(saved, now_) : now_;
   row.due = changes.next_reminder;
   row.empty_since = changes.empty ? now_ : 0;
   row.newest_call = changes.newest_call;
@@ -409,7 +410,7 @@ Import::Answer Transactions::on(const Import& import) {
       tables_.put_child({owner.uid, owner.id, owner.spec, {1, 0, owner.uid.origin}}, tables_.next_change());
     if (owner.uid && owner.record) tables_.save_child(owner.uid, 1, owner.record);
     if (!owner.uid)
-      save_entity({.id = owner.id, .empty_since = now_}, 1, {owner.record, owner.next_reminder});
+      save_entity({.id = owner.id, .empty_since = now_}, 1, {owner.record, owner.next_reminder}, owner.saved);
     write_entries(owner.id, !owner.uid, owner.entries);
   }
   for (const auto& message : contents.messages) enqueue(message);

@@ -60,7 +60,7 @@ class Transactions {
   void expire_leases(const std::vector<NodeId>& vouched);
   bool passes_fence(const Writer& by);
   std::optional<EntityRow> held_row(const Writer& by);
-  void save_entity(EntityRow row, std::uint64_t revision, const Changes& changes);
+  void save_entity(EntityRow row, std::uint64_t revision, const Changes& changes, std::uint64_t saved = 0);
   void write_entries(const std::string& owner, bool of_entity, const std::vector<TableEntry>& entries);
   std::optional<Message> message_at(Box box, const std::string& receiver, const TakenMessage& which);
   void append(Box box, Message message);

@@ -246,7 +246,8 @@ store::Contents::Owner owner_of_line(const Json& line, const Uid& uid, std::size
   }
   AdminArgs args("children[" + std::to_string(index) + "]", line);
   auto out = line.contains("entity") ? take_entity(args, line) : take_child(args, line, uid, index);
-  for (const auto* unused : {"revision", "saved_us", "view_shape", "state_hash"}) args.take(unused);
+  for (const auto* unused : {"revision", "view_shape", "state_hash"}) args.take(unused);
+  out.saved = take_time(args, "saved_us");
   Record record{.state = take_bytes(args, line, "state"), .last_table = args.count("tables")};
   if (!out.uid) record.last_table = record.last_table.value_or(0);
   for (const auto& reminder : args.take("reminders").value_or(Json::array())) {

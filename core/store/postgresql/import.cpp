@@ -41,11 +41,13 @@ void insert_entities(Connection& db, const std::vector<Contents::Owner>& owners)
   using enum BinaryList::Kind;
   insert_all(
       db,
-      "INSERT INTO processhub_entities SELECT 0, 0, 1, processhub_now(), nullif(due, 0), NULL, 0, part, "
-      "false, "
-      "id, record FROM unnest($1::text[], $2::bigint[], $3::bigint[], $4::bytea[]) e (id, part, due, record)",
-      {text, int8, int8, bytea}, owners, [](BinaryRows& rows, const Contents::Owner& owner) {
-        if (!owner.uid) rows.add(owner.id, partition_of(owner.id), owner.next_reminder, owner.record);
+      "INSERT INTO processhub_entities SELECT 0, 0, 1, least(nullif(saved, 0), processhub_now()), "
+      "nullif(due, 0), "
+      "NULL, 0, part, false, id, record FROM unnest($1::text[], $2::bigint[], $3::bigint[], $4::bytea[], "
+      "$5::bigint[]) e (id, part, due, record, saved)",
+      {text, int8, int8, bytea, int8}, owners, [](BinaryRows& rows, const Contents::Owner& owner) {
+        if (!owner.uid)
+          rows.add(owner.id, partition_of(owner.id), owner.next_reminder, owner.record, owner.saved);
         return owner.uid ? 0 : owner.record->size();
       });
   db.run(

@@ -154,6 +154,7 @@ class PostgresqlBackend final : public Backend {
   }
 
   void prepare_functions() {
+    has_dropped_leftovers_ = drop_leftovers(db_, format_) || has_dropped_leftovers_;
     update_functions(db_, format_);
     can_write_ = db_.holds("SELECT has_function_privilege(to_regproc('processhub_write'), 'EXECUTE')");
   }
@@ -289,6 +290,12 @@ class PostgresqlBackend final : public Backend {
     const auto node = binary_values(look.node.name(), look.node.incarnation(), kAliveTime, id_);
     db_.queue(kPostgresqlHear, node, [this, &look, &answer](const Rows& heard) {
       format_ = answer.format;
+      if (std::exchange(has_dropped_leftovers_, false))
+        answer.findings.push_back(
+            {"store_restored",
+             "a backup of format " + std::to_string(format_) +
+                 " was restored: erased the tables of later formats, which it had left behind",
+             "run hubctl store upgrade if you need the later format"});
       suspects_stall_ = server_.sees_old_transaction();
       answer.server +=
           rewinds_.count(look.node, {heard.number(0, 2), heard.number(0, 3), heard.number(0, 4)});
@@ -321,6 +328,7 @@ WHERE changed > $1 ORDER BY changed LIMIT $2)sql";
   TotalsReader totals_{};
   LockedRows locked_{};
   bool suspects_stall_ = false;
+  bool has_dropped_leftovers_ = false;  ///< and no poll has reported that yet
   // Of the current batch.
   std::vector<Answer> answers_{};
   Tasks tasks_{};

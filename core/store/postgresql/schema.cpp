@@ -105,13 +105,59 @@ SELECT coalesce(substring(obj_description(to_regproc('processhub_commit'), 'pg_p
   return kRevision + (" < " + std::to_string(kPostgresqlRevision));
 }
 
+std::string functions_of_format_2() {
+  return std::string(kPostgresqlEntityFunctions) + kPostgresqlCommit + kPostgresqlMessageFunctions +
+         kPostgresqlPurge;
+}
+
+/// pg_restore --clean drops only what its dump has. The last two conditions show that the older tables were
+/// replaced, and that nobody has merely edited the format.
+constexpr const char* kHasLeftovers = R"sql(
+SELECT CASE (SELECT value FROM processhub_about WHERE name = 'format')
+  WHEN '1' THEN to_regclass('processhub_entities') IS NOT NULL AND to_regclass('processhub_tombstones') IS NULL
+  WHEN '2' THEN to_regclass('processhub_keys') IS NOT NULL AND to_regclass('processhub_polled_messages') IS NULL
+  ELSE false END)sql";
+
+/// All functions go, because some leftovers overload those of the dump.
+std::string script_against_leftovers(std::uint32_t format) {
+  std::string sql = R"sql(
+SET LOCAL statement_timeout = 0;
+LOCK TABLE processhub_about IN EXCLUSIVE MODE;
+DO $$ DECLARE function regprocedure; BEGIN
+  IF NOT (HAS_LEFTOVERS) THEN RAISE 'another node has dropped them'; END IF;
+  DROP TABLE IF EXISTS processhub_delayed_messages, processhub_inbox_sizes, processhub_fences, processhub_keys,
+    processhub_views;
+  IF (SELECT value = '1' FROM processhub_about WHERE name = 'format') THEN
+    DROP TABLE IF EXISTS processhub_counters, processhub_leases, processhub_entities, processhub_messages,
+      processhub_dead_letters, processhub_sends, processhub_entry_sets, processhub_entries, processhub_purged;
+  END IF;
+  FOR function IN SELECT oid FROM pg_proc WHERE
+      pronamespace = (SELECT relnamespace FROM pg_class WHERE oid = 'processhub_about'::regclass) AND
+      proname ~ ('^processhub_(' || OUR_FUNCTIONS || ')$') /*2 AND proname <> 'processhub_now' */ LOOP
+    EXECUTE 'DROP FUNCTION ' || function;
+  END LOOP;
+END $$;
+)sql";
+  const auto all = kPostgresqlJudge + (kPostgresqlWrite + functions_of_format_2()) + functions_of_format_3();
+  constexpr std::string_view kDefinition = "FUNCTION processhub_";
+  std::string names = "'now";
+  for (auto at = all.find(kDefinition); at != std::string::npos; at = all.find(kDefinition, at)) {
+    at += kDefinition.size();
+    names += '|' + all.substr(at, all.find_first_of("( ", at) - at);
+  }
+  for (const auto& [name, text] : {std::pair<std::string_view, std::string>("HAS_LEFTOVERS", kHasLeftovers),
+                                   {"OUR_FUNCTIONS", names + '\''}})
+    sql.replace(sql.find(name), name.size(), text);
+  sql.append(kPostgresqlJudge).append(kPostgresqlWrite);
+  return script_for(format < 2 ? sql : sql + functions_of_format_2() + kGrantToWriters, format);
+}
+
 std::string upgrade_script(std::uint32_t from, std::uint32_t to) {
   const auto step = [&](std::uint32_t format, const std::string& changes) {
     if (format <= from || format > to) return std::string();
     return script_for(kEndFormat + changes + kPostgresqlJudge + kPostgresqlWrite + kGrantToWriters, format);
   };
-  return step(2, std::string(kPostgresqlTablesOfFormat2) + kPostgresqlEntityFunctions + kPostgresqlCommit +
-                     kPostgresqlMessageFunctions + kPostgresqlPurge) +
+  return step(2, kPostgresqlTablesOfFormat2 + functions_of_format_2()) +
          step(3, kPostgresqlTablesOfFormat3 + functions_of_format_3() + kPostgresqlTriggers);
 }
 
@@ -224,7 +270,8 @@ void make_tables(Connection& db, const std::string& hub_id, std::uint32_t format
 std::string check_tables(Connection& db, const std::string& hub_id) {
   auto id = id_in(db, hub_id);
   const auto format = read_format(db, id);
-  check_rights(db, format);
+  // Leftovers overload the functions that it asks about, and only their owner can start on them.
+  if (format == kLatestFormat || !db.holds(kHasLeftovers)) check_rights(db, format);
   check_sequences(db, format);
   return id;
 }
@@ -252,6 +299,20 @@ std::uint32_t read_format(Connection& db, const std::string& store_id) {
   queue_format(db, store_id, format);
   db.finish();
   return format;
+}
+
+bool drop_leftovers(Connection& db, std::uint32_t format) {
+  if (format == kLatestFormat || !db.holds(kHasLeftovers)) return false;
+  try {
+    db.run(script_against_leftovers(format));
+  } catch (const std::runtime_error& e) {
+    if (!db.is_open()) throw;
+    if (!db.holds(kHasLeftovers)) return false;
+    throw std::runtime_error("a backup of format " + std::to_string(format) +
+                             " was restored over newer tables, which this role cannot drop (" + e.what() +
+                             "); start one node with the role that owns them");
+  }
+  return true;
 }
 
 void update_functions(Connection& db, std::uint32_t format) {

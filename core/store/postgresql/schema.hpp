@@ -27,6 +27,8 @@ void queue_format(Connection& db, const std::string& store_id, std::uint32_t& fo
 
 /// Replaces the functions of an earlier version, if this role may.
 void update_functions(Connection& db, std::uint32_t format);
+/// The tables and functions of later formats that the restore of a backup has left. True: there were some.
+bool drop_leftovers(Connection& db, std::uint32_t format);
 /// Throws StatementRefused if no node has been allowed to update the functions of format 3.
 void refuse_old_functions(Connection& db);
 /// `unknown`: the server has refused, and the answer says why.

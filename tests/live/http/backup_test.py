@@ -49,6 +49,12 @@ class BackupTest(OrdersTest):
         self.assertEqual(self.add(1, 'paid', 'send', 'nobody').status, 202)
         self.assertEqual(len(self.hubctl('messages')), 1)
 
+    def test_an_entity_keeps_the_time_from_which_its_expiry_counts(self):
+        lines = self.export()
+        line_with(lines, 'entity')['saved_us'] = 1_700_000_000_000_000
+        self.restore(lines)
+        self.assertEqual(line_with(self.export(), 'entity')['saved_us'], 1_700_000_000_000_000)
+
     def test_the_callers_of_sent_messages_are_restored(self):
         self.stop_all()
         self.start_orders(self.tokens(x='user_header = X-User'))
@@ -100,7 +106,7 @@ class BackupTest(OrdersTest):
     def test_format_2_refuses_keys_and_still_exports_and_resets(self):
         file = self.file_of(self.export())
         self.switch_store()
-        self.fill_with_format_2()
+        self.fill_with_format(2)
         self.start_orders()
         self.assert_fails(1, 'nothing was imported.*format 3', 'import', file)
         self.hubctl('reset', 'order/1', '--yes')

@@ -45,7 +45,7 @@ class KeysTest(OrdersTest):
         self.assertEqual(eventually(lambda: self.log('a').count('ignored the Idempotency-Key')), 1)
 
     def test_format_2_serves_requests_as_before_until_its_upgrade(self):
-        self.fill_with_format_2()
+        self.fill_with_format(2)
         self.start_orders()
         for verb in 2 * ('call', 'send'):
             self.assertEqual(self.add(1, 'k', verb).headers[IGNORED], 'true')

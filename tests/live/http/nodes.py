@@ -32,11 +32,12 @@ class NodesTest(unittest.TestCase):
 
     def start(self, name, *flags, port=0):
         seeds = [f'--seed={address}' for other, address in self.addresses.items() if other != name]
+        store = ['--store', self.store] if self.store else []
         with open(self.folder / f'{name}.log', 'w') as log:
             process = subprocess.Popen(
                 [BUILD / 'hubd', '--name', name, '--listen', 'tcp://127.0.0.1:0',
                  '--hub.id', self.folder.name,
-                 '--gateway', f'127.0.0.1:{port}', '--store', self.store, *seeds, *flags],
+                 '--gateway', f'127.0.0.1:{port}', *store, *seeds, *flags],
                 stdout=subprocess.PIPE, stderr=log, text=True)
         self.enterContext(process)
         self.addCleanup(process.kill)

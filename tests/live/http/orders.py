@@ -25,9 +25,9 @@ class OrdersTest(NodesTest):
     def new_store(self):
         return f'sqlite:{self.folder}/{uuid.uuid4().hex}'
 
-    def fill_with_format_2(self):
+    def fill_with_format(self, number):
         with contextlib.closing(sqlite3.connect(self.store.removeprefix('sqlite:'))) as database:
-            dump = (SOURCE / 'tests/compat/format-2.sql').read_text()
+            dump = (SOURCE / f'tests/compat/format-{number}.sql').read_text()
             database.executescript(dump.replace("'default'", f"'{self.folder.name}'"))
 
     def start_orders(self, *flags, name='a', view=''):
@@ -121,6 +121,6 @@ class OnPostgresql:
         self.sql(f'postgresql://hub@/postgres?host={self.server}', f'CREATE DATABASE {name}')
         return f'postgresql://hub@/{name}?host={self.server}'
 
-    def fill_with_format_2(self):
-        dump = (SOURCE / 'tests/compat/postgresql-2.sql').read_text()
+    def fill_with_format(self, number):
+        dump = (SOURCE / f'tests/compat/postgresql-{number}.sql').read_text()
         self.sql(self.store, dump.replace("'probe'", f"'{self.folder.name}'"))
