@@ -143,7 +143,7 @@ set_tests_properties(python/workers python/tally_example PROPERTIES LABELS pytho
   ENVIRONMENT "PYTHONPATH=${PROJECT_SOURCE_DIR}/tools/python")
 
 if(TARGET hubd AND TARGET plugin_chat)
-  foreach(name IN ITEMS chat handlers stored_work keys views backup insight security connections proxy users
+  foreach(name IN ITEMS chat handlers stored_work keys views backup restore insight security connections proxy users
           python_gateway traces workflows first_hour)
     add_test(NAME live/http_${name} COMMAND /usr/bin/python3 -B -m unittest ${name}_test
       WORKING_DIRECTORY "${CMAKE_CURRENT_SOURCE_DIR}/live/http")

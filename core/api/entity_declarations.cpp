@@ -34,9 +34,8 @@ std::string mistake_in_entity(const std::string& name, const EntityOptions& opti
   return {};
 }
 
-}  // namespace
-
-Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config) {
+/// Also those whose class only a host knows.
+EntityDeclarations unchecked_entities(const WorkerTypes& types, const HubConfig& config) {
   EntityDeclarations all;
   for (const auto& name : types.names())
     if (const auto& options = types.find(name)->entity) all[name] = *options;
@@ -50,27 +49,34 @@ Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const Hub
                choice.expire_after ? choice.expire_after : options.expire_after};
   }
   for (auto& [name, options] : all) replace_process_executor(options);
+  return all;
+}
+
+}  // namespace
+
+Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config) {
+  auto all = unchecked_entities(types, config);
   for (const auto& [name, options] : all)
     if (auto mistake = mistake_in_entity(name, options, types); !mistake.empty())
       return {ErrorCode::invalid, mistake.insert(0, "entity '" + name + "': ")};
   return all;
 }
 
-std::vector<std::string> doubts_about(const EntityDeclarations& entities, const WorkerTypes& types,
-                                      const HubConfig& config) {
+std::vector<std::string> doubts_about_entities(const WorkerTypes& types, const HubConfig& config) {
   std::vector<std::string> doubts;
-  for (const auto& [name, options] : entities) {
+  for (const auto& [name, options] : unchecked_entities(types, config)) {
     const auto type = types.find(name);
     const auto section = std::ranges::find(config.entities, name, &EntityChoice::type);
     const bool is_chosen = section != config.entities.end() && section->durable.has_value();
-    const bool is_meant_durable = options.durable || type->entity.value_or(options).durable;
+    const bool is_meant_durable = options.durable || (type && type->entity.value_or(options).durable);
     const auto begin = "the entity type '" + name + "' ";
     if (is_meant_durable && (!options.durable || config.store.empty()))
       doubts.push_back(
           begin + "is durable, but " +
           (options.durable ? "this node has no store (option store)" : "its section says durable = false") +
           ": each activation starts without saved state");
-    else if (!options.durable && !is_chosen && type->save && !type->needs_host && !config.store.empty())
+    else if (!options.durable && !is_chosen && type && type->save && !type->needs_host &&
+             !config.store.empty())
       doubts.push_back(
           fmt::format("{}has a state but is not durable, so it loses that state whenever it is idle: set "
                       "durable = true, or confirm it with durable = false in [entity.{}]",

@@ -17,8 +17,8 @@ using EntityDeclarations = std::map<std::string, EntityOptions, std::less<>>;
 /// An error begins with "entity 'TYPE': ".
 Result<EntityDeclarations> declared_entities(const WorkerTypes& types, const HubConfig& config);
 /// What is allowed, and often not meant: one line each.
-std::vector<std::string> doubts_about(const EntityDeclarations& entities, const WorkerTypes& types,
-                                      const HubConfig& config);
+PROCESSHUB_API std::vector<std::string> doubts_about_entities(const WorkerTypes& types,
+                                                              const HubConfig& config);
 
 /// Empty: the id does not have the form TYPE/KEY.
 inline std::string_view entity_type_in(std::string_view id) {

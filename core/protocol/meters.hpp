@@ -66,8 +66,9 @@ struct Gauges {
   std::uint64_t quarantined = 0;     ///< active crash marks
   std::uint64_t statics_differ = 0;  ///< static children that run otherwise than the files say
   std::uint64_t entities_active = 0;
-  std::uint64_t workflows_blocked = 0;    ///< of the types that this node checks
-  std::uint64_t views_outdated = 0;       ///< or missing, of the types that this node checks
+  std::uint64_t workflows_blocked = 0;  ///< of the types that this node checks
+  std::uint64_t views_outdated = 0;     ///< or missing, of the types that this node checks
+  std::vector<std::string> types_without_store{};
   std::optional<store::Totals> stored{};  ///< of the whole store; none without format 2
 };
 

@@ -73,7 +73,7 @@ Result<std::unique_ptr<Hub::Impl>> Hub::Impl::make(HubConfig config, runtime::Hu
   if (!hooks) return hooks.error();
   auto impl = std::make_unique<Impl>(config, std::move(parts));
   for (const auto& doubt : impl->types_->doubts()) impl->log_.warn(LogPart::workers, doubt);
-  for (const auto& doubt : doubts_about(*entities, *impl->types_, config))
+  for (const auto& doubt : doubts_about_entities(*impl->types_, config))
     impl->log_.warn(LogPart::workers, doubt);
   if (auto added = impl->hooks_.add(std::move(*hooks)); !added) return added.error();
   if (auto altered = impl->alter_static_children(config); !altered) return altered.error();

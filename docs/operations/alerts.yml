@@ -140,6 +140,13 @@ groups:
         annotations:
           summary: "Hub {{ $labels.hub }}: {{ $value }} workflows are blocked"
           action: "zmq-monitor doctor names one and its step; hubctl inspect ID shows why"
+      - alert: ProcessHubStoreMissing
+        expr: max by (hub, type) (processhub_durable_without_store) > 0
+        for: 1m
+        labels: {severity: critical}
+        annotations:
+          summary: "Hub {{ $labels.hub }}: the durable type {{ $labels.type }} loses every change, because no node has a store"
+          action: "set the option store"
       - alert: ProcessHubNotSettled
         expr: processhub_settled == 0
         for: 5m

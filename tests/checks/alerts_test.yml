@@ -229,6 +229,14 @@ tests:
       - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="ProcessHubWorkflowsBlocked"}', value: 1}]}
       - {expr: *firing, eval_time: 12m}
 
+  - name: no node has a store until 10m
+    interval: 1m
+    input_series:
+      - {series: 'processhub_durable_without_store{hub="shop",node="a",type="cart"}', values: '1x9 stale'}
+    promql_expr_test:
+      - {expr: *firing, eval_time: 5m, exp_samples: [{labels: '{alertname="ProcessHubStoreMissing"}', value: 1}]}
+      - {expr: *firing, eval_time: 12m}
+
   - name: a node does not agree with the others until 10m
     interval: 15s
     input_series:

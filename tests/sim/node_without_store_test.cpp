@@ -6,6 +6,7 @@
 #include <string>
 
 #include "processhub/worker.hpp"
+#include "tests/support/counter_messages.hpp"
 #include "transport/sim/engine/sim_cluster.hpp"
 #include "transport/sim/machine/sim_store.hpp"
 
@@ -22,6 +23,13 @@ struct Plain : Worker {
   int value = 0;
 };
 
+struct Tally : Worker {
+  static void handlers(Handlers<Tally>& h) { h.on<&Tally::add>(); }
+  std::int64_t& state() { return total; }
+  std::int64_t add(const counter_messages::Add& m) { return total += m.by; }
+  std::int64_t total = 0;
+};
+
 /// Only the node "a" has no store.
 struct Mixed {
   explicit Mixed(const std::string& registry_file = {}) : cluster(options(registry_file)) {
@@ -31,7 +39,7 @@ struct Mixed {
   }
   static ClusterOptions options(const std::string& registry_file) {
     ClusterOptions out{.classes = std::make_shared<UserClasses>(), .store = true};
-    out.classes->types.add<Plain>("plain");
+    out.classes->types.add<Plain>("plain").entity<Tally>("tally", {.durable = true});
     out.config.registry_file = registry_file;
     return out;
   }
@@ -66,6 +74,22 @@ TEST_CASE("node without a store: its stops and edits reach the store at once") {
   CHECK(!mixed.lists("b", "stopped"));
   REQUIRE(mixed.lists("b", "edited"));
   CHECK(cluster.node("b").registry().at("edited")->spec->spec.kind->metadata == Metadata{{"owner", "ops"}});
+}
+
+TEST_CASE("node without a store: it never shadows a stored entity") {
+  Mixed mixed;
+  const auto add = [&](std::int64_t by) {
+    const auto& call = mixed.cluster.call("a", "tally/1", "add", encode(counter_messages::Add{by}), 10s);
+    mixed.await(call);
+    return decode<std::int64_t>(call.answer).value();
+  };
+  CHECK(add(100) == 100);
+  mixed.kill_all();
+  mixed.restart_for_a_minute("a");
+  CHECK(add(1) == 1);
+  mixed.cluster.restart("b");
+  mixed.cluster.run_for(3s);
+  CHECK(add(5) == 105);
 }
 
 TEST_CASE("node without a store: it keeps the restored children of a durable parent that it cannot know") {

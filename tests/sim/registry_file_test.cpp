@@ -93,6 +93,15 @@ TEST_CASE("registry file: families and stopped static children stay as they were
   }
 }
 
+TEST_CASE("registry file: a temporary static child runs again after each full stop") {
+  Nodes nodes("[child.job]\ntype = tally\nrestart = temporary\n");
+  for (int round = 0; round < 3; ++round) {
+    CHECK(nodes.ids() == Names{"job"});
+    if (round == 1) REQUIRE(nodes.stop("a", {"job"}));
+    nodes.kill_and_restart_all();
+  }
+}
+
 TEST_CASE("registry file: a full stop is no crash of a parent, but the death of its node is") {
   for (const std::string parent : {"p", "q", "r", "s"}) {
     Nodes nodes;

@@ -1,5 +1,5 @@
-// Simulated clusters with `registry_file` that restart in part or as a whole, from old files and after torn
-// writes. See I33 in docs/internals/testing.md.
+// Simulated clusters with `registry_file` that restart in part or as a whole, from old or missing files, and
+// after torn writes. See I33 in docs/internals/testing.md.
 #pragma once
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class RegistryRestarts {
       const auto backed_up = rng_.pick(names_);
       backups_[backed_up] = cluster_.node(backed_up).registry_file()->rows();
       change_children(6);
-      rng_.chance(0.3) ? restart_one() : restart_all();
+      rng_.chance(0.3) ? restart_one() : rng_.chance(0.3) ? begin_again_without_file() : restart_all();
       check_children();
     }
     return {};
@@ -38,6 +38,8 @@ class RegistryRestarts {
   }
 
  private:
+  static constexpr int kIds = 14;
+
   struct Known {
     Uid uid{};
     Metadata metadata{};
@@ -69,7 +71,7 @@ class RegistryRestarts {
   void change_children(int count) {
     for (int i = 0; i < count; ++i) {
       const auto& node = *rng_.pick(cluster_.running_nodes());
-      const auto id = "c" + std::to_string(rng_.below(14));
+      const auto id = "c" + std::to_string(rng_.below(kIds));
       if (!live_.contains(id)) {
         const bool durable = cluster_.store() != nullptr && rng_.chance(0.3);
         await(cluster_.start(node.name(),
@@ -120,6 +122,34 @@ class RegistryRestarts {
     }
     settle();
     if (together) check_starts_since(before);
+  }
+
+  /// A node with a new disk returns first, and the program starts all its children again. Those that the
+  /// other files bring must not end them.
+  void begin_again_without_file() {
+    auto order = names_;
+    rng_.shuffle(order);
+    const auto witness = order.back();
+    cluster_.crash(order[1]);
+    settle();
+    change_children(8);
+    end_all(order);
+    const auto first = order.front();
+    cluster_.node(first).registry_file()->rows().clear();
+    cluster_.restart(first);
+    settle();
+    for (int number = 0; number < kIds; ++number) {
+      const auto id = "c" + std::to_string(number);
+      if (cluster_.node(first).registry().contains(id) || rng_.chance(0.2)) continue;
+      await(cluster_.start(first, {{.id = id, .type = "counter"}}));
+      live_[id] = {cluster_.node(first).registry().at(id)->spec->uid};
+    }
+    rng_.shuffle(order);
+    for (const auto& name : order) {
+      if (name != first) restart(name, name != witness);
+      if (rng_.chance(0.5)) cluster_.run_for(rng_.between({}, std::chrono::seconds(8)));
+    }
+    settle();
   }
 
   void end_all(const std::vector<std::string>& order) {

@@ -6,6 +6,7 @@
 #include <utility>
 #include <vector>
 
+#include "core/api/entity_declarations.hpp"
 #include "core/api/host_counts.hpp"
 #include "core/api/msgpack_json.hpp"
 #include "core/api/store_id.hpp"
@@ -216,7 +217,10 @@ Result<std::vector<std::string>> rehearse(const NodeConfig& config, const config
   if (auto ok = check_ports(config); !ok) return of_node(places, ok.error());
   if (auto ok = try_metrics(config.metrics); !ok) return of_node(places, as_mistake(ok.error()));
   if (auto ok = check_stores(config, places); !ok) return ok.error();
-  return loaded->types.doubts();
+  auto doubts = loaded->types.doubts();
+  for (const auto& hub : config.hubs)
+    for (auto& doubt : doubts_about_entities(loaded->types, hub)) doubts.push_back(std::move(doubt));
+  return doubts;
 }
 
 Result<std::string> compare(const NodeConfig& config, const std::string& address) {

@@ -11,21 +11,6 @@ namespace processhub::protocol {
 
 namespace {
 
-Concern concern_of(NodeId stranger, bool member) {
-  if (member)
-    return {"store_copied", true,
-            stranger.str() +
-                " does not write to this node's store, but to a copy of it: durable children "
-                "lose changes when they move",
-            "compare `store` of the two, and stop the node that has the wrong one"};
-  return {
-      "store_shared", true,
-      stranger.str() +
-          " uses this store, but is not a member of this cluster: each durable child runs on one side only",
-      "if there is a network partition, fix it; otherwise these are two clusters: merge them with hubctl "
-      "join, or give each its own store"};
-}
-
 std::vector<store::Finding> findings_of(const store::Look::Answer& look) {
   auto findings = look.findings;
   if (look.risk != nullptr)
@@ -47,64 +32,6 @@ std::shared_ptr<const Bytes> current_spec(const Child& child) {
 }
 
 }  // namespace
-
-void Durables::list(std::vector<Concern>& out) const {
-  if (is_silent())
-    out.push_back({"store_silent", true, silence() + ": durable children on this node cannot answer",
-                   "this node's log has the store's error; if there is none, check the store's disk, its "
-                   "server, its locks and its synchronous standbys"});
-  else if (slowest_.took >= kSlow)
-    out.push_back({"store_slow", false,
-                   "the store took " + seconds_text(slowest_.took) +
-                       " to answer, and so does every call that changes a durable child",
-                   "check the load on the store's disk or server"});
-  if (!refused_.empty()) out.push_back(refusal());
-  if (ctx_.now < conflicts_.shown_until)
-    out.push_back(
-        {"store_went_back", true,
-         "the store has lost saves or messages of " + children_text(conflicts_.count) + ", most recently '" +
-             conflicts_.last + "': they have restarted from their stored state",
-         "after a restore or a failover to a standby that lagged, answered changes are lost: check them "
-         "against your own records"});
-  for (const auto& [code, text, advice] : findings_) out.push_back({code, false, text, advice});
-  const auto stranger = std::ranges::find_if(strangers_, [](const auto& one) { return one.second.told; });
-  if (stranger != strangers_.end()) out.push_back(concern_of(stranger->first, stranger->second.member));
-  if (!unreadable_.empty())
-    out.push_back({"store_damaged", true,
-                   "the store has " + children_text(unreadable_.size()) +
-                       " whose spec cannot be read, the first is '" + unreadable_.begin()->second + "'",
-                   "restore the store from a backup, or run the version that wrote it; hubctl export shows "
-                   "what is left"});
-}
-
-void Durables::note_conflict(const std::string& id) {
-  constexpr Duration kShown = std::chrono::minutes(10);
-  conflicts_ = {ctx_.now < conflicts_.shown_until ? conflicts_.count + 1 : 1, id, ctx_.now + kShown};
-  ctx_.note(LogPart::children, LogLevel::error,
-            "restarts from the store, which has lost its last save or a message that it had handled", id);
-}
-
-Concern Durables::refusal() const {
-  const auto& first = refused_.front();
-  const auto* child = registry_.find(first.uid);
-  const auto id = child != nullptr && child->spec ? std::string(child->spec->spec.id) : first.id;
-  const auto others = refused_.size() == 1 ? "" : " and " + std::to_string(refused_.size() - 1) + " more";
-  return {"store_refuses", true,
-          "the store refuses a request for " + (id.empty() ? "this node" : "child '" + id + "'") + others +
-              ": " + first.why,
-          "the request is retried, and other children are not affected; end the session that has the lock, "
-          "or fix what the error names"};
-}
-
-void Durables::note_refused(const std::vector<store::Refused>& refused) {
-  const bool changed =
-      refused.empty() != refused_.empty() || (!refused.empty() && refused[0].uid != refused_[0].uid);
-  refused_ = refused;
-  if (!changed) return;
-  if (refused_.empty())
-    return ctx_.log(LogPart::children, LogLevel::info, "the store accepts all requests again");
-  ctx_.log(LogPart::children, LogLevel::error, refusal().text);
-}
 
 /// A member that cannot be reached may have taken over the children of a node that cannot poll the store.
 /// Reads wait behind a save, so each child saves: it answers again when the store has confirmed that it may.
@@ -190,10 +117,22 @@ void Durables::erase(store::Erase request) {
   ctx_.emit(effect::AskStore{std::move(request)});
 }
 
-void Durables::on_removing(const Child& child) {
-  if (!on() || !child.durable() || child.is_entity()) return;
+void Durables::on_removing(const Child& child, Removal cause) {
+  if (!child.durable() || child.is_entity()) return;
+  PH_CHECK(may_concern_durable(cause));
+  if (cause != Removal::settled_by_store)
+    ctx_.note(LogPart::children, LogLevel::info, erasure_text(cause), child.spec->spec.id);
+  if (!on()) return;
   unanswered_.erasures.insert(child.uid);
   erase({child.uid, child.spec->spec.id, current_spec(child)});
+}
+
+/// The node that has removed the child has ended before the store knew of it.
+void Durables::erase_for_remover(store::Erase request) {
+  if (!is_erasing(request.uid))
+    ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::removed_elsewhere), request.id);
+  vacancies_.add(request.id);
+  erase(std::move(request));
 }
 
 bool Durables::erases_first(LocalChild& child) {
@@ -211,7 +150,7 @@ void Durables::withdraw(const Child& child) {
 void Durables::on_withdrawn(const Uid& uid, store::Outcome outcome) {
   const auto* child = registry_.find(uid);
   if (outcome == store::Outcome::done) {
-    registry_sync_.remove_spec(uid);
+    registry_sync_.remove_spec(uid, Removal::first_start_failed);
   } else if (child != nullptr && child->spec && child->value->version == 0) {
     // The node that failed waits for a decision, and tries again when it sees a new version.
     registry_sync_.set_value(uid, child->value->next(ctx_.self()));
@@ -270,7 +209,7 @@ const Child* Durables::find_owned(const Uid& uid) const {
 void Durables::store_removals_of(NodeId member, const SpecDelta& delta) {
   if (!on() || delta.removed.empty() || !lacks_store(member)) return;
   for (const auto& uid : delta.removed)
-    if (const auto* child = find_owned(uid)) on_removing(*child);
+    if (const auto* child = find_owned(uid)) on_removing(*child, Removal::removed_elsewhere);
 }
 
 void Durables::store_edits_of(NodeId member, const SpecDelta& delta) {
@@ -296,7 +235,7 @@ void Durables::judge_rivals(const Child& a, const Child& b) {
 void Durables::on(const store::Claim& claim, const store::Claim::Answer& answer) {
   const auto* child = registry_.find(claim.uid);
   if (child != nullptr && child->spec && answer.outcome == store::Outcome::taken)
-    registry_sync_.remove_spec(claim.uid);
+    registry_sync_.remove_spec(claim.uid, Removal::settled_by_store);
 }
 
 void Durables::on(const store::Erase& erase, const store::Status& answer) {
@@ -306,7 +245,7 @@ void Durables::on(const store::Erase& erase, const store::Status& answer) {
 
 /// Both are told together, so that few nodes see the id without a child.
 void Durables::on(const store::Renew& renew, const store::Status& answer) {
-  registry_sync_.remove_spec(renew.uid);
+  registry_sync_.remove_spec(renew.uid, Removal::settled_by_store);
   if (answer.outcome == store::Outcome::done && !registry_.seen().contains(renew.heir))
     registry_sync_.add_spec(read_spec(*renew.spec));
 }
@@ -345,10 +284,8 @@ void Durables::on(const store::Look& /*look*/, const store::Look::Answer& news) 
   }
   if (news.totals) events_.on_store_counted(*news.totals);
   take(news);
-  for (const auto& record : awaited_.take_overdue(ctx_.now)) {
-    vacancies_.add(record->spec.id);
-    erase({record->uid, record->spec.id, stored_spec(*record)});
-  }
+  for (const auto& record : awaited_.take_overdue(ctx_.now))
+    erase_for_remover({record->uid, record->spec.id, stored_spec(*record)});
   since_ = std::max(since_, news.upto);
   if (!news.more && !read_) note_read(news.totals.value_or(store::Totals{}));
   // Some after each look, which waits behind their saves: the store sets the pace.
@@ -394,8 +331,7 @@ void Durables::take(const store::Look::Answer& news) {
     } else if (lives) {
       see_claim(*child, row.generation);
     } else if (registry_.seen().contains(row.uid)) {
-      vacancies_.add(row.id);
-      erase({row.uid, row.id, row.spec});
+      erase_for_remover({row.uid, row.id, row.spec});
     } else if (auto record = read_spec(row)) {
       fresh.push_back(std::move(record));
     } else {
@@ -408,24 +344,6 @@ void Durables::take(const store::Look::Answer& news) {
   // The node that has stored a change of metadata may have ended before any other node knew of it.
   for (const auto& row : news.rows)
     if (!row.erased && !is_editing(row.uid)) registry_.merge_value(row.uid, read_edited_value(row));
-}
-
-void Durables::see_strangers() {
-  auto before = std::exchange(strangers_, {});
-  const auto see = [&](NodeId node, bool member) {
-    const auto known = before.find(node);
-    const bool stays = known != before.end() && known->second.member == member;
-    auto& stranger = strangers_[node] = stays ? known->second : Stranger{ctx_.now, member};
-    if (ctx_.now - stranger.since >= kStranger && !std::exchange(stranger.told, true))
-      ctx_.log(LogPart::children, LogLevel::warn, concern_of(node, member).text);
-  };
-  for (const auto node : alive_)
-    if (node && node != ctx_.self() && !membership_.is_up(node)) see(node, false);
-  if (!events_.runs_children()) return;  // without a quorum no member registers in the store
-  for (const auto& [node, member] : membership_.members())
-    if (member.liveness == Liveness::up && member.record.store == StoreReach::steady &&
-        !std::binary_search(alive_.begin(), alive_.end(), node))
-      see(node, true);
 }
 
 void Durables::note_displaced(const Uid& uid, const Generation& latest) {
@@ -460,7 +378,7 @@ void Durables::on_displaced(const LocalChild& child, const event::WorkerDown& do
       ctx_.note(LogPart::children, LogLevel::warn,
                 "is not started: another durable child with this id exists", id);
       if (asked_at_ == kNever) next_.look = ctx_.now;  // that child may not be known here
-      return registry_sync_.remove_spec(uid);
+      return registry_sync_.remove_spec(uid, Removal::settled_by_store);
     case store::Outcome::outdated:
       if (auto* known = registry_.find(uid)) registry_.note_epoch(*known, down.latest.epoch);
       return note_displaced(uid, down.latest);

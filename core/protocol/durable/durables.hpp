@@ -83,7 +83,9 @@ class Durables {
   std::string silence() const;
 
   /// This node removes it, for good.
-  void on_removing(const Child& child);
+  void on_removing(const Child& child, Removal cause);
+  /// The nodes that have polled the store lately, as of the last poll.
+  const std::vector<NodeId>& alive() const { return alive_; }
   /// Removes a child whose first start has failed, unless it has saved anything. Only the store knows that:
   /// another node may run it as a replica, or may have taken it over in a network partition.
   void withdraw(const Child& child);
@@ -146,6 +148,7 @@ class Durables {
   void see_claim(Child& child, const Generation& latest);
   void note_displaced(const Uid& uid, const Generation& latest);
   void erase(store::Erase request);
+  void erase_for_remover(store::Erase request);
 
   Context& ctx_;
   Registry& registry_;

@@ -5,6 +5,8 @@
 
 #include "core/api/sending.hpp"
 #include "core/base/check.hpp"
+#include "core/base/mutation.hpp"
+#include "core/base/text/strings.hpp"
 
 namespace processhub::protocol {
 
@@ -58,15 +60,22 @@ EntityHop Activations::route(const std::string& id, std::uint32_t hops,
                              const std::function<bool(const Entry&)>& serves) {
   HopFacts facts{
       .self = ctx_.self(), .hops = hops, .is_agreed = membership_.joined() && membership_.agreed()};
+  // An activation that is not durable must not hide the stored entity. Its owner replaces it.
+  const auto is_shadow = [&](const auto& one) {
+    return !one.durable() && kind_of(id) == EntityKind::durable &&
+           !mutated(Mutation::shadows_stored_entities);
+  };
   if (const auto* local = find(id)) {
-    facts.here = local->state == LocalState::running ? Presence::runs : Presence::in_transit;
+    facts.here =
+        local->state == LocalState::running && !is_shadow(*local) ? Presence::runs : Presence::in_transit;
     return next_hop(facts);
   }
   facts.owner = placement_.facts().partitions().owner_of(id);
   for (const auto slot : registry_.all_of(id)) {
     const auto& other = *registry_.at(slot);
     const auto* entry = other.entry_of(other.uid.origin);
-    if (!membership_.is_up(other.uid.origin) || facts.elsewhere == Presence::runs) continue;
+    if (!membership_.is_up(other.uid.origin) || facts.elsewhere == Presence::runs || is_shadow(other))
+      continue;
     facts.elsewhere = entry != nullptr && serves(*entry) ? Presence::runs : Presence::in_transit;
     facts.host = other.uid.origin;
   }
@@ -105,8 +114,10 @@ Result<void> Activations::activate(const CallRequest& cause, Time until) {
   if (!fits) return fits.error();
   if (!*fits) return retry_later(id), Result<void>();
 
-  // Their nodes are down. One that comes back must not go on beside this one.
-  for (const auto slot : registry_.all_of(id)) registry_sync_.remove_spec(Uid(registry_.at(slot)->uid));
+  // Their nodes are down, or have no store. They must not go on beside this one.
+  for (const auto slot : registry_.all_of(id))
+    if (const auto& other = *registry_.at(slot); other.is_entity())
+      registry_sync_.remove_spec(Uid(other.uid), Removal::activation_ended);
   SpecRecord record{events_.new_uid(), type.spec, {ctx_.self()}};
   record.spec.id = id;
   const auto uid = active_[id] = record.uid;
@@ -141,6 +152,23 @@ Result<void> Activations::restart(const std::string& id) {
   const auto* other = registry_.winner(id);
   if (released || other == nullptr || !membership_.is_up(other->uid.origin)) return {};
   return {ErrorCode::moved, "'" + id + "' runs on " + std::string(other->uid.origin.name())};
+}
+
+std::vector<std::string> Activations::types_without_store() const {
+  std::vector<std::string> types;
+  for (const auto& [name, options] : ctx_.identity.entities)
+    if (options.durable && kind_of(name + "/any") != EntityKind::durable) types.push_back(name);
+  return types;
+}
+
+void Activations::list(std::vector<Concern>& out) const {
+  limits_.list(out);
+  if (const auto types = membership_.joined() ? types_without_store() : std::vector<std::string>();
+      !types.empty())
+    out.push_back(
+        {"store_missing", true,
+         "no member has a store, so these durable types lose every change: " + listed(types, std::identity()),
+         "set the option store, or confirm the loss with durable = false in [entity.TYPE]"});
 }
 
 // -- workers
@@ -210,12 +238,14 @@ void Activations::on_down(const LocalChild& child, const event::WorkerDown& down
   } else if (is_displaced && !was_up && down.outcome != store::Outcome::overloaded) {
     back_off(id, {});
   }
+  if (down.has_erased_state)
+    ctx_.note(LogPart::children, LogLevel::info, erasure_text(Removal::entity_stopped), id);
   if (down.made_no_progress)
     note_no_progress(id);
   else
     fruitless_.erase(id);
   if (const auto* known = registry_.find(child.uid); known != nullptr && known->spec)
-    registry_sync_.remove_spec(child.uid);
+    registry_sync_.remove_spec(child.uid, Removal::activation_ended);
   events_.on_entity_ready(id);
   if (const auto next = limits_.on_down(down.serial)) events_.on_entity_ready(*next);
 }

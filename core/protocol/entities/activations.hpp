@@ -48,6 +48,9 @@ class Activations {
   /// Few are starting for their messages, so that more may be woken.
   bool has_room() const { return rung_.size() < kMostStartingForPolls; }
   std::size_t count() const { return active_.size(); }
+  /// They are durable by their declaration, and no member runs them so.
+  std::vector<std::string> types_without_store() const;
+  void list(std::vector<Concern>& out) const;
   /// Releases it from quarantine, and ends its activation here.
   Result<void> restart(const std::string& id);
 

@@ -2,7 +2,8 @@
 
 namespace processhub::protocol {
 
-void ChildWiring::on_peer_complete(NodeId) {
+void ChildWiring::on_peer_complete(NodeId peer) {
+  hub_.registry_sync.continue_restoring(peer);
   hub_.own.settlement.note_change();
   if (hub_.ctx.gossips()) hub_.gossiping.on_repaired(hub_.own.announcer.heartbeat());
   hub_.membership.check_joined();
@@ -21,7 +22,7 @@ void ChildWiring::on_stopped_in_quarantine(Child& child) {
     hub_.statics.on_stopped(id);
     hub_.durables.stopped().add(id, hub_.ctx.now);
   }
-  hub_.registry_sync.remove_spec(child.uid);
+  hub_.registry_sync.remove_spec(child.uid, Removal::stopped);
 }
 
 void ChildWiring::on_child_changed(Child& child) {
@@ -135,7 +136,7 @@ void ChildWiring::on_finished(const LocalChild& child) {
   const std::string id = known->spec->spec.id;
   hub_.durables.stopped().add(id, hub_.ctx.now);
   hub_.durables.stopped().add_child(child.uid, hub_.ctx.now);
-  if (!hub_.registry.parents().contains(id)) return remove_child(*known);
+  if (!hub_.registry.parents().contains(id)) return remove_child(*known, Removal::finished);
   hub_.supervisor.await_removal(*hub_.supervisor.find(child.uid));
   hub_.requests.end_family(id);
 }
@@ -153,9 +154,9 @@ void ChildWiring::on_looked_for(const std::vector<std::string>& ids) {
   hub_.requests.on_looked_for();
 }
 
-void ChildWiring::remove_child(Child& child) {
+void ChildWiring::remove_child(Child& child, Removal cause) {
   if (child.spec) hub_.statics.on_removed(child.spec->spec.id);
-  hub_.registry_sync.remove_spec(child.uid);
+  hub_.registry_sync.remove_spec(child.uid, cause);
 }
 
 }  // namespace processhub::protocol

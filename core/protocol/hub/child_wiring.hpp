@@ -30,7 +30,7 @@ class ChildWiring final : public ChildEvents {
     hub_.quarantine.on_spec_added(child);
     hub_.placement.on_spec_added(child);
   }
-  void on_removing(const Child& child) override { hub_.durables.on_removing(child); }
+  void on_removing(const Child& child, Removal cause) override { hub_.durables.on_removing(child, cause); }
   void on_acknowledged(NodeId, std::uint64_t) override { hub_.requests.on_acknowledged(); }
   void on_static(const StaticValue& value) override { hub_.statics.merge(value); }
   std::vector<StaticValue> statics_after(const std::string& id, std::size_t most) override {
@@ -88,7 +88,7 @@ class ChildWiring final : public ChildEvents {
   // -- PlacementEvents
   void on_redistribution_begin() override { hub_.own.redistribution.begin(); }
   void on_redistribution_end() override { hub_.own.redistribution.end(); }
-  void remove_child(Child& child) override;
+  void remove_child(Child& child, Removal cause) override;
   bool on_becoming_active(const Child& child, Loss loss) override {
     if (loss == Loss::none) return true;
     const auto uid = child.uid;

@@ -57,6 +57,7 @@ class ClusterWiring final : public ClusterEvents {
     hub_.quarantine.read_stored();
   }
   void on_status(NodeId node, MemberStatus status) override {
+    hub_.registry_sync.continue_restoring();
     hub_.own.redistribution.note_cause(node, status != MemberStatus::leaving);
   }
   void on_view_changed() override;

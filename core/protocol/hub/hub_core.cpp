@@ -53,14 +53,15 @@ Time control_deadline(const Parts& hub) {
 void restore_registry(Parts& hub) {
   if (const auto& file = hub.ctx.identity.registry) {
     const auto content = std::exchange(*file, {});
-    hub.registry_sync.restore(content);
+    hub.registry_sync.restore(content, [&hub] { hub.statics.on_restored(); });
+    hub.statics.restore(content);
     if (!content.changes.added.empty()) hub.membership.await_former_members();
     if (content.lacks_store && !hub.durables.on()) hub.families.await_missing_parents();
     hub.ctx.log(LogPart::children, LogLevel::info,
                 "restored " + children_text(content.changes.added.size()) + " from registry_file " +
                     hub.ctx.config.registry_file);
   }
-  hub.registry_sync.saver().start();
+  hub.registry_sync.saver().start(hub.statics.former_names());
 }
 
 /// True: there are static children left to check.

@@ -41,7 +41,7 @@ Parts::Parts(Identity identity, HubConfig config, StrategySet set, ClusterEvents
                std::bind_front(&CallRouter::call_entity, &calls, kStopEntity)),
       calls(ctx, registry, links, membership, supervisor, placement, durables, activations),
       data_path(ctx, links, calls),
-      store_poll(ctx, registry, membership, placement, activations, calls),
+      store_poll(ctx, registry, membership, placement, durables, activations, calls),
       topics(ctx, publications, links),
       statics(ctx, registry, membership, registry_sync, requests, durables),
       declarations(links, statics.declared()),

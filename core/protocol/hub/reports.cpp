@@ -91,6 +91,7 @@ void measure(Parts& hub) {
   m.unheard = hub.hearing.unheard();
   m.quarantined = hub.quarantine.quarantined_count();
   m.entities_active = hub.activations.count();
+  m.types_without_store = hub.activations.types_without_store();
   m.stored = hub.store_poll.totals();
   m.workflows_blocked = hub.store_poll.blocked_workflows().count();
   m.views_outdated = hub.store_poll.views().count();
@@ -136,7 +137,7 @@ std::shared_ptr<const Report> make_report(Parts& hub, const std::string& child, 
   hub.quorum.list(out->concerns);
   out->crashes = hub.quarantine.active();
   hub.durables.list(out->concerns);
-  hub.activations.limits().list(out->concerns);
+  hub.activations.list(out->concerns);
   hub.store_poll.list(out->concerns);
   out->entities = report_entities(hub);
   StaticChildren::list(out->file_changes, out->concerns);

@@ -354,7 +354,7 @@ Result<void> Membership::forget(std::string_view name) {
   for (const auto& [id, m] : members()) {
     if (id.name() != name) continue;
     if (is_up(m)) return {ErrorCode::invalid, node + " is up: only a node that is down can be forgotten"};
-    if (m.liveness == Liveness::down && !m.forgotten) lost.push_back(id);
+    if ((m.liveness == Liveness::down || said_leave(id)) && !m.forgotten) lost.push_back(id);
   }
   if (lost.empty()) return {ErrorCode::invalid, "no " + node + " is down"};
   for (const auto id : lost) {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/protocol/context.hpp"
+#include "core/protocol/durable/durables.hpp"
 #include "core/protocol/placement/owners/partition_owners.hpp"
 #include "core/protocol/report.hpp"
 
@@ -14,7 +15,8 @@ namespace processhub::protocol {
 
 class EntityExpiry {
  public:
-  EntityExpiry(Context& context, const Membership& membership, const PartitionOwners& partitions);
+  EntityExpiry(Context& context, const Membership& membership, const PartitionOwners& partitions,
+               const Durables& durables);
 
   /// About once a second.
   void on_polled(std::uint32_t format);
@@ -24,16 +26,19 @@ class EntityExpiry {
  private:
   struct Pass {
     std::chrono::milliseconds age{};
+    std::uint64_t erased = 0;
     Time began{};
     Time due{};  ///< kNever while it runs
   };
 
   NodeId member_that_differs(const std::string& type, const Pass& pass) const;
+  bool knows_all_users_of_store() const;
   bool is_own(const std::string& type, const Pass& pass) const;
 
   Context& ctx_;
   const Membership& membership_;
   const PartitionOwners& partitions_;
+  const Durables& durables_;
   std::map<std::string, Pass> passes_{};  ///< by type
   bool lacks_format_ = false;
 };

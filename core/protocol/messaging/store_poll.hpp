@@ -22,13 +22,13 @@ namespace processhub::protocol {
 class StorePoll {
  public:
   StorePoll(Context& context, Registry& registry, const Membership& membership, const Placement& placement,
-            const Activations& activations, CallRouter& calls)
+            const Durables& durables, const Activations& activations, CallRouter& calls)
       : ctx_(context),
         registry_(registry),
         placement_(placement),
         activations_(activations),
         calls_(calls),
-        expiry_(context, membership, placement.facts().partitions()),
+        expiry_(context, membership, placement.facts().partitions(), durables),
         views_(context, membership, placement.facts().partitions(), calls.queries()),
         blocked_(context, placement.facts().partitions(), calls.queries()) {}
 

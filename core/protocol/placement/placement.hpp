@@ -36,7 +36,7 @@ class Placement final : private ReservationEvents {
   /// It starts here with what it brings.
   void bring(const Uid& uid, const event::Brought& brought) { supervisor_.bring(uid, brought); }
   /// Stopped by hand: for good, on all nodes.
-  void remove(Child& child) { events_.remove_child(child); }
+  void remove(Child& child, Removal cause) { events_.remove_child(child, cause); }
   void enqueue(Child& child);
   /// Something children wait for may have come true (agreement, a complete table).
   void recheck();

@@ -30,7 +30,7 @@ class PlacementEvents {
   virtual ~PlacementEvents() = default;
   virtual void on_redistribution_begin() = 0;
   virtual void on_redistribution_end() = 0;
-  virtual void remove_child(Child& child) = 0;  ///< for good, on all nodes
+  virtual void remove_child(Child& child, Removal cause) = 0;  ///< for good, on all nodes
   /// This node runs its next active instance, or removes it instead. False: the loss has ended its family,
   /// and the child with it.
   virtual bool on_becoming_active(const Child& child, Loss loss) = 0;

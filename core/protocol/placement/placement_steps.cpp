@@ -51,6 +51,12 @@ void Placement::evaluate_activation(Child& child, LocalChild* local) {
   }
   if (local->state == LocalState::stopping || local->resting) return;
   const auto& id = child.spec->spec.id;
+  if (!child.durable() && facts_.partitions().kind_of(id) == EntityKind::durable &&
+      !mutated(Mutation::shadows_stored_entities)) {
+    ctx_.note(LogPart::children, LogLevel::warn,
+              "stopped with its unsaved state, because a member stores this type", id);
+    return supervisor_.stop(child.uid, StopReason::conflict);
+  }
   for (const auto slot : registry_.all_of(id)) {
     const auto& other = *registry_.at(slot);
     // Between durable activations the store decides.
@@ -161,7 +167,8 @@ void Placement::carry_out(const Step& step, Child& child) {
     case Act::drop_row:
       return show(child, InstanceState::released, 0);
     case Act::remove:
-      if (events_.on_becoming_active(child, instances(child).loss())) events_.remove_child(child);
+      if (events_.on_becoming_active(child, instances(child).loss()))
+        events_.remove_child(child, Removal::node_lost);
       return;
     case Act::ask_last_words:
       facts_.ask_for_last_words(child);

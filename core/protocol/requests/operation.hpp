@@ -13,6 +13,7 @@
 #include "core/base/indexes.hpp"
 #include "core/protocol/context.hpp"
 #include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/removal.hpp"
 
 namespace processhub::protocol {
 
@@ -73,6 +74,7 @@ struct Operation {
     bool spares_durable = false;        ///< of what belongs to them
     std::vector<std::size_t> unsure{};  ///< items without a child, which the store may still have
     bool with_parent = false;           ///< their parent has crashed or is gone; static ones may start again
+    Removal cause = Removal::stopped;
     Time began{};
     std::vector<std::size_t> unpolled{};  ///< items that wait for a poll of the store
     SmallVector<NodeId, 2> witnesses{};   ///< whose rows the items in transit wait for

@@ -248,7 +248,7 @@ bool Requests::on_start_failed(const Uid& uid, const std::string& why) {
     return true;
   }
   detach(id, it->second.items[item]);
-  registry_sync_.remove_spec(uid);
+  registry_sync_.remove_spec(uid, Removal::start_abandoned);
   it->second.item_done(item, Error{ErrorCode::start_failed, why});
   open_.touched.push_back(id);
   return true;
@@ -270,6 +270,7 @@ void Requests::on(event::StopChildren stop) {
 
 void Requests::end_family(const std::string& id) {
   on(event::submitted(0, request::Stop{event::Select::ids, {id}, {}}));
+  open_.all.at(open_.last_id).stop.cause = Removal::finished;
 }
 
 void Requests::end_with_parent(Child& child, bool spares_durable) {
@@ -297,6 +298,7 @@ std::uint32_t Requests::end_all(std::vector<std::string> ids) {
   options.timeout += std::chrono::milliseconds(ids.size());
   on(event::submitted(0, request::Stop{event::Select::ids, std::move(ids), options}));
   open_.all.at(open_.last_id).stop.spares_durable = true;
+  open_.all.at(open_.last_id).stop.cause = Removal::config_files;
   return open_.last_id;
 }
 

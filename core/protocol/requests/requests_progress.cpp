@@ -191,7 +191,7 @@ bool Requests::time_out(Op& op, std::size_t& budget) {
     op.item_done(op.pass.timed_out,
                  error(op.pass.timed_out, done));  // first: the removal would be taken for a lost conflict
     if (op.kind == Kind::start && item.uid && !item.followed && !is_durable(op.pass.timed_out))
-      registry_sync_.remove_spec(item.uid);
+      registry_sync_.remove_spec(item.uid, Removal::start_abandoned);
   }
   return op.pass.timed_out == op.items.size();
 }
@@ -204,7 +204,7 @@ bool Requests::roll_back(Op& op, std::size_t& budget) {
   for (; budget > 0 && op.pass.rolled_back < op.items.size(); --budget, ++op.pass.rolled_back) {
     const auto& item = op.items[op.pass.rolled_back];
     if (!item.uid || item.followed || registry_.find(item.uid) == nullptr) continue;
-    registry_sync_.remove_spec(item.uid);
+    registry_sync_.remove_spec(item.uid, Removal::rolled_back);
     auto& error = op.error_of(op.pass.rolled_back);
     if (error) continue;
     error = Error{ErrorCode::rolled_back, "undone: another child of the call failed"};

@@ -47,14 +47,43 @@ void StaticChildren::merge(const StaticValue& value) {
   // Nodes with different files can derive different hashes from the tombstones of one writer. A stop that is
   // derived from a tombstone has the version of the start that it follows.
   if (std::tie(value.version, value.writer, value.spec_hash, value.stopped) <=
-      std::tie(mine.version, mine.writer, mine.spec_hash, mine.stopped))
+      std::tie(mine.version, mine.writer, mine.spec_hash, mine.stopped)) {
+    if (registry_sync_.is_restoring() && value.writer != mine.writer) overruled_[value.id] = value;
     return;
+  }
   if (mine.version > 0) digest_ -= value_hash(mine);
   mine = value;
   registry_sync_.saver().on_static(value);
   erased_elsewhere_.erase(value.id);
   digest_ += value_hash(mine);
   changed_ = true;
+}
+
+void StaticChildren::restore(const RegistryUpdate& file) {
+  std::set<std::string_view> temporary;  // release 0.3 has saved their values
+  for (const auto& spec : ctx_.config.static_children)
+    if (spec.restart == Restart::temporary) temporary.insert(spec.id);
+  std::set<std::string_view> writers;
+  for (const auto& value : file.changes.statics) {
+    if (temporary.contains(value.id)) continue;
+    merge(value);
+    if (!value.stopped) writers.insert(value.writer.name());
+  }
+  for (const auto& name : file.names)
+    if (writers.contains(name) && name != ctx_.self().name()) former_names_.push_back(name);
+}
+
+void StaticChildren::on_restored() {
+  const auto overruled = std::exchange(overruled_, {});
+  for (const auto& [id, value] : values_) {
+    const auto* child = registry_.winner(id);
+    if (child == nullptr || registry_.restored_seen().contains(child->uid)) continue;
+    if (const auto theirs = overruled.find(id); theirs != overruled.end() && !theirs->second.stopped)
+      set(id, theirs->second.spec_hash, false);
+    else if (!value.stopped && !child->durable() && !somebody_declares(id) &&
+             !membership_.members().contains(value.writer))
+      set(id, 0, true);  // it was started by hand
+  }
 }
 
 std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std::size_t most) const {
@@ -66,7 +95,11 @@ std::vector<StaticValue> StaticChildren::values_after(const std::string& id, std
 
 void StaticChildren::set(const std::string& id, std::uint64_t hash, bool stopped) {
   StaticValue v{id, hash, stopped, 1, ctx_.self()};
-  if (auto it = values_.find(id); it != values_.end()) v.version = it->second.version + 1;
+  const auto known = values_.find(id);
+  if (known != values_.end()) v.version = known->second.version + 1;
+  const auto* child = registry_.winner(id);
+  v.is_temporary = child != nullptr ? child->spec->spec.kind->restart == Restart::temporary
+                                    : known != values_.end() && known->second.is_temporary;
   merge(v);
   registry_sync_.set_static(v);
 }
@@ -176,17 +209,21 @@ bool StaticChildren::runs_otherwise(std::size_t index) const {
 bool StaticChildren::runs_without_file(const StaticValue& value) const {
   if (value.stopped || registry_.winner(value.id) == nullptr || somebody_declares(value.id)) return false;
   const auto name = value.writer.name();
-  const auto& members = membership_.members();
-  return name == ctx_.self().name() || std::any_of(members.begin(), members.end(), [&](const auto& m) {
-           return m.first.name() == name && membership_.is_up(m.first);
-         });
+  bool may_return = false;
+  for (const auto& [node, member] : membership_.members()) {
+    if (node.name() != name) continue;
+    if (membership_.is_up(node)) return is_first_node();
+    may_return = may_return || !membership_.has_left(node);
+  }
+  return name == ctx_.self().name() ? is_first_node()
+                                    : !may_return && std::ranges::count(former_names_, name) != 0;
 }
 
 template <class InFile, class WithoutFile>
 bool StaticChildren::go_through(Pass& pass, std::size_t count, InFile in_file, WithoutFile without_file) {
   for (; count > 0 && pass.next < spec_hashes_.size(); --count) in_file(pass.next++);
   if (pass.next < spec_hashes_.size()) return false;
-  if (!is_first_node()) return true;
+  if (!is_first_node() && former_names_.empty()) return true;
   auto it = values_.upper_bound(pass.last_value);
   for (; count > 0 && it != values_.end(); --count, ++it) {
     if (runs_without_file(it->second)) without_file(it->first);

@@ -30,6 +30,11 @@ class StaticChildren {
   /// Hashes of the declared ids, sorted.
   const std::vector<std::uint64_t>& declared() const { return declared_; }
   void merge(const StaticValue& value);
+  void restore(const RegistryUpdate& file);
+  /// A value from a file says nothing about a child that was started after the file was written.
+  void on_restored();
+  /// Under which this node has written values that its `registry_file` has.
+  const std::vector<std::string>& former_names() const { return former_names_; }
   std::vector<StaticValue> values_after(const std::string& id, std::size_t most) const;
   std::uint64_t digest() const { return digest_; }
   /// A stop by hand of `id`, which also counts if the file's child has not been started yet.
@@ -126,6 +131,8 @@ class StaticChildren {
       stopped_before_{};                         ///< unless it lives again, which is known a little later
   std::set<std::string> erased_elsewhere_{};     ///< since their values last changed
   std::set<std::string, std::less<>> unable_{};  ///< reported: no node can run them, or no parent is there
+  std::vector<std::string> former_names_{};
+  std::map<std::string, StaticValue> overruled_{};  ///< by another value, while this node restores its file
   std::uint64_t digest_ = 0;
 };
 

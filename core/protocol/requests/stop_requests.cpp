@@ -166,7 +166,7 @@ void StopRequests::remove(Op& op, std::size_t item, Child& child) {
   if (op.token != 0) quarantine_.stop(child.spec->spec.id);
   if (op.stop.with_parent) return remove_with_parent(child, op.stop.spares_durable);
   if (!op.stop.spares_durable) durables_.stopped().add_child(child.uid, ctx_.now);
-  placement_.remove(child);
+  placement_.remove(child, op.stop.cause);
 }
 
 void StopRequests::remove_with_parent(const Child& child, bool spares_durable) {
@@ -175,7 +175,7 @@ void StopRequests::remove_with_parent(const Child& child, bool spares_durable) {
     durables_.stopped().add(child.spec->spec.id, ctx_.now);
     durables_.stopped().add_child(child.uid, ctx_.now);
   }
-  registry_sync_.remove_spec(Uid(child.uid));
+  registry_sync_.remove_spec(Uid(child.uid), Removal::with_parent);
 }
 
 void StopRequests::begin_with(std::uint32_t id, Op& op, Child& child) {

@@ -62,7 +62,8 @@ struct StaticValue {
   bool stopped = false;
   std::uint64_t version = 0;
   NodeId writer{};
-  PROCESSHUB_FIELDS(id, spec_hash, stopped, version, writer)
+  bool is_temporary = false;  ///< the child runs again after a full stop, so no `registry_file` keeps this
+  PROCESSHUB_FIELDS(id, spec_hash, stopped, version, writer, is_temporary)
 };
 
 /// One row of a node's table. A row that is gone travels as state `released` with epoch 0.
@@ -267,7 +268,8 @@ struct Pull {
   bool others = false;              ///< also the tables of other living nodes
   std::uint64_t spec_digest = 0;    ///< equal to the receiver's: no spec, value or removal is lacking
   std::uint64_t static_digest = 0;  ///< the same for the values of static children alone
-  PROCESSHUB_FIELDS(nonce, seen, all_values, tables, others, spec_digest, static_digest)
+  bool is_restoring = false;        ///< the sender still holds back what it has from its `registry_file`
+  PROCESSHUB_FIELDS(nonce, seen, all_values, tables, others, spec_digest, static_digest, is_restoring)
 };
 
 struct TablePart {

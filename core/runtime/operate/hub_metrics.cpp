@@ -78,6 +78,9 @@ void add_hub(Builder& b, const MetricSources& from) {
           static_cast<double>(now.unheard));
   b.gauge("static_children_differing", "Static children whose spec differs from the config files",
           static_cast<double>(now.statics_differ));
+  b.begin(MetricKind::gauge, "durable_without_store",
+          "1 for each durable entity type while no member has a store");
+  for (const auto& type : now.types_without_store) b.add("type", type, 1.0);
 }
 
 void add_queue(Builder& b, const MetricSources& from) {

@@ -20,6 +20,9 @@ namespace {
 
 constexpr std::int64_t kRowFileApplication = 0x50487267;  // "PHrg"
 constexpr std::int64_t kRowFileFormat = 1;                // docs/durable-format.md has all of them
+/// So that a copy of the file alone is complete. It waits for no reader.
+constexpr const char* kEmptyLog =
+    "PRAGMA busy_timeout = 0; PRAGMA wal_checkpoint(TRUNCATE); PRAGMA busy_timeout = 5000";
 constexpr const char* kNoRowFile = "is not a registry file, or its header is damaged";
 
 /// The file's checksum is the sum of these, so a transaction updates it without reading other rows.
@@ -137,6 +140,7 @@ RowFile::RowFile(const std::string& path, const std::string& hub_id, const ReadR
   db.run("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
   if (!checksum) create_row_tables(db, hub_id);
   open_->checksum = checksum.value_or(0);
+  db.run(kEmptyLog);
 }
 
 RowFile::~RowFile() = default;
@@ -166,6 +170,7 @@ void RowFile::write(const Changes& changes, bool replaces_all) {
   Statement(db, "UPDATE about SET checksum = ?").with(checksum).run();
   db.run("COMMIT");
   open_->checksum = checksum;
+  db.run(kEmptyLog);
 }
 
 }  // namespace processhub::store

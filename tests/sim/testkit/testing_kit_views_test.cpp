@@ -198,7 +198,10 @@ TEST_CASE("expiry: nothing is erased while the nodes disagree about it") {
   REQUIRE(market.call("quote/1", Add{1}));
   market.cluster.run_for(20s);
   CHECK(market.cluster.stored_entities() == Ids{"quote/1"});
-  REQUIRE(market.cluster.leave("d"));
+  REQUIRE(market.cluster.leave("d"));  // it may only be restarting
+  market.cluster.run_for(20s);
+  CHECK(market.cluster.stored_entities() == Ids{"quote/1"});
+  market.cluster.restart("d", market.types());
   market.cluster.run_for(5s);
   CHECK(market.cluster.stored_entities().empty());
 }

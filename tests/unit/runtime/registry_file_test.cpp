@@ -58,6 +58,29 @@ TEST_CASE_FIXTURE(HubWithFile, "registry file: children restart from their args,
         (perms::owner_read | perms::owner_write));
 }
 
+TEST_CASE_FIXTURE(HubWithFile, "registry file: a copy of the file alone has the children of a running node") {
+  auto original = start(given);
+  start_counter(original, "kept");
+  const auto copy = folder / "copy";
+  CHECK(eventually([&] {
+    std::filesystem::copy_file(given.registry_file, copy, std::filesystem::copy_options::overwrite_existing);
+    return content_of_file(copy).find("kept") != std::string::npos;
+  }));
+}
+
+TEST_CASE_FIXTURE(HubWithFile, "registry file: a node with a new name stops the child of a removed section") {
+  given.follow_files = true;
+  given.static_children = {{.id = "kept", .type = "counter"}, {.id = "removed", .type = "counter"}};
+  for (const auto* name : {"first", "second"}) {
+    given.name = name;
+    auto hub = start(given);
+    CHECK(eventually([&] { return hub.list().size() == given.static_children.size(); }));
+    REQUIRE(hub.call<Total>("kept", Get{}, kPatience).get());
+    REQUIRE(hub.stop());
+    given.static_children.resize(1);
+  }
+}
+
 TEST_CASE_FIXTURE(HubWithFile, "registry file: one that is in use, foreign or damaged is refused by name") {
   {
     auto hub = start(given);
@@ -111,6 +134,8 @@ TEST_CASE("registry file: a torn log gives an earlier content, and a changed byt
   };
   std::vector<Rows> history(1);
   auto file = std::make_unique<store::RowFile>(folder / "file", "hub", [](auto, auto) { return true; });
+  auto reader = std::make_unique<store::Sqlite>(folder / "file");  // keeps the changes in the log
+  reader->run("BEGIN; SELECT count(*) FROM rows");
   for (char round = 'a'; round < 'g'; ++round) {
     Rows rows;
     for (int i = 0; i < 30; ++i) rows[std::to_string(i + round)] = std::string(200, round);
@@ -120,6 +145,7 @@ TEST_CASE("registry file: a torn log gives an earlier content, and a changed byt
   }
   const auto unfinished = content_of_file(folder / "file");
   const auto log = content_of_file(folder / "file-wal");
+  reader.reset();
   file.reset();
   const auto closed = content_of_file(folder / "file");
   std::mt19937 random(1);  // NOLINT: the same cases in each run

@@ -10,7 +10,9 @@ namespace {
 constexpr Duration kRegistrySaveDelay = std::chrono::milliseconds(250);
 }  // namespace
 
-void RegistrySaver::start() {
+void RegistrySaver::start(std::vector<std::string> former_names) {
+  names_ = std::move(former_names);
+  names_.emplace_back(ctx_.self().name());
   is_on_ = !ctx_.config.registry_file.empty();
   saved_seen_digest_ = seen_digest();
 }
@@ -51,6 +53,7 @@ void RegistrySaver::begin_round() {
   seen.merge(registry_.seen().snapshot());
   round.update.seen = seen.snapshot();
   round.update.lacks_store = lacks_store_;
+  round.update.names = names_;
   saved_seen_digest_ = seen_digest();
   due_ = kNever;
 }

@@ -19,7 +19,7 @@ class RegistrySaver {
   RegistrySaver(const Context& context, Registry& registry) : ctx_(context), registry_(registry) {}
 
   /// After the file's content is in the registry. Earlier changes are not saved.
-  void start();
+  void start(std::vector<std::string> former_names);
   void on_child_changed(Child& child) {
     if (is_on_) note_changed(child);
   }
@@ -52,6 +52,7 @@ class RegistrySaver {
   Registry& registry_;
   bool is_on_ = false;
   bool lacks_store_ = false;
+  std::vector<std::string> names_{};
   Fifo<Uid> changed_{};  ///< the children that have `unsaved` set, unless they are in the round
   SpecDelta others_{};   ///< removals and static values
   std::uint64_t saved_seen_digest_ = 0;

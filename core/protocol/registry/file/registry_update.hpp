@@ -18,6 +18,8 @@ struct RegistryUpdate {
   std::vector<SeenDots> seen{};
   /// The node has no store, but has known a durable child. Once set, it stays in the file.
   bool lacks_store = false;
+  /// The names under which this file's node has written static values, and its present one.
+  std::vector<std::string> names{};
 };
 
 /// By key. No value: the row is deleted.

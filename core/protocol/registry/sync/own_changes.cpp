@@ -26,8 +26,9 @@ void OwnChanges::add_spec(SpecPtr spec) {
   if (specs_size_ >= kDeltaBytes) flush_specs();
 }
 
-void OwnChanges::remove_spec(const Uid& uid) {
-  if (const auto* child = registry_.find(uid); child != nullptr && child->spec) events_.on_removing(*child);
+void OwnChanges::remove_spec(const Uid& uid, Removal cause) {
+  if (const auto* child = registry_.find(uid); child != nullptr && child->spec)
+    events_.on_removing(*child, cause);
   registry_.remove_spec(uid);
   specs_.removed.push_back(uid);
   specs_size_ += 20;

@@ -22,7 +22,7 @@ class OwnChanges {
       : ctx_(context), registry_(registry), pubs_(publications), events_(events) {}
 
   void add_spec(SpecPtr spec);
-  void remove_spec(const Uid& uid);
+  void remove_spec(const Uid& uid, Removal cause);
   void set_value(const Uid& uid, const SpecValue& value);
   void set_static(const StaticValue& value);
   void set_crash(const CrashMark& mark);

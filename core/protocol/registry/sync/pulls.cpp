@@ -63,6 +63,7 @@ void Pulls::send(NodeId id, Peer& peer) {
   p.spec_digest = events_.spec_digest();
   p.static_digest = events_.static_digest();
   p.all_values = peer.values;
+  p.is_restoring = restoration_.is_open();
   // A newcomer, and a side of a cut, gets all from one.
   p.others = ctx_.gossips() && !peer.complete && !told_all_ && !brings_all_;
   for (const auto& [node, table] : registry_.tables()) {

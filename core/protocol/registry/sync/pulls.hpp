@@ -11,13 +11,15 @@
 #include "core/protocol/node_map.hpp"
 #include "core/protocol/registry/registry.hpp"
 #include "core/protocol/registry/sync/registry_sync_events.hpp"
+#include "core/protocol/registry/sync/restoration.hpp"
 
 namespace processhub::protocol {
 
 class Pulls {
  public:
-  Pulls(Context& context, Registry& registry, Links& links, RegistrySyncEvents& events)
-      : ctx_(context), registry_(registry), links_(links), events_(events) {}
+  Pulls(Context& context, Registry& registry, Links& links, RegistrySyncEvents& events,
+        const Restoration& restoration)
+      : ctx_(context), registry_(registry), links_(links), events_(events), restoration_(restoration) {}
 
   /// Now, or again when the open one is answered. An incomplete peer waits while another brings everything.
   void pull(NodeId peer, bool values);
@@ -64,6 +66,7 @@ class Pulls {
   Registry& registry_;
   Links& links_;
   RegistrySyncEvents& events_;
+  const Restoration& restoration_;
   NodeMap<Peer> peers_{};
   std::set<NodeId> pulling_{};   ///< there is an open pull from them
   std::set<NodeId> deferred_{};  ///< they are asked when the pull from brings_all_ has ended

@@ -16,18 +16,32 @@ RegistrySync::RegistrySync(Context& context, Registry& registry, Links& links, P
       membership_(membership),
       events_(events),
       own_(context, registry, publications, events),
-      pulls_(context, registry, links, events),
+      pulls_(context, registry, links, events, restoration_),
       acks_(links, publications, pulls_, events),
       tables_(registry, membership, pulls_),
       comparison_(context, registry, publications, membership, events, {pulls_, acks_, tables_}),
       snapshots_(context, registry, links, publications, membership, own_, events) {}
 
-void RegistrySync::restore(const RegistryUpdate& file) {
+void RegistrySync::restore(const RegistryUpdate& file, std::function<void()> on_restored) {
+  on_restored_ = std::move(on_restored);
   take_specs(file.changes.added, true);
   take_values(file.changes.values);
-  for (const auto& value : file.changes.statics) events_.on_static(value);
+  if (!file.seen.empty() && !mutated(Mutation::registry_file_ends_children)) restoration_.begin();
   if (mutated(Mutation::registry_file_removes_all)) registry_.merge_seen(file.seen);
   if (!mutated(Mutation::registry_file_forgets_stops)) registry_.merge_restored_seen(file.seen);
+}
+
+void RegistrySync::continue_restoring(NodeId complete) {
+  if (complete) restoration_.on_complete(complete);
+  if (!restoration_.may_end(pulls_.any())) return;
+  for (const auto& uid : restoration_.outdated_children()) {
+    ctx_.note(LogPart::children, LogLevel::info, "not restored from registry_file, because its id is in use",
+              registry_.find(uid)->spec->spec.id);
+    own_.remove_spec(uid, Removal::outdated_in_file);
+  }
+  const auto held = restoration_.end();
+  on_restored_();
+  for (const auto& [peer, pull] : held) on(peer, pull);
 }
 
 bool RegistrySync::was_removed_before_restart(const SpecRecord& spec) const {
@@ -38,7 +52,7 @@ bool RegistrySync::was_removed_before_restart(const SpecRecord& spec) const {
 void RegistrySync::take_specs(const std::vector<SpecPtr>& specs, bool pulled) {
   const auto& pools = ctx_.identity.pools;
   for (const auto& spec : specs) {
-    if (was_removed_before_restart(*spec)) own_.remove_spec(spec->uid);
+    if (was_removed_before_restart(*spec)) own_.remove_spec(spec->uid, Removal::outdated_in_file);
     if (!spec->uid || !registry_.add_spec(pools ? pools->specs.share(spec) : spec)) continue;
     auto* child = registry_.find(spec->uid);
     if (child == nullptr) continue;
@@ -94,6 +108,7 @@ void RegistrySync::on_session_end(NodeId peer) {
   acks_.on_session_end(peer);
   tables_.question(peer);
   snapshots_.on_session_end(peer);
+  restoration_.on_session_end(peer);
 }
 
 void RegistrySync::on_member_gone(NodeId peer) {
@@ -168,6 +183,7 @@ bool RegistrySync::end_pull(PullEnd& end, std::size_t budget) {
 }
 
 bool RegistrySync::work(std::size_t budget) {
+  continue_restoring();
   for (const auto& end : ends_)
     if (pulls_.nonce(end.from) == end.nonce) pulls_.on_progress(end.from);
   if (!copies_.empty()) end_copy(copies_.begin()->first, budget);

@@ -21,12 +21,11 @@
 #include "core/protocol/registry/sync/pulls.hpp"
 #include "core/protocol/registry/sync/registry_sync_events.hpp"
 #include "core/protocol/registry/sync/removals.hpp"
+#include "core/protocol/registry/sync/restoration.hpp"
 #include "core/protocol/registry/sync/snapshots.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {
-
-class Membership;
 
 class RegistrySync {
  public:
@@ -35,15 +34,18 @@ class RegistrySync {
 
   // -- facts of this node: stored at once, published with the next flush
   void add_spec(SpecPtr spec) { own_.add_spec(std::move(spec)); }
-  void remove_spec(const Uid& uid) { own_.remove_spec(uid); }
+  void remove_spec(const Uid& uid, Removal cause) { own_.remove_spec(uid, cause); }
   void set_value(const Uid& uid, const SpecValue& value) { own_.set_value(uid, value); }
   void set_static(const StaticValue& value) { own_.set_static(value); }
   /// Published together with the changes that follow from it.
   void set_crash(const CrashMark& mark) { own_.set_crash(mark); }
   /// From elsewhere than another node; all learn it there, and nothing is published.
   void learn(const std::vector<SpecPtr>& specs) { take_specs(specs, true); }
-  /// The content of `registry_file`, before this node has met another. Peers pull it as after a partition.
-  void restore(const RegistryUpdate& file);
+  /// The content of `registry_file`, before this node has met another. See Restoration.
+  void restore(const RegistryUpdate& file, std::function<void()> on_restored);
+  bool is_restoring() const { return restoration_.is_open(); }
+  /// When a peer is complete, and when this node has joined.
+  void continue_restoring(NodeId complete = {});
   RegistrySaver& saver() { return saver_; }
   /// This node's table. Unlisted rows (released, epoch 0) erase.
   void set_row(const TableRow& row) { own_.set_row(row); }
@@ -61,7 +63,9 @@ class RegistrySync {
   // -- facts of others
   void on(NodeId from, const SpecDelta& delta);
   void on(NodeId from, const TableDelta& delta);
-  void on(NodeId from, const Pull& pull) { snapshots_.on(from, pull, acknowledged(from)); }
+  void on(NodeId from, const Pull& pull) {
+    if (!restoration_.holds(from, pull)) snapshots_.on(from, pull, acknowledged(from));
+  }
   void on(NodeId from, const PullChunk& chunk);
   void on(NodeId from, const PubAck& ack) { acks_.on(from, ack); }
   void on_heartbeat(NodeId from, const Heartbeat& heartbeat) { comparison_.on_heartbeat(from, heartbeat); }
@@ -118,6 +122,8 @@ class RegistrySync {
   Publications& pubs_;
   const Membership& membership_;
   RegistrySyncEvents& events_;
+  Restoration restoration_{registry_, membership_};
+  std::function<void()> on_restored_{};
   OwnChanges own_;
   Pulls pulls_;
   Acknowledgements acks_;

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/protocol/registry/registry.hpp"
+#include "core/protocol/registry/removal.hpp"
 #include "core/protocol/wire/messages.hpp"
 
 namespace processhub::protocol {
@@ -15,7 +16,7 @@ class RegistrySyncEvents {
  public:
   virtual ~RegistrySyncEvents() = default;
   virtual void on_spec_added(Child& child) = 0;
-  virtual void on_removing(const Child& child) = 0;  ///< this node does, for all
+  virtual void on_removing(const Child& child, Removal cause) = 0;  ///< this node does, for all
   virtual void on_acknowledged(NodeId peer, std::uint64_t publication) = 0;
   virtual void on_static(const StaticValue& value) = 0;
   /// In order of their ids.
